@@ -1,11 +1,14 @@
 import { join } from "node:path";
-import type { TestContext } from "node:test";
+import { after, type TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
 import { type Browser, chromium, type Page } from "playwright-core";
 
 export const PATIENCE_MS = 180_000;
 
-/** Starts Chromium, and closes it after the test. */
+let started: Promise<Browser> | undefined;
+after(async () => await (await started)?.close());
+
+/** Returns the Chromium that the tests of a file share, and closes its pages after the test. */
 export async function launch(t: TestContext): Promise<Browser> {
   // The browser itself must not make network requests either.
   const args = [
@@ -13,8 +16,9 @@ export async function launch(t: TestContext): Promise<Browser> {
     "--disable-quic",
     "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
   ];
-  const browser = await chromium.launch({ executablePath: "/usr/bin/chromium", args, timeout: PATIENCE_MS });
-  t.after(() => browser.close());
+  started ??= chromium.launch({ executablePath: "/usr/bin/chromium", args, timeout: PATIENCE_MS });
+  const browser = await started;
+  t.after(() => Promise.all(browser.contexts().map((context) => context.close())));
   return browser;
 }
 

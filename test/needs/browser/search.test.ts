@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import test from "node:test";
+import test, { type TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
 import type { Page } from "playwright-core";
 import { eventually } from "../../support/eventually.ts";
@@ -11,6 +11,7 @@ import { launch, open, PATIENCE_MS, part } from "./page.ts";
 
 const MARKUP = '<img src=x onerror="alert(1)"></script>';
 const SMALL = '.withRunDuration("30s").exploreWith({ nodes: 3, faultCount: 0 })';
+const ALONE = ["--seed", "1", "--jobs", "1"];
 
 const pageIn = (cwd: string) => pathToFileURL(join(cwd, ".nomos-run/search.html")).href;
 const lanesOf = async (page: Page) => (await page.locator(".lane .name").allInnerTexts()).filter(Boolean);
@@ -26,7 +27,7 @@ test("a search's first screen has its finding, what to do and what wasn't tested
   const cwd = scratch(t);
   const calls = '.exploreWith({ nodes: 3, faults: ["pause"], faultCount: 3 })';
   const file = writeBuggy(cwd, { kind: "ban-peers-after-pause" }, 3, calls);
-  const { code, stdout, stderr } = await nomosRun(t, ["explore", file, "--seed", "1", "--trials", "1"], { cwd });
+  const { code, stdout, stderr } = await nomosRun(t, ["explore", file, "--trials", "1", ...ALONE], { cwd });
   assert.equal(code, 1, stderr);
   assert.match(stdout, /The whole search: \.nomos-run\/search\.html\n\nFAILED/);
   const { page, troubles } = await open(await launch(t), pageIn(cwd));
@@ -60,7 +61,7 @@ export default scenario("rude").topologyWith((t) => t.validators(3))${SMALL}
 
 test("a search that passed shows each theme and fault that it never tried, also without scripts", async (t) => {
   const cwd = scratch(t);
-  const { code, stdout, stderr } = await nomosRun(t, ["explore", "--seed", "1", "--trials", "2", "--json"], { cwd });
+  const { code, stdout, stderr } = await nomosRun(t, ["explore", "--trials", "2", "--json", ...ALONE], { cwd });
   assert.equal(code, 0, stderr);
   const themes = Object.entries<number>(JSON.parse(stdout).themes);
   const never = themes.filter(([, trials]) => trials === 0).map(([name]) => name);
@@ -107,7 +108,8 @@ test("--ui follows a search and serves its reports, and an interrupted search le
   assert.match(await page.locator("h1").innerText(), /^interrupted No finding in \d+ trials?$/);
 });
 
-test("a comparison has both builds side by side, with the new finding first and marked as private", async (t) => {
+/** Compares two builds of which only the new one has a second panic, and checks the page. */
+async function assertComparison(t: TestContext, ...more: string[]): Promise<void> {
   const cwd = scratch(t);
   const panic = (place: string) => `printf "thread 'main' panicked at ${place}:\\n<b>in ${place}</b>\\n" >&2`;
   const build = (name: string, ...places: string[]) => {
@@ -120,7 +122,7 @@ test("a comparison has both builds side by side, with the new finding first and 
 export default scenario("one").topologyWith((t) => t.validators(1).slotDuration("100ms").securityParam(4))
   .withRunDuration("2s").exploreWith({ nodes: 1, faultCount: 0 }).build();`;
   writeFileSync(join(cwd, "one.scenario.ts"), source);
-  const flags = ["--node-bin", "./mine", "--against", "./old", "--trials", "1", "--jobs", "2", "--shrink-budget", "0s"];
+  const flags = ["--node-bin", "./mine", "--against", "./old", "--trials", "1", "--shrink-budget", "0s", ...more];
   const { code, stdout, stderr } = await nomosRun(t, ["explore", "one.scenario.ts", ...flags], { cwd });
   assert.equal(code, 1, stdout + stderr);
   const { page, troubles } = await open(await launch(t), pageIn(cwd));
@@ -135,4 +137,11 @@ export default scenario("one").topologyWith((t) => t.validators(1).slotDuration(
   assert.match(await page.locator(".notice").innerText(), /^Don't publish this page/);
   await assertOnFirstScreen(page, ".notice", ".entry:first-of-type", ".gap");
   assert.deepEqual(troubles, []);
-});
+}
+
+// The second shard has no trial, probe or mixed network. The first run of each build already shows its panics.
+test("a comparison has both builds side by side, with the new finding first and marked as private", (t) =>
+  assertComparison(t, "--shard", "2/2", "--jobs", "1"));
+
+test("a comparison with a trial, probes and upgrades has its new finding first too (thorough)", (t) =>
+  assertComparison(t, "--jobs", "2"));
