@@ -12,6 +12,8 @@ export interface Planned {
   readonly stderr: string;
 }
 
+export const LOADING_CASES = [...Object.keys(FEATURES), ...Object.keys(REFUSALS)];
+
 export function writeFiles(folder: string, files: Files): void {
   for (const [name, content] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
@@ -27,14 +29,19 @@ export function assertPlanned({ status, stdout, stderr }: Planned): void {
 /**
  * Tests every feature that a scenario file can use, and every reason to refuse one.
  * @param words messages that differ in this program
+ * @param cases names of the features and refusals to test; all by default
  */
 export function testLoading(
   program: string,
   plan: (folder: string, written: string) => Planned,
   words: Readonly<Record<string, string>> = {},
+  cases: readonly string[] = LOADING_CASES,
 ): void {
+  for (const name of cases) assert.ok(LOADING_CASES.includes(name), `there is no case "${name}"`);
+
   describe(`${program} loads a scenario with`, { concurrency: 2 }, () => {
     for (const [feature, files] of Object.entries(FEATURES)) {
+      if (!cases.includes(feature)) continue;
       test(feature, (t) => {
         const folder = scratch(t);
         writeFiles(folder, files);
@@ -47,6 +54,7 @@ export function testLoading(
 
   describe(`${program} refuses, with place and reason,`, { concurrency: 2 }, () => {
     for (const [what, { files, written, code, message, at, excerpt }] of Object.entries(REFUSALS)) {
+      if (!cases.includes(what)) continue;
       test(what, (t) => {
         const folder = join(scratch(t), "lab");
         writeFiles(folder, files);

@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after } from "node:test";
 import { denoAlone, UNDER_DENO } from "../../support/deno.ts";
-import { testLoading } from "../../support/loading-cases.ts";
+import { LOADING_CASES, testLoading } from "../../support/loading-cases.ts";
+import { variants } from "../../support/repeats.ts";
 
 const lab = mkdtempSync(join(tmpdir(), "nomos-run-test-"));
 after(() => rmSync(lab, { recursive: true }));
@@ -20,6 +21,25 @@ const WORDS = {
   "a syntax error after characters of more than one byte, compiled by esbuild": 'Unexpected "="',
 };
 
+/** One case for each part of loading that depends on the runtime. The executable's tests have all cases. */
+const USUAL = [
+  "a package.json with the type commonjs, as npm init writes it",
+  "top-level await and a dynamic import",
+  "JSON and a node: module",
+  "ESM and CommonJS packages that import nomos-run",
+  "a decorator",
+  "imports of files whose names contain URL characters",
+  "a syntax error",
+  "a name declared twice, which only V8 refuses",
+  "an import of a missing file",
+  "an import of a package that isn't installed",
+  "invalid JSON",
+  "an import of a name that a file doesn't have",
+  "a JSON import without its type",
+  "code that throws",
+  "code that throws after an enum, which moves lines",
+];
+
 testLoading(
   "the package under Deno",
   (folder, written) =>
@@ -30,4 +50,5 @@ testLoading(
       timeout: 60_000,
     }),
   WORDS,
+  variants({ usual: USUAL, thorough: LOADING_CASES.filter((name) => !USUAL.includes(name)) }),
 );
