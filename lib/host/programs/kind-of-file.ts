@@ -1,4 +1,5 @@
 import { spawnSync } from "node:child_process";
+import { statSync } from "node:fs";
 import { plainLine } from "../../model/logs/log-text.ts";
 import { kindByName } from "../../plan/choose.ts";
 import { attempt } from "../files/attempt.ts";
@@ -7,10 +8,22 @@ import { withoutProfile } from "../line-counts/counting-program.ts";
 /** A program that takes longer is taken for the newer kind, whose check then reports the delay. */
 const VERSION_MS = 5_000;
 
+/** The answers, by the state of each file. A search makes hundreds of plans, and each needs the kind. */
+const answers = new Map<string, string>();
+
 /** Returns the kind of node that a program is. Asks the program if its name doesn't show that. */
 export function kindOfFile(path: string): string | undefined {
   const named = kindByName(path);
   if (named !== undefined || path === "") return named;
+  const file = attempt(() => statSync(path));
+  const key = [path, file?.ino, file?.size, file?.ctimeMs].join(" ");
+  const kind = answers.get(key) ?? askForKind(path);
+  // A program that was too slow gets another chance.
+  if (kind !== undefined) answers.set(key, kind);
+  return kind;
+}
+
+function askForKind(path: string): string | undefined {
   const env = withoutProfile(path);
   // The types don't list `detached` for spawnSync, but it works as for spawn.
   const options = { env, encoding: "utf8", timeout: VERSION_MS, killSignal: "SIGKILL", detached: true } as const;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { createReadStream, existsSync, writeFileSync } from "node:fs";
+import { createReadStream, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
@@ -57,5 +57,13 @@ describe("a program that is asked a question", () => {
       kindOfFile(wrapper(t, "echo /opt/nomos-node/env is missing; echo logos-blockchain-node 0.3.6")),
       "logos",
     );
+  });
+
+  it("is asked for its kind only once, until its file changes", (t) => {
+    const path = wrapper(t, 'printf x >> "$0.asked"; echo nomos-node 0.1.0');
+    assert.deepEqual([kindOfFile(path), kindOfFile(path)], ["nomos", "nomos"]);
+    assert.equal(readFileSync(`${path}.asked`, "utf8"), "x");
+    writeFileSync(path, "#!/bin/sh\necho logos-blockchain-node 0.3.6\n");
+    assert.equal(kindOfFile(path), "logos");
   });
 });
