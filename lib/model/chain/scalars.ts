@@ -1,10 +1,11 @@
-import { hash } from "node:crypto";
+// Node 20.0 has no `hash`, and must load the library to hear that it is too old.
+import crypto from "node:crypto";
 
 /** The order of the group that Ed25519's base point generates (RFC 8032, section 5.1). */
 export const ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
 
 export function sha512(...parts: readonly Uint8Array[]): Uint8Array {
-  return hash("sha512", Buffer.concat(parts), "buffer");
+  return crypto.hash("sha512", Buffer.concat(parts), "buffer");
 }
 
 /** Derives the secret scalar and the prefix for nonces from an Ed25519 secret seed (RFC 8032, section 5.1.5). */

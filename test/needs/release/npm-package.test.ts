@@ -206,8 +206,8 @@ console.log(plan.document.name, typeof run);`,
 
   test("the library reports the required Node version when run on an older one", () => {
     writeFileSync(join(folder, "old.mjs"), LIBRARY_RUN);
-    const library = spawnSync(nodeOf("20.20.2"), ["old.mjs"], { cwd: folder, encoding: "utf8" });
-    assert.match(library.stderr, /this is Node 20\.20\.2, but nomos-run needs 22\.19 or newer/);
+    const library = spawnSync(nodeOf(PINNED.oldest), ["old.mjs"], { cwd: folder, encoding: "utf8" });
+    assert.match(library.stderr, /this is Node 20\.0\.0, but nomos-run needs 22\.19 or newer/);
   });
 
   test("on an old Node, the build refuses to make the executable", () => {
