@@ -19,7 +19,8 @@ const start = async ({ plan, clock, signal }) => {
 export const ok = base("ok").build();
 export const later = base("later").build();
 export const bad = base("bad").withExpectation({ name: "mine", judge }).build();
-export const stop = base("stop").withWorkload({ name: "stop", start }).withRunDuration("10m").build();
+// A simulation must last long enough for the signal to arrive.
+export const stop = base("stop").withWorkload({ name: "stop", start }).withRunDuration(SIGNAL ? "10m" : "20s").build();
 `;
 const REPORTERS = ["junit=junit.xml", "json=all.json", "github"].flatMap((name) => ["--reporter", name]);
 

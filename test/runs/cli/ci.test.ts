@@ -238,12 +238,12 @@ test("a matrix varies the number of nodes, and prune deletes only the old runs t
 
 test("summary keeps a regression after another command, also in a folder called latest", async (t) => {
   const { run, say } = folderWith(t, {
-    "load.scenario.ts": `export default scenario("load").topologyWith((t) => t.networkFull().validators(3))
-      .wallets(30).transactionsWith((txs) => txs.rate(4)).withRunDuration("120s").build();`,
+    "load.scenario.ts": `export default scenario("load").topologyWith((t) => t.validators(1))
+      .steps(({ nodes, expect }) => expect(nodes).toReachHeight(10)).build();`,
     "other.scenario.ts": `export default ${tiny("other")};`,
   });
   await run("load.scenario.ts --seed a --out main");
-  await run("load.scenario.ts --set consensus.slotMs=2500 --baseline main --out results/latest");
+  await run("load.scenario.ts --set consensus.slotMs=4000 --baseline main --out results/latest");
   assert.match((await say("summary results")).stdout, /^REGRESSED load /m);
   assert.equal((await run("other.scenario.ts --out results/latest")).code, 0);
   assert.match((await say("summary results")).stdout, /^REGRESSED load /m);

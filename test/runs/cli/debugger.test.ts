@@ -23,7 +23,8 @@ test("stops at an editor's breakpoint in a step, and shows its variables", async
   const file = join(cwd, "a.scenario.ts");
   writeFileSync(file, TYPED);
   const program = [process.execPath, "--inspect-wait=127.0.0.1:0", CLI] as const;
-  const { child, finished } = start(t, [file, "--backend", "sim", "--no-report"], { cwd, program });
+  const env = { NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? "" };
+  const { child, finished } = start(t, [file, "--backend", "sim", "--no-report"], { cwd, program, env });
   let said = "";
   child.stderr?.on("data", (text: string) => {
     said += text;

@@ -4,6 +4,7 @@ import {
   existsSync,
   lstatSync,
   mkdirSync,
+  mkdtempSync,
   readdirSync,
   readFileSync,
   readlinkSync,
@@ -12,8 +13,9 @@ import {
   utimesSync,
   writeFileSync,
 } from "node:fs";
+import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
-import test, { type TestContext } from "node:test";
+import test, { after, type TestContext } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { EXIT } from "../../../lib/cli/exit-codes.ts";
 import { type Random, randomStream } from "../../../lib/core/random.ts";
@@ -21,19 +23,26 @@ import { filesIn, recordFiles } from "../../../lib/host/run-folder/written-files
 import { LAST_WRITES_MS } from "../../../lib/suites/recorded/delete-run.ts";
 import { ask } from "../../support/ask.ts";
 import { eventually } from "../../support/eventually.ts";
-import { latestRun, nomosRun, scratch, start } from "../../support/program.ts";
+import { type Finished, latestRun, nomosRun, scratch, start } from "../../support/program.ts";
+import { repeats } from "../../support/repeats.ts";
 
 const SCENARIO = `import { scenario } from "nomos-run";
 export default scenario("a").topologyWith((t) => t.validators(2))
   .steps(({ snapshots }) => snapshots.save("early")).build();`;
 const SIM = "a.scenario.ts --backend sim";
 
-/** Returns a folder with two runs, and their names, the older one first. */
+const ORIGINAL = mkdtempSync(join(tmpdir(), "nomos-run-test-"));
+after(() => rmSync(ORIGINAL, { recursive: true, force: true }));
+let recording: Promise<Finished> | undefined;
+
+/** Returns a new folder with copies of two runs, and their names, the older one first. */
 async function recorded(t: TestContext) {
-  const cwd = scratch(t);
-  writeFileSync(join(cwd, "a.scenario.ts"), SCENARIO);
-  const { code, stdout } = await nomosRun(t, `run ${SIM} --seed s --repeat 2 --no-report`.split(" "), { cwd });
+  writeFileSync(join(ORIGINAL, "a.scenario.ts"), SCENARIO);
+  recording ??= nomosRun(t, `run ${SIM} --seed s --repeat 2 --no-report`.split(" "), { cwd: ORIGINAL });
+  const { code, stdout } = await recording;
   assert.equal(code, 0, stdout);
+  const cwd = scratch(t);
+  cpSync(ORIGINAL, cwd, { recursive: true, verbatimSymlinks: true, preserveTimestamps: true });
   const newer = basename(latestRun(cwd));
   const older = readdirSync(join(cwd, ".nomos-run/runs")).find((name) => name !== newer) ?? "";
   return { cwd, older, newer };
@@ -77,7 +86,7 @@ test("whatever foreign files lie in the folders that a command is given, they st
     `explore ${SIM} --trials 1 --jobs 1 --shard 1/1`,
     ...["bundle a.scenario.ts", "task write-dashboards"],
   ];
-  for (let seed = 0; seed < 8; seed++) {
+  for (let seed = 0; seed < repeats({ usual: 3, thorough: 8 }); seed++) {
     const random = randomStream(String(seed), "foreign files");
     const cwd = scratch(t);
     cpSync(original, cwd, { recursive: true, verbatimSymlinks: true });
@@ -244,7 +253,7 @@ test("prune keeps a file that the user added to a node's folder during the run, 
     writeFileSync(join(folder, "plan.lock.json"), JSON.stringify(lock));
     writeFileSync(join(folder, ".files.json"), JSON.stringify(filesIn(folder)));
   }
-  await nomosRun(t, ["prune", "--keep", "0"], { cwd });
+  await ask(["prune", "--keep", "0"], { cwd });
   assert.deepEqual([filesIn(added).toSorted(), filesIn(edited)], [mine, ["sources/a.scenario.ts"]]);
 });
 

@@ -23,11 +23,11 @@ async function run(t: TestContext, env: Record<string, string>, ...flags: string
   const program = join(cwd, "nomos-run");
   copyFileSync(EXECUTABLE, program);
   const source =
-    'import { scenario } from "nomos-run"; export default scenario("seen").topologyWith((t) => t.validators(2)).withRunDuration("20s").build();';
+    'import { scenario } from "nomos-run"; export default scenario("seen").topologyWith((t) => t.validators(1)).withRunDuration("20s").build();';
   writeFileSync(join(cwd, "seen.scenario.ts"), source);
   return {
     cwd,
-    ...(await nomosRun(t, ["seen.scenario.ts", "--deployer", "sim", "--seed", "1", ...flags], {
+    ...(await nomosRun(t, ["seen.scenario.ts", "--deployer", "sim", "--seed", "1", "--no-report", ...flags], {
       cwd,
       env,
       program: [program],

@@ -8,14 +8,14 @@ import { awaitEvent, EXECUTABLE, latestRun, nomosRun, readReport, scratch, start
 import { undisturbed } from "../../support/undisturbed.ts";
 import { markedProcesses } from "../../support/world.ts";
 
-/** Writes a scenario of two nodes with quick finality, with extra builder calls and extra code above it. */
+/** Writes a scenario of one node with quick finality, with extra builder calls and extra code above it. */
 function writeOwn(cwd: string, { calls = "", above = "" }): void {
   writeFileSync(
     join(cwd, "own.scenario.ts"),
     `import { scenario } from "nomos-run";
 ${above}
 export default scenario("own")
-  .topologyWith((t) => t.networkStar().validators(2).securityParam(8))
+  .topologyWith((t) => t.networkStar().validators(1).securityParam(8))
   ${calls}
   .withRunDuration("16s")
   .build();

@@ -20,6 +20,7 @@ import test, { describe, type TestContext } from "node:test";
 import { assertPlanned, testLoading, writeFiles } from "../../support/loading-cases.ts";
 import { FEATURES, IMPORT, planNamed } from "../../support/loading-table.ts";
 import { EXECUTABLE, scratch } from "../../support/program.ts";
+import { variants } from "../../support/repeats.ts";
 
 const asRoot = process.getuid?.() === 0;
 const ROOT_ONLY = { skip: asRoot ? false : "needs root to mount file systems and change the user" };
@@ -185,7 +186,7 @@ describe("on file systems that forbid running programs", ROOT_ONLY, () => {
   });
 });
 
-for (const count of [2, 20]) {
+for (const count of variants({ usual: [5], thorough: [2, 20] })) {
   test(`starts ${count} times concurrently with an empty cache`, async (t) => {
     const folder = scratch(t);
     writeFiles(folder, { "a.scenario.ts": UNPACKING });

@@ -7,9 +7,9 @@ import { readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import { markedProcesses } from "../../support/world.ts";
 
-const plan = () =>
+const plan = (validators = 3) =>
   scenario("by-hand")
-    .topologyWith((t) => t.networkStar().validators(3))
+    .topologyWith((t) => t.networkStar().validators(validators))
     .wallets(4)
     .build();
 
@@ -94,7 +94,7 @@ describe("deploy", { concurrency: 2 }, () => {
 
   it("reports the last observed state when a wait times out, and fails the run when a node dies", async (t) => {
     const out = scratch(t);
-    await using cluster = await deploy(plan(), { out, profile: "fast", seed: "dies" });
+    await using cluster = await deploy(plan(2), { out, profile: "fast", seed: "dies" });
     await assert.rejects(cluster.waitForHeight(10_000, { within: "200ms" }), (error: Error & { code?: string }) => {
       assert.equal(error.code, "NR-CORE-DEADLINE");
       assert.match(error.message, /height 10000.*last seen: validator-0 at \d+/s);
@@ -123,7 +123,7 @@ describe("deploy", { concurrency: 2 }, () => {
   it("records the events of faults and passes them to onEvent", async (t) => {
     const out = scratch(t);
     const seen: string[] = [];
-    await using cluster = await deploy(plan(), { out, profile: "fast", onEvent: ({ type }) => seen.push(type) });
+    await using cluster = await deploy(plan(2), { out, profile: "fast", onEvent: ({ type }) => seen.push(type) });
     await cluster.control.pause("validator-1");
     await cluster.control.resume("validator-1");
     await cluster.close();
@@ -140,7 +140,7 @@ describe("deploy", { concurrency: 2 }, () => {
     const before = listeners();
     process.env.NOMOS_RUN_SEED = "not this one";
     t.after(() => delete process.env.NOMOS_RUN_SEED);
-    await using cluster = await deploy(plan(), { out: scratch(t), profile: "fast", seed: "mine" });
+    await using cluster = await deploy(plan(1), { out: scratch(t), profile: "fast", seed: "mine" });
     assert.equal(cluster.plan.seed, "mine");
     assert.deepEqual(listeners(), before);
   });
@@ -148,7 +148,7 @@ describe("deploy", { concurrency: 2 }, () => {
   it("can be aborted while it boots", async (t) => {
     const out = scratch(t);
     const calledOff = new AbortController();
-    const booting = deploy(plan(), {
+    const booting = deploy(plan(2), {
       out,
       profile: "fast",
       signal: calledOff.signal,

@@ -9,6 +9,7 @@ import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { deploy, run, scenario } from "../../../lib/index.ts";
 import { readReport, scratch } from "../../support/program.ts";
+import { variants } from "../../support/repeats.ts";
 import { markedProcesses } from "../../support/world.ts";
 
 const INDEX = join(import.meta.dirname, "../../../lib/index.ts");
@@ -38,10 +39,10 @@ console.log(cluster.runId);
 process.stdin.once("data", () => process.exit(7)).resume();
 `,
   );
-  for (const end of ["SIGKILL", "SIGINT", "exit"] as const) {
+  for (const end of variants<"SIGKILL" | "SIGINT" | "exit">({ usual: ["SIGKILL", "exit"], thorough: ["SIGINT"] })) {
     const child = spawn(process.execPath, ["--disable-warning=ExperimentalWarning", program], {
       cwd,
-      env: {},
+      env: { NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE },
       stdio: ["pipe", "pipe", "inherit"],
     });
     t.after(() => child.kill("SIGKILL"));

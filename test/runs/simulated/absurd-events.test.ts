@@ -13,6 +13,7 @@ import { runData } from "../../../lib/report/page/run-data.ts";
 import { evidenceOf, recheck } from "../../../lib/runner/recheck.ts";
 import { unfinished } from "../../../lib/runner/unfinished.ts";
 import { ends, HUGE, rounds } from "../../support/absurd.ts";
+import { repeats } from "../../support/repeats.ts";
 import {
   corrupt,
   divided,
@@ -108,7 +109,7 @@ for (const [name, record] of Object.entries({
 })) {
   test(`the run ${name} is judged and reported with absurd numbers`, async () => {
     const run = await record();
-    for (const [what, random] of rounds(name, 10)) {
+    for (const [what, random] of rounds(name, repeats({ usual: 4, thorough: 10 }))) {
       const fields = random.pick([/height/i, /slot/i, /^(?!height|slot)/, /./]);
       const [share, by] = [random.pick([0.01, 0.3, 1]), random.pick(HUGE)];
       const from = random.pick([0, random.int(0, run.events.length)]);

@@ -22,9 +22,12 @@ const miscounting = () =>
 
 for (const tested of LEDGER_CASES) {
   test(`only the ledger catches ${tested.name}`, async () => {
-    const { report } = await simulate(selftestPlan(tested), { seed: "ledger" });
+    const run = await simulate(selftestPlan(tested), { seed: "ledger" });
+    const { report } = run;
     const failed = report.expectations.filter(({ outcome }) => outcome === "failed").map(({ kind }) => kind);
     assert.deepEqual(failed, ["ledger"], report.why);
+    const { summary, findings } = ledgerOf(run);
+    for (const name of tested.caught?.names ?? []) assert.match([summary, ...findings].join("\n"), name);
   });
 }
 

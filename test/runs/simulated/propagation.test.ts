@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { type ScenarioBuilder, scenario } from "../../../lib/scenario/builder/scenario.ts";
+import { variants } from "../../support/repeats.ts";
 import { simulate } from "../../support/simulate.ts";
 
 /** Returns five nodes with the slots and ties of real ones. */
@@ -16,7 +17,7 @@ async function judged(written: ScenarioBuilder, kind: string) {
   return { ...found, verdict: report.verdict, why: report.why };
 }
 
-for (const f of [0.5, 0.9]) {
+for (const f of variants({ usual: [0.9], thorough: [0.5] })) {
   test(`with first-seen ties and f ${f}, healthy nodes lose blocks but pass propagation and fair-share`, async () => {
     const { verdict, why, figures } = await judged(network(f).expectFairShare().withRunDuration("8m"), "propagation");
     assert.equal(verdict, "passed", why);

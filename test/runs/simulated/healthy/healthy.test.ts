@@ -5,7 +5,8 @@ import { repeats } from "../../../support/repeats.ts";
 import { caughtOf, HALF_SPEED, healthySeries, STALLED } from "./series.ts";
 
 test("healthy networks of all sizes pass, and make as many blocks as forecast (slow)", async () => {
-  const wanted = repeats({ few: 12, usual: 40 });
+  // Twelve runs try each number of validators with each number of wallets.
+  const wanted = repeats({ usual: 12, thorough: 40 });
   const { runs, alarms, blocks, expected, sigma } = await healthySeries(wanted, "healthy");
   assert.equal(runs, wanted);
   assert.deepEqual(alarms, []);
@@ -13,13 +14,13 @@ test("healthy networks of all sizes pass, and make as many blocks as forecast (s
 });
 
 test("the liveness check detects a chain at half speed as often as its stated power predicts (slow)", async () => {
-  const runs = repeats({ few: 4, usual: 10 });
+  const runs = repeats({ usual: 4, thorough: 10 });
   const { caught, power } = await caughtOf(runs, "half", HALF_SPEED);
   assert.ok(power >= 0.95, `stated power ${power}`);
   assert.ok(binomialAtMost(runs, power, caught) > 1e-3, `${caught} of ${runs} caught at a power of ${power}`);
 });
 
 test("the liveness check always detects a stalled chain", async () => {
-  const runs = repeats({ few: 1, usual: 5 });
+  const runs = repeats({ few: 1, usual: 2, thorough: 5 });
   assert.equal((await caughtOf(runs, "stalled", STALLED)).caught, runs);
 });

@@ -7,7 +7,7 @@ import { repeats } from "../../../support/repeats.ts";
 import { importScenario } from "../../../support/scenario-file.ts";
 import { simulate } from "../../../support/simulate.ts";
 
-const SEEDS = repeats({ few: 2, usual: 10, thorough: 50 });
+const SEEDS = repeats({ usual: 2, thorough: 50 });
 /** These need Blend, fees, arguments or routes that only real nodes have. */
 const REAL_ONLY: readonly string[] = [
   "blend-edge-nodes",

@@ -6,8 +6,10 @@ import { loadCommand } from "../../../../lib/cli/command.ts";
 import { COMMANDS } from "../../../../lib/cli/commands.ts";
 import { readArguments } from "../../../../lib/cli/read-arguments.ts";
 import { CodedError } from "../../../../lib/core/errors.ts";
+import type { Plan } from "../../../../lib/model/plan.ts";
 import { ask } from "../../../support/ask.ts";
 import { nomosRun, readReport, scratch } from "../../../support/program.ts";
+import { repeats } from "../../../support/repeats.ts";
 import { typeCheck } from "../../../support/type-check.ts";
 import { commandLines, examplesOf, fragments, modules, taskPages, wholeScenarios } from "../extract.ts";
 
@@ -57,12 +59,15 @@ test("complete scenarios in README and docs can be planned, and simulated where 
       writeFileSync(join(cwd, "shown.scenario.ts"), text);
       const plan = await ask(["plan", "shown.scenario.ts", "--json", "--seed", "docs"], { cwd });
       assert.equal(plan.code, 0, plan.stderr);
-      const { digest } = JSON.parse(plan.stdout) as { digest: string };
+      const { digest, plan: planned } = JSON.parse(plan.stdout) as { digest: string; plan: Plan };
       // Several pages show one scenario, and a user's own programs can't be simulated.
       if (seen.has(digest) || /withNodeKind|\.service\(/.test(text)) return;
       seen.add(digest);
       if (examples.some(({ file }) => file?.at === at)) return;
-      const run = await nomosRun(t, ["shown.scenario.ts", "--deployer", "sim", "--seed", "docs"], { cwd });
+      // With the public network's k, a run waits nine virtual hours for finality.
+      const { k } = planned.consensus;
+      const sets = k < 1_000 ? [] : ["--set", `consensus.k=${repeats({ usual: 10, thorough: k })}`];
+      const run = await nomosRun(t, ["shown.scenario.ts", "--deployer", "sim", "--seed", "docs", ...sets], { cwd });
       assert.equal(run.code, 0, run.stdout + run.stderr);
       assert.equal(readReport(join(cwd, ".nomos-run/latest")).verdict, "passed");
     });

@@ -92,7 +92,7 @@ test("the builder accepts or refuses random arguments without crashing", () => {
         accepted += 1;
       });
     }),
-    { numRuns: repeats({ few: 100, usual: 150, thorough: 400 }), seed: 7 },
+    { numRuns: repeats({ usual: 100, thorough: 400 }), seed: 7 },
   );
   assert.ok(accepted > 0, "nothing was accepted");
 });
@@ -159,6 +159,6 @@ test("random --set flags are accepted or refused without a crash (slow)", () => 
         resolvesOrRefuses(() => resolve(chaos, { drawnSeed: "7", sets }, registry));
       },
     ),
-    { numRuns: repeats({ few: 50, usual: 150, thorough: 500 }), seed: 7 },
+    { numRuns: repeats({ usual: 50, thorough: 500 }), seed: 7 },
   );
 });

@@ -70,9 +70,6 @@ const CALLS: Record<string, readonly (readonly [method: string, ...args: unknown
     ["expectLog", { must: /a/, nodes: ["validator-0"] }],
     ["sometimes", "a", { fork: 2 }],
     ["sometimes", "a", judge],
-    ...[...BUILT_IN_EXPECTATIONS].flatMap(([name, { options }]) =>
-      Object.keys(options.entries).map((key) => ["expect", name, { [key]: [1] }] as const),
-    ),
     ["expect", "convergence", { within: "10s" }],
     ["without", "agreement"],
     ["program", "old", { patch: { logLevel: "WARN" }, nodes: ["validator-1"] }],
@@ -213,6 +210,21 @@ for (const [builder, withBuilder] of Object.entries(BUILDERS)) {
     assert.deepEqual(crashes, []);
   });
 }
+
+test("no built-in expectation crashes on options of the wrong type", () => {
+  const crashes = [...BUILT_IN_EXPECTATIONS].flatMap(([name, { options }]) => {
+    const lists = Object.keys(options.entries).map((key) => ({ [key]: [1] }));
+    const odd = lists.length === 0 ? [] : [...ODD, ...lists.flatMap((list) => [list, ...variantsOf(list)])];
+    return odd.filter(isTried).flatMap((given) =>
+      crashOf("expect", [name, given], () => {
+        const written = base("odd");
+        Reflect.apply(Reflect.get(written, "expect"), written, [name, given]);
+        return written;
+      }),
+    );
+  });
+  assert.deepEqual(crashes, []);
+});
 
 test("a workload whose expectations() returns something other than a list doesn't crash the builder", () => {
   const workload = (list: unknown) => ({ name: "a", start: async () => {}, expectations: () => list as never });

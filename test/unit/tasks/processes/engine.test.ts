@@ -15,7 +15,9 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
+import { ask } from "../../../support/ask.ts";
 import { scratch } from "../../../support/program.ts";
+import { variants } from "../../../support/repeats.ts";
 import { contents, runProgram, startProgram, until } from "./support/program.ts";
 
 const TASKS = `import { task } from "nomos-run";
@@ -168,6 +170,7 @@ test("runs tasks after their dependencies, and replaces an output folder by swit
 
 test("checks names, dependencies and tools before it starts any task", async (t) => {
   const { cwd, run } = prepare(t);
+  const env = { HOME: cwd, PATH: process.env.PATH ?? "" };
   for (const [args, code, text] of [
     [["a"], 64, "NR-TASK-CYCLE: task a needs b needs c needs a"],
     [["needy"], 64, "NR-TASK-UNKNOWN: task needy needs trea, but there is no task trea\n  Did you mean tree?"],
@@ -179,7 +182,7 @@ test("checks names, dependencies and tools before it starts any task", async (t)
     [["shout", "mark=1", "mark=2"], 64, "NR-CLI-ARGUMENT: mark is given twice"],
     [["once", "--file", "none.ts"], 64, "NR-HOST-SCENARIO-FILE: there is no file none.ts"],
   ] as const) {
-    const ended = await run(...args);
+    const ended = await ask(["task", ...args], { cwd, env });
     assert.ok(ended.stderr.startsWith(`error ${text}`), ended.stderr);
     assert.equal(ended.code, code, args.join(" "));
     assert.equal(ended.stdout, "");
@@ -286,7 +289,7 @@ test("a killed task never leaves a mix of old and new files, and recovers on the
     }
   };
   await ok("tree");
-  for (let round = 0; round < 12; round++) {
+  for (const round of variants({ usual: [2, 6, 9, 11], thorough: [0, 1, 3, 4, 5, 7, 8, 10] })) {
     const before = outputs();
     const text = `round ${round}\n`;
     writeFileSync(join(cwd, "text"), text);

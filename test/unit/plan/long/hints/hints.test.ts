@@ -106,7 +106,7 @@ test("following the hints of a refusal leads to an accepted plan, and never back
     }
     if (seen.length > 0) refused++;
   });
-  const numRuns = repeats({ few: 40, usual: 100, thorough: 200 });
+  const numRuns = repeats({ usual: 40, thorough: 200 });
   fc.assert(property, { seed: 23, numRuns, includeErrorInReport: true });
   assert.ok(refused > 0.35 * numRuns, `only ${refused} plans were refused`);
 });

@@ -10,7 +10,7 @@ import { createNetwork, createWorld, heal, partition, slotTime } from "../suppor
 for (const { title, world: options, chaos, seeds } of CHAOS_SERIES) {
   test(`${title}: nodes agree, conserve value and converge despite chaos`, () => {
     const world = createWorld(options);
-    const runs = repeats({ few: 1, usual: seeds });
+    const runs = repeats({ few: 1, usual: Math.ceil(seeds / 3), thorough: seeds });
     for (let i = 0; i < runs; i++) assertHolds(runChaos(world, { ...chaos, seed: `agreement-${i}` }));
   });
 }
