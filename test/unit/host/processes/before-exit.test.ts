@@ -6,7 +6,6 @@ import test from "node:test";
 const PROGRAM = `
 import { finishCompiling } from "${import.meta.resolve("../../../../lib/host/runtime/before-exit.ts")}";
 import { keepHeapLean } from "${import.meta.resolve("../../../../lib/host/runtime/lean-heap.ts")}";
-import { variants } from "../../../support/repeats.ts";
 keepHeapLean();
 const hot = Array.from({ length: 60 }, (_, i) => new Function("x", "o", "x = (x * 3 + o.a) | 0;".repeat(300) + "return x + " + i));
 for (let round = 0; round < 620; round++) for (const call of hot) call(round, { a: 1 });
@@ -16,7 +15,7 @@ process.exit(7);
 `;
 
 test("the process exits even if the heap is full while V8 is compiling", () => {
-  for (const size of variants({ usual: [1, 4, 7, 10, 12], thorough: [2, 3, 5, 6, 8, 9, 11] })) {
+  for (let size = 1; size <= 12; size++) {
     const args = ["--input-type=module", "-e", PROGRAM, String(size)];
     assert.equal(spawnSync(process.execPath, args, { timeout: 60_000, killSignal: "SIGKILL" }).status, 7);
   }
