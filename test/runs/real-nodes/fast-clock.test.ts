@@ -13,10 +13,10 @@ import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start
 const FAST = ["run", "a.scenario.ts", "--clock", "fast"];
 const ONE_NODE = `.topologyWith((t) => t.validators(1).activeSlotCoeff(0.9).securityParam(4))
   .chainWith({ epoch: { stakeStabilization: 99, nonceBuffer: 99, nonceStabilization: 99 } })`;
-/** The empty task makes the search skip its first check of the build. */
-const SEARCHED = `${ONE_NODE}.withRunDuration("3s").exploreWith({ nodes: 1, faultCount: 0 })
+/** The empty task makes the search skip its first check of the build. Without agreement, no run awaits finality. */
+const SEARCHED = `${ONE_NODE}.withRunDuration("3s").without("agreement").exploreWith({ nodes: 1, faultCount: 0 })
   .setup(task("nothing", { description: "does nothing", run: async () => {} }))`;
-const EXPLORE = ["explore", "a.scenario.ts", "--seed", "1", "--trials", "1", "--json"];
+const EXPLORE = ["explore", "a.scenario.ts", "--seed", "1", "--trials", "1", "--jobs", "1", "--json"];
 const skip = !builtFile(`clock-keeper-linux-${process.arch}`) && "needs Linux and a C compiler";
 
 function project(t: TestContext, calls: string): string {
@@ -123,7 +123,7 @@ describe("runs on the fast clock", { skip, concurrency: 2 }, () => {
     const cwd = project(
       t,
       `.topologyWith((t) => t.validators(1).slotDuration("250ms").securityParam(4)).withRunDuration("1s")
-      .exploreWith({ nodes: 1, faultCount: 0 }).withExpectation({ name: "clock", judge: ${judge} })`,
+      .without("agreement").exploreWith({ nodes: 1, faultCount: 0 }).withExpectation({ name: "clock", judge: ${judge} })`,
     );
     const { code, stdout, stderr } = await nomosRun(t, [...EXPLORE, "--backend", "local", "--clock", "fast"], { cwd });
     assert.equal(code, 1, stdout + stderr);
