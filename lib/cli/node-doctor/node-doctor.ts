@@ -59,14 +59,19 @@ export async function examineNode(
   try {
     const runId = newRunId(wallNow());
     if (!("refusal" in program)) void report();
-    const { assumptions, exchanges } =
+    const { assumptions, exchanges, used } =
       "refusal" in program
-        ? refusedTrial(program.refusal)
-        : await onSomeClock(clock, (name) => onSite(program, runId, interrupts.first, check, name), notes.info);
-    const result = { v: 1, build: BUILD, version: fullVersion, treatedAs, assumptions };
+        ? { ...refusedTrial(program.refusal), used: undefined }
+        : await onSomeClock(
+            clock,
+            async (name) => ({ ...(await onSite(program, runId, interrupts.first, check, name)), used: name }),
+            notes.info,
+          );
+    const result = { v: 1, build: BUILD, version: fullVersion, treatedAs, clock: used, assumptions };
     const file = join(out, `doctor-${runId}.json`);
     await writeFileAtomically(file, `${JSON.stringify({ ...result, exchanges }, null, 2)}\n`);
-    const title = treatedAs ? `${version}, an untried version that takes the files of ${treatedAs}` : version;
+    const build = treatedAs ? `${version}, an untried version that takes the files of ${treatedAs}` : version;
+    const title = used === "fast" ? `${build}, on the fast clock` : build;
     world.output.write(
       asJson ? `${JSON.stringify({ ...result, file }, null, 2)}\n` : text(title, assumptions, file, world.output),
     );

@@ -7,12 +7,14 @@ import { walletKeys } from "../../../lib/nodes/logos/transactions/wallets.ts";
 import { doctor, replay } from "../../support/doctor.ts";
 import { REAL_NODE } from "../../support/logos-node.ts";
 import { scratch } from "../../support/program.ts";
+import { STEADY_CLOCK } from "./steady-clock.ts";
 
 describe("doctor --node-bin", { concurrency: 3 }, () => {
   it("a node whose wallet is late at times meets all assumptions, and the saved trial has no secret", async (t) => {
     const env = { STAND_IN_VERSION: "0.4.0-rc.2", STAND_IN_CHANGE: "late-wallet" };
     const { code, differing, saved } = await doctor(t, env, REAL_NODE);
     assert.deepEqual([code, differing, replay(saved)], [0, [], []]);
+    assert.equal(JSON.parse(saved).clock, STEADY_CLOCK.at(-1) ?? "real");
     for (const { secret } of walletKeys(PLAN)) assert.ok(!saved.includes(secret));
   });
 
