@@ -9,7 +9,7 @@ export async function bundleStandIns(): Promise<void> {
   // esbuild doesn't touch a file that is unchanged, which would then stay older than its sources.
   rmSync(FOLDER, { recursive: true, force: true });
   await build({
-    entryPoints: ["main", "nomos/main", "nomos/circuits"].map((name) => `test/stand-in/${name}.ts`),
+    entryPoints: ["main", "genesis-tool", "nomos/main", "nomos/circuits"].map((name) => `test/stand-in/${name}.ts`),
     outdir: FOLDER,
     outExtension: { ".js": ".mjs" },
     bundle: true,

@@ -6,7 +6,7 @@ import { zkPublicKey } from "../stand-in/crypto/keys.ts";
 import { STAND_IN } from "./logos-node.ts";
 import { scratch } from "./program.ts";
 
-const TOOL = resolve(import.meta.dirname, "../stand-in/genesis-tool.ts");
+const STAND_INS = dirname(STAND_IN);
 const RECORDED = resolve(import.meta.dirname, "../unit/nodes/logos/recorded/deployment.yaml");
 
 interface Changes {
@@ -32,7 +32,12 @@ case "$1" in
   *) exec ${STAND_IN} "$@";;
 esac
 `,
-    "target/debug/logos-blockchain-tools-genesis": `#!/bin/sh\nSTAND_IN_FAUCET_FLAG=${faucet} exec ${process.execPath} ${TOOL} "$@"\n`,
+    "target/debug/logos-blockchain-tools-genesis": `#!/bin/sh
+export STAND_IN_FAUCET_FLAG=${faucet}
+stand_ins=${STAND_INS}
+. "$stand_ins/start.sh"
+start genesis-tool "$@"
+`,
     [`${inputs}/deployment-template.yaml`]: readFileSync(RECORDED, "utf8"),
     [`${inputs}/inscribe.yaml`]: parameters,
     [`${inputs}/stakeholders.yaml`]: "[]",

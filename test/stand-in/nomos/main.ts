@@ -68,6 +68,7 @@ async function learnFrom(peer: string): Promise<void> {
     for (const [id, data] of held) blobs.data.set(id, data);
     up.add(peer);
     for (const block of path.reverse()) if (!chain.blocks.has(block.id)) chain.add(block);
+    if (pending.length === 0) return;
     const included = new Set(chain.path().flatMap(({ txs }) => txs.map(hashOf)));
     for (const tx of pending) if (!included.has(hashOf(tx))) chain.mempool.set(hashOf(tx), tx);
   } catch {
@@ -88,7 +89,7 @@ const slotMs = 1_000 * config.deployment.time.slot_duration.secs;
 const turn = [swarm.host, ...peers].sort().indexOf(swarm.host);
 /** As with three real nodes, about one slot in eight stays empty. */
 const EMPTY = 8;
-for (let last = 0; ; await sleep(100)) {
+for (let last = 0; ; await sleep(slotMs / 8)) {
   await Promise.all(peers.map(learnFrom));
   const slot = Math.floor((Date.now() - start) / slotMs);
   if (slot <= last) continue;
