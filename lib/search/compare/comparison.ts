@@ -70,6 +70,8 @@ export class Comparison {
   together: Together | null = null;
   /** True if `--until-failure` has ended the search. */
   hasEnded = false;
+  /** The number of trials that a failure has ended early. */
+  cutTrials = 0;
   readonly queue: Queue;
   readonly #options: Options;
   readonly #accept: readonly string[];
@@ -283,7 +285,8 @@ export class Comparison {
     if (!trial.run) return;
     const scenario = this.#scenarios.alone({ type: "document", document: trial.run.document }, number);
     const sighting = { scenario, first: trial, seconds };
-    if (this.#sample.length < MAX_SAMPLED && wasJudged(trial) && !hasEndedEarly(trial)) {
+    if (hasEndedEarly(trial)) this.cutTrials++;
+    else if (this.#sample.length < MAX_SAMPLED && wasJudged(trial)) {
       this.#sample.push(sighting);
       this.queue.spawn(this.#measure("difference", scenario, "old", times(1)));
     }

@@ -14,6 +14,8 @@ import { WAYS, type Way } from "./together.ts";
 
 /** The reason for an inconclusive run is cut to this length, because it can name many checks. */
 const REASON_CHARACTERS = 200;
+/** A search needs a few crashes to learn what causes them, and avoids that afterwards. */
+const LEAST_CUT_TRIALS = 3;
 
 interface Surroundings {
   readonly against: string;
@@ -26,7 +28,7 @@ interface Surroundings {
 }
 
 export function outcomeOf(comparison: Comparison, search: ExploreResult, given: Surroundings): Outcome {
-  const { suspects, together, identities, queue } = comparison;
+  const { suspects, together, identities, queue, cutTrials } = comparison;
   const { against, accept, assumptions, shown } = given;
   const ways = WAYS.map((name) => ({ name, result: together?.resultOf(name) }));
   const isDoubted = (way: Way) =>
@@ -86,6 +88,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
       ...(comparison.hasEnded ? ["--until-failure ended the search early"] : []),
       ...(search.trials === 0 && search.verdict !== "passed" ? ["no trial ended in time"] : []),
       ...(2 * decided < search.trials ? ["most trials couldn't be judged"] : []),
+      ...(cutTrials >= LEAST_CUT_TRIALS && 2 * cutTrials > search.trials ? ["failures cut most trials short"] : []),
       ...(["new", "old", "mixed"] as const)
         .filter(mostlyFails)
         .map((side) => `most runs of ${side === "mixed" ? "both builds together" : `the ${side} build`} had an error`),

@@ -146,6 +146,15 @@ test("a bug that both builds have doesn't fail the comparison, and isn't shrunk"
   }
 });
 
+test("a comparison is inconclusive if a crash of both builds cuts most trials short", async (t) => {
+  const crashing = buggy("panic-in-task");
+  const { verdict, why } = await comparing(t)({ ...crashing, ...HARMLESS }, crashing, { ...SECOND_SHARD, trials: 6 });
+  assert.deepEqual(
+    [verdict, why],
+    ["inconclusive", "nothing new so far, but failures cut most trials short; 1 in both"],
+  );
+});
+
 test("the cached results of an old build are used only for that same build, variables and settings", async (t) => {
   const compare = comparing(t);
   const { search } = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
