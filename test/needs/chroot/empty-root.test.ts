@@ -73,7 +73,14 @@ export default scenario("enum").topologyWith((t) => t.networkStar().validators(C
       t,
       () => {
         copyFileSync(scenario("smoke"), join(root, "smoke.scenario.ts"));
-        const { status, stdout, stderr } = nomosRun("run", "smoke.scenario.ts", "--profile", "fast");
+        const { status, stdout, stderr } = nomosRun(
+          "run",
+          "smoke.scenario.ts",
+          "--profile",
+          "fast",
+          "--duration",
+          "2s",
+        );
         assert.equal(status, 0, `${stdout}${stderr}`);
         assert.match(stdout, /^PASSED/m);
         const report = readReport(latestRun(root));

@@ -5,6 +5,7 @@ import test from "node:test";
 import { promisify } from "node:util";
 import { createComposeDeployer } from "../../../lib/deployers/compose/compose.ts";
 import type { Cluster } from "../../../lib/model/backend/cluster.ts";
+import type { Plan } from "../../../lib/model/plan.ts";
 import type { RunContext } from "../../../lib/model/run-context.ts";
 import { bandwidth } from "../../../lib/workloads/faults/kinds/bandwidth.ts";
 import { LinkFaults } from "../../../lib/workloads/faults/run/links.ts";
@@ -45,15 +46,19 @@ connect();
 setTimeout(end, 20_000);
 `;
 
-const planned = standInPlan(3);
-const names = planned.topology.nodes.map(({ name }) => name);
-const plan = {
-  ...planned,
-  topology: {
-    ...planned.topology,
-    nodes: planned.topology.nodes.map((node) => ({ ...node, neighbours: names.filter((name) => name !== node.name) })),
-  },
-};
+/** Returns a plan in which each node is a neighbour of all others. */
+function fullMesh(count: number): Plan {
+  const planned = standInPlan(count);
+  const all = planned.topology.nodes.map(({ name }) => name);
+  const nodes = planned.topology.nodes.map((node) => ({
+    ...node,
+    neighbours: all.filter((name) => name !== node.name),
+  }));
+  return { ...planned, topology: { ...planned.topology, nodes } };
+}
+
+const plan = fullMesh(3);
+const names = plan.topology.nodes.map(({ name }) => name);
 
 /** Measures the rate at which a node receives from another one, inside its own container. */
 async function received(cluster: Cluster, to: string, from: string): Promise<number> {
@@ -116,7 +121,7 @@ test("limits a node's bandwidth to its peers, also after a restart", async (t) =
 });
 
 test("a bandwidth limit still applies after the node is wiped", async () => {
-  await using world = await startOn(createComposeDeployer({ env: {}, openTransport }), plan);
+  await using world = await startOn(createComposeDeployer({ env: {}, openTransport }), fullMesh(2));
   const { cluster } = world;
   const [a = "", b = ""] = names;
   const clear = { delayMs: 0, jitterMs: 0, loss: 0 };

@@ -3,9 +3,10 @@ import { once } from "node:events";
 import { request } from "node:http";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import type { TestContext } from "node:test";
+import { after, type TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { must } from "../../../lib/core/errors.ts";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { reserveNetworks } from "../../../lib/deployers/compose/reserve.ts";
 import { engineAddress } from "../../../lib/host/docker/engine/address.ts";
@@ -14,6 +15,7 @@ import { type BuiltImage, buildImage } from "../../../lib/host/docker/images/ima
 import { rootFilesOf } from "../../../lib/host/docker/images/root-files.ts";
 import { Filters } from "../../../lib/host/docker/packet-filter/packet-filter.ts";
 import { toolsImage } from "../../../lib/host/docker/packet-filter/tools-image.ts";
+import { NO_FAULTS } from "../../../lib/host/docker/packet-filter/traffic.ts";
 import { RUN_LABEL } from "../../../lib/host/docker/runs/labels.ts";
 import { sweepEngine } from "../../../lib/host/docker/runs/sweep.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
@@ -121,7 +123,7 @@ export interface PeerNetwork {
  * @param imageOf builds the tools' image
  */
 export async function startPeers(
-  t: TestContext,
+  t: { after(end: () => Promise<unknown>): void },
   names: readonly string[],
   imageOf: (engine: Engine) => Promise<BuiltImage> = (engine) => toolsImage(engine, { clock: systemClock }),
 ): Promise<PeerNetwork> {
@@ -152,13 +154,38 @@ export async function startPeers(
       return peer;
     }),
   );
+  return withFilters({ engine, runId, image: tools, network, peers });
+}
+
+/**
+ * Returns a function that lends peers to a test, without filter rules. The peers start when the first test needs them
+ * and end after the file's last test, so their counts include earlier tests. Call it outside of any test.
+ */
+export function sharedPeers(
+  names: readonly string[],
+): (t: TestContext, wanted: readonly string[]) => Promise<PeerNetwork> {
+  const ends: (() => Promise<unknown>)[] = [];
+  after(() => Promise.all(ends.map((end) => end())));
+  let started: Promise<PeerNetwork> | undefined;
+  return async (t, wanted) => {
+    started ??= startPeers({ after: (end) => void ends.push(end) }, names);
+    const all = await started;
+    const peers = wanted.map((name) => must(all.peers[names.indexOf(name)], `the peer ${name}`));
+    const network = withFilters({ ...all, peers });
+    t.after(() => Promise.all(peers.map(({ container }) => network.filters.apply(container, NO_FAULTS))));
+    return network;
+  };
+}
+
+function withFilters(started: Omit<PeerNetwork, "filters" | "inventory">): PeerNetwork {
+  const { engine, runId, image, network } = started;
   const inventory: { item: InventoryItem; gone(): Promise<boolean> }[] = [];
   const recorder = {
     add: (item: InventoryItem, gone: () => Promise<boolean>) => void inventory.push({ item, gone }),
     removedByOthers: () => undefined,
   };
-  const filters = new Filters(engine, { runId, image: tools, network, clock: systemClock, inventory: recorder });
-  return { engine, runId, image: tools, network, peers, filters, inventory };
+  const filters = new Filters(engine, { runId, image, network, clock: systemClock, inventory: recorder });
+  return { ...started, filters, inventory };
 }
 
 /** Lists a run's tools containers that still exist. */

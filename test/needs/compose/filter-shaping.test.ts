@@ -6,15 +6,17 @@ import { kernelCan } from "../../../lib/host/docker/packet-filter/kernel.ts";
 import { TOOLS_ENVIRONMENT, toolsFiles } from "../../../lib/host/docker/packet-filter/tools-image.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { takesLessThan, timed } from "../../support/takes-less-than.ts";
-import { docker, type Peer, startPeers, toolsLeft } from "./filter-network.ts";
+import { docker, type Peer, sharedPeers, startPeers, toolsLeft } from "./filter-network.ts";
 
 const peer = ({ address }: Peer) => ({ to: address, cut: false, delayMs: 0, jitterMs: 0 });
 const KB = 1_000;
 /** Time limit for 400 kB without a bandwidth limit. A machine with a third of its processor time needed 1.6 s. */
 const FAST_MS = 4_500;
 
+const borrow = sharedPeers(["a", "b", "c"]);
+
 test("a bandwidth limit for one peer doesn't affect other peers", async (t) => {
-  const network = await startPeers(t, ["a", "b", "c"]);
+  const network = await borrow(t, ["a", "b", "c"]);
   const [a, b, c] = network.peers as [Peer, Peer, Peer];
   const { filters } = network;
   const kernel = await kernelCan(network.engine, { ...network, clock: systemClock });
@@ -47,10 +49,10 @@ test("refuses a bandwidth limit that the kernel or the tools don't support", asy
   if (!("files" in own)) return t.skip("iptables or tc isn't installed");
   const files = own.files.filter(({ path }) => !path.endsWith("/tc"));
   const recipe = { name: `nomos-run-test-no-tc-${process.pid}`, files, command: ["/bin/sh"], env: TOOLS_ENVIRONMENT };
-  const network = await startPeers(t, ["a", "b"], (engine) => buildImage(engine, recipe));
+  const network = await startPeers(t, ["a"], (engine) => buildImage(engine, recipe));
   t.after(() => docker("image", "rm", network.image));
-  const [a, b] = network.peers as [Peer, Peer];
-  const outgoing = [{ ...peer(b), bandwidthKbit: 1_000 }];
+  const [a] = network.peers as [Peer];
+  const outgoing = [{ ...peer(a), bandwidthKbit: 1_000 }];
   await assert.rejects(network.filters.apply(a.container, { incoming: [], outgoing }), {
     code: "NR-DOCKER-KERNEL",
     message: /^the kernel at \S+ can't limit bandwidth: .*bandwidth: .*tc: not found/,
@@ -58,7 +60,7 @@ test("refuses a bandwidth limit that the kernel or the tools don't support", asy
 });
 
 test("delays packets, or reports that the kernel doesn't support it", async (t) => {
-  const network = await startPeers(t, ["a", "b"]);
+  const network = await borrow(t, ["a", "b"]);
   const [a, b] = network.peers as [Peer, Peer];
   const kernel = await kernelCan(network.engine, { ...network, clock: systemClock });
   const apply = () =>

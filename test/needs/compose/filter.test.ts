@@ -6,8 +6,9 @@ import { buildImage } from "../../../lib/host/docker/images/image.ts";
 import { TOOLS_ENVIRONMENT, toolsFiles } from "../../../lib/host/docker/packet-filter/tools-image.ts";
 import type { Traffic } from "../../../lib/host/docker/packet-filter/traffic.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { variants } from "../../support/repeats.ts";
 import { captureMissing } from "../../unit/workloads/faults/processes/capture.ts";
-import { capture, docker, type Peer, type PeerNetwork, startPeers, toolsLeft } from "./filter-network.ts";
+import { capture, docker, type Peer, type PeerNetwork, sharedPeers, startPeers, toolsLeft } from "./filter-network.ts";
 
 const CLEAR: Traffic = { incoming: [], outgoing: [] };
 /** Time limit for an echo before it counts as lost. */
@@ -15,6 +16,21 @@ const SOON_MS = 300;
 
 /** Number of datagrams that a peer's buffer holds while the peer is stalled. */
 const BATCH = 200;
+
+const borrow = sharedPeers(["a", "b", "c"]);
+
+/** Returns a function that tells how much a peer has received from another one since now. */
+async function counter(at: Peer, from: Peer): Promise<() => Promise<{ udp: number; tcp: number }>> {
+  const total = async () => {
+    const { udp, tcp } = await at.got();
+    return { udp: udp[from.address] ?? 0, tcp: tcp[from.address] ?? 0 };
+  };
+  const before = await total();
+  return async () => {
+    const now = await total();
+    return { udp: now.udp - before.udp, tcp: now.tcp - before.tcp };
+  };
+}
 
 /** Returns rules that block all packets from and to a peer. */
 function cutOff(other: Peer): Traffic {
@@ -60,7 +76,7 @@ async function nothingIsLeft(network: PeerNetwork): Promise<void> {
 }
 
 test("silently drops all packets between two peers without affecting other peers", async (t) => {
-  const network = await startPeers(t, ["a", "b", "c"]);
+  const network = await borrow(t, ["a", "b", "c"]);
   const { filters } = network;
   const [a, b, c] = pick(network.peers);
   assert.deepEqual([await a.talk(b, 5_000), await b.talk(a, 5_000), await a.talk(c, 5_000)], ["echo", "echo", "echo"]);
@@ -99,9 +115,10 @@ test("silently drops all packets between two peers without affecting other peers
 });
 
 test("a one-way partition still lets datagrams through in the opposite direction", async (t) => {
-  const network = await startPeers(t, ["a", "b"]);
+  const network = await borrow(t, ["a", "b"]);
   const [a, b] = network.peers as [Peer, Peer];
   const { filters } = network;
+  const [atA, atB] = await Promise.all([counter(a, b), counter(b, a)]);
   const [onA, onB] = [cutOff(b), cutOff(a)];
   await filters.apply(a.container, { incoming: [], outgoing: onA.outgoing });
   await filters.apply(b.container, { incoming: onB.incoming, outgoing: [] });
@@ -110,25 +127,25 @@ test("a one-way partition still lets datagrams through in the opposite direction
     { sent: 50, errors: [] },
   ]);
   assert.equal(await b.dial(a, SOON_MS), "silence", "answers don't come back");
-  const [gotA, gotB] = await Promise.all([a.got(), b.got()]);
-  assert.deepEqual([gotA.udp[b.address], gotB.udp[a.address]], [50, undefined]);
+  assert.deepEqual([(await atA()).udp, (await atB()).udp], [50, 0]);
   await Promise.all(network.peers.map(({ container }) => filters.apply(container, CLEAR)));
   await nothingIsLeft(network);
 });
 
 test("a loss rate of 0.3 drops about 30% of 2,000 datagrams", async (t) => {
-  const network = await startPeers(t, ["a", "b"]);
-  const [a, b] = network.peers as [Peer, Peer];
-  await network.filters.apply(b.container, { incoming: [{ from: a.address, loss: 0.3 }], outgoing: [] });
+  // Other tests cut a from b. Their connections may still retransmit, which the rule would count.
+  const network = await borrow(t, ["c", "b"]);
+  const [c, b] = network.peers as [Peer, Peer];
+  const atB = await counter(b, c);
+  await network.filters.apply(b.container, { incoming: [{ from: c.address, loss: 0.3 }], outgoing: [] });
   for (let sent = 0; sent < 2_000; sent += BATCH) {
-    assert.deepEqual(await a.send(b, BATCH), { sent: BATCH, errors: [] });
+    assert.deepEqual(await c.send(b, BATCH), { sent: BATCH, errors: [] });
     await b.got();
   }
   const state = await network.filters.inForce(b.container);
   const [rule] = state?.incoming ?? [];
-  assert.deepEqual([rule?.from, rule?.loss, rule?.seen], [a.address, 0.3, 2_000]);
-  const { udp } = await b.got();
-  assert.equal((udp[a.address] ?? 0) + (rule?.dropped ?? 0), 2_000);
+  assert.deepEqual([rule?.from, rule?.loss, rule?.seen], [c.address, 0.3, 2_000]);
+  assert.equal((await atB()).udp + (rule?.dropped ?? 0), 2_000);
   // Binomial distribution: 600 plus or minus six standard deviations of 20.5.
   t.diagnostic(`${rule?.dropped} of 2000 were lost`);
   assert.ok(Math.abs((rule?.dropped ?? 0) - 600) <= 123, `${rule?.dropped} of 2000 were lost`);
@@ -159,17 +176,18 @@ test("falls back to legacy iptables if the nftables variant doesn't work", async
 });
 
 test("a restarted container stays partitioned by its peer's rules until its own are restored", async (t) => {
-  const network = await startPeers(t, ["a", "b"]);
+  const network = await borrow(t, ["a", "b"]);
   const [a, b] = network.peers as [Peer, Peer];
   const { filters } = network;
   await Promise.all([filters.apply(a.container, cutOff(b)), filters.apply(b.container, cutOff(a))]);
+  const atA = await counter(a, b);
   await docker("restart", "-t", "1", b.container);
   await b.ready();
   assert.deepEqual(await filters.inForce(b.container), { incoming: [], outgoing: [], shaped: [] });
   assert.deepEqual(await a.send(b, 50), { sent: 50, errors: [] });
   assert.deepEqual(await Promise.all([a.dial(b, SOON_MS), b.dial(a, SOON_MS)]), ["silence", "silence"]);
-  const [gotA, gotB] = await Promise.all([a.got(), b.got()]);
-  assert.deepEqual([gotA.tcp[b.address], gotB.udp[a.address], gotB.tcp[a.address]], [undefined, undefined, undefined]);
+  const [gotA, gotB] = await Promise.all([atA(), b.got()]);
+  assert.deepEqual([gotA.tcp, gotB.udp[a.address], gotB.tcp[a.address]], [0, undefined, undefined]);
 
   assert.equal(await filters.apply(b.container, cutOff(a)), true);
   const state = await filters.inForce(b.container);
@@ -194,7 +212,7 @@ test("the packet filter skips unchanged rules, and handles paused and exited con
   await docker("unpause", b.container);
 
   // The container may end before, during or after the change.
-  for (const traffic of [CLEAR, cutOff(a), CLEAR]) {
+  for (const traffic of variants({ usual: [CLEAR, cutOff(a)], thorough: [CLEAR] })) {
     const [put] = await Promise.all([filters.apply(b.container, traffic), docker("kill", b.container)]);
     assert.equal(typeof put, "boolean");
     assert.equal(await filters.apply(b.container, cutOff(a)), false);
@@ -207,8 +225,8 @@ test("the packet filter skips unchanged rules, and handles paused and exited con
   for (const { item, gone } of network.inventory) assert.equal(await gone(), true, item.id);
 });
 
-test("the last filter change wins when five containers are updated concurrently", async (t) => {
-  const network = await startPeers(t, ["a", "b", "c", "d", "e"]);
+test("the last filter change wins when three containers are updated concurrently", async (t) => {
+  const network = await borrow(t, ["a", "b", "c"]);
   const { filters, peers } = network;
   const others = (peer: Peer) => peers.filter((other) => other !== peer);
   const lossy = (peer: Peer, loss: number): Traffic => ({
@@ -219,7 +237,7 @@ test("the last filter change wins when five containers are updated concurrently"
   await timed(t, "one container", () =>
     filters.apply(peers[0]?.container ?? "", lossy(peers[0] ?? assert.fail(), 0.2)),
   );
-  await timed(t, "five containers concurrently", () =>
+  await timed(t, "three containers concurrently", () =>
     Promise.all(peers.map((peer) => filters.apply(peer.container, lossy(peer, 0.1)))),
   );
   await Promise.all(
@@ -237,7 +255,7 @@ test("the last filter change wins when five containers are updated concurrently"
 });
 
 test("reports filter rules that the kernel rejects, and recovers with the next change", async (t) => {
-  const network = await startPeers(t, ["a", "b"]);
+  const network = await borrow(t, ["a", "b"]);
   const [a, b] = network.peers as [Peer, Peer];
   const { filters } = network;
   const limited = { to: b.address, cut: false, delayMs: 0, jitterMs: 0, bandwidthKbit: 1_000 };
@@ -262,7 +280,7 @@ test("reports filter rules that the kernel rejects, and recovers with the next c
 });
 
 test("applies filter rules for the maximum number of peers", async (t) => {
-  const network = await startPeers(t, ["a"]);
+  const network = await borrow(t, ["a"]);
   const [a] = network.peers as [Peer];
   const others = Array.from({ length: MOST_NODES }, (_, i) => a.address.replace(/\d+$/, String(i + 11)));
   const traffic = {

@@ -13,28 +13,30 @@ import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { EXECUTABLE, scratch } from "../../support/program.ts";
 import { runProgram } from "../../unit/tasks/processes/support/program.ts";
 
+/** A small program that needs libraries. */
+const BASH = "/bin/bash";
 const docker = (...args: string[]) => execFileSync("docker", args, { encoding: "utf8" });
 
 test("builds a non-root image that contains only the program and its libraries", async (t) => {
   const engine = await connectEngine(engineAddress({}), systemClock);
-  const files = await rootFilesOf({ file: process.execPath, path: "/usr/bin/node" }, systemClock);
-  const wanted = { name: `nomos-run-test-${process.pid}`, files, command: ["/usr/bin/node"] };
+  const files = await rootFilesOf({ file: BASH, path: "/usr/bin/bash" }, systemClock);
+  const wanted = { name: `nomos-run-test-${process.pid}`, files, command: ["/usr/bin/bash"] };
   const made = await buildImage(engine, wanted);
   t.after(() => docker("image", "rm", "-f", made.name));
   assert.equal(made.skipped, false);
   assert.match(made.name, /:[0-9a-f]{12}$/);
-  const script =
-    "console.log(process.getuid(), process.cwd(), process.version); require('fs').writeFileSync('/tmp/x', '')";
-  assert.equal(docker("run", "--rm", "--network=none", made.name, "-e", script), `65532 /node ${process.version}\n`);
+  const version = execFileSync(BASH, ["-c", "echo $BASH_VERSION"], { encoding: "utf8" });
+  const script = ": > /tmp/x && echo $UID $PWD $BASH_VERSION";
+  assert.equal(docker("run", "--rm", "--network=none", made.name, "-c", script), `65532 /node ${version}`);
   const again = await buildImage(engine, wanted);
   assert.deepEqual(again, { ...made, skipped: true });
 
   const container = docker("create", made.name).trim();
   t.after(() => docker("rm", container));
   const listed = execFileSync("sh", ["-c", `docker export ${container} | tar t`], { encoding: "utf8" }).split("\n");
-  const libraries = execFileSync("ldd", [process.execPath], { encoding: "utf8" }).match(/\/\S+(?= \(0x)/g) ?? [];
+  const libraries = execFileSync("ldd", [BASH], { encoding: "utf8" }).match(/\/\S+(?= \(0x)/g) ?? [];
   const own = listed.filter((path) => /^(usr|lib)/.test(path) && !path.endsWith("/"));
-  assert.deepEqual(own.toSorted(), ["usr/bin/node", ...libraries.map((path) => path.slice(1))].toSorted());
+  assert.deepEqual(own.toSorted(), ["usr/bin/bash", ...libraries.map((path) => path.slice(1))].toSorted());
 });
 
 test("builds the nomos-run image once and then reuses it", async (t) => {

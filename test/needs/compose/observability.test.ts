@@ -1,36 +1,20 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import type { TestContext } from "node:test";
 import test from "node:test";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { firstTaken } from "../../../lib/deployers/local/listeners.ts";
-import { engineAddress } from "../../../lib/host/docker/engine/address.ts";
-import { connectEngine } from "../../../lib/host/docker/engine/engine.ts";
-import { buildImage } from "../../../lib/host/docker/images/image.ts";
-import { rootFilesOf } from "../../../lib/host/docker/images/root-files.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { METRIC_NAMES } from "../../../lib/nodes/embedded/kind.ts";
 import { dashboardFiles } from "../../../lib/tasks/observability/dashboards.ts";
 import { freePort } from "../../support/free-port.ts";
 import { nomosRun, scenario, scratch } from "../../support/program.ts";
 import { runProgram } from "../../unit/tasks/processes/support/program.ts";
+import { imageOf, noPrometheus, prometheusImage, serverImage } from "./observability-images.ts";
 
-const PROMETHEUS = "/usr/bin/prometheus";
-const noPrometheus = existsSync(PROMETHEUS) ? false : "needs prometheus";
 const docker = (...args: string[]) => execFileSync("docker", args, { encoding: "utf8" }).trim();
-
-/** Builds an image of one of this machine's programs and removes it after the test. */
-async function imageOf(t: TestContext, name: string, file: string, ...first: string[]): Promise<string> {
-  const engine = await connectEngine(engineAddress({}), systemClock);
-  const image = `nomos-run-test-${process.pid}:${name}`;
-  const files = await rootFilesOf({ file, path: `/usr/bin/${name}` }, systemClock);
-  await buildImage(engine, { name: image, files, command: [`/usr/bin/${name}`, ...first] });
-  t.after(() => docker("image", "rm", "-f", image));
-  return image;
-}
 
 interface Series {
   readonly metric: Readonly<Record<string, string>>;
@@ -60,7 +44,7 @@ test("scrapes a run's nodes with Prometheus, which can answer every dashboard qu
   skip: noPrometheus,
 }, async (t) => {
   const cwd = scratch(t);
-  const image = await imageOf(t, "prometheus", PROMETHEUS);
+  const image = await prometheusImage();
   const port = await freePort();
   const url = `http://127.0.0.1:${port}`;
   const task = (...args: string[]) => runProgram(t, ["task", "setup-observability", ...args], { cwd });
@@ -113,19 +97,8 @@ test("puts the data source and dashboards where Grafana expects them", async (t)
   const cwd = scratch(t);
   const port = await freePort();
   const grafanaPort = await freePort();
-  // Stand-ins that only answer requests, since the real programs may not be installed.
-  const node = process.execPath;
-  const version =
-    "if(process.argv.includes('--version')){console.log('prometheus, version 3.1.0 (branch: HEAD)');process.exit()}";
-  const serve = `${version};require('http').createServer((q,a)=>a.end('ok')).listen(PORT,'127.0.0.1')`;
-  const prometheus = await imageOf(t, "prometheus", node, "-e", serve.replace("PORT", String(port)), "--");
-  const grafana = await imageOf(
-    t,
-    "grafana",
-    node,
-    "-e",
-    serve.replace("PORT,'127.0.0.1'", "process.env.GF_SERVER_HTTP_PORT,process.env.GF_SERVER_HTTP_ADDR"),
-  );
+  const prometheus = await serverImage(t, "prometheus", String(port));
+  const grafana = await serverImage(t, "grafana");
   const archive = join(cwd, "grafana.tar");
   docker("save", "-o", archive, grafana);
   const options = [`prometheus=${prometheus}`, `prometheus-port=${port}`, `grafana-port=${grafanaPort}`];

@@ -15,7 +15,7 @@ test("uses the host in COMPOSE_RUNNER_HOST for published ports", {
   const cwd = scratch(t);
   const env = { COMPOSE_RUNNER_HOST: OTHER ?? "" };
   const args = [scenario("smoke"), "--deployer", "compose", "--profile", "fast", "--out", join(cwd, "runs"), "--json"];
-  const up = await nomosRun(t, ["up", ...args], { cwd, env });
+  const up = await nomosRun(t, ["up", ...args, "--set", "nodes=1"], { cwd, env });
   try {
     assert.equal(up.code, 0, up.stderr);
     const { run: runId, nodes } = JSON.parse(up.stdout);

@@ -3,13 +3,14 @@ import test from "node:test";
 import { createComposeDeployer } from "../../../lib/deployers/compose/compose.ts";
 import { usageOf } from "../../../lib/host/docker/containers/container-usage.ts";
 import { eventually } from "../../support/eventually.ts";
+import { repeats } from "../../support/repeats.ts";
 import { standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
 import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
 
 test("reports a node's resource usage after every start, but not while it is stopped", async () => {
   await using run = await startOn(createComposeDeployer({ env: {}, openTransport }), standInPlan(1));
   const { cluster } = run;
-  for (let start = 1; start <= 4; start++) {
+  for (let start = 1; start <= repeats({ usual: 2, thorough: 4 }); start++) {
     await eventually("the memory of a running node", async () => {
       assert.ok(((await cluster.usage?.("validator-0"))?.privateBytes ?? 0) > 2 ** 20);
     });

@@ -3,8 +3,7 @@ import { mkdirSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
-import { chaosFor } from "../../../support/chaos.ts";
-import { awaitEvent, latestRun, readEvents, readReport, start } from "../../../support/program.ts";
+import { awaitEvent, latestRun, readEvents, readReport, scenario, start } from "../../../support/program.ts";
 import { undisturbed, unexplained } from "../../../support/undisturbed.ts";
 import { leftByRun } from "../../../support/world.ts";
 import { docker, projectOf, system, thingsInEngine } from "./engine-world.ts";
@@ -12,13 +11,21 @@ import { docker, projectOf, system, thingsInEngine } from "./engine-world.ts";
 const NODES = ["executor-0", "executor-1", "validator-0", "validator-1", "validator-2"];
 
 /**
- * The profile would restart a node every 2 s, but a container needs 2 to 4 s for that. About half of the restarts would
- * then be skipped, which is the limit of `coverage`.
+ * The chaos scenario with slots of 1 s. The profile `fast` would send four times as much, which a busy machine can't do
+ * on time. A container needs 2 to 7 s for a restart, so there are more wallets and channels, and four restarts of which
+ * `coverage` allows two to be skipped. `scripts/soak compose-chaos` runs the scenario unchanged.
  */
-const FIVE_RESTARTS = ["minDelayMs=4s", "maxDelayMs=5s", "targetCooldownMs=5s"].flatMap((setting) => [
-  "--set",
-  `workloads.chaos.options.restart.${setting}`,
-]);
+const CHAOS = [
+  ...[scenario("chaos"), "--duration", "36s", "--seed", "chaos-test"],
+  ...[
+    "consensus.slotMs=1000",
+    "workloads.transactions.options.users=50",
+    "workloads.data-availability.options.headroomPercent=400",
+    "workloads.chaos.options.restart.minDelayMs=6s",
+    "workloads.chaos.options.restart.maxDelayMs=7s",
+    "workloads.chaos.options.restart.targetCooldownMs=15s",
+  ].flatMap((setting) => ["--set", setting]),
+];
 
 interface Inspected {
   readonly Id: string;
@@ -31,7 +38,7 @@ test("passes the chaos scenario in containers and removes all of them", (t) =>
   undisturbed(t, async (cwd) => {
     const temporary = join(cwd, "tmp");
     mkdirSync(temporary);
-    const args = [...chaosFor("30s"), ...FIVE_RESTARTS, "--deployer", "compose", "--reporter", "plain"];
+    const args = [...CHAOS, "--deployer", "compose", "--reporter", "plain"];
     const run = start(t, args, { cwd, env: { TMPDIR: temporary } });
     await awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive");
     const folder = latestRun(cwd);

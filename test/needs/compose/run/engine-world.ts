@@ -21,20 +21,49 @@ export async function docker(...args: readonly string[]): Promise<string> {
   return await system("docker", args);
 }
 
-/** Lists what a run has in an engine as `kind name`, using the Docker CLI and our label. */
-export async function thingsInEngine(runId: string, env: Record<string, string> = {}): Promise<string[]> {
-  const label = ["--filter", `label=nomos-run.run${runId === "" ? "" : `=${runId}`}`, "--format"];
-  const lists = await Promise.all([
-    system("docker", ["ps", "--all", ...label, "container {{.Names}}"], env),
-    system("docker", ["network", "ls", ...label, "network {{.Name}}"], env),
-    system("docker", ["volume", "ls", ...label, "volume {{.Name}}"], env),
-  ]);
-  return lists.flatMap((list) => list.split("\n").filter((line) => line !== "")).toSorted();
+const LISTS = {
+  container: ["ps", "--all", "--format", "container {{.Names}}"],
+  network: ["network", "ls", "--format", "network {{.Name}}"],
+  volume: ["volume", "ls", "--format", "volume {{.Name}}"],
+};
+
+type Kind = keyof typeof LISTS;
+
+/** Lists a run's things of one kind as `kind name`, using the Docker CLI and our label. */
+export async function thingsOfKind(kind: Kind, runId: string, env: Record<string, string> = {}): Promise<string[]> {
+  const label = `label=nomos-run.run${runId === "" ? "" : `=${runId}`}`;
+  const list = await system("docker", [...LISTS[kind], "--filter", label], env);
+  return list.split("\n").filter((line) => line !== "");
 }
 
-/** Lists everything that is left of a run, in an engine and as processes of this machine. */
+/** Lists everything that a run has in an engine. */
+export async function thingsInEngine(runId: string, env: Record<string, string> = {}): Promise<string[]> {
+  const kinds = ["container", "network", "volume"] as const;
+  return (await Promise.all(kinds.map((kind) => thingsOfKind(kind, runId, env)))).flat().toSorted();
+}
+
+/** Waits until the engine has a run's first network, or its first container that isn't one of the network tools. */
+export async function firstInEngine(kind: Kind, runId: string): Promise<void> {
+  await waitFor({
+    clock: systemClock,
+    what: `the first ${kind}`,
+    timeoutMs: 90_000,
+    intervalMs: 50,
+    look: async () => {
+      const things = await thingsOfKind(kind, runId);
+      const isThere = things.some((thing) => !thing.includes("_tools_"));
+      return isThere ? { done: true, value: undefined } : { done: false, seen: things.join("; ") };
+    },
+  });
+}
+
+/**
+ * Lists the processes that are left of a run or, if there are none, what is left in an engine. Asking the engine all
+ * the time would slow down the guardian's sweep.
+ */
 async function leftOfRun(runId: string, env: Record<string, string>): Promise<string[]> {
-  return [...(await thingsInEngine(runId, env)), ...markedProcesses(runId)];
+  const processes = markedProcesses(runId);
+  return processes.length > 0 ? processes : await thingsInEngine(runId, env);
 }
 
 /** Timeout for a finished run to disappear completely. It allows for a machine that stalls for a while. */
@@ -46,7 +75,7 @@ export async function nothingLeft(runId: string, timeoutMs: number, env: Record<
     clock: systemClock,
     what: `run ${runId} to be gone`,
     timeoutMs,
-    intervalMs: 100,
+    intervalMs: 200,
     look: async () => {
       const left = await leftOfRun(runId, env);
       return left.length === 0 ? { done: true, value: undefined } : { done: false, seen: left.join("; ") };

@@ -11,6 +11,7 @@ import {
   scratch,
   start,
 } from "../../../support/program.ts";
+import { variants } from "../../../support/repeats.ts";
 import { OwnEngine } from "../second-engine.ts";
 import { docker, nothingLeft, projectOf, SOON_GONE_MS, system } from "./engine-world.ts";
 
@@ -22,7 +23,8 @@ const SOON_MS = 15_000;
 async function driven(t: TestContext, engine?: OwnEngine) {
   const cwd = scratch(t);
   const own = engine && { env: { DOCKER_HOST: engine.url }, program: [...engine.inside, EXECUTABLE] as const };
-  const run = start(t, SMOKE, { cwd, ...own });
+  // The end of an engine hits all nodes alike, so two are enough.
+  const run = start(t, engine ? [...SMOKE, "--set", "nodes=2"] : SMOKE, { cwd, ...own });
   const isDriven = awaitEvent(
     cwd,
     "the drive",
@@ -73,7 +75,8 @@ test("reports an error immediately when another program removes a container", as
   await nothingLeft(runId, SOON_GONE_MS);
 });
 
-for (const signal of ["SIGTERM", "SIGKILL"] as const) {
+// The last test also kills an engine and starts it again.
+for (const signal of variants<"SIGTERM" | "SIGKILL">({ usual: ["SIGTERM"], thorough: ["SIGKILL"] })) {
   test(`reports an error after a restart of the engine (${signal}), and removes the run`, async (t) => {
     const engine = new OwnEngine(t);
     await engine.start();

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
-import { waitFor } from "../../../../lib/core/wait.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import {
   awaitEvent,
@@ -14,16 +13,20 @@ import {
   scratch,
   start,
 } from "../../../support/program.ts";
-import { nothingLeft, SOON_GONE_MS, thingsInEngine } from "./engine-world.ts";
+import { firstInEngine, nothingLeft, SOON_GONE_MS, thingsInEngine } from "./engine-world.ts";
 
-function startChaos(t: TestContext, cwd: string): Started {
-  const args = [scenario("chaos"), "--deployer", "compose", "--profile", "fast", "--seed", "interrupt"];
+const CHAOS = [scenario("chaos")];
+/** Two nodes are enough for a run that ends before its workloads would start. */
+const SMALL = [scenario("smoke"), "--set", "nodes=2"];
+
+function startRun(t: TestContext, cwd: string, what: readonly string[]): Started {
+  const args = [...what, "--deployer", "compose", "--profile", "fast", "--seed", "interrupt"];
   return start(t, args, { cwd, ownGroup: true });
 }
 
 test("ends a run in containers cleanly on Ctrl-C, with complete logs and report", async (t) => {
   const cwd = scratch(t);
-  const run = startChaos(t, cwd);
+  const run = startRun(t, cwd, CHAOS);
   await awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive");
   process.kill(-run.pid, "SIGINT");
   const { code, stderr } = await run.finished;
@@ -47,7 +50,7 @@ test("ends a run in containers cleanly on Ctrl-C, with complete logs and report"
 
 test("after a second Ctrl-C, the guardian process finishes removing the containers", async (t) => {
   const cwd = scratch(t);
-  const run = startChaos(t, cwd);
+  const run = startRun(t, cwd, CHAOS);
   await awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive");
   process.kill(-run.pid, "SIGINT");
   await awaitEvent(cwd, "the teardown", (event) => event.type === "stage.started" && event.stage === "tear down");
@@ -61,21 +64,10 @@ test("after a second Ctrl-C, the guardian process finishes removing the containe
 for (const what of ["network", "container"] as const) {
   test(`removes everything if Ctrl-C arrives just after the first ${what} was created`, async (t) => {
     const cwd = scratch(t);
-    const run = startChaos(t, cwd);
+    const run = startRun(t, cwd, SMALL);
     const started = await awaitEvent(cwd, "the run", (event) => event.type === "run.started");
     assert.ok(started.type === "run.started");
-    await waitFor({
-      clock: systemClock,
-      what: `the first ${what}`,
-      timeoutMs: 90_000,
-      intervalMs: 5,
-      look: async () => {
-        const things = (await thingsInEngine(started.runId)).filter((thing) => !thing.includes("_tools_"));
-        return things.some((thing) => thing.startsWith(what))
-          ? { done: true, value: undefined }
-          : { done: false, seen: things.join("; ") };
-      },
-    });
+    await firstInEngine(what, started.runId);
     process.kill(-run.pid, "SIGINT");
     const { code, stderr } = await run.finished;
     assert.equal(code, 130, stderr);

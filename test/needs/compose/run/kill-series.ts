@@ -6,17 +6,20 @@ import { randomStream } from "../../../../lib/core/random.ts";
 import { waitFor } from "../../../../lib/core/wait.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { deputiesOf } from "../../../runs/paced/kill-series.ts";
-import { EXECUTABLE, nomosRun, scenario, scratch, start } from "../../../support/program.ts";
+import { awaitEvent, EXECUTABLE, nomosRun, scenario, scratch, start } from "../../../support/program.ts";
 import { markedProcesses } from "../../../support/world.ts";
 import { OwnEngine } from "../second-engine.ts";
-import { nothingLeft, system, thingsInEngine } from "./engine-world.ts";
+import { firstInEngine, nothingLeft, system, thingsInEngine, thingsOfKind } from "./engine-world.ts";
 
 /** Maximum delay before the kill. It spans network and container creation, readiness and the first restarts. */
 const LONGEST_LIFE_MS = 8_000;
 /** Time limit for the guardian to remove what its runner left. */
 const SWEEP_MS = 60_000;
 
-const COMMAND = [scenario("chaos"), "--deployer", "compose", "--profile", "fast", "--seed"];
+const OPTIONS = ["--deployer", "compose", "--profile", "fast", "--seed"];
+const CHAOS = [scenario("chaos"), ...OPTIONS];
+/** Two nodes are enough for a kill at a chosen moment. The run lasts until that kill. */
+const SMALL = [scenario("smoke"), "--set", "nodes=2", "--duration", "5m", ...OPTIONS];
 
 /**
  * Starts a run and kills its runner at a random moment, possibly while it creates networks. Checks that nothing is left
@@ -25,7 +28,7 @@ const COMMAND = [scenario("chaos"), "--deployer", "compose", "--profile", "fast"
  */
 export async function killRunner(t: TestContext, n: number): Promise<string | undefined> {
   const cwd = scratch(t);
-  const run = start(t, [...COMMAND, `kill-${n}`], { cwd });
+  const run = start(t, [...CHAOS, `kill-${n}`], { cwd });
   await systemClock.sleep(randomStream("kill-compose", n).int(500, LONGEST_LIFE_MS));
   run.child.kill("SIGKILL");
   await run.finished;
@@ -40,19 +43,10 @@ export async function killRunner(t: TestContext, n: number): Promise<string | un
 /** Kills the runner as soon as the engine has its first network or container. */
 export async function killWhenThereIs(t: TestContext, kind: "network" | "container"): Promise<void> {
   const cwd = scratch(t);
-  const run = start(t, [...COMMAND, `kill-${kind}`], { cwd });
-  const id = await waitFor({
-    clock: systemClock,
-    what: `a ${kind}`,
-    timeoutMs: 90_000,
-    intervalMs: 5,
-    look: async () => {
-      const runId = runIdBelow(cwd);
-      const things = runId === undefined ? [] : await thingsInEngine(runId);
-      const isThere = things.some((thing) => thing.startsWith(kind) && !thing.includes("_tools_"));
-      return runId !== undefined && isThere ? { done: true, value: runId } : { done: false, seen: things.join("; ") };
-    },
-  });
+  const run = start(t, [...SMALL, `kill-${kind}`], { cwd });
+  await awaitEvent(cwd, "the run", ({ type }) => type === "run.started");
+  const id = runIdBelow(cwd) ?? assert.fail("the run has no folder");
+  await firstInEngine(kind, id);
   run.child.kill("SIGKILL");
   await run.finished;
   await nothingLeft(id, SWEEP_MS);
@@ -68,7 +62,7 @@ export async function killWhileImageIsMade(t: TestContext): Promise<void> {
   const cwd = scratch(t);
   const env = { DOCKER_HOST: engine.url };
   const program = [...engine.inside, EXECUTABLE] as const;
-  const run = start(t, [...COMMAND, "kill-image"], { cwd, env, program });
+  const run = start(t, [...SMALL, "kill-image"], { cwd, env, program });
   const id = await waitFor({
     clock: systemClock,
     what: "a layer that is being written",
@@ -96,17 +90,19 @@ export async function killWhileImageIsMade(t: TestContext): Promise<void> {
  */
 export async function killGuardianFirst(t: TestContext, n: number): Promise<void> {
   const cwd = scratch(t);
-  const run = start(t, [...COMMAND, `orphan-${n}`], { cwd });
+  const run = start(t, [...SMALL, `orphan-${n}`], { cwd });
   const { id, guardian } = await waitFor({
     clock: systemClock,
     what: "a container",
     timeoutMs: 90_000,
-    intervalMs: 50,
+    intervalMs: 200,
     look: async () => {
       const runId = runIdBelow(cwd);
       if (runId === undefined) return { done: false, seen: "no run" };
       const pid = markedProcesses(runId).find((line) => line.includes(" guardian "));
-      const containers = (await thingsInEngine(runId)).filter((thing) => /_(validator|executor)-/.test(thing));
+      const containers = (await thingsOfKind("container", runId)).filter((thing) =>
+        /_(validator|executor)-/.test(thing),
+      );
       return pid !== undefined && containers.length > 0
         ? { done: true, value: { id: runId, guardian: Number.parseInt(pid, 10) } }
         : { done: false, seen: containers.join("; ") };

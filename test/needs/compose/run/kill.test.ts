@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { repeats } from "../../../support/repeats.ts";
 import { thingsInEngine } from "./engine-world.ts";
 import { killGuardianFirst, killRunner, killWhenThereIs, killWhileImageIsMade } from "./kill-series.ts";
 
 /** `scripts/soak compose-kills` sets a higher number. */
-const RUNNER_KILLS = Number(process.env["NOMOS_RUN_TEST_KILLS"] ?? 5);
+const RUNNER_KILLS = Number(process.env["NOMOS_RUN_TEST_KILLS"] ?? repeats({ usual: 2, thorough: 5 }));
 const GUARDIAN_KILLS = 1;
 
 test("removes a run in containers after its runner is killed at a random moment", async (t) => {

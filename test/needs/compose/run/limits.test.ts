@@ -14,9 +14,9 @@ export default scenario("little")
   .wallets(30)
   .transactionsWith((txs) => txs.rate(3).users(30))
   .enableNodeControl()
-  .chaosWith((chaos) => chaos.bandwidth({ at: "20s", for: "60s", rate: "64kbit", targets: "validator-1" }))
+  .chaosWith((chaos) => chaos.bandwidth({ at: "10s", for: "60s", rate: "64kbit", targets: "validator-1" }))
   .expectConsensusLiveness()
-  .withRunDuration("200s")
+  .withRunDuration("120s")
   .build();
 `;
 

@@ -1,40 +1,26 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { waitFor } from "../../../../lib/core/wait.ts";
-import { engineAddress } from "../../../../lib/host/docker/engine/address.ts";
-import { connectEngine } from "../../../../lib/host/docker/engine/engine.ts";
-import { buildImage } from "../../../../lib/host/docker/images/image.ts";
-import { rootFilesOf } from "../../../../lib/host/docker/images/root-files.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { freePort } from "../../../support/free-port.ts";
 import { latestRun, nomosRun, scenario, scratch } from "../../../support/program.ts";
 import { runProgram } from "../../../unit/tasks/processes/support/program.ts";
+import { noPrometheus, prometheusImage, serverImage } from "../observability-images.ts";
 import { rootlessDoor } from "../rootless-door.ts";
 
-const PROMETHEUS = "/usr/bin/prometheus";
 const docker = (...args: string[]) => execFileSync("docker", args, { encoding: "utf8" }).trim();
 
 test("Prometheus scrapes the nodes even if Docker is rootless and has a separate network", {
-  skip: existsSync(PROMETHEUS) ? false : "needs prometheus",
+  skip: noPrometheus,
 }, async (t) => {
   const cwd = scratch(t);
-  const engine = await connectEngine(engineAddress({}), systemClock);
-  const image = async (name: string, file: string, ...first: string[]) => {
-    const files = await rootFilesOf({ file, path: `/usr/bin/${name}` }, systemClock);
-    const tag = `nomos-run-test-${process.pid}:${name}`;
-    await buildImage(engine, { name: tag, files, command: [`/usr/bin/${name}`, ...first] });
-    t.after(() => docker("image", "rm", "-f", tag));
-    return tag;
-  };
-  const serves = `const {GF_SERVER_HTTP_PORT: port, GF_SERVER_HTTP_ADDR: host} = process.env;
-    require("http").createServer((_, answer) => answer.end("ok")).listen(port, host)`;
   const [port, grafanaPort] = [await freePort(), await freePort()];
   const options = [
-    `prometheus=${await image("prometheus", PROMETHEUS)}`,
-    `grafana=${await image("grafana", process.execPath, "-e", serves)}`,
+    `prometheus=${await prometheusImage()}`,
+    `grafana=${await serverImage(t, "grafana")}`,
     ...[`prometheus-port=${port}`, `grafana-port=${grafanaPort}`, "interval-ms=200"],
   ];
   const env = { DOCKER_HOST: await rootlessDoor(t, cwd) };
@@ -51,9 +37,8 @@ test("Prometheus scrapes the nodes even if Docker is rootless and has a separate
     /NR-TASK-INPUT: validator-0 listens at 127\.3\.4\.5, which containers of the engine at /,
   );
 
-  const up = await nomosRun(t, ["up", scenario("smoke"), "--profile", "fast", "--json", "--deployer", "compose"], {
-    cwd,
-  });
+  const network = [scenario("smoke"), "--set", "nodes=2", "--profile", "fast", "--deployer", "compose"];
+  const up = await nomosRun(t, ["up", ...network, "--json"], { cwd });
   try {
     assert.equal(up.code, 0, up.stderr);
     const nodes = (JSON.parse(up.stdout).nodes as { name: string }[]).map(({ name }) => name).toSorted();

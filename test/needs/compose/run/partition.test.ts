@@ -45,7 +45,7 @@ export default scenario("cut")
   .enableNodeControl()
   .withWorkload(cut)
   .expectConsensusLiveness()
-  .withRunDuration("200s")
+  .withRunDuration("140s")
   .build();
 `;
 

@@ -104,7 +104,8 @@ test("reports the port number if another program takes a published port before t
 
 test("isolates two concurrent runs in the same engine", async (t) => {
   const cwd = scratch(t);
-  const ends = await Promise.all(["one", "other"].map((seed) => nomosRun(t, [...SMOKE.slice(0, -1), seed], { cwd })));
+  const small = (seed: string) => [...SMOKE.slice(0, -1), seed, "--set", "nodes=2", "--duration", "2s"];
+  const ends = await Promise.all(["one", "other"].map((seed) => nomosRun(t, small(seed), { cwd })));
   // Two runs on a small machine may be too slow and thus inconclusive, which doesn't matter here.
   for (const { code, stdout, stderr } of ends) assert.ok(code === 0 || code === 2, stdout + stderr);
   const runs = readdirSync(join(cwd, ".nomos-run/runs"));

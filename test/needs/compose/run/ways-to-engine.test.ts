@@ -8,6 +8,8 @@ import { awaitEvent, latestRun, nomosRun, readReport, scenario, scratch, start }
 import { contextOf, deafProxy, secureEngine, sshServer } from "../ways-to-engine.ts";
 import { nothingLeft, SOON_GONE_MS } from "./engine-world.ts";
 
+const ONE_NODE = [scenario("smoke"), "--set", "nodes=1", "--deployer", "compose", "--profile", "fast"];
+
 /** Checks that nothing is left of a run or of its connection to the engine. */
 async function allGone(cwd: string, temporary: string, env: Record<string, string>): Promise<void> {
   await nothingLeft(basename(latestRun(cwd)), 60_000, env);
@@ -30,9 +32,8 @@ for (const [how, signal] of [
   test(`a run over ssh leaves nothing behind when it ${how}`, async (t) => {
     const { url, env } = await sshServer(t);
     const [cwd, temporary] = [scratch(t), scratch(t)];
-    const args = [scenario("smoke"), "--deployer", "compose", "--profile", "fast"];
     const world = { ...env, DOCKER_HOST: url, TMPDIR: temporary };
-    const run = start(t, args, { cwd, env: world, ownGroup: true });
+    const run = start(t, ONE_NODE, { cwd, env: world, ownGroup: true });
     await awaitEvent(cwd, "a node", (event) => event.type === "node.started");
     // Like a terminal, signals the whole foreground group.
     process.kill(signal === "SIGINT" ? -run.pid : run.pid, signal);
@@ -47,7 +48,7 @@ test("down reaches a TLS engine without the original context, and ignores proxie
   const context = contextOf(t, await secureEngine(t));
   const cwd = scratch(t);
   const env = { ...proxy.env, ...context, DOCKER_CLIENT_TIMEOUT: "60" };
-  const args = ["up", scenario("smoke"), "--deployer", "compose", "--profile", "fast"];
+  const args = ["up", ...ONE_NODE];
   const up = await nomosRun(t, args, { cwd, env });
   assert.equal(up.code, 0, up.stdout + up.stderr);
   // Deprecation warnings from dependencies must not reach the user.

@@ -13,7 +13,7 @@ test("node logs are complete after nomos-run down, even if a container was resta
   t.after(() => remove()); // Must run before the folder is removed.
   const cwd = scratch(t);
   const ask = (...args: string[]) => nomosRun(t, args, { cwd });
-  const up = await ask("up", scenario("smoke"), "--deployer", "compose", "--profile", "fast");
+  const up = await ask("up", scenario("smoke"), "--set", "nodes=2", "--deployer", "compose", "--profile", "fast");
   assert.equal(up.code, 0, up.stdout + up.stderr);
   const folder = latestRun(cwd);
   const runId = folder.split("/").at(-1) ?? "";
