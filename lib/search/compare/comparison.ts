@@ -29,7 +29,7 @@ import {
 } from "../triage/observations.ts";
 import { failedToStart } from "../triage/start-failure.ts";
 import { asError, hasEndedEarly, type StoppingRule, type Trial } from "../trial.ts";
-import { compareFigures, type Pair } from "./figures.ts";
+import { compareFigures, figuresOf, type Pair } from "./figures.ts";
 import { isBlind, probeScenarios } from "./probes.ts";
 import { type Builds, Scenarios } from "./scenarios.ts";
 import { type Background, keyOf, type Round, type Sighting, Suspect } from "./suspect.ts";
@@ -393,8 +393,4 @@ export class Comparison {
     const { state } = this.#suspects.get(keyOf("new", observation)) ?? {};
     return state === "new" || state === "undecided";
   }
-}
-
-function figuresOf(trial: Trial | undefined): Pair["old"] | undefined {
-  return trial && wasJudged(trial) && !hasEndedEarly(trial) ? trial.run?.observed?.figures : undefined;
 }

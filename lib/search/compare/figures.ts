@@ -2,6 +2,8 @@
 
 import { meanOf, squaresOf, studentTail } from "../../core/statistics/student.ts";
 import { NOISE_CHANCE } from "../../report/comparison.ts";
+import { wasJudged } from "../triage/observations.ts";
+import { hasEndedEarly, type Trial } from "../trial.ts";
 
 /**
  * The compared figures. `least` is added to both values, so that a rise from zero to very little gives a small ratio.
@@ -20,6 +22,11 @@ export type FigureName = keyof typeof FIGURES;
 export interface Pair {
   readonly old: Readonly<Record<string, number>>;
   readonly new: Readonly<Record<string, number>>;
+}
+
+/** Returns the figures of a run, if it was judged to its end. */
+export function figuresOf(trial: Trial | undefined): Pair["old"] | undefined {
+  return trial && wasJudged(trial) && !hasEndedEarly(trial) ? trial.run?.observed?.figures : undefined;
 }
 
 export const FEWEST_PAIRS = 4;
