@@ -20,7 +20,7 @@ import { historyOf } from "../lib/search/page/history.ts";
 import { searchHtml } from "../lib/search/page/page.ts";
 import type { Row } from "../lib/search/runs/entries.ts";
 import { asJoined } from "../lib/search/store/shard-results.ts";
-import { drawingMs } from "../test/needs/browser/page.ts";
+import { drawingMs } from "../test/needs/browser/drawing-time.ts";
 
 const EXECUTABLE = resolve(import.meta.dirname, "../dist/nomos-run");
 const LIMITS = { bytes: 10e6, drawMs: 2_000 };

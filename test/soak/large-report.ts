@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { drawingMs, launch, pageOf } from "../needs/browser/page.ts";
+import { drawingMs } from "../needs/browser/drawing-time.ts";
+import { launch, pageOf } from "../needs/browser/page.ts";
 import { latestRun, nomosRun, scratch } from "../support/program.ts";
 import { takesLessThan } from "../support/takes-less-than.ts";
 

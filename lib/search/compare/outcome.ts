@@ -131,7 +131,7 @@ export function comparedVerdict(outcome: Outcome, named = ({ name }: Entry) => n
     const nouns = {
       difference: entries.differs.length,
       // A few pairs of figures often differ by chance.
-      "unconfirmed difference": entries.unconfirmed.filter((entry) => outcome.entries.includes(entry)).length,
+      "unconfirmed change": entries.unconfirmed.filter((entry) => outcome.entries.includes(entry)).length,
       "open lead": entries["open lead"].length,
     };
     const others = Object.entries(nouns).flatMap(([noun, count]) => (count > 0 ? counted(count, noun) : []));

@@ -40,15 +40,3 @@ export const rowsOf = async (page: Page, name: string) =>
   (await part(page, name).locator("tbody tr").allInnerTexts()).map((row) => row.split("\t").map((cell) => cell.trim()));
 
 export const pageOf = (folder: string) => pathToFileURL(join(folder, "report.html")).href;
-
-/** Returns the CPU time in which a page is loaded and drawn, in ms. Unlike real time, it hardly depends on other work. */
-export async function drawingMs(browser: Browser, url: string): Promise<number> {
-  const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
-  const session = await page.context().newCDPSession(page);
-  await session.send("Performance.enable", { timeDomain: "threadTicks" });
-  await page.goto(url, { timeout: PATIENCE_MS });
-  await page.evaluate("new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn)))");
-  const { metrics } = await session.send("Performance.getMetrics");
-  await page.close();
-  return 1_000 * (metrics.find(({ name }) => name === "ThreadTime")?.value ?? Number.NaN);
-}

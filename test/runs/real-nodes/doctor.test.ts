@@ -25,7 +25,7 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
     assert.deepEqual(replay(saved), [{ route, how }]);
   });
 
-  it("another hash of transactions is named, and nothing else (thorough)", async (t) => {
+  it("another hash of transactions is named, and nothing else", async (t) => {
     const { differing } = await doctor(t, { STAND_IN_CHANGE: "transaction-id" });
     assert.deepEqual(
       differing.map(({ name }) => name),

@@ -45,7 +45,7 @@ export default scenario("cut")
   .enableNodeControl()
   .withWorkload(cut)
   .expectConsensusLiveness()
-  .withRunDuration("140s")
+  .withRunDuration("200s")
   .build();
 `;
 

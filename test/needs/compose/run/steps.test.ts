@@ -15,7 +15,7 @@ test("steps start and connect containers, and pay through them", (t) =>
     assert.deepEqual(await thingsInEngine(runId), []);
   }));
 
-test("a feature file starts and connects containers (thorough)", (t) =>
+test("a feature file starts and connects containers", (t) =>
   undisturbed(t, async (cwd) => {
     const args = ["run", join(import.meta.dirname, "../../../features/chains.feature"), "--tag", "@quick"];
     const { code, stdout, stderr } = await nomosRun(t, [...args, "--backend", "compose"], { cwd });

@@ -28,11 +28,8 @@ test("every output that a page shows is compared with that of its commands", () 
   assert.deepEqual(incomplete, NOT_COMPARED);
 });
 
-/** This page makes ten runs, with the same commands as the tutorial, which has a test of its own. */
-const LIKE_TUTORIAL = "docs/speed.md";
-
 for (const page of ["README.md", ...taskPages()].filter((page) => examplesOf(page).length > 0)) {
-  test(`the commands of ${page} print what it shows${page === LIKE_TUTORIAL ? " (thorough)" : ""}`, async (t) => {
+  test(`the commands of ${page} print what it shows`, async (t) => {
     const cwd = scratch(t);
     for (const { file, commands, output } of examplesOf(page)) {
       if (file) {

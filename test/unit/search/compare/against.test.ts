@@ -75,7 +75,7 @@ test("a bug that one shard saw on the old build counts as old in all shards", ()
 
 test("the verdict counts the differences that too few runs have shown", () => {
   const { verdict, why } = comparedVerdict(outcomeWith([{ state: "unconfirmed", name: "relation GET /a height" }]));
-  assert.deepEqual([verdict, why], ["passed", "nothing new; 1 unconfirmed difference"]);
+  assert.deepEqual([verdict, why], ["passed", "nothing new; 1 unconfirmed change"]);
 });
 
 test("a shard that only presumes a fault to be old doesn't overrule another shard's proof", () => {

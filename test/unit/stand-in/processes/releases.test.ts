@@ -34,8 +34,8 @@ function comparable(fact: Extract<Fact, { name: string }>): object {
 const named = (facts: Fact[]) =>
   new Map(facts.filter((fact) => "name" in fact).map((fact) => [fact.name, comparable(fact)]));
 
-/** The builds between the oldest and the newest recording. */
-const BETWEEN = ["0.2.1", "0.2.2"];
+/** The stand-in answers for these builds by the same rules as for the next one. */
+const BETWEEN = ["0.2.1"];
 const TRIED = variants({
   usual: RECORDINGS.filter(({ build }) => !BETWEEN.includes(build)),
   thorough: RECORDINGS.filter(({ build }) => BETWEEN.includes(build)),
