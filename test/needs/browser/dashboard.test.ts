@@ -7,7 +7,8 @@ import type { Locator, Page } from "playwright-core";
 import { must } from "../../../lib/core/errors.ts";
 import { ask } from "../../support/ask.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
-import { drawingMs, launch, open, pageOf, part, rowsOf } from "./page.ts";
+import { drawingMs } from "./drawing-time.ts";
+import { launch, open, pageOf, part, rowsOf } from "./page.ts";
 
 const LOAD = `.topologyWith((t) => t.networkStar().validators(4).securityParam(16)).wallets(40).transactionsWith((txs) => txs.rate(4))`;
 const OUTAGE = `${LOAD}.enableNodeControl().chaosWith((c) => c.kill({ at: "10s", for: "14s", targets: "validator-0" }))
