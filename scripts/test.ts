@@ -10,12 +10,14 @@ import { FEW, REPEATS_FILE, THOROUGH } from "../test/support/repeats.ts";
 import { bundleStandIns } from "./lib/bundle-stand-ins.ts";
 import { type Group, type Phase, phasesOf, quickPhase, split } from "./lib/phases.ts";
 import { killTests, runTestFiles } from "./lib/run-test-files.ts";
-import { isSlow, MAIN_PATH_TITLES } from "./lib/slow-tests.ts";
+import { isSlow, MAIN_PATH_TITLES, THOROUGH_FILES } from "./lib/slow-tests.ts";
 
 /** More repeats than this may hide a bug that only looks like trouble in the machine. */
 const MAX_REPEATS = 5;
 const RESULTS = resolve("test-results");
 const REPEATS = join(RESULTS, "repeats.txt");
+
+const LEFT_TO_THOROUGH = `${THOROUGH_FILES.length} files about unusual setups and releases, and the tests marked "(thorough)"`;
 
 const HELP = `scripts/test: runs the static checks, and the tests that need only this machine's processes. Series and fuzzers
 run few rounds, and slow files run only the tests of a feature's main path (scripts/lib/slow-tests.ts). Tests whose title
@@ -28,9 +30,9 @@ usage: scripts/test [--quick] [--all] [--thorough] [--only TEXT] [--checks-only]
   --all            run the usual rounds, and all slow tests. --require, --thorough and --only imply it
   --require LIST   also run the tests that need these components, or "all". A missing component or a skipped test is then
                    a failure. Without this flag, these tests are skipped and listed
-  --thorough       run series at their full length: more seeds and kills, every variant, and the tests marked "(thorough)"
+  --thorough       run series at their full length, the tests marked "(thorough)", and those of unusual setups and releases
   --only TEXT      run only test files whose path contains TEXT, and no static checks. Includes tests that need
-                   components, if these are installed
+                   components, if these are installed, and those of --thorough with the usual rounds
   --checks-only    run only the static checks: format, lint, types, unused code
 
 test-results/ gets each file's log and JUnit report, the files' durations, and the runs that were repeated because the
@@ -146,7 +148,7 @@ async function runGroups(queue: IterableIterator<Group>, atOnce: number, lowPrio
 }
 
 function skippedMarks(): ("slow" | "thorough")[] {
-  if (values.thorough) return [];
+  if (runsMarked) return [];
   return runsAll ? ["thorough"] : ["slow", "thorough"];
 }
 
@@ -251,6 +253,7 @@ function writeDurations(): void {
 // Every test file is a process that compiles the same sources.
 process.env.NODE_COMPILE_CACHE ??= resolve("node_modules/.cache/compile");
 const runsAll = values.all || values.thorough || required.length > 0 || values.only !== undefined;
+const runsMarked = values.thorough || values.only !== undefined;
 process.env[FEW] = runsAll ? "0" : "1";
 if (values.thorough) process.env[THOROUGH] = "1";
 const started = performance.now();
@@ -268,10 +271,11 @@ if (!values["checks-only"]) {
     await runPhases([quickPhase(files, availableParallelism())]);
   } else {
     const wanted = files.filter((file) => runsAll || !isSlow(file) || MAIN_PATH_TITLES.has(file));
-    wanted.push(...chosen(componentTests(required)));
+    wanted.push(...chosen(componentTests(required)).filter((file) => runsMarked || !THOROUGH_FILES.includes(file)));
     await Promise.all([checking, buildFor(wanted), bundleStandIns()]);
     await allTests(wanted);
     if (!runsAll) reportLeftOut(files.filter(isSlow));
+    else if (!runsMarked) console.log(`left out: ${LEFT_TO_THOROUGH}; to run them: scripts/soak thorough`);
   }
   writeDurations();
   reportRepeats();

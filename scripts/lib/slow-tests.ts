@@ -76,11 +76,29 @@ const MAIN_PATHS = {
   "unit/workloads/faults/processes/local": ["no connection crosses a partition"],
 };
 
+/** Slow tests of unusual engines and clusters, and of the files of a release. They need `--thorough` or `--only`. */
+const THOROUGH_ONLY = {
+  "needs/compose": [
+    "archive-layouts",
+    "engine-elsewhere",
+    "filter-netem",
+    "image-user",
+    "published-host",
+    "tools-elsewhere",
+    "run/observability-apart",
+    "run/ways-to-engine",
+  ],
+  "needs/k8s": ["many-pods"],
+  "needs/release": ["compiled-code", "release"],
+};
+
 const fileOf = (name: string) => `test/${name}.test.ts`;
 
-export const SLOW_FILES = Object.entries(SLOW).flatMap(([folder, names]) =>
-  names.map((name) => fileOf(`${folder}/${name}`)),
-);
+const filesOf = (folders: Readonly<Record<string, readonly string[]>>) =>
+  Object.entries(folders).flatMap(([folder, names]) => names.map((name) => fileOf(`${folder}/${name}`)));
+
+export const SLOW_FILES = filesOf(SLOW);
+export const THOROUGH_FILES = filesOf(THOROUGH_ONLY);
 
 export const MAIN_PATH_TITLES: ReadonlyMap<string, readonly string[]> = new Map(
   Object.entries(MAIN_PATHS).map(([name, titles]) => [fileOf(name), titles]),

@@ -151,7 +151,7 @@ test("a loss rate of 0.3 drops about 30% of 2,000 datagrams", async (t) => {
   assert.ok(Math.abs((rule?.dropped ?? 0) - 600) <= 123, `${rule?.dropped} of 2000 were lost`);
 });
 
-test("falls back to legacy iptables if the nftables variant doesn't work", async (t) => {
+test("falls back to legacy iptables if the nftables variant doesn't work (thorough)", async (t) => {
   const own = await toolsFiles(systemClock);
   if (!("files" in own) || !own.files.some(({ path }) => path.endsWith("/xtables-legacy-multi"))) {
     return t.skip("legacy iptables isn't installed");

@@ -135,7 +135,7 @@ test("removes only the oldest lines of a full log and adds a note about it", asy
   await assert.rejects(once(nowhere, "close"), { code: "NR-HOST-WRITE" });
 });
 
-test("warns once when a node's log reaches its limit", async () => {
+test("warns once when a node's log reaches its limit (thorough)", async () => {
   const line = "`${'x'.repeat(2 ** 20)}\\n`";
   const program = `for (let i = 0; i < 400; i++) require("fs").writeSync(1, ${line}); console.log("done"); setInterval(() => {}, 1e9)`;
   const chatty: NodeKind = withRendered(standInKind, { files: [], args: ["-e", program] });

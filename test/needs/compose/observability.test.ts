@@ -93,7 +93,7 @@ test("scrapes a run's nodes with Prometheus, which can answer every dashboard qu
   }
 });
 
-test("puts the data source and dashboards where Grafana expects them", async (t) => {
+test("puts the data source and dashboards where Grafana expects them (thorough)", async (t) => {
   const cwd = scratch(t);
   const port = await freePort();
   const grafanaPort = await freePort();

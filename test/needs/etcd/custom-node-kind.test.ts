@@ -154,7 +154,7 @@ test("an etcd network can be kept and cleaned up, and replaying its run requires
     }
   }));
 
-test("measures how long etcd rejects writes while it has no quorum", (t) =>
+test("measures how long etcd rejects writes while it has no quorum (thorough)", (t) =>
   undisturbed(t, async (cwd) => {
     folderWith(
       t,

@@ -23,7 +23,7 @@ test("doesn't blame the nodes for an API server that hangs", INSIDE, async (t) =
   assert.match(foldMachineTrouble(readEvents(latestRun(cwd))).join(), /the cluster's API server didn't answer for \d/);
 });
 
-test("a run ends with an error when the machine that hosts a pod becomes unreachable", INSIDE, async (t) => {
+test("a run ends with an error when the machine that hosts a pod becomes unreachable (thorough)", INSIDE, async (t) => {
   const cwd = scratch(t);
   const running = withKubeconfig(t, cwd, [threeNodes(cwd, '.withRunDuration("100s")'), ...ON_K8S]);
   await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
@@ -43,7 +43,7 @@ test("a run ends with an error when the machine that hosts a pod becomes unreach
 });
 
 // This comes last, since the cluster takes up to two minutes to recover.
-test("survives a restart of the API server without a gap in the logs", INSIDE, (t) =>
+test("survives a restart of the API server without a gap in the logs (thorough)", INSIDE, (t) =>
   undisturbed(t, async (cwd) => {
     const calls = `.enableNodeControl().withRunDuration("280s").chaosWith((chaos) => chaos.restart({ at: "200s", targets: "validator-1" }))`;
     const restarting = async () => {

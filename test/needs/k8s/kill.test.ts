@@ -7,12 +7,13 @@ import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { CLUSTER_ENV } from "../../cluster/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 import { latestRun, readReport, scratch, start } from "../../support/program.ts";
+import { repeats } from "../../support/repeats.ts";
 import { markedProcesses, processesWith } from "../../support/world.ts";
 import { limitContainers } from "./cluster-rules.ts";
 import { assertGone, givenNamespace, kubectl, ON_K8S, threeNodes, withKubeconfig } from "./cluster-world.ts";
 
-/** Six kills try each mix of namespace and storage. */
-const KILLS = Number(process.env["NOMOS_RUN_TEST_KILLS"] ?? 6);
+/** Four kills try each mix of namespace and storage. */
+const KILLS = Number(process.env["NOMOS_RUN_TEST_KILLS"] ?? repeats({ usual: 4, thorough: 6 }));
 const SEED = process.env["NOMOS_RUN_TEST_SEED"] ?? "k8s-kills";
 
 async function begun(t: TestContext, until: string, flags: string[] = [], env: Record<string, string> = {}) {

@@ -37,7 +37,7 @@ test("checks and runs real nodes from an image, and restarts one", async (t) => 
   });
 });
 
-test("relays in the pods delay a star of real nodes, and shift a clock", async (t) => {
+test("relays in the pods delay a star of real nodes, and shift a clock (thorough)", async (t) => {
   const image = await loaded(scratch(t), [await quickLogosProgram()]);
   const calls = `.enableNodeControl().withRunDuration("30s")
     .chaosWith((chaos) => chaos.delay({ at: "1s", for: "4s", delay: "300ms" })
@@ -51,7 +51,7 @@ test("relays in the pods delay a star of real nodes, and shift a clock", async (
   });
 });
 
-test("mounts the host's KZG file into the pods of nomos nodes", INSIDE, async (t) => {
+test("mounts the host's KZG file into the pods of nomos nodes (thorough)", INSIDE, async (t) => {
   const cwd = scratch(t);
   const named = (name: string) => standInProgram(name, "nomos/main.ts", `process.argv.splice(2, 0, "${name}");`);
   const circuits = join(STAND_IN, "nomos/circuits");

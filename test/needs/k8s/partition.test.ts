@@ -102,7 +102,7 @@ import { etcd, puts } from "./kind.ts";
 export default scenario("cut").topologyWith((t) => t.nodes(3)).withNodeKind(etcd).enableNodeControl().withWorkload(puts)
   .chaosWith((chaos) => chaos.partition({ at: "3s", for: "6s", targets: "validator-1" })).withRunDuration("23s").build();`;
 
-test("partitions other node kinds only if NetworkPolicies apply to open connections", INSIDE, async (t) => {
+test("partitions other node kinds only if NetworkPolicies apply to open connections (thorough)", INSIDE, async (t) => {
   await loadImage("program=/usr/bin/etcd");
   const files = scratch(t);
   copyFileSync(scenario("custom-node-kind"), join(files, "kind.ts"));

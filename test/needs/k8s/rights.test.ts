@@ -24,7 +24,7 @@ import {
   withKubeconfig,
 } from "./cluster-world.ts";
 
-test("the demo needs no permissions beyond the ClusterRole that k8s-rbac prints", async (t) => {
+test("the demo needs no permissions beyond the ClusterRole that k8s-rbac prints (thorough)", async (t) => {
   const token = await tokenWithRights(t, await givenNamespace(t));
   await undisturbed(t, async (cwd) => {
     const env = { KUBECONFIG: await kubeconfigOf(cwd, { token }), K8S_RUNNER_DEBUG: "1" };
@@ -90,7 +90,7 @@ test("--in-cluster runs as a Job, streams its events and downloads the run folde
   assert.equal(await objectsIn(namespace), before);
 });
 
-test("logs in with a credential plugin through a proxy, and renews an expired token", async (t) => {
+test("logs in with a credential plugin through a proxy, and renews an expired token (thorough)", async (t) => {
   const cwd = scratch(t);
   const token = await tokenWithRights(t, await givenNamespace(t));
   const entry = await clusterEntry();

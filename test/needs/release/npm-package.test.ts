@@ -178,7 +178,7 @@ console.log(plan.document.name, typeof run);`,
       undisturbed(t, () => assertSmokePasses(folder, nodeOf(version), "--profile", "fast"), folder));
   }
 
-  test("the npm package runs a local network as a library", (t) =>
+  test("the npm package runs a local network as a library (thorough)", (t) =>
     undisturbed(t, () => assertLibraryPasses(folder), folder));
 
   // Installing from a git URL builds the package again, with all build tools, so test/soak/node-versions.ts does that.

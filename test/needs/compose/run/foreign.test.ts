@@ -94,7 +94,7 @@ for (const signal of variants<"SIGTERM" | "SIGKILL">({ usual: ["SIGTERM"], thoro
   });
 }
 
-test("writes a complete report even if the Docker Engine dies and stays down", async (t) => {
+test("writes a complete report even if the Docker Engine dies and stays down (thorough)", async (t) => {
   const engine = new OwnEngine(t);
   await engine.start();
   const env = { DOCKER_HOST: engine.url };
