@@ -105,6 +105,10 @@ time_t time(time_t *copy) {
   return now;
 }
 
+int timespec_get(struct timespec *time, int base) {
+  return base == TIME_UTC && !clock_gettime(CLOCK_REALTIME, time) ? base : 0;
+}
+
 /* Timed waits */
 
 static nanos after(nanos duration) { return read_clock(CLOCK_MONOTONIC) + duration; }
@@ -193,10 +197,15 @@ int poll(struct pollfd *files, nfds_t count, int ms) {
   return ppoll(files, count, ms < 0 ? NULL : &timeout, NULL);
 }
 
-/* Programs that were built with _FORTIFY_SOURCE call this name. */
+/* Programs that were built with _FORTIFY_SOURCE call these names. */
 int __poll_chk(struct pollfd *files, nfds_t count, int ms, size_t bytes) {
   if (bytes / sizeof *files < count) abort();
   return poll(files, count, ms);
+}
+
+int __ppoll_chk(struct pollfd *files, nfds_t count, const struct timespec *timeout, const sigset_t *mask, size_t bytes) {
+  if (bytes / sizeof *files < count) abort();
+  return ppoll(files, count, timeout, mask);
 }
 
 int pselect(int count, fd_set *reads, fd_set *writes, fd_set *errors, const struct timespec *timeout, const sigset_t *mask) {
@@ -254,7 +263,7 @@ unsigned sleep(unsigned seconds) {
 static bool is_private(const pthread_cond_t *condition) { return !(condition->__data.__wrefs & 1); }
 static bool is_monotonic(const pthread_cond_t *condition) { return condition->__data.__wrefs & 2; }
 
-/* glibc goes on waiting after a signal, but it reads `limit` again. The same holds for a mutex. */
+/* glibc goes on waiting after a signal, but it reads `limit` again. The same holds for locks and joins. */
 int pthread_cond_clockwait(pthread_cond_t *condition, pthread_mutex_t *mutex, clockid_t id, const struct timespec *time) {
   REAL(pthread_cond_clockwait);
   begin_wait(at(id, time));
@@ -273,16 +282,32 @@ int pthread_cond_wait(pthread_cond_t *condition, pthread_mutex_t *mutex) {
   return pthread_cond_clockwait(condition, mutex, CLOCK_MONOTONIC, &(struct timespec){FOREVER_SECONDS, 0});
 }
 
-int pthread_mutex_clocklock(pthread_mutex_t *mutex, clockid_t id, const struct timespec *time) {
-  REAL(pthread_mutex_clocklock);
+/* Defines the two timed forms of a lock: one that names its clock, and one with the time of day. */
+#define TIMED_LOCK(type, with_clock, with_day) \
+  int with_clock(type *lock, clockid_t id, const struct timespec *time) { \
+    REAL(with_clock); \
+    begin_wait(at(id, time)); \
+    int error = real(lock, CLOCK_MONOTONIC, &limit); \
+    end_wait(); \
+    return error; \
+  } \
+  int with_day(type *lock, const struct timespec *time) { return with_clock(lock, CLOCK_REALTIME, time); }
+
+TIMED_LOCK(pthread_mutex_t, pthread_mutex_clocklock, pthread_mutex_timedlock)
+TIMED_LOCK(pthread_rwlock_t, pthread_rwlock_clockrdlock, pthread_rwlock_timedrdlock)
+TIMED_LOCK(pthread_rwlock_t, pthread_rwlock_clockwrlock, pthread_rwlock_timedwrlock)
+
+int pthread_clockjoin_np(pthread_t thread, void **result, clockid_t id, const struct timespec *time) {
+  REAL(pthread_clockjoin_np);
+  if (!time) return real(thread, result, id, time);
   begin_wait(at(id, time));
-  int error = real(mutex, CLOCK_MONOTONIC, &limit);
+  int error = real(thread, result, CLOCK_MONOTONIC, &limit);
   end_wait();
   return error;
 }
 
-int pthread_mutex_timedlock(pthread_mutex_t *mutex, const struct timespec *time) {
-  return pthread_mutex_clocklock(mutex, CLOCK_REALTIME, time);
+int pthread_timedjoin_np(pthread_t thread, void **result, const struct timespec *time) {
+  return pthread_clockjoin_np(thread, result, CLOCK_REALTIME, time);
 }
 
 int sem_clockwait(sem_t *semaphore, clockid_t id, const struct timespec *time) {

@@ -5,14 +5,18 @@ import { Interruptions } from "../../core/interruptions.ts";
 import { pause } from "../../core/wait.ts";
 import type { Guardian } from "../guardian/client.ts";
 import { systemClock } from "../machine/system-clock.ts";
-import { checkProcess, checkProgram } from "./followers.ts";
+import { checkProcess, checkProgram, programsUnder } from "./followers.ts";
 import { type Keeper, type NativeParts, type Pace, startKeeper } from "./keeper.ts";
 import { RealWaits } from "./real-waits.ts";
 
 /** Nothing announces the end of a real timer, so the clock looks this often, in real ms. */
 const REAL_WAIT_POLL_MS = 5;
 /** A new process is checked after each of these pauses, in ms. A wrapper may start the real program later. */
-const CHECK_PAUSES_MS = [50, 1_000, 10_000];
+const CHECK_PAUSES_MS = [50, 1_000];
+/** From then on, it is looked at on multiples of this, so that all processes share one wake-up. */
+const LOOK_MS = 5_000;
+/** A program that is awake may hide that it lacks the clock, so each one gets this many checks. */
+const CHECKS = 2;
 
 interface Sleeper {
   /** Null once the sleep was interrupted. */
@@ -92,8 +96,10 @@ export class FastClock implements Clock, AsyncDisposable {
   /** Returns a process's variables with those that put it on the clock. */
   variablesFor(env: Readonly<Record<string, string>>): Record<string, string> {
     const { variables } = this.#keeper;
-    // A sanitizer's library must stay first.
-    return { ...env, ...variables, LD_PRELOAD: `${env["LD_PRELOAD"] ?? ""} ${variables.LD_PRELOAD}`.trim() };
+    // A sanitizer's library must stay first. One that is linked into the program can't, and mustn't insist on it.
+    const LD_PRELOAD = `${env["LD_PRELOAD"] ?? ""} ${variables.LD_PRELOAD}`.trim();
+    const ASAN_OPTIONS = `verify_asan_link_order=0 ${env["ASAN_OPTIONS"] ?? ""}`.trim();
+    return { ...env, ...variables, LD_PRELOAD, ASAN_OPTIONS };
   }
 
   /** Makes time wait for a process that has those variables, and for its children. */
@@ -134,6 +140,13 @@ export class FastClock implements Clock, AsyncDisposable {
     for (const ms of CHECK_PAUSES_MS) {
       await pause(this, ms, exited);
       if (!exited.aborted) await checkProcess(name, pid);
+    }
+    for (let checks = 0, known = ""; ; checks++) {
+      await pause(this, LOOK_MS - (this.now() % LOOK_MS), exited);
+      if (exited.aborted || this.#stopped.signal.aborted) return;
+      const programs = programsUnder(pid);
+      if (programs !== known) [checks, known] = [0, programs];
+      if (checks < CHECKS) await checkProcess(name, pid);
     }
   }
 

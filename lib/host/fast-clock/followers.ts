@@ -1,7 +1,9 @@
 /** Finds the programs that can't follow a fast clock, because they don't ask the C library for the time. */
+import { readlinkSync } from "node:fs";
 import { basename } from "node:path";
 import { systemCode } from "../../core/errors.ts";
 import { noFastClock } from "../../plan/clock.ts";
+import { attempt } from "../files/attempt.ts";
 import { readSystemFile } from "../machine/system-file.ts";
 import { descendantsOf } from "../processes/process-table.ts";
 import { isGoProgram, linuxProgram } from "../programs/elf.ts";
@@ -24,6 +26,12 @@ async function obstacleIn(path: string): Promise<string | null> {
 export async function checkProgram(path: string): Promise<void> {
   const obstacle = await obstacleIn(path);
   if (obstacle) throw noFastClock(`${basename(path)} ${obstacle}`);
+}
+
+/** Returns a text that changes when a process or its children start another program. It costs far less than a check. */
+export function programsUnder(pid: number | string): string {
+  const children = readSystemFile(`/proc/${pid}/task/${pid}/children`)?.match(/\d+/g) ?? [];
+  return [pid, attempt(() => readlinkSync(`/proc/${pid}/exe`)), ...children.map(programsUnder)].join(" ");
 }
 
 /** Checks a running process and all that it has started. @throws CodedError NR-CLOCK-UNSUPPORTED */

@@ -62,7 +62,8 @@ describe("the fast clock, with the sanitizer for undefined behaviour", { skip, t
   for (const way of [
     ...["sleep", "usleep", "nanosleep", "clock_nanosleep", "epoll_wait", "epoll_pwait", "poll", "ppoll", "select"],
     ...["pselect", "condition", "monotonic condition", "mutex", "semaphore", "futex", "futex with a deadline"],
-    ...["thread with blocked signals", "daemon", "interrupted sleep"],
+    ...["thread with blocked signals", "daemon", "interrupted sleep", "fortified ppoll", "join"],
+    ...["shared lock to read", "shared lock to write"],
   ]) {
     test(`it skips a wait of an hour: ${way}`, async () => within(await timeOf(way, 3_600), HOUR_MS, HOUR_MS + 500));
   }
@@ -131,6 +132,19 @@ describe("the fast clock, with the sanitizer for undefined behaviour", { skip, t
       using _running = start(clock, "sh", "-c", `exec ${command} sleep 60`);
       await assert.rejects(clock.sleep(HOUR_MS, clock.failed), reason);
     }
+  });
+
+  test("a static program is also refused if a script starts it minutes later", async () => {
+    await using clock = await FastClock.start(WALL, parts);
+    using _running = start(clock, "sh", "-c", `sleep 300; exec ${compileWaits("late", "-static")} sleep 60`);
+    await assert.rejects(clock.sleep(HOUR_MS, clock.failed), /late of the test is linked statically/);
+  });
+
+  test("a program with the sanitizer for addresses runs on it", async () => {
+    const checked = compileWaits("addresses", "-fsanitize=address");
+    await using clock = await FastClock.start(WALL, parts);
+    using running = start(clock, checked, "sleep", "3600");
+    within(Number.parseInt((await running).stdout, 10), HOUR_MS, HOUR_MS + 500);
   });
 
   test("if its keeper is killed, it reports that and goes on in real time", async () => {

@@ -41,6 +41,14 @@ static void *sleep_and_post(void *semaphore) {
 
 static void on_signal(int signal) {}
 
+static void *lock_for_ever(void *lock) {
+  pthread_rwlock_wrlock(lock);
+  pause();
+  return NULL;
+}
+
+int __ppoll_chk(struct pollfd *, nfds_t, const struct timespec *, const sigset_t *, size_t);
+
 #define WAY(name) if (!strcmp(arguments[1], name))
 
 int main(int count, char **arguments) {
@@ -84,6 +92,15 @@ int main(int count, char **arguments) {
     assert(pthread_cond_timedwait(&condition, &mutex, deadline(CLOCK_MONOTONIC)) == ETIMEDOUT);
   }
   WAY("mutex") assert(pthread_mutex_timedlock(&mutex, deadline(CLOCK_REALTIME)) == ETIMEDOUT);
+  if (!strncmp(arguments[1], "shared lock", 11) || !strcmp(arguments[1], "join")) {
+    static pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER;
+    pthread_create(&thread, NULL, lock_for_ever, &lock);
+    while (!pthread_rwlock_tryrdlock(&lock)) pthread_rwlock_unlock(&lock), usleep(1000);
+    WAY("shared lock to read") assert(pthread_rwlock_timedrdlock(&lock, deadline(CLOCK_REALTIME)) == ETIMEDOUT);
+    WAY("shared lock to write") assert(pthread_rwlock_timedwrlock(&lock, deadline(CLOCK_REALTIME)) == ETIMEDOUT);
+    WAY("join") assert(pthread_timedjoin_np(thread, NULL, deadline(CLOCK_REALTIME)) == ETIMEDOUT);
+  }
+  WAY("fortified ppoll") assert(__ppoll_chk(&silent, 1, &span, NULL, sizeof silent) == 0);
   WAY("semaphore") assert(sem_timedwait(&semaphore, deadline(CLOCK_REALTIME)) < 0 && errno == ETIMEDOUT);
   WAY("futex") assert(syscall(SYS_futex, &word, FUTEX_WAIT_PRIVATE, 0, &span) < 0 && errno == ETIMEDOUT);
   WAY("futex with a deadline") {
@@ -136,6 +153,7 @@ int main(int count, char **arguments) {
   }
 
   struct timeval day;
+  assert(timespec_get(&span, TIME_UTC) && labs(span.tv_sec - time(NULL)) <= 1);
   gettimeofday(&day, NULL);
   assert(labs(day.tv_sec - time(NULL)) <= 1);
   printf("%.0f %ld\n", ms_of(CLOCK_MONOTONIC) - began, day.tv_sec);
