@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import { formatDuration } from "../core/duration.ts";
+import { formatDuration, parseDuration } from "../core/duration.ts";
 import { aggregate, metricSamples, usageSamples } from "../model/evidence/folds/samples.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
 import { atTime } from "../model/evidence/text.ts";
@@ -134,6 +134,9 @@ export function createThresholds(
       const details = [
         ...results,
         ...checked.flatMap(({ limit, worst }) => (worst ? detail("samples", limit, `: ${worst}`) : [])),
+        ...checked
+          .filter((one) => outcome === "failed" && one.outcome === "inconclusive")
+          .map(({ limit, text }) => detail("samples", limit, ` ${boundText(limit)} wasn't judged: ${text}`)),
       ];
       return {
         ...summarise(
@@ -301,10 +304,17 @@ function appliesTo({ subject }: ThresholdLimit, node: string | undefined): boole
 
 function valueText(limit: ThresholdLimit, value: number): string {
   const rounded = Number(Math.abs(value) < 1 ? value.toPrecision(3) : value.toFixed(3));
-  // Rounding must not move a value to the other side of its limit.
-  const keeps = (one: number) => keepsTo(one, limit.op, limitOf(limit));
-  if (keeps(rounded) !== keeps(value)) return "limitMs" in limit ? `${value}ms` : String(value);
-  return "limitMs" in limit ? formatDuration(rounded) : String(rounded);
+  const isTime = "limitMs" in limit;
+  // Rounding must not move a value to the other side of its limit, onto it, or to 0.
+  const side = (one: number) => Math.sign(one - limitOf(limit));
+  const misleads = (shown: number) => side(shown) !== side(value) || (shown === 0 && value !== 0);
+  if (isTime && !misleads(readBack(rounded))) return formatDuration(rounded);
+  return `${misleads(rounded) ? value : rounded}${isTime ? "ms" : ""}`;
+}
+
+/** Returns the time that a reader takes from the usual text of a duration. */
+function readBack(ms: number): number {
+  return Number((parseDuration(formatDuration(ms)) ?? ms).toFixed(3));
 }
 
 function percentileLimit(limit: ThresholdLimit, { minSamples }: Context): PercentileLimit {
@@ -320,5 +330,5 @@ function limitText(limit: ThresholdLimit): string {
 }
 
 function boundText(limit: ThresholdLimit): string {
-  return `${limit.op} ${"limitMs" in limit ? formatDuration(limit.limitMs) : limit.limit}`;
+  return `${limit.op} ${"limitMs" in limit ? valueText(limit, limit.limitMs) : limit.limit}`;
 }

@@ -24,6 +24,9 @@ export interface Named {
 type Fields = Finding["fields"];
 
 const MOST_QUOTED = 70;
+/** Matches ids, numbers and the placeholders for them. The digits of a short word, as in `sha256`, are none. */
+const VARYING =
+  /\b(?:0x[\da-fA-F]+|[\da-f]{8,}|(?=[a-zA-Z]*\d)[\da-zA-Z]{16,}|NxN|N)\b|(?<![\da-zA-Z])\d+(?:\.\d+)?|#(?!\w)/g;
 
 /** Quotes the start of a message. Fingerprints have `N` for its numbers and ids, and the templates of logs have `#`. */
 function quotedName(message: unknown): string {
@@ -32,7 +35,11 @@ function quotedName(message: unknown): string {
 
 /** Quotes the start of a message for readers, with dots for its numbers and ids. */
 export function quoted(message: unknown): string {
-  return quotedName(message).replace(/\b(?:NxN|N)\b|#(?!\w)/g, "…");
+  const text = String(message)
+    .replace(/\n.*/s, "")
+    .replace(/\b(?:validator|executor)-\d+/g, "a node")
+    .replace(VARYING, "…");
+  return `"${wholeWords(text, MOST_QUOTED)}"`;
 }
 
 /** Returns the message with which a node has refused a request. It is undefined if the answer has none of its own. */

@@ -246,6 +246,14 @@ export function brokenLimits(judged: JudgedExpectation): readonly ShownLimit[] {
   });
 }
 
+/** Returns the names of the figures that differ from their `==` limits, which have no margin. */
+export function unequalFigures(judged: JudgedExpectation): readonly string[] {
+  if (!BUILT_IN_EXPECTATIONS.has(judged.kind)) return [];
+  return Object.entries(judged.figures)
+    .filter(([id, value]) => typeof value === "number" && value !== (judged.limits[`${id} ==`] ?? value))
+    .map(([id]) => labelOf(id, judged).name);
+}
+
 /** Returns the broken limits that can stand for a failure's summary. They can't if they omit a result, as that of `==`. */
 export function headlineLimits(judged: JudgedExpectation): readonly ShownLimit[] {
   const broken = judged.outcome === "failed" ? brokenLimits(judged) : [];

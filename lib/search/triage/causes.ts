@@ -12,6 +12,7 @@ import { fingerprint, wholeWords } from "../../model/evidence/text.ts";
 import type { UsualError } from "../../model/node/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Finding } from "../../model/verdict.ts";
+import { labelOf } from "../../report/figures.ts";
 import type { JudgedExpectation } from "../../runner/judged.ts";
 import { busyBefore, cluesOf } from "../generate/actions.ts";
 import { type Failure, identityOf, type Trace, violationsOf } from "./failure.ts";
@@ -149,7 +150,14 @@ function tracesOf(
   }
   // Some checks report no structured violations, so take the node from the diagnosis of causes.
   const culprit = culpritOf(judged, remains);
-  return [proof(variantOf(), culprit?.node ?? undefined, culprit?.firstAt)];
+  return [proof(variantOf(), culprit?.node ?? undefined, culprit?.firstAt ?? lastBadSample(failure, judged, remains))];
+}
+
+/** Returns the time of the last sample that broke a failure's limit. No later fault can be its trigger. */
+function lastBadSample({ finding }: Failure, judged: JudgedExpectation, { history }: Remains): number | undefined {
+  const tallies = talliesOf(judged, () => history);
+  const own = tallies.find(({ broken }) => broken && labelOf(broken.limit.subject, judged).name === finding);
+  return own && Math.max(...own.culprits.map(({ lastAt }) => lastAt));
 }
 
 /** Returns the title of a violation, or of a failure without one, and the name of its bug if the identity has several. */

@@ -5,7 +5,7 @@ import { ownFingerprint } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import { isExpectationThat } from "../../model/traits.ts";
 import type { Finding } from "../../model/verdict.ts";
-import { brokenLimits } from "../../report/figures.ts";
+import { brokenLimits, unequalFigures } from "../../report/figures.ts";
 import type { JudgedExpectation } from "../../runner/judged.ts";
 import type { RunReport } from "../../runner/run-report.ts";
 import { type ActionClues, cluesOf } from "../generate/actions.ts";
@@ -79,12 +79,18 @@ export function bugOf(failure: Failure): string {
 
 /** Returns a failure under its current name and, if it had one, under its name in earlier versions. */
 export function withFormerName(failure: Failure): readonly Failure[] {
-  const { finding, formerly, trace } = failure;
+  const { formerly, trace } = failure;
   if (formerly === undefined) return [failure];
   const former = { ...failure, finding: formerly };
   if (!trace) return [failure, former];
   const bug = trace.variant === undefined ? trace.bug : trace.bug.replace(trace.variant, identityOf(failure));
-  return [failure, { ...former, trace: { ...trace, bug: bug.replace(finding, formerly), variant: undefined } }];
+  return [
+    failure,
+    {
+      ...former,
+      trace: { ...trace, bug: bug.replace(identityOf(failure), () => identityOf(former)), variant: undefined },
+    },
+  ];
 }
 
 /** Returns true if a failure reproduces the wanted one. The crash, the variant and the typical warning must match. */
@@ -164,6 +170,7 @@ export function failuresOf(
             expectation: one.expectation,
             finding,
             summary,
+            ...(brokenLimits(one).length === 0 && unequalFigures(one).includes(finding) && { formerly: "" }),
             ...(finding === check?.name && { formerly: check.byLine }),
           };
         },
@@ -201,6 +208,6 @@ function findingsOf(judged: JudgedExpectation, recorded: Pick<Evidence, "plan" |
   const { kind, figures, limits } = judged;
   const forbidden = Object.keys(limits).filter((name) => limits[name] === 0 && Number(figures[name]) > 0);
   const own = BUILT_IN_EXPECTATIONS.get(kind)?.results?.kindsOfFinding?.(judged, recorded);
-  const found = own ?? [...brokenLimits(judged).map(({ name }) => name), ...forbidden];
+  const found = own ?? [...brokenLimits(judged).map(({ name }) => name), ...unequalFigures(judged), ...forbidden];
   return found.length === 0 ? [""] : [...new Set(found)];
 }

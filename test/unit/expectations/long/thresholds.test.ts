@@ -245,3 +245,17 @@ test("a threshold can apply to a single node", async () => {
   assert.equal(new Set(each).size, 2);
   await assert.rejects(simulate(written("validator-7"), { seed: "single" }), /there is no node validator-7/);
 });
+
+test("a failure shows the digits that broke a limit, and names a limit without samples", () => {
+  const recording = new Recording(plan).boot().block(1).opened(2, 1);
+  recording.at(5_000, "metric.recorded", { by: "w", name: "slowMs", value: 2_004 });
+  recording.at(5_000, "metric.recorded", { by: "w", name: "quickMs", value: 0.04 });
+  const { options } = pieceFor(
+    { subject: "max(w.slowMs)", op: "<=", limitMs: 2_000 },
+    { subject: "max(w.quickMs)", op: "<", limitMs: 0.02 },
+    { subject: "max(w.never)", op: "<", limit: 5 },
+  );
+  const { summary, findings } = thresholds.judge(recording.closed(30, 30).evidence(), optionsOf(thresholds, options));
+  assert.equal(summary, "max(w.slowMs) <= 2s: it was 2004ms; max(w.quickMs) < 0.02ms: it was 0.04ms");
+  assert.ok(findings.includes("max(w.never) < 5 wasn't judged: w recorded no samples"), findings.join("\n"));
+});

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history.ts";
+import { quoted } from "../../../../lib/expectations/titles.ts";
 import { scenario } from "../../../../lib/index.ts";
 import type { RunEvent } from "../../../../lib/model/events/events.ts";
 import type { JudgedExpectation } from "../../../../lib/runner/judged.ts";
@@ -13,9 +14,11 @@ import {
   isSame,
   mainFailures,
   type Trace,
+  withFormerName,
 } from "../../../../lib/search/triage/failure.ts";
 import { isAccepted, nameOf, observationsOf } from "../../../../lib/search/triage/observations.ts";
 import { Recording } from "../../../support/recording.ts";
+import { simulate } from "../../../support/simulate.ts";
 import { plannerOf } from "../support.ts";
 
 const written = scenario("three")
@@ -208,4 +211,45 @@ test("a comparison tells panics apart by the later words of their messages, but 
   assert.equal(nameFor("a.rs:9:1", "ParentMissing(12D3KooWy, [4]) in /tmp/two"), name);
   assert.notEqual(nameFor("a.rs:90:5", "BalanceOverflow"), name);
   assert.ok(isAccepted(name, ["finding panic in a.rs: failed to apply the block to the ledger …"]));
+});
+
+test("each broken threshold is a bug of its own, also one with ==", () => {
+  const failures = (figures: Record<string, number>) => {
+    const limits = { "max(w.queue) <": 100, "sum(w.errors) ==": 0, "sum(w.lost) ==": 0 };
+    const expectations = [judged("thresholds", { figures, limits })];
+    return failuresOf({ verdict: "failed", expectations }, { plan, events: [] });
+  };
+  assert.deepEqual(failures({ "max(w.queue)": 900, "sum(w.errors)": 8, "sum(w.lost)": 0 }).map(bugOf), [
+    "thresholds (max queue of w)",
+    "thresholds (sum errors of w)",
+  ]);
+  // Saved scenarios and marks of earlier versions name only the check.
+  assert.deepEqual(failures({ "max(w.queue)": 1, "sum(w.lost)": 2 }).flatMap(withFormerName).map(bugOf), [
+    "thresholds (sum lost of w)",
+    "thresholds",
+  ]);
+});
+
+test("a fault that comes after the last bad sample is no trigger of a broken threshold", async () => {
+  const written = scenario("late-fault")
+    .topologyWith((t) => t.validators(3))
+    .withWorkload({ name: "w", metrics: ["queue"], start: async (ctx) => ctx.metric("queue", 900) })
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.pause({ at: "10s", for: "2s", targets: node }))
+    .expectThreshold("max(w.queue) < 100")
+    .withRunDuration("40s")
+    .build();
+  const { report, events, plan } = await simulate(written, { seed: "1" });
+  const history = foldHistory({ plan, events, occupancy: () => 0.9 });
+  const remains = { plan, events, expectations: report.expectations, history, complaints: [], usualErrors: [] };
+  const [found] = traced(failuresOf(report, remains), remains);
+  assert.deepEqual([found?.finding, found?.trace?.story?.triggers], ["max queue of w", []]);
+});
+
+test("a title keeps the digits of a word, and leaves out numbers and ids", () => {
+  assert.equal(
+    quoted("GET /v2/blocks gave 503 for sha256 of Vec<u8> 0xab12cd34ef after 1.5s"),
+    '"GET /v2/blocks gave … for sha256 of Vec<u8> … after …s"',
+  );
+  assert.equal(quoted("validator-3 lost 12D3KooWabc9xyzQRS7 in slot N"), '"a node lost … in slot …"');
 });
