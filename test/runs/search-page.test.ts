@@ -7,14 +7,14 @@ import { EXECUTABLE, nomosRun, scratch } from "../support/program.ts";
 import { writeBuggy } from "../support/search.ts";
 
 const SMALL = '.withRunDuration("30s").exploreWith({ nodes: 3, faultCount: 0 })';
+const HEALTHY = `import { scenario } from "nomos-run";
+export default scenario("calm").topologyWith((t) => t.validators(3))${SMALL}.build();`;
 const QUICK = ["--seed", "1", "--jobs", "1", "--shrink-budget", "0s"];
 
 test("report latest opens a search's page until the next run, and the other commands keep the failed run", async (t) => {
   const cwd = scratch(t);
   const say = (...words: string[]) => nomosRun(t, words, { cwd });
-  const healthy = `import { scenario } from "nomos-run";
-export default scenario("calm").topologyWith((t) => t.validators(3))${SMALL}.build();`;
-  writeFileSync(join(cwd, "calm.scenario.ts"), healthy);
+  writeFileSync(join(cwd, "calm.scenario.ts"), HEALTHY);
   const passed = await say("explore", "calm.scenario.ts", "--trials", "1", "--json", ...QUICK);
   assert.equal(passed.code, 0, passed.stderr);
   assert.ok(!("history" in JSON.parse(passed.stdout)));
@@ -92,4 +92,20 @@ test("the record of an earlier version gives a page without charts, which names 
   const page = readFileSync(join(cwd, "shard-2/search.html"), "utf8");
   assert.match(page, /publish this page.*a node panicked in wallet.*a node panicked in chain.*Run the missing shards/s);
   assert.match(page, /An earlier version stored this search without its trials/);
+});
+
+test("a search that can't start leaves no earlier pass in its place, and keeps that of another scenario", async (t) => {
+  const cwd = scratch(t);
+  const say = (...words: string[]) => nomosRun(t, words, { cwd });
+  const file = "calm.scenario.ts";
+  writeFileSync(join(cwd, file), HEALTHY);
+  const shard = ["--trials", "1", "--shard", "1/1", ...QUICK];
+  assert.equal((await say("explore", file, ...shard)).code, 0);
+  assert.equal((await say("explore", "missing.scenario.ts", ...shard)).code, 64);
+  assert.ok(!existsSync(join(cwd, ".nomos-run/search.html")));
+  assert.equal((await say("summary")).code, 0);
+
+  writeFileSync(join(cwd, file), "export default (");
+  assert.equal((await say("explore", file, ...shard)).code, 64);
+  assert.match((await say("summary")).stdout, /^ERROR {2}shard 1\/1: its last search couldn't start$/m);
 });

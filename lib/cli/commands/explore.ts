@@ -1,9 +1,11 @@
 import { existsSync, lstatSync, statSync } from "node:fs";
-import { resolve as absolute, dirname } from "node:path";
+import { resolve as absolute, dirname, join } from "node:path";
 import { digestOf } from "../../core/canonical-json.ts";
-import { valueError } from "../../core/refusals.ts";
+import { unlessRefused, valueError } from "../../core/refusals.ts";
 import { JOB_WORKERS } from "../../deployers/kubernetes/jobs/job-variables.ts";
 import { attempt } from "../../host/files/attempt.ts";
+import { isSummaryPage, removeOwnFile } from "../../host/files/own-files.ts";
+import { SEARCH_PAGE } from "../../host/run-folder/latest.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { Registry } from "../../model/registry.ts";
 import { kindName, nodeKindHas } from "../../model/traits.ts";
@@ -23,7 +25,7 @@ import { documentOf, withFaults } from "../../search/generate/document.ts";
 import { spaceOf } from "../../search/generate/space.ts";
 import { carriedThemes } from "../../search/generate/themes/carried.ts";
 import { hasForeignCoverage, Memory } from "../../search/store/memory.ts";
-import { forgetShardResult, writeShardResult } from "../../search/store/shard-results.ts";
+import { forgetShardResult, outdateShardResult, writeShardResult } from "../../search/store/shard-results.ts";
 import { checkWritable } from "../../search/store/stored-file.ts";
 import { SHARED_SEED, sharedDigest } from "../../suites/shard.ts";
 import type { Arguments } from "../arguments.ts";
@@ -109,151 +111,167 @@ export const exploreCommand: CommandDetail = {
     ["explore chaos.scenario.ts --trials 4000 --seed 7 --shard 2/4", "make a quarter of 4,000 trials"],
     ["explore --backend k8s --in-cluster --jobs 20", "search in a cluster, with 20 networks at a time"],
   ],
-  async run(all, world) {
-    const client = all.has("in-cluster") ? await import("../search/cluster/client.ts") : null;
-    const args = client?.trialArguments(all, world) ?? all;
-    const [askedMs, shrinkMs] = [readBudget(args, "budget"), readBudget(args, "shrink-budget")];
-    const trials = readCount(args, "trials") ?? Infinity;
-    const shard = readShard(args) ?? { index: 1, count: 1 };
-    const saved = savedFolder(args, world);
-    const [file] = args.positionals;
-    const old = readOldBuild(args, world);
-    const given = planSettings(args, world);
-    const parts = builtIn(nodeBinaryOf(args));
-    const { registry } = parts;
-    const loaded = file === undefined ? null : await loadPlanFor(file, given, registry, world);
-    const { written, settings } = loaded ? { written: loaded.plan, settings: given } : calmNetwork(given, registry);
-    const resolveWith = (more: readonly SetField[]) =>
-      simulatedIfPossible(written, { ...settings, sets: [...(settings.sets ?? []), ...more] }, registry);
-    const proofs = new ProofPace(given.nodeBinary, registry, world);
-    const resolved = resolveWith(client ? [] : await proofs.slots(resolveWith));
-    const { plan } = resolved;
-    // A search in a cluster chooses its clock there.
-    const clock = client ? "real" : await searchClock(given.clock, resolved, parts, world);
-    const common = {
-      clock,
-      flags: flagsFor(plan, args, world),
-      original: loaded && needsOriginal(plan) ? loaded.scenario : null,
-      judgesStart: !loaded,
-      isCompared: old !== null,
-    };
-    const setting = await openSetting(common, world);
-    const isSimulated = setting.isSimulated(plan);
-    const document = documentOf(plan, setting.original?.plan.document, registry);
-    const canLook = !client && world.env[JOB_WORKERS] === undefined && canLookAt(plan, registry);
-    const refusedSettings = canLook && !loaded ? await settingsRefusedBy(setting.planner.kindOf(resolved), plan) : [];
-    const space = {
-      ...spaceOf(document, resolved, written.document.explore ?? {}, isSimulated),
-      refusedSettings,
-      isOnFastClock: clock !== "real",
-    };
-    const out = outFolder(args, world);
-    if (old) checkOldBuild(old, { plan, document, setting, isInCluster: client !== null }, world);
-    if (old) forgetComparison(out);
-    const budgetMs = askedMs ?? (args.has("trials") ? Infinity : usualBudgetMs(isSimulated));
-    if (client) {
-      const { options } = exploreCommand;
-      return await client.exploreInCluster({ args: all, options, plan, loaded, registry, saved, out, budgetMs }, world);
-    }
-    const job = world.env[JOB_WORKERS] === undefined ? null : await import("../search/cluster/runner.ts");
-    const pace = job ? await job.paceInJob(world) : readPace(args, plan, await proofs.proofMs(plan), clock);
-    const { jobs } = pace;
-    const carried = loaded ? undefined : carriedThemes(space, setting.planner);
-    const subject = `${plan.nodeKind} on ${plan.deployer}`;
-    if (!loaded) checkWritable(saved);
-    const memory = loaded
-      ? memoryIfPossible(saved, plan.name, world)
-      : new Memory(saved, subject, await buildMark(resolved, parts));
-    const earlierRuns = forgetShardResult(out, plan.name, shard);
-    const look = canLook ? await import("../node-doctor/first-look.ts") : null;
-    const differences = (await look?.differencesOf({ plan, nodeBinary: given.nodeBinary }, world, clock)) ?? {};
-
-    await using session = new Session(common, args, world, pace);
-    // The workers of a Kubernetes Job write line counts to their own disks, where this process can't read them.
-    const tools = { env: world.env, signal: session.interrupts.second };
-    if (!job)
-      session.workers.lines = new SearchLines(session, { name: plan.name, saved, out, shard: readShard(args) }, tools);
-    const what = carried ? counted(carried.themes.length, "theme") : plan.name;
-    const atOnce = `${pace.admit && jobs > 1 ? "up to " : ""}${jobs} at a time${clock === "real" ? "" : " on the fast clock"}`;
-    session.note(
-      `exploring ${what}: ${kindName(plan.nodeKind)} nodes on ${plan.deployer}, ${atOnce}, seed ${plan.seed}`,
-    );
-    const search = new Exploration({
-      session,
-      setting,
-      space,
-      jobs,
-      trials,
-      shard,
-      saved,
-      out,
-      seed: plan.seed,
-      carried,
-      differences,
-      memory,
-      budgetMs,
-      shrinkMs: shrinkMs ?? (loaded || budgetMs === Infinity ? usualBudgetMs(isSimulated) : undefined),
-      untilFailure: args.has("until-failure"),
-      isUnguided: given.environment?.values.unguided,
-      subject: loaded ? plan.name : subject,
-      against: old ? { builds: { old, new: NEW_BUILD }, accept: args.values("accept") } : undefined,
-    });
-    const { comparison } = search;
-    if (space.faults.length === 0)
-      session.note("no faults are drawn; .exploreWith({ faultCount: [1, 3] }) asks for some");
-    const lengthens = { lengthens: space.lengthens };
-    for (const warning of setting.planner.resolve(withFaults(space.base, []), lengthens).warnings)
-      session.note(`warning: ${problemLine(warning)}`);
-    await comparison?.begin();
-    const assumptions = comparison
-      ? await onlyOfNewBuild(differences, comparison, { document, setting }, world, clock)
-      : {};
-    const history = followHistory(search, plan);
-    const soFar = () => ({ ...searchResult(search, assumptions, args), history: history() });
-    // The client of a Job writes the page.
-    await using page = job ? null : new GrowingPage(search, soFar, world);
-    using server = page && args.has("ui") ? await serveSearch(page) : null;
-    if (server) session.note(`watch the search at ${server.url}`);
-    session.panel = () => panelOf(search);
-    if (comparison) await beginWithChanges(comparison, search, { ...tools, signal: session.interrupted });
-    await search.runSaved();
-    await search.search();
-    await session.workers.lines?.finish();
-    await search.shrink();
-    const changed = comparison && (await changedCode(comparison, session.workers.lines?.counts.stored ?? [], tools));
-    const result = searchResult(search, assumptions, args, changed);
-    const recorded = { ...result, history: history() };
-    const shownPage = page && (await page.finish(recorded)) ? session.shown(page.path) : null;
-    if (job) job.leaveResult(recorded);
-    else session.finish(searchOutput(result, args.has("json"), world.output, shownPage));
-    if (result.comparison && !job && !args.has("shard"))
-      publishComparison(comparisonPage(result.comparison, result), out, world);
-    if (args.has("shard")) {
-      const shared = simulatedIfPossible(written, { ...settings, drawnSeed: SHARED_SEED }, registry).plan;
-      const against = result.comparison ? [result.comparison.builds] : [];
-      writeShardResult(
-        out,
-        {
-          ...recorded,
-          keptRuns: [...earlierRuns, ...session.workers.keptRuns],
-          of: digestOf([
-            loaded?.digest ?? "",
-            String(trials),
-            sharedDigest(shared, world.folder, hideOwnSecrets),
-            ...against,
-          ]),
-        },
-        hideOwnSecrets,
-      );
-    }
-    const exit = verdictExit(result.verdict, session.interrupts.signal);
-    if (server && !session.interrupted.aborted && !isCi(world.env)) {
-      await session[Symbol.asyncDispose]();
-      await untilSignal(`the page is available at ${server.url} until Ctrl-C`, world);
-    }
-    return exit;
-  },
+  onRefused: forgetSuccess,
+  run: (args, world) =>
+    explore(args, world).catch((thrown: unknown) => {
+      forgetSuccess(args, world);
+      throw thrown;
+    }),
 };
+
+/** No earlier pass may stand in for a search that ends with an error. Earlier findings stay, so a typo loses none. */
+function forgetSuccess(args: Arguments, world: World): void {
+  unlessRefused(() => {
+    const out = outFolder(args, world);
+    removeOwnFile(join(out, SEARCH_PAGE), (text) => isSummaryPage(text) && text.includes("<title>passed: "));
+    if (args.has("against")) forgetComparison(out);
+    outdateShardResult(out, args.positionals[0] ?? "", readShard(args) ?? { index: 1, count: 1 });
+  });
+}
+
+async function explore(all: Arguments, world: World): Promise<number> {
+  const client = all.has("in-cluster") ? await import("../search/cluster/client.ts") : null;
+  const args = client?.trialArguments(all, world) ?? all;
+  const [askedMs, shrinkMs] = [readBudget(args, "budget"), readBudget(args, "shrink-budget")];
+  const trials = readCount(args, "trials") ?? Infinity;
+  const shard = readShard(args) ?? { index: 1, count: 1 };
+  const saved = savedFolder(args, world);
+  const [file] = args.positionals;
+  const old = readOldBuild(args, world);
+  const given = planSettings(args, world);
+  const parts = builtIn(nodeBinaryOf(args));
+  const { registry } = parts;
+  const loaded = file === undefined ? null : await loadPlanFor(file, given, registry, world);
+  const { written, settings } = loaded ? { written: loaded.plan, settings: given } : calmNetwork(given, registry);
+  const resolveWith = (more: readonly SetField[]) =>
+    simulatedIfPossible(written, { ...settings, sets: [...(settings.sets ?? []), ...more] }, registry);
+  const proofs = new ProofPace(given.nodeBinary, registry, world);
+  const resolved = resolveWith(client ? [] : await proofs.slots(resolveWith));
+  const { plan } = resolved;
+  // A search in a cluster chooses its clock there.
+  const clock = client ? "real" : await searchClock(given.clock, resolved, parts, world);
+  const common = {
+    clock,
+    flags: flagsFor(plan, args, world),
+    original: loaded && needsOriginal(plan) ? loaded.scenario : null,
+    judgesStart: !loaded,
+    isCompared: old !== null,
+  };
+  const setting = await openSetting(common, world);
+  const isSimulated = setting.isSimulated(plan);
+  const document = documentOf(plan, setting.original?.plan.document, registry);
+  const canLook = !client && world.env[JOB_WORKERS] === undefined && canLookAt(plan, registry);
+  const refusedSettings = canLook && !loaded ? await settingsRefusedBy(setting.planner.kindOf(resolved), plan) : [];
+  const space = {
+    ...spaceOf(document, resolved, written.document.explore ?? {}, isSimulated),
+    refusedSettings,
+    isOnFastClock: clock !== "real",
+  };
+  const out = outFolder(args, world);
+  if (old) checkOldBuild(old, { plan, document, setting, isInCluster: client !== null }, world);
+  if (old) forgetComparison(out);
+  const budgetMs = askedMs ?? (args.has("trials") ? Infinity : usualBudgetMs(isSimulated));
+  if (client) {
+    const { options } = exploreCommand;
+    return await client.exploreInCluster({ args: all, options, plan, loaded, registry, saved, out, budgetMs }, world);
+  }
+  const job = world.env[JOB_WORKERS] === undefined ? null : await import("../search/cluster/runner.ts");
+  const pace = job ? await job.paceInJob(world) : readPace(args, plan, await proofs.proofMs(plan), clock);
+  const { jobs } = pace;
+  const carried = loaded ? undefined : carriedThemes(space, setting.planner);
+  const subject = `${plan.nodeKind} on ${plan.deployer}`;
+  if (!loaded) checkWritable(saved);
+  const memory = loaded
+    ? memoryIfPossible(saved, plan.name, world)
+    : new Memory(saved, subject, await buildMark(resolved, parts));
+  const earlierRuns = forgetShardResult(out, plan.name, shard);
+  const look = canLook ? await import("../node-doctor/first-look.ts") : null;
+  const differences = (await look?.differencesOf({ plan, nodeBinary: given.nodeBinary }, world, clock)) ?? {};
+
+  await using session = new Session(common, args, world, pace);
+  // The workers of a Kubernetes Job write line counts to their own disks, where this process can't read them.
+  const tools = { env: world.env, signal: session.interrupts.second };
+  if (!job)
+    session.workers.lines = new SearchLines(session, { name: plan.name, saved, out, shard: readShard(args) }, tools);
+  const what = carried ? counted(carried.themes.length, "theme") : plan.name;
+  const atOnce = `${pace.admit && jobs > 1 ? "up to " : ""}${jobs} at a time${clock === "real" ? "" : " on the fast clock"}`;
+  session.note(`exploring ${what}: ${kindName(plan.nodeKind)} nodes on ${plan.deployer}, ${atOnce}, seed ${plan.seed}`);
+  const search = new Exploration({
+    session,
+    setting,
+    space,
+    jobs,
+    trials,
+    shard,
+    saved,
+    out,
+    seed: plan.seed,
+    carried,
+    differences,
+    memory,
+    budgetMs,
+    shrinkMs: shrinkMs ?? (loaded || budgetMs === Infinity ? usualBudgetMs(isSimulated) : undefined),
+    untilFailure: args.has("until-failure"),
+    isUnguided: given.environment?.values.unguided,
+    subject: loaded ? plan.name : subject,
+    against: old ? { builds: { old, new: NEW_BUILD }, accept: args.values("accept") } : undefined,
+  });
+  const { comparison } = search;
+  if (space.faults.length === 0)
+    session.note("no faults are drawn; .exploreWith({ faultCount: [1, 3] }) asks for some");
+  const lengthens = { lengthens: space.lengthens };
+  for (const warning of setting.planner.resolve(withFaults(space.base, []), lengthens).warnings)
+    session.note(`warning: ${problemLine(warning)}`);
+  await comparison?.begin();
+  const assumptions = comparison
+    ? await onlyOfNewBuild(differences, comparison, { document, setting }, world, clock)
+    : {};
+  const history = followHistory(search, plan);
+  const soFar = () => ({ ...searchResult(search, assumptions, args), history: history() });
+  // The client of a Job writes the page.
+  await using page = job ? null : new GrowingPage(search, soFar, world);
+  using server = page && args.has("ui") ? await serveSearch(page) : null;
+  if (server) session.note(`watch the search at ${server.url}`);
+  session.panel = () => panelOf(search);
+  if (comparison) await beginWithChanges(comparison, search, { ...tools, signal: session.interrupted });
+  await search.runSaved();
+  await search.search();
+  await session.workers.lines?.finish();
+  await search.shrink();
+  const changed = comparison && (await changedCode(comparison, session.workers.lines?.counts.stored ?? [], tools));
+  const result = searchResult(search, assumptions, args, changed);
+  const recorded = { ...result, history: history() };
+  const shownPage = page && (await page.finish(recorded)) ? session.shown(page.path) : null;
+  if (job) job.leaveResult(recorded);
+  else session.finish(searchOutput(result, args.has("json"), world.output, shownPage));
+  if (result.comparison && !job && !args.has("shard"))
+    publishComparison(comparisonPage(result.comparison, result), out, world);
+  if (args.has("shard")) {
+    const shared = simulatedIfPossible(written, { ...settings, drawnSeed: SHARED_SEED }, registry).plan;
+    const against = result.comparison ? [result.comparison.builds] : [];
+    writeShardResult(
+      out,
+      {
+        ...recorded,
+        target: file ?? "",
+        keptRuns: [...earlierRuns, ...session.workers.keptRuns],
+        of: digestOf([
+          loaded?.digest ?? "",
+          String(trials),
+          sharedDigest(shared, world.folder, hideOwnSecrets),
+          ...against,
+        ]),
+      },
+      hideOwnSecrets,
+    );
+  }
+  const exit = verdictExit(result.verdict, session.interrupts.signal);
+  if (server && !session.interrupted.aborted && !isCi(world.env)) {
+    await session[Symbol.asyncDispose]();
+    await untilSignal(`the page is available at ${server.url} until Ctrl-C`, world);
+  }
+  return exit;
+}
 
 /** A search with a file can do without its memory, so it accepts a folder that has another coverage.json. */
 function memoryIfPossible(saved: string, name: string, { errors }: World): Memory | undefined {

@@ -1,5 +1,6 @@
 /** Stores the result of each shard of a search, so that `summary` can judge the whole search. */
 
+import { globSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
 import { must } from "../../core/errors.ts";
@@ -91,6 +92,8 @@ const schema = v.object({
   shard: v.object({ index: smallCount, count: smallCount }),
   /** The digest of the whole search, which is equal for all its shards. Older versions stored none. */
   of: v.optional(v.string()),
+  /** The scenario file as the command named it; empty for a search without one. Older versions stored none. */
+  target: v.optional(v.string()),
   clock: v.optional(v.string()),
   trials: v.number(),
   falseAlarm: v.number(),
@@ -127,13 +130,31 @@ export function forgetShardResult(out: string, name: string, shard: Shard): read
   return weighed.map((folder) => basename(folder));
 }
 
+/** Turns an earlier pass of this shard into an error. Its record stays, because it accounts for the kept runs. */
+export function outdateShardResult(out: string, target: string, { index, count }: Shard): void {
+  for (const name of globSync(`search-*-${index}-of-${count}.json`, { cwd: out })) {
+    const path = join(out, name);
+    if (!isOwnFile(path, isRecord)) continue;
+    const stored = readRunFile(path) as v.InferInput<typeof schema>;
+    if (stored.verdict !== "passed" || (stored.target ?? target) !== target) continue;
+    const trouble = { verdict: "error", why: "its last search couldn't start" };
+    const comparison = stored.comparison && { ...stored.comparison, trouble };
+    writeFileAtomicallySync(path, `${JSON.stringify({ ...stored, ...trouble, comparison })}\n`);
+  }
+}
+
 /**
  * Stores the result of one shard.
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
  */
 export function writeShardResult(
   out: string,
-  result: ExploreResult & { readonly of: string; readonly keptRuns: readonly string[]; readonly history: History },
+  result: ExploreResult & {
+    readonly of: string;
+    readonly target: string;
+    readonly keptRuns: readonly string[];
+    readonly history: History;
+  },
   hide: Hide,
 ): void {
   const text = withoutUrlPasswords(JSON.stringify(hide(result)));
