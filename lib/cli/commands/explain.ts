@@ -30,7 +30,10 @@ export const explainCommand: CommandDetail = {
     const code = codes.find((each) => each === wanted || each === `NR-${wanted}`);
     if (code !== undefined) return output.write(errorPage(code, output.columns()));
     const rules = ruleTexts();
-    const found = rules.filter(({ name }) => name === written.toLowerCase());
+    // A search names a bug `check (rule): way`.
+    const [, check, rule] = /^(\S+) \((.*?)\)/.exec(written) ?? [];
+    const known = [written.toLowerCase(), rule, check].find((one) => rules.some(({ name }) => name === one));
+    const found = rules.filter(({ name }) => name === known);
     if (found.length > 0) return output.write(found.map((one) => rulePage(one, rules, output.columns())).join("\n"));
     const names = rules.map(({ name }) => name);
     throw valueError(

@@ -13,6 +13,7 @@ test("explain describes any error code, and lists them all when given none", asy
   );
   const short = await ask(["explain", "NR-PLAN-NO-NODES"], { cwd });
   assert.match(short.stdout, /^NR-PLAN-NO-NODES: The network has no nodes \(exit code 64\)\n\n {2}The error's message/);
+  assert.match((await ask(["explain", "chain-rules (price-off-rule): too high"], { cwd })).stdout, /^price-off-rule: /);
   const all = await ask(["explain"], { cwd });
   assert.match(all.stdout, /^NR-CHAIN-BLOB-INCONSISTENT {2,}A blob's shares don't form a valid codeword\n/);
 });
