@@ -15,6 +15,7 @@ import { COMMANDS } from "./commands.ts";
 import { bisectExit, EXIT, errorExit } from "./exit-codes.ts";
 import { printCommandHelp, printHelp } from "./help.ts";
 import { heedNohup } from "./interrupts.ts";
+import { logToErrors } from "./output.ts";
 import { loadingWorld, withProject } from "./project/find.ts";
 import { readArguments, soundArguments } from "./read-arguments.ts";
 import { VERSION_LINE } from "./version.ts";
@@ -120,6 +121,7 @@ async function dispatch(argv: readonly string[], world: World): Promise<number> 
   }
   // Imported on demand, so that other commands start quickly.
   using _level = args.has("quiet") || args.has("verbose") ? (await import("./notes.ts")).useLevel(args) : null;
+  using _logs = args.has("json") || args.trailing ? logToErrors() : null;
   const configured = await configure(command, args, world).catch((thrown: unknown) => {
     command.onRefused?.(args, world);
     throw thrown;

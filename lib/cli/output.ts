@@ -77,6 +77,13 @@ export function outputOf(name: StreamName): Output {
   };
 }
 
+/** Sends what the user's code logs to standard error, while a program reads standard output. */
+export function logToErrors(): Disposable {
+  const { log, info, debug, error } = console;
+  Object.assign(console, { log: error, info: error, debug: error });
+  return { [Symbol.dispose]: () => void Object.assign(console, { log, info, debug }) };
+}
+
 /** Watches both streams, because notices and a scenario's `console.log` reach the terminal without passing an output. */
 function shareTerminal(write: (text: string) => void, makeRoom: () => void): PanelWriter {
   let isOwn = false;

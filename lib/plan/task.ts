@@ -53,10 +53,10 @@ type Given<T, Option extends string = string> = T | ((given: TaskGiven<Option>) 
 /** The definition that is passed to `task()`. */
 export interface TaskDefinition<Option extends string = string, Output extends string = string> {
   /** One line for `task --list`. */
-  readonly description: string;
+  readonly description?: string;
   /** Options that users set with `name=value`. */
   readonly options?: Readonly<Record<Option, TaskOption>>;
-  /** Requirements: programs on the PATH, and the names of tasks that must run first. */
+  /** Requirements: programs on the PATH, and the names of tasks that must run first. Their outputs count as inputs. */
   readonly needs?: { readonly tools?: Given<readonly string[], Option>; readonly tasks?: readonly string[] };
   /** Files and folders whose content affects the result, relative to the working directory. */
   readonly inputs?: Given<readonly string[], Option>;
@@ -69,7 +69,8 @@ export interface TaskDefinition<Option extends string = string, Output extends s
   /** Time limit; `"30m"` by default. */
   readonly timeout?: Duration;
   /**
-   * Creates each output at its path in `ctx.out`. The task runs again when this function's source changes.
+   * Creates each output at its path in `ctx.out`. The task runs again when this function's own text changes, but not for
+   * a constant or a function outside it.
    * @example run: async ({ $, out }) => void (await $`openssl rand -out ${out.key} 32`)
    */
   run(context: TaskContext<Option, Output>): Promise<void>;
@@ -97,8 +98,8 @@ export function task<const Option extends string = never, const Output extends s
   const call = `task(${shown(name)})`;
   const read = readName(call, name);
   if ("refusal" in read) throw new CodedError(read.refusal.code, read.refusal.message, { hint: read.refusal.hint, at });
-  if (typeof definition?.run !== "function" || typeof definition.description !== "string") {
-    const hint = "A task needs a description and run(ctx).";
+  if (typeof definition?.run !== "function" || typeof (definition.description ?? "") !== "string") {
+    const hint = "A task needs run(ctx), and its description must be a text.";
     throw new CodedError("NR-PLAN-VALUE", `${call}: ${shown(definition)} doesn't define a task`, { hint, at });
   }
   const unknown = Object.keys(definition).find((key) => !KEYS.includes(key));
@@ -125,7 +126,7 @@ export function task<const Option extends string = never, const Output extends s
   return Object.freeze({
     [TASK]: 1 as const,
     name,
-    description: definition.description,
+    description: definition.description ?? "",
     options: checkedPart(name, "options", written.options ?? {}, at),
     handed: new Map<string, string>(),
     needs: checkedPart(name, "tasks", needs.tasks ?? [], at),

@@ -11,12 +11,9 @@ const OWNER_EXECUTE = 0o100;
 /**
  * Returns `sha256:<hex>` of a file, or of a folder with its names, contents, execute permissions and link targets.
  * Returns null if nothing exists at the path. Follows a link at the path itself.
+ * @param isInput true to leave out generated folders, and to read the files that links lead to
  */
-export async function contentDigest(
-  path: string,
-  signal: AbortSignal,
-  excluded: ReadonlySet<string> = new Set(),
-): Promise<string | null> {
+export async function contentDigest(path: string, signal: AbortSignal, isInput = false): Promise<string | null> {
   const root = await ifExists(stat(path));
   if (root === null) return null;
   const hash = createHash("sha256");
@@ -24,12 +21,14 @@ export async function contentDigest(
     signal.throwIfAborted();
     if (entry.isDirectory()) {
       hash.update(`folder\0${name}\0`);
-      for (const inner of (await readdir(at)).filter((each) => !excluded.has(each)).sort()) {
+      for (const inner of (await readdir(at)).filter((each) => !isInput || !DERIVED.has(each)).sort()) {
         const below = join(at, inner);
         await add(below, `${name}/${inner}`, await lstat(below));
       }
     } else if (entry.isSymbolicLink()) {
       hash.update(`link\0${name}\0${await readlink(at)}\0`);
+      const target = isInput ? await stat(at).catch(() => null) : null;
+      if (target?.isFile()) await add(at, name, target);
     } else {
       const runs = (entry.mode & OWNER_EXECUTE) > 0;
       hash.update(`file\0${name}\0${runs ? "x" : "-"}\0${entry.size}\0`);
@@ -51,7 +50,7 @@ const DERIVED: ReadonlySet<string> = new Set([".git", "node_modules", "target"])
  * @throws CodedError NR-TASK-INPUT
  */
 export async function inputDigest(path: string, signal: AbortSignal): Promise<string> {
-  const digest = await contentDigest(path, signal, DERIVED).catch((error: unknown) => {
+  const digest = await contentDigest(path, signal, true).catch((error: unknown) => {
     if (signal.aborted || systemCode(error) === undefined) throw error;
     throw new CodedError("NR-TASK-INPUT", `${path} can't be read: ${errorText(error)}`, { cause: error });
   });

@@ -63,7 +63,11 @@ export async function runTasks(asked: readonly AskedTask[], runner: TaskRunner):
 function prepareAll(asked: readonly AskedTask[], runner: TaskRunner): readonly PreparedTask[] {
   const prepared = inOrder(asked, runner.known).map((request) => prepareTask(request, runner));
   for (const each of prepared) checkTools(each, runner);
-  return prepared;
+  return prepared.map((each) => {
+    const needed = prepared.filter(({ task }) => each.task.needs.includes(task.name));
+    const files = [...each.inputs.files, ...needed.flatMap(({ outputs }) => Object.values(outputs))];
+    return { ...each, inputs: { ...each.inputs, files: [...new Set(files)] } };
+  });
 }
 
 function freshness(prepared: PreparedTask, { force, signal }: TaskRunner): Promise<Freshness> {

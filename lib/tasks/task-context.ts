@@ -4,7 +4,7 @@ import { download } from "../host/files/download.ts";
 import { makeFolder } from "../host/files/paths.ts";
 import { identify, sweepProcesses } from "../host/processes/processes.ts";
 import { markVariables } from "../host/processes/run-marks.ts";
-import { commandError, type OpenShell, openShell } from "../host/programs/shell.ts";
+import { type OpenShell, openShell } from "../host/programs/shell.ts";
 import type { Task, TaskContext, TaskEvent } from "../model/task.ts";
 import { proxiedFetch } from "../nodes/client/proxied-fetch.ts";
 import type { Staging } from "./outputs.ts";
@@ -35,7 +35,6 @@ export function openTaskContext(prepared: PreparedTask, runner: TaskRunner, { ou
     ...(runnerIdentity && { runner: runnerIdentity }),
   });
   const env = { ...runner.env, ...secretEnv, ...marks };
-  let command = "a command";
   const shell = openShell({
     folder: given.folder,
     env,
@@ -43,17 +42,14 @@ export function openTaskContext(prepared: PreparedTask, runner: TaskRunner, { ou
     signal,
     marks,
     secrets: secretEnv,
-    onLine: (text, from) => {
-      if (from === "command") command = text;
-      report({ type: "output", task, text: from === "command" ? `$ ${text}` : text });
-    },
+    onLine: (text, from) => report({ type: "output", task, text: from === "command" ? `$ ${text}` : text }),
   });
   const progress: TaskContext["progress"] = (text, done, total) =>
     report({ type: "progress", task, text, done: done ?? null, total: total ?? null });
   const note = (text: string) => report({ type: "note", task, text });
   return {
     lend: shell.lend,
-    explain: (thrown) => commandError(thrown, command) ?? thrown,
+    explain: (thrown) => shell.explain(thrown) ?? thrown,
     async close() {
       await shell.close();
       // Also kill any commands that escaped from their process groups.

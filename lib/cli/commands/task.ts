@@ -3,7 +3,7 @@ import { CodedError } from "../../core/errors.ts";
 import { argumentError } from "../../core/refusals.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { cleanRun } from "../../host/processes/runs.ts";
-import { commandError } from "../../host/programs/shell.ts";
+import { commandError } from "../../host/programs/command-log.ts";
 import type { Task } from "../../model/task.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { printableJson } from "../../report/printable.ts";

@@ -32,6 +32,7 @@ import { isCi } from "../ci.ts";
 import { type EndSignal, verdictExit } from "../exit-codes.ts";
 import { type Interrupts, listenForInterrupts } from "../interrupts.ts";
 import { notes, notesTo } from "../notes.ts";
+import { logToErrors } from "../output.ts";
 import { hideOwnSecrets, ownSecrets } from "../own-secrets.ts";
 import { IS_CHILD, warnOfIdleVariables } from "../planning/idle-variables.ts";
 import { untilSignal } from "../until-signal.ts";
@@ -107,6 +108,7 @@ export async function runAll(
         leavesOut: world.round?.leavesOut,
       })
     : null;
+  using _logs = reporting.isDocument ? logToErrors() : null;
   // With --jobs, each child process sends its traces itself.
   const others = jobs > 1 ? [] : await openOutlets(settings, world, reporting.isDocument ? world.errors : world.output);
   const server = settings.ui ? await serve(parts, world) : null;

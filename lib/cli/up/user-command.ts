@@ -113,6 +113,13 @@ export class UserCommand {
     const late = AbortSignal.timeout(timeoutMs);
     const signal = AbortSignal.any([stopped, late]);
     const shell = openShell({ folder: world.folder, env, clock: systemClock, signal, killsLeftovers: true });
+    // The command has its own session, so the terminal's Ctrl-Z doesn't reach it.
+    const suspend = () => {
+      shell.send("SIGSTOP");
+      process.kill(process.pid, "SIGSTOP");
+    };
+    const resume = () => shell.send("SIGCONT");
+    process.on("SIGTSTP", suspend).on("SIGCONT", resume);
     try {
       const $ = shell.$({ stdio: "inherit", nothrow: true } as CommandOptions);
       const end = await $`${[this.#program(), ...words.slice(1)]}`;
@@ -122,6 +129,7 @@ export class UserCommand {
       if (end.signal) throw this.#failure(128 + constants.signals[end.signal], `it was killed by ${end.signal}`);
       if (!end.ok) throw this.#failure(end.exitCode || 1, `it exited with code ${end.exitCode}`);
     } finally {
+      process.off("SIGTSTP", suspend).off("SIGCONT", resume);
       await shell.close();
       await sweepProcesses({ runId: network.run, clock: systemClock, except: ({ node }) => node !== LABEL });
     }

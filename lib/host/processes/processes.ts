@@ -59,6 +59,9 @@ export interface SweepOptions {
   readonly table?: ProcessTable;
 }
 
+/** Each resolves once some commands have ended, which have already got their SIGTERM. */
+export const endings = new Set<Promise<void>>();
+
 /**
  * Kills the processes of a run until two checks in a row find none: the second finds a process that was being created
  * during the first. Doesn't throw if a process can't be killed.
@@ -84,6 +87,7 @@ export async function sweepProcesses(options: SweepOptions): Promise<Sweep> {
   };
 
   if (graceMs > 0) {
+    await Promise.allSettled(endings);
     const graceEnd = clock.now() + graceMs;
     // SIGCONT lets a paused process handle SIGTERM. Send SIGTERM only once: a second one makes some programs abort.
     const ask = () => pass((isNew) => (isNew ? ["SIGTERM", "SIGCONT"] : []));

@@ -3,10 +3,12 @@ import { type ChildProcess, type SpawnSyncOptions, spawn, spawnSync } from "node
 import { basename, resolve } from "node:path";
 import { $, defaults, type LogEntry, within } from "zx/core";
 import type { Clock } from "../../core/clock.ts";
-import { CodedError, quotedText, systemCode } from "../../core/errors.ts";
+import type { CodedError } from "../../core/errors.ts";
 import type { Shell } from "../../model/shell.ts";
 import { attempt } from "../files/attempt.ts";
 import { descendantsOf, processTable } from "../processes/process-table.ts";
+import { endings } from "../processes/processes.ts";
+import { CommandLog, type OnLine } from "./command-log.ts";
 import { commandWords, quoteWord } from "./command-words.ts";
 import { findShell } from "./find-tool.ts";
 
@@ -24,6 +26,10 @@ export interface OpenShell {
   lend<T>(work: () => Promise<T>): Promise<T>;
   /** Terminates all running commands: sends SIGTERM to their process groups, and SIGKILL 3 s later. */
   close(): Promise<void>;
+  /** Sends a signal to all running commands. */
+  send(name: NodeJS.Signals): void;
+  /** Returns the error for a failed command of this shell; null if `thrown` is another error. */
+  explain(thrown: unknown): CodedError | null;
 }
 
 export interface ShellOptions {
@@ -38,7 +44,7 @@ export interface ShellOptions {
   /** Variables that a command gets even if it brings an environment of its own. */
   readonly marks?: Readonly<Record<string, string>>;
   /** Called with each command as it starts, and with every line of its output. */
-  readonly onLine?: (line: string, from: "command" | "output") => void;
+  readonly onLine?: OnLine;
   /**
    * True if `close` also kills what finished commands left in their groups. The default is true where the run's cleanup
    * can't find those programs: macOS hides the markers of its own ones.
@@ -55,6 +61,7 @@ export function openShell(given: ShellOptions): OpenShell {
   const leftGroups = new Set<number>();
   replaceDefaults();
   const running = new Set<number>();
+  const log = new CommandLog(onLine);
   const start = ((command: string, _: readonly string[], options: Parameters<typeof spawn>[2]) => {
     if (signal.aborted) throw signal.reason;
     // zx itself would kill only the shell; close() kills the whole process group.
@@ -64,6 +71,8 @@ export function openShell(given: ShellOptions): OpenShell {
       shell === DIRECTLY ? spawnDirectly(command, own) : spawn(command, [], { ...own, ...(shell && { shell }) });
     const { pid } = child;
     if (pid === undefined) return child;
+    // A command may end without reading its input.
+    child.stdin?.on("error", () => undefined);
     running.add(pid);
     ownGroups.add(pid);
     const abort = () => signalGroup(pid, "SIGTERM");
@@ -79,20 +88,18 @@ export function openShell(given: ShellOptions): OpenShell {
   const startSync = ((command: string, args: readonly string[], options: SpawnSyncOptions) =>
     spawnSync(command, args, { ...options, env: { ...options.env, ...given.marks, ...secrets } })) as typeof spawnSync;
 
+  let ending: Promise<void> | undefined;
   const closing = () => void close();
+  // A second SIGTERM would break off a command's own clean-up.
   const close = async () => {
     signal.removeEventListener("abort", closing);
     // If the leader's pid is in use again, the group ended and this is another one.
-    const left = [...leftGroups].filter((pid) => processTable.look(pid) === null);
+    const groups = [...running, ...[...leftGroups].filter((pid) => processTable.look(pid) === null)];
+    const own = (ending ??= endGroups(groups, clock));
+    endings.add(own);
+    await own.finally(() => endings.delete(own));
     leftGroups.clear();
-    const signalAll = (name: NodeJS.Signals) => {
-      for (const pid of [...running, ...left]) signalGroup(pid, name);
-    };
-    signalAll("SIGTERM");
-    const deadline = clock.now() + GRACE_MS;
-    const anyRuns = () => running.size > 0 || left.some((pid) => signalGroup(pid, 0));
-    while (anyRuns() && clock.now() < deadline) await clock.sleep(POLL_MS);
-    signalAll("SIGKILL");
+    ending = undefined;
   };
   signal.addEventListener("abort", closing, { once: true });
 
@@ -110,10 +117,18 @@ export function openShell(given: ShellOptions): OpenShell {
     quiet: true,
     nothrow: false,
     sync: false,
-    log: logTo(onLine),
+    log(entry: LogEntry) {
+      // Otherwise the shell's folder would override zx's `cd`.
+      if (entry.kind === "cd") $.cwd = resolve(entry.dir);
+      log.take(entry);
+    },
   };
   return {
     close,
+    send(name) {
+      for (const pid of running) signalGroup(pid, name);
+    },
+    explain: (thrown) => log.explain(thrown),
     $: $(settings) as unknown as Shell,
     lend: (work) =>
       within(async () => {
@@ -132,6 +147,17 @@ export function openShell(given: ShellOptions): OpenShell {
         }
       }),
   };
+}
+
+/** Waits for whole groups, because a shell ends at once while the script that it has started may still clean up. */
+async function endGroups(leaders: readonly number[], clock: Clock): Promise<void> {
+  let left = leaders.filter((pid) => signalGroup(pid, "SIGTERM"));
+  const deadline = clock.now() + GRACE_MS;
+  while (left.length > 0 && clock.now() < deadline) {
+    await clock.sleep(POLL_MS);
+    left = left.filter((pid) => signalGroup(pid, 0));
+  }
+  for (const pid of left) signalGroup(pid, "SIGKILL");
 }
 
 /** Quotes a word for the shell: `'Bearer '"$NOMOS_RUN_SECRET_1"` for `Bearer canary`. */
@@ -161,6 +187,10 @@ function replaceDefaults(): void {
     const forward = (...args: unknown[]) => Reflect.apply(lender.getStore()?.[name] ?? plain, undefined, args);
     Object.assign(defaults, { [name]: forward });
   }
+  // A task may call `process.exit`, and has no guardian.
+  process.on("exit", () => {
+    for (const pid of ownGroups) signalGroup(pid, "SIGKILL");
+  });
   zxKill = defaults.kill;
   defaults.kill = async (pid, name = "SIGTERM") => {
     if (!ownGroups.has(Number(pid))) return await zxKill?.(pid, name);
@@ -168,38 +198,6 @@ function replaceDefaults(): void {
     const strays = descendantsOf(Number(pid)).filter((each) => each.group !== Number(pid));
     signalGroup(Number(pid), name);
     for (const stray of strays) attempt(() => process.kill(stray.pid, name), ["ESRCH", "EPERM"]);
-  };
-}
-
-/** Longer lines of output are passed on in pieces. */
-const LONGEST_LINE = 2 ** 20;
-
-/** Returns a log function for zx that passes on commands and their output as complete lines. */
-function logTo(onLine: ShellOptions["onLine"] = () => undefined): (entry: LogEntry) => void {
-  const partialLines = new Map<string, string>();
-  const emit = (line: string) => {
-    if (line.trim() !== "") onLine(line.trimEnd(), "output");
-  };
-  return (entry) => {
-    // Otherwise the shell's folder would override zx's `cd`.
-    if (entry.kind === "cd") $.cwd = resolve(entry.dir);
-    if (entry.kind === "cmd") onLine(entry.cmd.trim(), "command");
-    if (entry.kind === "stdout" || entry.kind === "stderr") {
-      const stream = `${entry.id} ${entry.kind}`;
-      const lines = `${partialLines.get(stream) ?? ""}${entry.data.toString()}`.split(/[\r\n]/);
-      const rest = lines.pop() ?? "";
-      // Each chunk would copy an endless line once more.
-      if (rest.length > LONGEST_LINE) lines.push(rest);
-      partialLines.set(stream, rest.length > LONGEST_LINE ? "" : rest);
-      for (const line of lines) emit(line);
-    }
-    if (entry.kind === "end") {
-      for (const [stream, rest] of partialLines) {
-        if (!stream.startsWith(`${entry.id} `)) continue;
-        emit(rest);
-        partialLines.delete(stream);
-      }
-    }
   };
 }
 
@@ -222,38 +220,3 @@ function spawnDirectly(command: string, options: object): ChildProcess {
 function signalGroup(leader: number, name: NodeJS.Signals | 0): boolean {
   return attempt(() => process.kill(-leader, name), ["ESRCH", "EPERM"]) ?? false;
 }
-
-/**
- * Returns the error for a failed command, with the end of its output; null if `thrown` is another error.
- * @param command the command as it was run
- */
-export function commandError(thrown: unknown, command: string): CodedError | null {
-  const output = thrown as { exitCode?: unknown; signal?: unknown; stdall?: unknown; cause?: unknown } | null;
-  if (!(thrown instanceof Error) || typeof output?.stdall !== "string") return null;
-  if (output.cause instanceof CodedError) return output.cause;
-  if (systemCode(output.cause) === "ENOENT") {
-    return new CodedError(
-      "NR-HOST-COMMAND",
-      `${command} couldn't start: its program or its working folder is missing`,
-      {
-        hint: "Check the command's cwd.",
-        cause: thrown,
-      },
-    );
-  }
-  const how =
-    typeof output.signal === "string"
-      ? `was killed by ${output.signal}`
-      : `exited with code ${String(output.exitCode)}`;
-  const printed = output.stdall.trim();
-  const quoted = printed === "" ? [] : printed.split("\n").slice(-SHOWN_LINES);
-  const shown = quoted.length === 0 ? " and printed nothing" : `:${quotedText(quoted)}`;
-  return new CodedError("NR-HOST-COMMAND", `${command} ${how}${shown}`, {
-    hint: "Use --verbose to see the command's full output.",
-    quoted,
-    cause: thrown,
-  });
-}
-
-/** Number of lines shown from the output of a failed command. */
-const SHOWN_LINES = 20;

@@ -118,3 +118,21 @@ test("a variable that would stand for two wallets stays unset, with a warning", 
   assert.equal(stdout, "[]\n", stderr);
   assert.match(stderr, /^warning: NOMOS_WALLET_A_B isn't set, because it would stand for a-b and a_b$/m);
 });
+
+test("Ctrl-Z stops the command with up, and after Ctrl-C it gets one SIGTERM and time to clean up", async (t) => {
+  const cwd = scratch(t);
+  const script = "trap 'sleep 0.5 && echo tidy; exit' TERM; echo $$ > pid; sleep 600 & : > began; wait";
+  const run = up(t, cwd, ["--", "sh", "-c", script]);
+  await until("the command to begin", () => existsSync(join(cwd, "began")));
+  const isStopped = (pid: unknown) => readFileSync(`/proc/${Number(pid)}/stat`, "utf8").includes(") T ");
+  const pids = [readFileSync(join(cwd, "pid"), "utf8"), run.child.pid];
+  if (process.platform === "linux") {
+    run.child.kill("SIGTSTP");
+    await until("both to stop", () => pids.every(isStopped));
+    run.child.kill("SIGCONT");
+    await until("both to go on", () => !pids.some(isStopped));
+  }
+  run.child.kill("SIGINT");
+  const { code, stdout } = await run.finished;
+  assert.deepEqual([code, stdout], [130, "tidy\n"]);
+});

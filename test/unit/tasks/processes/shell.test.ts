@@ -8,8 +8,9 @@ import { CodedError } from "../../../../lib/core/errors.ts";
 import { waitFor } from "../../../../lib/core/wait.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { identify, lookAt, signalProcess } from "../../../../lib/host/processes/processes.ts";
+import { commandError } from "../../../../lib/host/programs/command-log.ts";
 import { commandWords, quoteWord } from "../../../../lib/host/programs/command-words.ts";
-import { commandError, openShell } from "../../../../lib/host/programs/shell.ts";
+import { openShell } from "../../../../lib/host/programs/shell.ts";
 import { scratch } from "../../../support/program.ts";
 import { until } from "./support/program.ts";
 
@@ -60,7 +61,8 @@ test("runs plain programs without any shell", {
 }, (t) => {
   const folder = scratch(t);
   const script = `
-    import { openShell, commandError } from ${JSON.stringify(join(import.meta.dirname, "../../../../lib/host/programs/shell.ts"))};
+    import { commandError } from ${JSON.stringify(join(import.meta.dirname, "../../../../lib/host/programs/command-log.ts"))};
+    import { openShell } from ${JSON.stringify(join(import.meta.dirname, "../../../../lib/host/programs/shell.ts"))};
     import { systemClock } from ${JSON.stringify(join(import.meta.dirname, "../../../../lib/host/machine/system-clock.ts"))};
     const { $ } = openShell({ folder: "/", env: { PATH: "/nowhere" }, clock: systemClock, signal: new AbortController().signal });
     console.log((await $\`/bin/echo one \${"two three"}\`).stdout.trim());

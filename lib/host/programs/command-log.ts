@@ -1,0 +1,102 @@
+/** Follows zx's log, to pass on whole lines and to know which command a failure belongs to. */
+import type { LogEntry } from "zx/core";
+import { CodedError, quotedText, systemCode } from "../../core/errors.ts";
+
+export type OnLine = (line: string, from: "command" | "output") => void;
+
+/** Longer lines of output are passed on in pieces. */
+const LONGEST_LINE = 2 ** 20;
+/** Number of lines shown from the output of a failed command. */
+const SHOWN_LINES = 20;
+
+interface Ending {
+  readonly exitCode?: unknown;
+  readonly signal?: unknown;
+  readonly duration?: unknown;
+}
+
+interface Command {
+  readonly text: string;
+  readonly lastLines: string[];
+  /** The unfinished line of each stream. */
+  readonly rests: Map<string, string>;
+  /** The last command that failed while this one ran. */
+  failedBeside?: Failed;
+}
+
+type Failed = Command & Ending;
+
+export class CommandLog {
+  readonly #onLine: OnLine;
+  readonly #running = new Map<string, Command>();
+  readonly #failed: Failed[] = [];
+
+  constructor(onLine: OnLine = () => undefined) {
+    this.#onLine = onLine;
+  }
+
+  take(entry: LogEntry): void {
+    if (entry.kind === "cmd") {
+      this.#running.set(entry.id, { text: entry.cmd.trim(), lastLines: [], rests: new Map() });
+      this.#onLine(entry.cmd.trim(), "command");
+    }
+    const command = "id" in entry ? this.#running.get(entry.id) : undefined;
+    if (!command) return;
+    if (entry.kind === "stdout" || entry.kind === "stderr") {
+      const lines = `${command.rests.get(entry.kind) ?? ""}${entry.data.toString()}`.split(/[\r\n]/);
+      const rest = lines.pop() ?? "";
+      // Each chunk would copy an endless line once more.
+      if (rest.length > LONGEST_LINE) lines.push(rest);
+      command.rests.set(entry.kind, rest.length > LONGEST_LINE ? "" : rest);
+      for (const line of lines) this.#emit(command, line);
+    }
+    if (entry.kind !== "end") return;
+    for (const rest of command.rests.values()) this.#emit(command, rest);
+    this.#running.delete(entry.id);
+    if (entry.exitCode === 0) return;
+    const failed = { ...command, exitCode: entry.exitCode, signal: entry.signal, duration: entry.duration };
+    this.#failed.push(failed);
+    // A loop that probes a server may fail without end.
+    this.#failed.splice(0, this.#failed.length - SHOWN_LINES);
+    if (failed.signal === null) for (const other of this.#running.values()) other.failedBeside = failed;
+  }
+
+  /** Returns the error for a failed command of this log; null if `thrown` is another error. */
+  explain(thrown: unknown): CodedError | null {
+    const { exitCode, signal, duration } = (thrown ?? {}) as Ending;
+    const own = this.#failed.findLast((one) => one.duration === duration && one.exitCode === exitCode);
+    // zx ends the rest of a pipe with SIGTERM if its source fails, and throws only that.
+    const source = signal === "SIGTERM" ? own?.failedBeside : undefined;
+    if (!own || !source) return commandError(thrown, own?.text ?? "a command");
+    return failureError(`${own.text} was killed by SIGTERM, after ${source.text}`, source, source.lastLines, thrown);
+  }
+
+  #emit({ lastLines }: Command, line: string): void {
+    if (line.trim() === "") return;
+    if (lastLines.push(line.trimEnd()) > SHOWN_LINES) lastLines.shift();
+    this.#onLine(line.trimEnd(), "output");
+  }
+}
+
+/**
+ * Returns the error for a failed command, with the end of its output; null if `thrown` is another error.
+ * @param command the command as it was run
+ */
+export function commandError(thrown: unknown, command: string): CodedError | null {
+  const output = thrown as (Ending & { stdall?: unknown; cause?: unknown }) | null;
+  if (!(thrown instanceof Error) || typeof output?.stdall !== "string") return null;
+  if (output.cause instanceof CodedError) return output.cause;
+  if (systemCode(output.cause) === "ENOENT") {
+    const message = `${command} couldn't start: its program or its working folder is missing`;
+    return new CodedError("NR-HOST-COMMAND", message, { hint: "Check the command's cwd.", cause: thrown });
+  }
+  const printed = output.stdall.trim();
+  return failureError(command, output, printed === "" ? [] : printed.split("\n").slice(-SHOWN_LINES), thrown);
+}
+
+function failureError(command: string, { exitCode, signal }: Ending, quoted: readonly string[], cause: unknown) {
+  const how = typeof signal === "string" ? `was killed by ${signal}` : `exited with code ${String(exitCode)}`;
+  const shown = quoted.length === 0 ? " and printed nothing" : `:${quotedText(quoted)}`;
+  const hint = "Use --verbose to see the command's full output.";
+  return new CodedError("NR-HOST-COMMAND", `${command} ${how}${shown}`, { hint, quoted, cause });
+}
