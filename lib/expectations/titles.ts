@@ -24,9 +24,8 @@ export interface Named {
 type Fields = Finding["fields"];
 
 const MOST_QUOTED = 70;
-/** Matches ids, numbers and the placeholders for them. The digits of a short word, as in `sha256`, are none. */
-const VARYING =
-  /\b(?:0x[\da-fA-F]+|[\da-f]{8,}|(?=[a-zA-Z]*\d)[\da-zA-Z]{16,}|NxN|N)\b|(?<![\da-zA-Z])\d+(?:\.\d+)?|#(?!\w)/g;
+/** A short word that ends with digits, such as `sha256`, is no id. The parts of a UUID follow a dash. */
+const WORD = /^[a-z]+\d{1,3}$/i;
 
 /** Quotes the start of a message. Fingerprints have `N` for its numbers and ids, and the templates of logs have `#`. */
 function quotedName(message: unknown): string {
@@ -36,9 +35,13 @@ function quotedName(message: unknown): string {
 /** Quotes the start of a message for readers, with dots for its numbers and ids. */
 export function quoted(message: unknown): string {
   const text = String(message)
+    .slice(0, 10 * MOST_QUOTED)
     .replace(/\n.*/s, "")
     .replace(/\b(?:validator|executor)-\d+/g, "a node")
-    .replace(VARYING, "…");
+    .replace(/\b(?:NxN|N|[a-f]{8,})\b|#(?!\w)/g, "…")
+    .replace(/(-?)([a-z]*\d(?:[a-z\d]|\.\d)*)/gi, (whole, dash: string, word: string) =>
+      !dash && WORD.test(word) ? whole : `${dash}…${/^[\d.]+([a-z]{1,3})$/i.exec(word)?.[1] ?? ""}`,
+    );
   return `"${wholeWords(text, MOST_QUOTED)}"`;
 }
 

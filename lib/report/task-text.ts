@@ -28,7 +28,7 @@ export function taskListJson(known: ReadonlyMap<string, KnownTask>) {
 export function writeTaskList(known: ReadonlyMap<string, KnownTask>, folder: string, output: Screen): void {
   for (const { task, file } of known.values()) {
     const where = file === null ? "" : `  (${file.startsWith(`${folder}/`) ? file.slice(folder.length + 1) : file})`;
-    output.write(`${printable(`${task.name}: ${task.description}${where}`)}\n`);
+    output.write(`${printable(`${task.name}${task.description && `: ${task.description}`}${where}`)}\n`);
     if (task.needs.length > 0) output.write(`  needs ${printable(task.needs.join(", "))}\n`);
     const rows = Object.entries(task.options).map(([name, { summary, default: value, variable }]) => [
       `  ${name}`,

@@ -106,6 +106,6 @@ test("a search that can't start leaves no earlier pass in its place, and keeps t
   assert.equal((await say("summary")).code, 0);
 
   writeFileSync(join(cwd, file), "export default (");
-  assert.equal((await say("explore", file, ...shard)).code, 64);
+  assert.equal((await say("explore", `./${file}`, ...shard)).code, 64);
   assert.match((await say("summary")).stdout, /^ERROR {2}shard 1\/1: its last search couldn't start$/m);
 });

@@ -1,5 +1,5 @@
 import { existsSync, lstatSync, statSync } from "node:fs";
-import { resolve as absolute, dirname, join } from "node:path";
+import { resolve as absolute, dirname, join, relative } from "node:path";
 import { digestOf } from "../../core/canonical-json.ts";
 import { unlessRefused, valueError } from "../../core/refusals.ts";
 import { JOB_WORKERS } from "../../deployers/kubernetes/jobs/job-variables.ts";
@@ -48,6 +48,7 @@ import {
   AGAINST_OPTIONS,
   checkOldBuild,
   forgetComparison,
+  forgetPassedComparison,
   NEW_BUILD,
   onlyOfNewBuild,
   publishComparison,
@@ -124,9 +125,14 @@ function forgetSuccess(args: Arguments, world: World): void {
   unlessRefused(() => {
     const out = outFolder(args, world);
     removeOwnFile(join(out, SEARCH_PAGE), (text) => isSummaryPage(text) && text.includes("<title>passed: "));
-    if (args.has("against")) forgetComparison(out);
-    outdateShardResult(out, args.positionals[0] ?? "", readShard(args) ?? { index: 1, count: 1 });
+    if (args.has("against")) forgetPassedComparison(out);
+    outdateShardResult(out, targetOf(args, world), readShard(args) ?? { index: 1, count: 1 });
   });
+}
+
+/** Names a search's file in one way, however the command spells it. */
+function targetOf({ positionals: [file] }: Arguments, { folder }: World): string {
+  return file === undefined ? "" : relative(folder, absolute(folder, file));
 }
 
 async function explore(all: Arguments, world: World): Promise<number> {
@@ -253,7 +259,7 @@ async function explore(all: Arguments, world: World): Promise<number> {
       out,
       {
         ...recorded,
-        target: file ?? "",
+        target: targetOf(args, world),
         keptRuns: [...earlierRuns, ...session.workers.keptRuns],
         of: digestOf([
           loaded?.digest ?? "",

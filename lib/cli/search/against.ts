@@ -152,6 +152,11 @@ export function forgetComparison(out: string): void {
   removeOwnFile(join(out, PAGE), isUnedited);
 }
 
+/** Removes an earlier comparison's page only if that has passed. */
+export function forgetPassedComparison(out: string): void {
+  removeOwnFile(join(out, PAGE), (text) => isUnedited(text) && /^## PASSED: /m.test(text));
+}
+
 /** Writes the page for a pull request. A failed write is only a warning, because it changes no verdict. */
 export function publishComparison(page: readonly string[], folder: string, world: World): void {
   const text = sealed(hideOwnSecrets(page));

@@ -92,7 +92,7 @@ const schema = v.object({
   shard: v.object({ index: smallCount, count: smallCount }),
   /** The digest of the whole search, which is equal for all its shards. Older versions stored none. */
   of: v.optional(v.string()),
-  /** The scenario file as the command named it; empty for a search without one. Older versions stored none. */
+  /** The scenario file, relative to the working folder; empty for a search without one. Older versions stored none. */
   target: v.optional(v.string()),
   clock: v.optional(v.string()),
   trials: v.number(),

@@ -1,7 +1,7 @@
 /** Looks for the cause of each failure of a run, so that a search can tell bugs apart that fail the same expectation. */
 import { getOrMake } from "../../core/get-or-make.ts";
 import { BUILT_IN_EXPECTATIONS, hasTrait } from "../../expectations/built-in.ts";
-import { talliesOf } from "../../expectations/diagnosis/culprits.ts";
+import { type Culprit, talliesOf } from "../../expectations/diagnosis/culprits.ts";
 import type { Cause, History } from "../../expectations/diagnosis/history.ts";
 import type { Logged } from "../../expectations/diagnosis/warnings.ts";
 import { type Named, nameFailure, nameViolation, panicTitle, quoted, refusalIn } from "../../expectations/titles.ts";
@@ -149,15 +149,14 @@ function tracesOf(
     );
   }
   // Some checks report no structured violations, so take the node from the diagnosis of causes.
-  const culprit = culpritOf(judged, remains);
-  return [proof(variantOf(), culprit?.node ?? undefined, culprit?.firstAt ?? lastBadSample(failure, judged, remains))];
-}
-
-/** Returns the time of the last sample that broke a failure's limit. No later fault can be its trigger. */
-function lastBadSample({ finding }: Failure, judged: JudgedExpectation, { history }: Remains): number | undefined {
-  const tallies = talliesOf(judged, () => history);
-  const own = tallies.find(({ broken }) => broken && labelOf(broken.limit.subject, judged).name === finding);
-  return own && Math.max(...own.culprits.map(({ lastAt }) => lastAt));
+  const culprits = talliesOf(judged, () => remains.history)
+    .filter(({ broken }) => !broken || labelOf(broken.limit.subject, judged).name === failure.finding)
+    .flatMap(({ topic, culprits }) => culprits.map((one) => ({ ...one, topic })));
+  const culprit = culprits.find(isNodeAtFault);
+  // No fault after the last bad sample can be the trigger.
+  const badAt = culprits.flatMap(({ topic, lastAt }) => (topic === "samples" ? lastAt : []));
+  const atMs = culprit?.firstAt ?? (badAt.length > 0 ? Math.max(...badAt) : undefined);
+  return [proof(variantOf(), culprit?.node ?? undefined, atMs)];
 }
 
 /** Returns the title of a violation, or of a failure without one, and the name of its bug if the identity has several. */
@@ -184,8 +183,10 @@ function named(
 
 function culpritOf(judged: JudgedExpectation, { history }: Pick<Remains, "history">) {
   const culprits = talliesOf(judged, () => history).flatMap((tally) => tally.culprits);
-  return culprits.find(({ node, cause }) => node !== null && !INNOCENT.includes(cause));
+  return culprits.find(isNodeAtFault);
 }
+
+const isNodeAtFault = ({ node, cause }: Culprit) => node !== null && !INNOCENT.includes(cause);
 
 function panicTrace(node: string | undefined, atMs: number | undefined, location: string | undefined, message: string) {
   const place = location === undefined ? "" : ` in ${location}`;

@@ -61,7 +61,7 @@ test("a slow reader gets all output even if another program has made the pipe no
 });
 
 test("a slow reader receives a scenario's own output before the plan (slow)", async (t) => {
-  const child = startIn(t, `console.log(" ".repeat(${MUCH}));\n${LONG}`, [EXECUTABLE, ...PLAN]);
+  const child = startIn(t, `process.stdout.write(" ".repeat(${MUCH + 1}));\n${LONG}`, [EXECUTABLE, ...PLAN]);
   const text = await readSlowly(child);
   assert.equal(text.indexOf("{"), MUCH + 1);
   assertWhole(text);

@@ -251,5 +251,9 @@ test("a title keeps the digits of a word, and leaves out numbers and ids", () =>
     quoted("GET /v2/blocks gave 503 for sha256 of Vec<u8> 0xab12cd34ef after 1.5s"),
     '"GET /v2/blocks gave … for sha256 of Vec<u8> … after …s"',
   );
+  assert.equal(
+    quoted("tx_3fa83ad62b509e12 of 550e8400-e29b-41d4-a716-446655440000 took 1m30s"),
+    '"tx_… of …-…-…-…-… took …"',
+  );
   assert.equal(quoted("validator-3 lost 12D3KooWabc9xyzQRS7 in slot N"), '"a node lost … in slot …"');
 });
