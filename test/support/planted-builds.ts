@@ -40,7 +40,7 @@ const NAMED = {
 
 /** Checks that the latest run, which upgraded validator-1, failed and named the incompatibility and all versions. */
 export function assertNamed(cwd: string, build: keyof typeof NAMED, output: string): void {
-  const { verdict, why, expectations, inventory } = readReport(latestRun(cwd));
+  const { verdict, why, expectations, inventory, errors } = readReport(latestRun(cwd));
   const judged = expectations.find(({ kind }) => kind === "compatibility");
   const [summary, logged] = NAMED[build];
   assert.equal(verdict, "failed", output);
@@ -49,5 +49,5 @@ export function assertNamed(cwd: string, build: keyof typeof NAMED, output: stri
   assert.match(judged.findings.join("\n"), logged);
   assert.match(why, /old 0\.3\.1 \S+ on validator-0/);
   assert.match(why, /new 0\.3\.2 \S+ on validator-1/);
-  assert.equal(inventory.removed, inventory.created);
+  assert.equal(inventory.removed, inventory.created, JSON.stringify({ inventory, errors }));
 }

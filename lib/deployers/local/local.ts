@@ -15,7 +15,6 @@ import { RelayProcess } from "../managed/relay-process.ts";
 import { needsGates, relayTasks } from "../managed/relays.ts";
 import { type Candidate, gateHost, SYSTEM_ADDRESSES } from "./addresses.ts";
 import { findPrlimit } from "./full-disk.ts";
-import { isListening } from "./listeners.ts";
 import { ProcessDriver } from "./process-driver.ts";
 import { type Reservation, reserveAddresses } from "./reserve.ts";
 
@@ -64,8 +63,8 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
 
     async reserve(_nodes, signal) {
       reservation = await reserveAddresses(candidates(runId, names), signal);
+      const isGone = async () => !reservation?.isHeld();
       for (const { host, port } of reservation.locks) {
-        const isGone = async () => !(await isListening({ host, port }));
         inventory.add({ kind: "socket", id: `tcp ${host}:${port}`, name: LOCK_NAME, by: "run" }, isGone);
       }
       const nodes = (await relays?.open(reservation.nodes, "127.0.0.1", signal)) ?? [...reservation.nodes];
@@ -86,10 +85,12 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
     },
 
     async sweep(signal) {
-      await relays?.remove();
-      const leftovers = await sweepNodes(context, cluster?.members() ?? [], signal);
-      await reservation?.release();
-      return leftovers;
+      try {
+        await relays?.remove();
+        return await sweepNodes(context, cluster?.members() ?? [], signal);
+      } finally {
+        await reservation?.release();
+      }
     },
   };
 }

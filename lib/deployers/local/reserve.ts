@@ -11,6 +11,8 @@ const BATCH_SIZE = 64;
 /** Addresses that belong to this run until it releases them. */
 export interface Reservation extends Candidate {
   release(): Promise<void>;
+  /** Asks the run's own listeners, because another run may listen on the same addresses right after the release. */
+  isHeld(): boolean;
 }
 
 /**
@@ -44,7 +46,7 @@ export function describeTaken(address: Address): string {
 async function hold(candidate: Candidate): Promise<Reservation | { taken: Address }> {
   const held: Server[] = [];
   const release = async () => {
-    await Promise.all(held.splice(0).map(closeListener));
+    await Promise.all(held.map(closeListener));
   };
   try {
     const taken = await lockAndCheck(candidate, held);
@@ -54,7 +56,7 @@ async function hold(candidate: Candidate): Promise<Reservation | { taken: Addres
     }
     const [lock] = candidate.locks;
     if (lock) await checkLoopback(lock);
-    return { ...candidate, release };
+    return { ...candidate, release, isHeld: () => held.some(({ listening }) => listening) };
   } catch (error) {
     await release();
     const known = error instanceof CodedError ? error : openFilesError(error);

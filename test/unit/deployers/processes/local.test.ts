@@ -5,6 +5,7 @@ import test from "node:test";
 import { waitFor } from "../../../../lib/core/wait.ts";
 import { loopbackCandidates, portCandidates } from "../../../../lib/deployers/local/addresses.ts";
 import { createLocalDeployer, type LocalDeployerOptions } from "../../../../lib/deployers/local/local.ts";
+import { reserveAddresses } from "../../../../lib/deployers/local/reserve.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import type { Plan } from "../../../../lib/model/plan.ts";
 import type { BackendUnderTest } from "./backend-under-test.ts";
@@ -37,6 +38,17 @@ function local(name: string, candidates: NonNullable<LocalDeployerOptions["candi
 
 conformance(local("local backend with an address per node", loopbackCandidates));
 conformance(local("local backend with one shared address", portCandidates));
+
+test("the hold on a run's addresses is no leftover if the next run takes them at once", async () => {
+  const [only = assert.fail()] = loopbackCandidates(`successor-${process.pid}`, ["validator-0"]);
+  await using run = await startLocal(standInPlan(1), () => [only]);
+  assert.ok((await run.left()).some(({ kind }) => kind === "socket"));
+  await run.sweep();
+  const next = await reserveAddresses([only], new AbortController().signal);
+  const left = await run.left();
+  await next.release();
+  assert.deepEqual(left, []);
+});
 
 test("names the process that holds a node's port if the node's first start fails", async () => {
   const thief = createServer();
