@@ -292,8 +292,12 @@ const ROWS: Readonly<Record<string, Row>> = {
   },
 };
 
+/** The check judges only the window, and a node can grow after it. */
 function mostResidentMiB(events: Recorded["events"]): number {
-  const looks = events.filter((event) => event.type === "node.usage");
+  const [opened, closed] = ["window.opened", "window.closed"].map((end) =>
+    events.findIndex(({ type }) => type === end),
+  );
+  const looks = events.slice(opened, closed).filter((event) => event.type === "node.usage");
   return Math.max(...looks.map(({ residentBytes }) => residentBytes)) / 1024 ** 2;
 }
 
