@@ -13,7 +13,7 @@ const SAVED = "a.failures/bug.scenario.ts";
 const planWith = (calls = "", pace = '.slotDuration("250ms").securityParam(4)') => `scenario("a")
   .topologyWith((t) => t.validators(1)${pace}).withRunDuration("2s").exploreWith({ nodes: 1, faultCount: 0 })
   .setup(task("nothing", { description: "does nothing", run: async () => {} }))${calls}.build()`;
-const failsIf = (condition: string) => `.withExpectation({ name: "bug", judge: ({ plan }) =>
+const failsIf = (condition: string) => `.withExpectation({ name: "bug", dependsOnPace: false, judge: ({ plan }) =>
   ({ outcome: ${condition} ? "failed" : "passed", summary: "", figures: {}, limits: {}, findings: [] }) })`;
 
 /** Prepares a folder with one finding, which a search with these flags has saved. Its searches make no trials. */

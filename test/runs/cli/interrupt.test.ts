@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import test from "node:test";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { eventually } from "../../support/eventually.ts";
 import { pause } from "../../support/pause.ts";
 import { awaitEvent, latestRun, readEvents, readReport, scenario, scratch, start } from "../../support/program.ts";
 import { timeOf } from "../../support/stopwatch.ts";
@@ -111,6 +113,10 @@ test("a second Ctrl-C ends a run with --keep while it hands its nodes to the gua
   process.kill(run.pid, "SIGINT");
   await awaitEvent(cwd, "the end of the drive", (event) => event.type === "stage.ended" && event.stage === "drive");
   await systemClock.sleep(NEXT_MOMENT_MS);
+  // A runner that still waits for a CPU hasn't noticed that the half second is over.
+  await eventually("the runner to sleep", () =>
+    assert.match(execFileSync("ps", ["-o", "stat=", "-p", `${run.pid}`], { encoding: "utf8" }), /^\s*S/),
+  );
   process.kill(run.pid, "SIGINT");
   const { code, stdout } = await run.finished;
   assert.equal(code, 130, stdout);

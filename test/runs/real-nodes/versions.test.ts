@@ -72,7 +72,8 @@ describe("versions of real nodes", { concurrency: 3 }, () => {
 
   it("a rate is fitted to the time of a proof, and the verdict says so", async (t) => {
     const cwd = scratch(t);
-    const { stdout } = await nomosRun(t, prepared(cwd, { STAND_IN_PROOF_MS: "400" }, LOAD), { cwd });
+    const args = [...prepared(cwd, { STAND_IN_PROOF_MS: "400" }, LOAD), ...STEADY_CLOCK];
+    const { stdout } = await nomosRun(t, args, { cwd });
     assert.match(stdout, /fitted +transactions\.rate from 10 to [\d.]+: a proof takes \d+ms, so the planned load/);
     const [first, second] = readEvents(latestRun(cwd)).filter((event) => event.type === "tx.planned");
     // The planned rate has a transaction every 0.1 s, and two provers carry one every 0.4 s.
