@@ -182,7 +182,9 @@ async function removeRun(
   enough.abort();
 
   const left = sweep.left.map(named);
-  const removed = [...nodes, ...sweep.removed.map(named)].filter(({ pid }) => !left.some((other) => other.pid === pid));
+  // A process that the scan caught in its exit has lost its name.
+  const swept = sweep.removed.map(named).filter(({ name }) => name !== "");
+  const removed = [...nodes, ...swept].filter(({ pid }) => !left.some((other) => other.pid === pid));
   return { removed: [...new Map(removed.map((process) => [process.pid, process])).values()], left };
 }
 

@@ -126,5 +126,5 @@ test("a second Ctrl-C ends a run with --keep while it hands its nodes to the gua
 });
 
 function guardianOf(runId: string): number {
-  return Number.parseInt(markedProcesses(runId).find((line) => line.includes(" guardian ")) ?? "", 10);
+  return Number.parseInt(markedProcesses(runId).find((line) => line.includes(" guardian --log ")) ?? "", 10);
 }

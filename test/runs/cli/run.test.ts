@@ -151,7 +151,7 @@ describe("run", { concurrency: 2 }, () => {
     await awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive");
     const runId = latestRun(cwd).split("/").at(-1) ?? "";
     // A frozen guardian doesn't answer, so the teardown lasts until the second signal.
-    await pause(Number.parseInt(markedProcesses(runId).find((line) => line.includes(" guardian ")) ?? "", 10));
+    await pause(Number.parseInt(markedProcesses(runId).find((line) => line.includes(" guardian --log ")) ?? "", 10));
     process.kill(run.pid, "SIGINT");
     await awaitEvent(cwd, "the teardown", (event) => event.type === "stage.started" && event.stage === "tear down");
     // Signals within half a second count as one.

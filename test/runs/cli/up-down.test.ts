@@ -121,7 +121,7 @@ describe("up and down", { concurrency: 2 }, () => {
     const [one, two] = await Promise.all([up(t, cwd), up(t, cwd, "--out", join(cwd, "my runs"))]);
     const hosts = new Set([...one.nodes, ...two.nodes].map(({ api }) => api));
     assert.equal(hosts.size, 6);
-    const guardian = markedProcesses(one.run).find((line) => line.includes(" guardian "));
+    const guardian = markedProcesses(one.run).find((line) => line.includes(" guardian --log "));
     process.kill(Number.parseInt(guardian ?? "", 10), "SIGKILL");
     const down = await nomosRun(t, ["down", one.run], { cwd });
     assert.equal(down.code, 0, down.stderr);

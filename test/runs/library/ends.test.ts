@@ -64,7 +64,7 @@ it("killing the guardian stops the network and rejects pending waits", async (t)
     .topologyWith((n) => n.networkStar().validators(2))
     .build();
   await using cluster = await deploy(plan, { profile: "fast", out: scratch(t) });
-  const guardian = markedProcesses(cluster.runId).find((line) => line.includes(" guardian "));
+  const guardian = markedProcesses(cluster.runId).find((line) => line.includes(" guardian --log "));
   const waiting = assert.rejects(cluster.waitForHeight(10_000, { within: "60s" }), { code: "NR-HOST-GUARDIAN-DIED" });
   process.kill(Number.parseInt(guardian ?? "", 10), "SIGKILL");
   await waiting;

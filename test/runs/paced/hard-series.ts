@@ -152,7 +152,7 @@ function signal(pid: number, name: NodeJS.Signals): void {
 }
 
 function guardianOf(id: string | undefined): number | null {
-  const found = id === undefined ? undefined : markedProcesses(id).find((line) => line.includes(" guardian "));
+  const found = id === undefined ? undefined : markedProcesses(id).find((line) => line.includes(" guardian --log "));
   return found === undefined ? null : Number.parseInt(found, 10);
 }
 

@@ -46,7 +46,7 @@ export async function killGuardianFirst(t: TestContext, n: number, program: Prog
     intervalMs: 10,
     look: () => {
       const marked = markedProcesses(runIdBelow(cwd) ?? "none");
-      const found = marked.find((line) => line.includes(" guardian "));
+      const found = marked.find((line) => line.includes(" guardian --log "));
       const nodes = marked.filter((line) => line.includes(" node ")).length;
       return found && nodes > 0 ? { done: true, value: found } : { done: false, seen: marked.join("; ") };
     },

@@ -33,7 +33,7 @@ function program(folder: string, asNode: string): string {
 /** Takes the node's API port before the node can bind it. */
 const TAKE_PORT = `
 const [, host, port] = /"listen_address": "(.*):(\\d+)"/.exec(require("node:fs").readFileSync("user.yaml", "utf8"));
-require("node:net").createServer().listen(port, host);
+require("node:net").createServer().listen(port, host, () => require("node:fs").writeFileSync("taken", ""));
 `;
 
 describe("real nodes with a wrong setup", { concurrency: 3 }, () => {
@@ -48,7 +48,7 @@ describe("real nodes with a wrong setup", { concurrency: 3 }, () => {
   it("reports that another program has taken a node's API port", async (t) => {
     const cwd = scratch(t);
     writeFileSync(join(cwd, "take-port.cjs"), TAKE_PORT);
-    const quicker = `"${process.execPath}" ${cwd}/take-port.cjs & sleep 1; exec ${LOGOS_NODE} "$@"`;
+    const quicker = `"${process.execPath}" ${cwd}/take-port.cjs & until [ -e taken ]; do sleep 0.1; done; exec ${LOGOS_NODE} "$@"`;
     const why = await whyOf(t, cwd, program(cwd, quicker));
     assert.match(why, /gave up waiting for validator-0 to be ready/);
     assert.match(why, /the last errors in its log:(\n.*)+Failed to bind to address \S+: Address already in use/);

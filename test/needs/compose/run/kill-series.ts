@@ -99,7 +99,7 @@ export async function killGuardianFirst(t: TestContext, n: number): Promise<void
     look: async () => {
       const runId = runIdBelow(cwd);
       if (runId === undefined) return { done: false, seen: "no run" };
-      const pid = markedProcesses(runId).find((line) => line.includes(" guardian "));
+      const pid = markedProcesses(runId).find((line) => line.includes(" guardian --log "));
       const containers = (await thingsOfKind("container", runId)).filter((thing) =>
         /_(validator|executor)-/.test(thing),
       );

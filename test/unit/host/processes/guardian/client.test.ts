@@ -11,6 +11,7 @@ import { lookAt, processesOf, signalProcess } from "../../../../../lib/host/proc
 import { newRunId } from "../../../../../lib/host/run-folder/run-folder.ts";
 import { selfCommand } from "../../../../../lib/host/runtime/self.ts";
 import { cutNote, MOST_LOG_BYTES } from "../../../../../lib/model/logs/log-limit.ts";
+import { eventually } from "../../../../support/eventually.ts";
 import { pause } from "../../../../support/pause.ts";
 
 const runId = `test-client-${process.pid}`;
@@ -171,7 +172,8 @@ test("reports a process that starts after its caller stopped waiting (slow)", as
   hurry(false);
   process.kill(late.pid, "SIGCONT");
   await awaitStarts(2);
-  assert.deepEqual(new Set(started), new Set(inWorld()));
+  // A process has no environment, and so no name, during its `exec`.
+  await eventually("both processes", () => assert.deepEqual(new Set(started), new Set(inWorld())));
   assert.deepEqual((await late.stop()).left, []);
   assert.deepEqual(processesOf(id), []);
 });

@@ -2,6 +2,7 @@
  * A runner and its guardian in one small program, so that a hundred of them start in seconds. `guardian ...` is the
  * real guardian; `run RUN_ID FOLDER` is a runner that boots nodes, then restarts them for ever.
  */
+import { mkdirSync } from "node:fs";
 import process from "node:process";
 import { startGuardian } from "../../../../../lib/host/guardian/client.ts";
 import { systemClock } from "../../../../../lib/host/machine/system-clock.ts";
@@ -34,6 +35,7 @@ if (command === "guardian") {
   if (mode === "die-before-nodes") process.kill(process.pid, "SIGKILL");
   // The clean-up command only creates a file, which shows that it ran.
   await guardian.atEnd(["-c", ': > "$0"', `${folder}/cleaned-up`], {});
+  mkdirSync(`${folder}/logs`, { recursive: true });
   const start = (name: string) =>
     guardian.spawn({
       name,
@@ -42,7 +44,8 @@ if (command === "guardian") {
       args: ["-c", "sleep 600 & setsid sleep 600 & sleep 600"],
       cwd: folder,
       env: { PATH: "/usr/bin:/bin" },
-      logFile: `${folder}/${name}.log`,
+      // As in a real run, this place names a process while `exec` hides its environment.
+      logFile: `${folder}/logs/${name}.log`,
     });
   const nodes = await Promise.all([0, 1, 2].map((i) => start(`node-${i}`)));
   console.log("booted");

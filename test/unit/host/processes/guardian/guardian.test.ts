@@ -30,10 +30,10 @@ const runOf = ({ runId }: Runner) => listRuns().find((run) => run.runId === runI
 
 /**
  * Returns the nodes' names and pids in order. The pids change with every start. The nodes' children are omitted, since
- * they start later.
+ * they start later. So is a new guardian or deputy, which looks like a node without a name during its `exec`.
  */
 function nodesOf({ runId }: Runner): string[] {
-  const nodes = processesOf(runId).filter(({ role }) => role === "node");
+  const nodes = processesOf(runId).filter(({ role, node }) => role === "node" && node !== undefined);
   return nodes
     .filter(({ parent }) => !nodes.some(({ pid }) => pid === parent))
     .map(({ node, pid }) => `${node}:${pid}`)
@@ -238,7 +238,7 @@ test("a kept run outlives its runner until its guardian is stopped", async () =>
   await nothingLeft(runner);
   assert.match(guardianLog(runner), /terminated: removing \d nodes[^]*removed: nothing is left\n$/);
   assert.ok(ranCleanUp(runner));
-  assert.equal(readFileSync(`${runner.folder}/node-0.log`, "utf8"), "");
+  assert.equal(readFileSync(`${runner.folder}/logs/node-0.log`, "utf8"), "");
 });
 
 test("a kept run stays up even without live processes, since its nodes may be containers", async () => {

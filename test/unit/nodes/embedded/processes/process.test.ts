@@ -155,7 +155,8 @@ test("the embedded node prints an internal error before it exits", async (t) => 
   await node.answers();
   await reaches(node, 1);
   const database = new DatabaseSync(node.store);
-  database.exec("PRAGMA busy_timeout = 5000; DROP TABLE blocks");
+  // The node doesn't wait for a lock, so this write mustn't wait for the disk.
+  database.exec("PRAGMA busy_timeout = 5000; PRAGMA synchronous = OFF; DROP TABLE blocks");
   database.close();
   assert.deepEqual(await node.ended(), { code: 70, signal: null });
   assert.match(node.err, /no such table: .*blocks/);
