@@ -24,7 +24,8 @@ const RELEASED_KIND = "logos";
 function filledPrograms({ document, settings }: Inputs): readonly WrittenProgram[] {
   const { nodeBinary, nodeBinaryKind, nodeKind = nodeBinaryKind, programs: filled = [] } = settings;
   // The embedded kind runs another executable only as a named program.
-  const isOwn = nodeBinary !== undefined && [nodeKind, nodeBinaryKind].every((kind) => nodeKindHas(kind, "isEmbedded"));
+  const isOwn =
+    nodeBinary !== undefined && [nodeKind, nodeBinaryKind].every((kind = "") => kindName(kind) === "embedded");
   const usual = isOwn ? ({ type: "file", name: nodeBinary } as const) : undefined;
   const written: readonly WrittenProgram[] = document.programs ?? (usual ? [{ name: "nomos-run", nodes: [] }] : []);
   return written.map((program) => ({

@@ -76,6 +76,14 @@ test("planning infers the node kind from the variable or flag that sets the prog
   assert.equal(kindBy({ NOMOS_TESTNET_IMAGE: "nomos-run-node:1" }, { deployer: "compose" }), "reference");
 });
 
+test("planning runs a given nomos-run executable under either name of the embedded kind", () => {
+  for (const nodeKind of ["embedded", "reference"]) {
+    const flags = { drawnSeed: "1", nodeKind, nodeBinary: "./new", nodeBinaryKind: "reference" };
+    const { programs } = resolve(three().build(), flags, builtIn().registry).plan;
+    assert.equal(programs?.[0]?.source?.name, "./new", nodeKind);
+  }
+});
+
 test("planning warns that local processes can't use the image that a variable names", () => {
   const environment = readEnvironment({ NOMOS_TESTNET_IMAGE: "image" });
   const { plan, warnings } = resolve(three().build(), { drawnSeed: "1", environment }, builtIn().registry);
