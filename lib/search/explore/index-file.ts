@@ -2,7 +2,7 @@
 import { join, relative, resolve } from "node:path";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { isOwnFile, isTaken } from "../../host/files/own-files.ts";
-import { pageOf } from "../store/failure-file.ts";
+import { INDEX_FILE, pageOf } from "../store/failure-file.ts";
 import { bugOf } from "../triage/failure.ts";
 import { findingIndex, type IndexEntry } from "../triage/finding-index.ts";
 import type { Harm } from "../triage/harm.ts";
@@ -44,7 +44,7 @@ export class IndexFile {
     const { saved, session } = this.#options;
     const own = content.found.map(({ isNew, ...one }): IndexEntry => ({ ...one, state: isNew ? "new" : "known" }));
     const entries = [...own, ...this.#notShownAgain(content)];
-    const path = join(saved, "index.md");
+    const path = join(saved, INDEX_FILE);
     const isEdited = isTaken(path) && !isOwnFile(path, isUnedited);
     if (isEdited && !this.#isEdited)
       session.note(`warning: ${session.shown(path)} was edited, so it is out of date; delete it to get a new one`);

@@ -1,5 +1,5 @@
 import { mkdirSync, readFileSync, realpathSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import { must } from "../../core/errors.ts";
 import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
@@ -74,6 +74,9 @@ export function runCommand(
   return session.commandLine(["run", file, ...flags, ...(clock === "fast" ? ["--clock", clock] : [])]);
 }
 
+/** The list of findings, which lies beside their pages. */
+export const INDEX_FILE = "index.md";
+
 export function pageOf(scenario: string): string {
   return scenario.replace(/(\.scenario)?\.\w+$/, ".md");
 }
@@ -109,10 +112,11 @@ function headingsOf(failure: Failure): readonly [string, string] {
 export function namedInHeading(path: string, failures: readonly Failure[]): readonly Failure[] {
   const text = attempt(() => readFileSync(path, "utf8")) ?? "";
   if (!HEADING.test(text)) return failures;
+  const lines = text.split("\n").map((line) => line.trim());
   return failures.filter((failure) =>
     withFormerName(failure)
       .flatMap(headingsOf)
-      .some((heading) => text.includes(comment(heading))),
+      .some((heading) => lines.includes(comment(heading))),
   );
 }
 
@@ -301,7 +305,9 @@ export function freePath(folder: string, words: string): string {
     .replace(/^-|-$/g, "");
   for (let n = 1; ; n++) {
     const path = join(folder, `${stem}${n === 1 ? "" : `-${n}`}.scenario.ts`);
-    if (!isTaken(path) && !isTaken(pageOf(path))) return path;
+    // Some file systems ignore case.
+    const isIndex = basename(pageOf(path)).toLowerCase() === INDEX_FILE;
+    if (!isIndex && !isTaken(path) && !isTaken(pageOf(path))) return path;
   }
 }
 

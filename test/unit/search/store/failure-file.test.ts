@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { test } from "node:test";
+import { temporaryFolder } from "../../../../lib/host/files/temporary-folder.ts";
+import { freePath, namedInHeading } from "../../../../lib/search/store/failure-file.ts";
+import { bugOf, type Failure } from "../../../../lib/search/triage/failure.ts";
+
+function ofKind(kind: string): Failure {
+  const bug = `mine: ${kind}`;
+  return { expectation: "mine", finding: "", summary: "", trace: { bug, variant: bug, role: "proof" } };
+}
+
+test("a renamed finding stands only for the bug in its heading", () => {
+  using folder = temporaryFolder("nomos-run-test-");
+  const path = join(folder.path, "issue-1.scenario.ts");
+  const named = (heading: string) => {
+    writeFileSync(path, `// ${heading}\r\n// nomos-run run mine.scenario.ts\r\n`);
+    return namedInHeading(path, [ofKind("alpha"), ofKind("beta")]).map(bugOf);
+  };
+  assert.deepEqual(named("Fails mine: alpha:"), ["mine: alpha"]);
+  // Earlier versions named only the check.
+  assert.deepEqual(named("Fails mine:"), ["mine: alpha", "mine: beta"]);
+});
+
+test("the page of a finding never has the name of the index", () => {
+  using folder = temporaryFolder("nomos-run-test-");
+  const names = ["index", "Index"].map((check) => basename(freePath(folder.path, check)));
+  assert.deepEqual(names, ["index-2.scenario.ts", "Index-2.scenario.ts"]);
+});
