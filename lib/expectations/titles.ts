@@ -46,16 +46,21 @@ export function quoted(message: unknown): string {
 }
 
 /** Returns the message with which a node has refused a request. It is undefined if the answer has none of its own. */
-export function refusalIn({ status, said }: Fields): string | undefined {
+function messageIn({ status, said }: Fields): string | undefined {
   if (typeof status !== "number" || status < 400 || typeof said !== "string") return undefined;
   // A quoted body may be cut off, so it needn't be valid JSON.
   const message = (/"message":\s*"((?:[^"\\]|\\.)*)/.exec(said)?.[1] ?? said).trim();
-  if (message === "" || /^internal server error$/i.test(message)) return undefined;
-  return fingerprint(message.replace(/0x[\da-f]+/gi, "N"));
+  return message === "" || /^internal server error$/i.test(message) ? undefined : message;
+}
+
+/** Returns that message without its numbers and ids, so that its repeats are equal. */
+export function refusalIn(fields: Fields): string | undefined {
+  const message = messageIn(fields);
+  return message && fingerprint(message.replace(/0x[\da-f]+/gi, "N"));
 }
 
 function answer(fields: Fields): string {
-  const message = refusalIn(fields);
+  const message = messageIn(fields);
   return `status ${fields["status"]}${message === undefined ? "" : ` ${quoted(message)}`}`;
 }
 

@@ -246,6 +246,13 @@ export function brokenLimits(judged: JudgedExpectation): readonly ShownLimit[] {
   });
 }
 
+/** Returns the way in which a figure has left its range. Undefined unless it has limits on both sides. */
+export function brokenEnd(judged: JudgedExpectation, figure: string): "too high" | "too low" | undefined {
+  const broken = brokenLimits(judged).find(({ name }) => name === figure);
+  if (!broken || !limitsOf(judged).some(({ name, side }) => name === figure && side !== broken.side)) return undefined;
+  return broken.side === "at most" ? "too high" : "too low";
+}
+
 /** Returns the names of the figures that differ from their `==` limits, which have no margin. */
 export function unequalFigures(judged: JudgedExpectation): readonly string[] {
   if (!BUILT_IN_EXPECTATIONS.has(judged.kind)) return [];

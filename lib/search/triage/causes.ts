@@ -12,7 +12,7 @@ import { fingerprint, wholeWords } from "../../model/evidence/text.ts";
 import type { UsualError } from "../../model/node/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Finding } from "../../model/verdict.ts";
-import { labelOf } from "../../report/figures.ts";
+import { brokenEnd, labelOf } from "../../report/figures.ts";
 import type { JudgedExpectation } from "../../runner/judged.ts";
 import { busyBefore, cluesOf } from "../generate/actions.ts";
 import { type Failure, identityOf, type Trace, violationsOf } from "./failure.ts";
@@ -59,7 +59,9 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
   const all = failures.flatMap((failure): Failure[] => {
     const judged = remains.expectations.find(({ expectation }) => expectation === failure.expectation);
     if (!judged) {
-      const title = `the workload ${failure.expectation} fails with ${quoted(failure.summary)}`;
+      const ended = remains.events.filter((event) => event.type === "workload.ended");
+      const { unplaced = failure.summary } = ended.find(({ why }) => why === failure.summary) ?? {};
+      const title = `the workload ${failure.expectation} fails with ${quoted(unplaced)}`;
       return [{ ...failure, trace: { bug: identityOf(failure), title, role: "proof" } }];
     }
     const violations = violationsOf(judged, failure.finding, remains);
@@ -163,16 +165,19 @@ function tracesOf(
 function named(
   violation: Finding | undefined,
   failure: Failure,
-  { kind: check }: JudgedExpectation,
+  judged: JudgedExpectation,
   events: readonly RunEvent[],
 ): Named & Pick<Trace, "variant"> {
   const { expectation, finding, summary } = failure;
+  const check = judged.kind;
   if (!BUILT_IN_EXPECTATIONS.has(check)) {
     if (!violation) return { title: `the check ${expectation} fails with ${quoted(summary)}` };
     const { kind, title = `the check ${expectation} finds ${kind}` } = violation;
     return { title, variant: kind === finding ? undefined : `${identityOf(failure)}: ${kind}` };
   }
-  const { way, ...words } = (violation && nameViolation(violation)) ?? nameFailure(check, finding, events);
+  const end = brokenEnd(judged, finding);
+  const ofRange: Named | undefined = end && { title: `the figure "${finding}" is ${end}`, way: end };
+  const { way, ...words } = (violation && nameViolation(violation)) ?? ofRange ?? nameFailure(check, finding, events);
   // A node's error message points to one place in its code, whichever request has triggered it.
   const refusal = violation && refusalIn(violation.fields);
   if (refusal !== undefined) {

@@ -179,7 +179,13 @@ export function failuresOf(
   const thrown = recorded.events
     .filter((event) => event.type === "workload.ended")
     .filter(({ outcome }) => outcome === "failed")
-    .map(({ workload, why }) => ({ expectation: workload, finding: ownFingerprint(why), summary: why }));
+    .map(({ workload, why, unplaced }) => ({
+      expectation: workload,
+      // The path of the file that threw differs between machines.
+      finding: ownFingerprint(unplaced ?? why),
+      ...(unplaced !== undefined && { formerly: ownFingerprint(why) }),
+      summary: why,
+    }));
   return [...judged, ...thrown];
 }
 

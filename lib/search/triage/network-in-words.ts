@@ -47,7 +47,7 @@ function ofConsensus({ consensus: { k, slotMs, f, tieBreak } }: WrittenDocument)
   return [
     ...(k ? [`k = ${k}`] : []),
     ...(slotMs ? [`slots of ${formatDuration(slotMs)}`] : []),
-    ...(f ? [`a leader rate of f = ${f}`] : []),
+    ...(f ? [`a leader rate of f = ${Number(f.toPrecision(4))}`] : []),
     ...(tieBreak ? [`ties broken by ${tieBreak}`] : []),
   ];
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history.ts";
-import { quoted } from "../../../../lib/expectations/titles.ts";
+import { nameViolation, quoted } from "../../../../lib/expectations/titles.ts";
 import { scenario } from "../../../../lib/index.ts";
 import type { RunEvent } from "../../../../lib/model/events/events.ts";
 import type { JudgedExpectation } from "../../../../lib/runner/judged.ts";
@@ -256,4 +256,39 @@ test("a title keeps the digits of a word, and leaves out numbers and ids", () =>
     '"tx_… of …-…-…-…-… took …"',
   );
   assert.equal(quoted("validator-3 lost 12D3KooWabc9xyzQRS7 in slot N"), '"a node lost … in slot …"');
+});
+
+function tracedIn(expectations: JudgedExpectation[], events: RunEvent[] = []) {
+  const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
+  const remains = { plan, events, expectations, history, complaints: [], usualErrors: [] };
+  return traced(failuresOf({ verdict: "failed", expectations }, remains), remains);
+}
+
+test("the two ends of a range are two bugs, and shrinking can't slip from one to the other", () => {
+  const limits = { "max(w.queue) <": 10, "max(w.queue) >": 0 };
+  const [high = assert.fail(), low = assert.fail()] = [50, 0].flatMap((value) =>
+    tracedIn([judged("thresholds", { figures: { "max(w.queue)": value }, limits })]),
+  );
+  assert.equal(isSame(low, high), false);
+  assert.equal(low.trace?.title, 'the figure "max queue of w" is too low');
+  assert.deepEqual(withFormerName(high).map(bugOf), [
+    "thresholds (max queue of w): too high",
+    "thresholds (max queue of w)",
+  ]);
+});
+
+test("the error of a workload is the same bug in every folder", () => {
+  const [here = assert.fail(), there = assert.fail()] = ["/home/a/s.ts", "/ci/s.ts"].flatMap((file) => {
+    const place = { source: { file, line: 7, column: 1 }, unplaced: "status 404" };
+    const ended = { workload: "w", outcome: "failed", why: `status 404 (${file}:7)`, figures: {}, ...place } as const;
+    return tracedIn([], [{ v: 1, seq: 0, t: 0, type: "workload.ended", ...ended }]);
+  });
+  assert.ok(isSame(there, here));
+  assert.equal(here.trace?.title, 'the workload w fails with "status …"');
+  assert.deepEqual(withFormerName(here).map(bugOf), ["w (status N)", "w (status N (/home/a/s.ts:N))"]);
+});
+
+test("the title of a refusal keeps the digits of a word", () => {
+  const fields = { status: 500, said: '{"message": "no sha256 for block 0xab12cd34ef at 17"}', route: "GET /blocks" };
+  assert.match(nameViolation({ kind: "status-5xx", fields })?.title ?? "", /"no sha256 for block … at …"/);
 });
