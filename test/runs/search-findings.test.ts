@@ -56,7 +56,7 @@ test("a finding gets a page beside the user's notes, and a saved finding doesn't
   );
   assert.match(
     readFileSync(join(folder, "agreement-2.md"), "utf8"),
-    /^# After a pause, nodes disagree about a final block\n.*differs from its healthy peers.* WARN .*bans all its.*export default .*nomos-run run /s,
+    /^# After a pause, nodes disagree about a final block\n.*differs from its peers.* WARN .*bans all its.*export default .*nomos-run run /s,
   );
   assert.equal(readFileSync(join(folder, "agreement.md"), "utf8"), "my notes");
 });

@@ -137,14 +137,15 @@ function timed(t: number, text: string): string {
   return `${`${(Math.max(0, t) / 1_000).toFixed(1)}s`.padStart(7)}  ${text}`;
 }
 
-function timeline({ story, atMs, node, role, began }: Trace): string[] {
+function timeline({ story, atMs, node, role, began, driveAtMs }: Trace): string[] {
   if (!story || story.timeline.length === 0) return [];
   const text = `>> the trouble ${role === "symptom" ? "begins" : "shows"}${node ? ` at ${node}` : ""}`;
   const moments = [...story.timeline, ...(atMs === undefined ? [] : [{ t: atMs, text }])].sort((a, b) => a.t - b.t);
   const { revived } = story;
+  const ofSteps = driveAtMs === undefined ? "" : ` The steps' times count from ${seconds(driveAtMs)}.`;
   return [
     "## What happened",
-    ...(began ? [`Times count from the start of the run, at ${code(began)}.`] : []),
+    ...(began ? [`Times count from the start of the run, at ${code(began)}.${ofSteps}`] : []),
     block(shortIds(moments.map(({ t, text }) => timed(t, text)).join("\n"))),
     ...(revived ? [`A known panic caused that restart of ${code(revived.node)}.`] : []),
   ];
@@ -159,11 +160,8 @@ function logs({ node, knownFaults = [], clues, logLines = [], atMs, role }: Trac
     });
   const when = role === "crash" || atMs === undefined ? "" : ` before ${seconds(Math.max(0, atMs))}`;
   const lists = [
-    [`Where ${name} differs from its healthy peers, with the first line of each kind:`, quoted(clues?.own)],
-    [
-      `Lines that healthy peers log, but that ${name} hasn't logged since its last start:`,
-      quoted(clues?.missing, true),
-    ],
+    [`Where ${name} differs from its peers, with the first line of each kind:`, quoted(clues?.own)],
+    [`Lines that its peers log, but that ${name} hasn't logged since its last start:`, quoted(clues?.missing, true)],
     ["Lines whose numbers after the node's restart differ from those at a first start:", quoted(clues?.changed)],
     [`${clues?.own.length ? "Other unusual" : "Unusual"} warnings and errors:`, quoted(clues?.others, true)],
     [`The last lines of ${name}${when}:`, logLines],

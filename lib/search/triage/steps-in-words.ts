@@ -6,7 +6,7 @@ import { names } from "../../model/evidence/text.ts";
 import { hasSteps, isSteps } from "../../model/steps.ts";
 import { isWorkloadThat } from "../../model/traits.ts";
 import type { WrittenDocument, WrittenPiece } from "../../plan/written.ts";
-import { kindOf } from "../../workloads/faults/kinds.ts";
+import { faultHas, kindOf } from "../../workloads/faults/kinds.ts";
 import { FIRST_WAIT_MS } from "../../workloads/faults/moments.ts";
 import type { FaultOptions } from "../../workloads/faults/options.ts";
 import { chaosOf, isChaos } from "../generate/document.ts";
@@ -62,7 +62,9 @@ function endText(document: WrittenDocument, check: string): string[] {
   const limits = optionsText(expectations.find(({ name }) => name === check)?.options ?? {});
   const parts = [
     // Steps end their run themselves.
-    ...(durationMs === null || hasSteps(document) ? [] : [`let it run until ${formatDuration(durationMs)}`]),
+    ...(durationMs === null || hasSteps(document)
+      ? []
+      : [`let it run until ${formatDuration(durationMs)} and then until the chain has settled`]),
     ...(limits === "" ? [] : [`check ${check}${limits}`]),
   ];
   return parts.length > 0 ? [parts.join(", and ")] : [];
@@ -110,6 +112,7 @@ function stepOfFault(fault: FaultOptions): Step {
   const text = [
     whatHappens(fault) + (details.length > 0 ? ` (${details.join(", ")})` : "") + lasts,
     ...(when ? [MOMENTS[when]] : []),
+    ...(faultHas(fault.kind, "fillsDisk") ? ["and end that with a restart"] : []),
     ...(everyMs ? [`every ${formatDuration(everyMs)}`] : maxDelayMs ? ["at random times"] : []),
   ].join(", ");
   return { atMs: atMs ?? 0, text: when && atMs === FIRST_WAIT_MS ? text : timed(atMs, text) };

@@ -74,7 +74,7 @@ export function storyOf(
   const request = requestOf({ role, node, atMs }, violation, events);
   const happenings = [
     ...history.faults.flatMap((fault) => ofFault(fault, node, until)),
-    ...starts.map((start) => ofStart(start, node, history)),
+    ...starts.map((start) => ofStart(start, node, history, starts)),
     ...past.filter((one) => one.type === "node.ended").flatMap(ofExit),
     ...reorganisations(node, atMs ?? history.end, history),
     ...traffic(role, violation, past, history),
@@ -117,11 +117,21 @@ function ofFault({ kind, target, targets, inForce, harm }: FaultHistory, node: s
   return [begun, ...(ends ? [{ t: harm.until, text: `the ${kind} of ${target} ends` }] : [])];
 }
 
-function ofStart({ node, start, t }: EventOf<"node.started">, blamed: string | undefined, history: History): Happening {
-  const isWiped = history.faults.some(
-    ({ harm, targets, inForce }) =>
-      harm.effect === "wiped" && targets.includes(node) && inForce && inForce.from <= t && t <= inForce.to,
+type Start = EventOf<"node.started">;
+
+function ofStart(
+  { node, start, t }: Start,
+  blamed: string | undefined,
+  history: History,
+  all: readonly Start[],
+): Happening {
+  // A fault stays in force until its node has recovered, and the node may start several times before that.
+  const earlier = all.findLast((one) => one.node === node && one.t < t)?.t ?? -Infinity;
+  const ended = history.faults.filter(
+    ({ targets, inForce }) =>
+      targets.includes(node) && inForce && earlier <= inForce.from && inForce.from <= t && t <= inForce.to,
   );
+  const isWiped = ended.some(({ harm }) => harm.effect === "wiped");
   const [, height, final] = history.nodes.find(({ name }) => name === node)?.heights.findLast(([at]) => at < t) ?? [];
   const had = height === undefined ? "" : `; it had height ${height}${final == null ? "" : `, final up to ${final}`}`;
   const [name, does] =
@@ -131,11 +141,10 @@ function ofStart({ node, start, t }: EventOf<"node.started">, blamed: string | u
         ? ["a start with an empty disk", "starts with an empty disk"]
         : ["a restart", `starts again${had}`];
   const isOwn = (blamed ?? node) === node;
-  return {
-    t,
-    text: `${node} ${does}`,
-    trigger: isOwn ? { name, of: "node" } : { name: `${name} of another node`, of: "peer" },
-  };
+  const text = `${node} ${does}`;
+  // This restart is part of its fault, which is a trigger already.
+  if (ended.some(({ kind }) => faultHas(kind, "fillsDisk"))) return { t, text };
+  return { t, text, trigger: isOwn ? { name, of: "node" } : { name: `${name} of another node`, of: "peer" } };
 }
 
 function ofExit({ node, t, why, expected, allowed }: EventOf<"node.ended">): Happening[] {

@@ -83,6 +83,31 @@ test("a full disk counts as a trigger, although its node doesn't restart", () =>
   assert.deepEqual(storyAt(24_000, run).triggers, [{ name: "a full disk", of: "node" }]);
 });
 
+test("only the first start after a wipe has an empty disk, and the restart that ends a full disk is no trigger", () => {
+  const run = new Recording(plan).boot().opened(1, 0);
+  for (const [i, kind] of ["wipe", "disk-full"].entries()) {
+    const [fault, at] = [`chaos ${i + 1}`, 10_000 * (i + 1)];
+    run
+      .at(at, "fault.planned", { fault, kind, target: node, at })
+      .at(at, "fault.started", { fault, kind, target: node, targets: [node] })
+      .at(at + 100, "fault.effective", { fault, seen: "" })
+      .at(at + 5_000, "node.started", { node, start: i + 2, handle: "", by: "fault" })
+      .at(at + 5_100, "fault.ended", { fault });
+  }
+  const { triggers, timeline } = storyAt(26_000, run.closed(30, 0));
+  assert.deepEqual(
+    triggers.map(({ name }) => name),
+    ["a start with an empty disk", "a full disk"],
+  );
+  assert.equal(timeline.filter(({ text }) => text.includes("empty disk")).length, 1);
+});
+
+test("a page says when the times of its steps begin", () => {
+  const story = { triggers: [], timeline: [{ t: 19_000, text: "fault" }], isAfterRestart: false };
+  const page = pageOf({ failure: failure("ledger", { story, began: "noon", driveAtMs: 14_000 }) });
+  assert.match(page, /start of the run, at `noon`\. The steps' times count from 14s\./);
+});
+
 test("a restart caused by a known panic counts as a trigger, and the saved scenario gets a kill in its place", () => {
   const asked = { route: "POST /a", field: "", oddity: "zero", request: "POST /a", status: null, said: "" };
   const end = { start: 1, expected: true, allowed: true, why: "exit code 1", panics: [{ message: "zero" }] };

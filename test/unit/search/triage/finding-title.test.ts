@@ -196,7 +196,11 @@ test("a page's steps name every setting that differs from its default", () => {
     .wallets(20)
     .enableNodeControl()
     .transactionsWith((txs) => txs.rate(5).users(4))
-    .chaosWith((chaos) => chaos.pause({ at: "5s", targets: "validator-1", for: "7s" }))
+    .chaosWith((chaos) =>
+      chaos
+        .pause({ at: "5s", targets: "validator-1", for: "7s" })
+        .diskFull({ at: "15s", targets: "validator-2", for: "3s" }),
+    )
     .expect("transaction-inclusion", { p95: "6s" })
     .expect("keep-up", { within: "2m" })
     .withRunDuration("25s")
@@ -205,6 +209,7 @@ test("a page's steps name every setting that differs from its default", () => {
     "Start 3 validators, connected in a line, with k = 30, slots of 2s, a leader rate of f = 0.25, the stakes 5000 : 1000 : 1000, TOKIO_WORKER_THREADS=2 and 20 wallets",
     "Keep sending transfers, 5 per block (users: 4)",
     "At 5s, freeze validator-1 for 7s",
-    "Let it run until 25s, and check transaction-inclusion (p95: 6s)",
+    "At 15s, fill the disk of validator-2 for 3s, and end that with a restart",
+    "Let it run until 25s and then until the chain has settled, and check transaction-inclusion (p95: 6s)",
   ]);
 });
