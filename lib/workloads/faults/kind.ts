@@ -101,6 +101,7 @@ export type FaultTrait =
   | "erasesState"
   | "fillsDisk"
   | "asksProvider"
+  /** Its `Act.during` runs for the time of `for`, so the steps that run meanwhile can't make it longer. */
   | "endsByItself"
   /** It leaves a node's process and disk alone, so the node still answers requests. */
   | "sparesRequests";

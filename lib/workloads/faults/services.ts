@@ -3,11 +3,11 @@
 import type { Objection } from "../../model/objection.ts";
 import type { Plan, PlannedService } from "../../model/plan.ts";
 import { runsIn } from "../../model/traits.ts";
-import { faultHas, faultsThat, kindOf } from "./kinds.ts";
+import { faultHas, faultMethod, faultsThat, kindOf } from "./kinds.ts";
 import { namesService, writtenNames } from "./members.ts";
 import type { FaultOptions } from "./options.ts";
 
-const KINDS: readonly string[] = faultsThat(({ traits }) => traits.includes("hitsProcesses"));
+const KINDS = faultsThat(({ traits }) => traits.includes("hitsProcesses"));
 
 /** Refuses a fault of a service's links on a backend that has no relay for them. */
 export function checkServiceLinks(fault: FaultOptions, plan: Plan): Objection[] {
@@ -27,7 +27,7 @@ export function checkServiceTargets(fault: FaultOptions, services: readonly Plan
     { code: "NR-PLAN-SERVICE", path: "", message, hint },
   ];
   if (!KINDS.includes(kind) && !kindOf(fault).links) {
-    const hint = "Services take restart, rollingRestart, stop, kill, pause, wipe and the faults of links.";
+    const hint = `Services take ${KINDS.map(faultMethod).join(", ")} and the faults of links.`;
     return objection(`${kind} works only on nodes, but ${first.name} is a service`, hint);
   }
   const isHit = (target: string) => hit.some(({ name }) => name === target);
