@@ -128,6 +128,7 @@ export function createThresholds(
     judge: inWindow((evidence, window, { limits, minSamples }) => {
       const checked = limits.map((limit) => ({ limit, ...check(limit, { evidence, window, minSamples, latencies }) }));
       const outcome = worstOutcome(checked);
+      const broken = checked.filter((one) => one.outcome === "failed");
       const results = checked
         .filter((one) => one.outcome === outcome)
         .map(({ limit, text }) => detail("result", limit, ` ${boundText(limit)}: ${text}`));
@@ -143,7 +144,8 @@ export function createThresholds(
           outcome,
           results.map(({ text }) => text),
         ),
-        figures: Object.fromEntries(limits.map(({ subject }, i) => [subject, checked[i]?.value ?? null])),
+        // The two ends of a range have different worst nodes, and the end that was broken counts.
+        figures: Object.fromEntries([...checked, ...broken].map(({ limit, value }) => [limit.subject, value])),
         limits: Object.fromEntries(limits.map((limit) => [`${limit.subject} ${limit.op}`, limitOf(limit)])),
         findings: listed(details.map(({ text }) => text)),
         details,

@@ -50,13 +50,13 @@ function messageIn({ status, said }: Fields): string | undefined {
   if (typeof status !== "number" || status < 400 || typeof said !== "string") return undefined;
   // A quoted body may be cut off, so it needn't be valid JSON.
   const message = (/"message":\s*"((?:[^"\\]|\\.)*)/.exec(said)?.[1] ?? said).trim();
-  return message === "" || /^internal server error$/i.test(message) ? undefined : message;
+  return message === "" || /^internal server error$/i.test(message) ? undefined : message.replace(/0x[\da-f]+/gi, "N");
 }
 
 /** Returns that message without its numbers and ids, so that its repeats are equal. */
 export function refusalIn(fields: Fields): string | undefined {
   const message = messageIn(fields);
-  return message && fingerprint(message.replace(/0x[\da-f]+/gi, "N"));
+  return message && fingerprint(message);
 }
 
 function answer(fields: Fields): string {

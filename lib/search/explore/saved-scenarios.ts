@@ -110,7 +110,7 @@ export function savedRun(path: string, ran: Trial, options: FindingsOptions): Sa
   );
   const isError = failedToStart(ran) && !failures.some((one) => bugOf(one) === own?.bug);
   const trial = isError ? asStartError(ran) : { ...ran, failures };
-  const bugs = own ? [own.bug] : namedInHeading(path, mainFailures(trial.failures)).map(bugOf);
+  const bugs = own ? [own.bug] : namedInHeading(path, mainFailures(trial.failures), options.session.hide).map(bugOf);
   const mark = trial.expectedFailure;
   if (!mark) return { path, trial, bugs, known: [] };
   const unexpected = failures.filter(({ expectation }) => mark.expectations?.includes(expectation) === false);

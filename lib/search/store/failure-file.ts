@@ -109,14 +109,18 @@ function headingsOf(failure: Failure): readonly [string, string] {
  * Returns the failures that a file's opening comment names, or all failures if no search wrote the file. That comment
  * is the only record of the finding once the file is renamed, or copied without coverage.json.
  */
-export function namedInHeading(path: string, failures: readonly Failure[]): readonly Failure[] {
+export function namedInHeading(
+  path: string,
+  failures: readonly Failure[],
+  hide: (text: string) => string,
+): readonly Failure[] {
   const text = attempt(() => readFileSync(path, "utf8")) ?? "";
   if (!HEADING.test(text)) return failures;
   const lines = text.split("\n").map((line) => line.trim());
   return failures.filter((failure) =>
     withFormerName(failure)
       .flatMap(headingsOf)
-      .some((heading) => lines.includes(comment(heading))),
+      .some((heading) => lines.includes(comment(hide(heading)))),
   );
 }
 

@@ -259,3 +259,13 @@ test("a failure shows the digits that broke a limit, and names a limit without s
   assert.equal(summary, "max(w.slowMs) <= 2s: it was 2004ms; max(w.quickMs) < 0.02ms: it was 0.04ms");
   assert.ok(findings.includes("max(w.never) < 5 wasn't judged: w recorded no samples"), findings.join("\n"));
 });
+
+test("the figure of a range is the value that left it, although the other end has another worst node", () => {
+  const recording = new Recording(plan).boot().block(1).opened(2, 1);
+  recording.at(5_000, "node.metrics", { node: "validator-0", values: { pending: 50 } });
+  recording.at(5_000, "node.metrics", { node: "validator-1", values: { pending: 5 } });
+  const subject = "max(pending)";
+  const { options } = pieceFor({ subject, op: "<", limit: 10 }, { subject, op: ">", limit: 0 });
+  const { figures } = thresholds.judge(recording.closed(30, 30).evidence(), optionsOf(thresholds, options));
+  assert.deepEqual(figures, { [subject]: 50 });
+});

@@ -6,6 +6,8 @@ import { temporaryFolder } from "../../../../lib/host/files/temporary-folder.ts"
 import { freePath, namedInHeading } from "../../../../lib/search/store/failure-file.ts";
 import { bugOf, type Failure } from "../../../../lib/search/triage/failure.ts";
 
+const hide = (text: string) => text.replace("hunter2", "***");
+
 function ofKind(kind: string): Failure {
   const bug = `mine: ${kind}`;
   return { expectation: "mine", finding: "", summary: "", trace: { bug, variant: bug, role: "proof" } };
@@ -16,11 +18,12 @@ test("a renamed finding stands only for the bug in its heading", () => {
   const path = join(folder.path, "issue-1.scenario.ts");
   const named = (heading: string) => {
     writeFileSync(path, `// ${heading}\r\n// nomos-run run mine.scenario.ts\r\n`);
-    return namedInHeading(path, [ofKind("alpha"), ofKind("beta")]).map(bugOf);
+    return namedInHeading(path, [ofKind("alpha"), ofKind("beta"), ofKind("hunter2")], hide).map(bugOf);
   };
   assert.deepEqual(named("Fails mine: alpha:"), ["mine: alpha"]);
+  assert.deepEqual(named("Fails mine: ***:"), ["mine: hunter2"]);
   // Earlier versions named only the check.
-  assert.deepEqual(named("Fails mine:"), ["mine: alpha", "mine: beta"]);
+  assert.deepEqual(named("Fails mine:"), ["mine: alpha", "mine: beta", "mine: hunter2"]);
 });
 
 test("the page of a finding never has the name of the index", () => {

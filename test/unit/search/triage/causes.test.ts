@@ -289,6 +289,6 @@ test("the error of a workload is the same bug in every folder", () => {
 });
 
 test("the title of a refusal keeps the digits of a word", () => {
-  const fields = { status: 500, said: '{"message": "no sha256 for block 0xab12cd34ef at 17"}', route: "GET /blocks" };
+  const fields = { status: 500, said: '{"message": "no sha256 for block 0xff at 17"}', route: "GET /blocks" };
   assert.match(nameViolation({ kind: "status-5xx", fields })?.title ?? "", /"no sha256 for block … at …"/);
 });
