@@ -1,6 +1,7 @@
 import { type BlendSettings, DEFAULT_BLEND } from "../../../model/node/chain-definition.ts";
 import type { Consensus } from "../../../model/node/node-chain.ts";
 import type { Json } from "../../../model/plan.ts";
+import { isWorkloadThat } from "../../../model/traits.ts";
 import { isObject, merge } from "../../merge.ts";
 import { epochConfig, type NetworkPlan } from "../../real/network.ts";
 import { BLEND_FROM } from "../../real/restrictions.ts";
@@ -19,7 +20,12 @@ export const UNCLE_WINDOW = 1;
 
 /** Keeps the nodes on plain gossip, even if some declare themselves as providers. */
 export const NO_BLEND: BlendSettings = { ...DEFAULT_BLEND, minProviders: BLEND_FROM };
-export const PUBLIC_MIN_STAKE = 1_000_000_000;
+const PUBLIC_MIN_STAKE = 1_000_000_000;
+
+/** Returns the least note that backs a declaration. The wallets of `operations` have less than the public network asks. */
+export function minStakeOf({ chain, workloads = [] }: NetworkPlan): number {
+  return chain?.publicNetwork && !workloads.some(isWorkloadThat("sendsOperations")) ? PUBLIC_MIN_STAKE : 1;
+}
 
 export const BLEND_WORK = {
   base_difficulty: 19,
@@ -120,7 +126,7 @@ function blendOf({ layout }: Dialect, { chain }: NetworkPlan): { readonly common
 function consensusOf({ layout }: Dialect, plan: NetworkPlan): object {
   const { consensus, chain } = plan;
   const service = { inactivity_period: (chain?.blend ?? NO_BLEND).inactivityEpochs };
-  const threshold = chain?.publicNetwork ? PUBLIC_MIN_STAKE : 1;
+  const threshold = minStakeOf(plan);
   const window = chain?.settings?.uncleWindow ?? UNCLE_WINDOW;
   const reward = layout.statesEconomy
     ? { ...NO_REWARD, ...(chain?.mining && rewardRates(chain.mining, plan, NO_REWARD.target_claims_per_block)) }

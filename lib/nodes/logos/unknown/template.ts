@@ -2,14 +2,7 @@ import { CodedError } from "../../../core/errors.ts";
 import { DEFAULT_BLEND } from "../../../model/node/chain-definition.ts";
 import type { Json } from "../../../model/plan.ts";
 import { epochConfig, type NetworkPlan } from "../../real/network.ts";
-import {
-  BLEND_WORK,
-  EASY_BLEND_WORK,
-  fraction,
-  NO_BLEND,
-  PUBLIC_MIN_STAKE,
-  UNCLE_WINDOW,
-} from "../files/deployment.ts";
+import { BLEND_WORK, EASY_BLEND_WORK, fraction, minStakeOf, NO_BLEND, UNCLE_WINDOW } from "../files/deployment.ts";
 import { rewardSettings } from "../mining.ts";
 import { LEARNING_RATE } from "../protocol.ts";
 import { valueAt, withValues } from "./document.ts";
@@ -28,7 +21,8 @@ export const SETTING_KEYS = [
  * Puts the plan's values into a checkout's template of the deployment file, and leaves all else as it is.
  * @throws CodedError NR-NODE-VERSION if the template lacks a key whose value the run is judged by
  */
-export function fillTemplate(template: Json, { consensus, chain = {} }: NetworkPlan, path: string): Json {
+export function fillTemplate(template: Json, plan: NetworkPlan, path: string): Json {
+  const { consensus, chain = {} } = plan;
   const epoch = epochConfig(chain.epoch) as Record<string, Json>;
   const needed = {
     security_param: consensus.k,
@@ -56,9 +50,7 @@ export function fillTemplate(template: Json, { consensus, chain = {} }: NetworkP
     ...epoch,
     minimum_network_size: NO_BLEND.minProviders,
     ...Object.fromEntries(settings),
-    min_stake: withValues(valueAt(template, "min_stake") ?? null, {
-      threshold: chain.publicNetwork ? PUBLIC_MIN_STAKE : 1,
-    }),
+    min_stake: withValues(valueAt(template, "min_stake") ?? null, { threshold: minStakeOf(plan) }),
     ...(chain.blend && {
       base_difficulty: EASY_BLEND_WORK.base_difficulty,
       // The rules for activity proofs assume this lottery.

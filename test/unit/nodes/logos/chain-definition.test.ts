@@ -28,8 +28,7 @@ const written = (options: ChainOptions) =>
 const planned = (options: ChainOptions) => plannedForRealNodes(written(options));
 
 /** Returns the parsed files of a node. */
-function filesFor(options: ChainOptions, name = "validator-0", release = "0.0.0") {
-  const plan = planned(options);
+function filesFor(options: ChainOptions, name = "validator-0", release = "0.0.0", plan = planned(options)) {
   const ports = { apiPort: 18_080, testingPort: 18_081, peerPort: 18_082 };
   const nodes = plan.topology.nodes.map((node) => ({ name: node.name, host: `10.0.0.${node.index + 1}`, ...ports }));
   const binding = { runId: "chain", chainStartMs: 1_800_000_000_000, nodes };
@@ -256,4 +255,14 @@ test("publicNetwork gives the nodes the public network's values, except those th
     },
   });
   assert.partialDeepStrictEqual(planned(options).chain?.settings, { initialDownload: true, bootstrapPeriodMs: 3.6e6 });
+});
+
+test("the wallets of operations can back a declaration under the public network's values", () => {
+  const sending = scenario("chain")
+    .topologyWith((t) => t.networkFull().validators(3))
+    .chainWith({ publicNetwork: true })
+    .operationsWith((ops) => ops.kinds(["declaration"]))
+    .withRunDuration("1h");
+  const { deployment } = filesFor({}, "validator-0", "0.0.0", plannedForRealNodes(sending.build()));
+  assert.equal(deployment.cryptarchia.sdp_config.min_stake.threshold, 1);
 });
