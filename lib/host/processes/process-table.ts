@@ -41,7 +41,7 @@ export function readProc(
 export const procTable: ProcessTable = {
   look(pid) {
     const [state, parent, ...rest] = statFields(pid) ?? [];
-    if (state === undefined || state === "Z" || state === "X") return null;
+    if (hasEnded(state)) return null;
     // starttime is field 22 in proc(5); `rest` starts at field 5.
     return { pid, startTicks: Number(rest[17]), parent: Number(parent), paused: state === "T" };
   },
@@ -64,6 +64,10 @@ export const procTable: ProcessTable = {
 function statFields(pid: number): string[] | undefined {
   const stat = readProc(pid, "stat");
   return stat?.slice(stat.lastIndexOf(")") + 2).split(" ");
+}
+
+function hasEnded(state: string | undefined): boolean {
+  return state === undefined || state === "Z" || state === "X";
 }
 
 function procPids(): number[] {
@@ -185,15 +189,23 @@ interface Relative {
   readonly group: number;
 }
 
+function relatives(): Relative[] {
+  if (processTable === psTable)
+    return psRows(["-A", "-o", PS_COLUMNS]).map(({ state, group }) => ({ ...state, group }));
+  return procPids().flatMap((pid) => {
+    const [state, parent, group] = statFields(pid) ?? [];
+    return hasEnded(state) ? [] : { pid, parent: Number(parent), group: Number(group) };
+  });
+}
+
+/** Returns the process groups that have a live member. A signal would also reach a group of zombies. */
+export function liveGroups(): Set<number> {
+  return new Set(relatives().map(({ group }) => group));
+}
+
 /** Returns the children of a process, their children and so on. */
 export function descendantsOf(pid: number): Relative[] {
-  const all: Relative[] =
-    processTable === procTable
-      ? procPids().map((each) => {
-          const [, parent, group] = statFields(each) ?? [];
-          return { pid: each, parent: Number(parent), group: Number(group) };
-        })
-      : psRows(["-A", "-o", PS_COLUMNS]).map(({ state, group }) => ({ ...state, group }));
+  const all = relatives();
   const found = new Set(all.filter(({ parent }) => parent === pid));
   for (const one of found) for (const other of all) if (other.parent === one.pid) found.add(other);
   return [...found];

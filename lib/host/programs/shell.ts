@@ -6,7 +6,7 @@ import type { Clock } from "../../core/clock.ts";
 import type { CodedError } from "../../core/errors.ts";
 import type { Shell } from "../../model/shell.ts";
 import { attempt } from "../files/attempt.ts";
-import { descendantsOf, processTable } from "../processes/process-table.ts";
+import { descendantsOf, liveGroups, processTable } from "../processes/process-table.ts";
 import { endings } from "../processes/processes.ts";
 import { CommandLog, type OnLine } from "./command-log.ts";
 import { commandWords, quoteWord } from "./command-words.ts";
@@ -155,7 +155,9 @@ async function endGroups(leaders: readonly number[], clock: Clock): Promise<void
   const deadline = clock.now() + GRACE_MS;
   while (left.length > 0 && clock.now() < deadline) {
     await clock.sleep(POLL_MS);
-    left = left.filter((pid) => signalGroup(pid, 0));
+    // An orphan stays a zombie until the first process reaps it, which in a container may be never.
+    const live = liveGroups();
+    left = left.filter((pid) => live.has(pid) && signalGroup(pid, 0));
   }
   for (const pid of left) signalGroup(pid, "SIGKILL");
 }

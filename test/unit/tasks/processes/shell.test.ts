@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import fc from "fast-check";
@@ -155,4 +155,19 @@ test("closing kills what a finished command left behind, on systems that hide su
   t.after(() => signalProcess(left, "SIGKILL"));
   await shell.close();
   await until("the program to end", () => lookAt(left) === null);
+});
+
+test("closing doesn't wait for a command's ended children that nobody reaps", async (t) => {
+  const folder = scratch(t);
+  let waitedMs = 0;
+  const counting = { now: () => waitedMs, sleep: (ms: number) => clock.sleep(ms).then(() => void (waitedMs += ms)) };
+  const shell = openShell({ folder, env: process.env, clock: counting, signal });
+  // The parent leaves the group and never reaps its child, like a container's first process.
+  const work = shell.$`(sleep 600 & exec setsid sh -c 'echo $$ >pid; exec sleep 600') >/dev/null 2>&1 & wait`.nothrow();
+  await until("the parent to leave", () => existsSync(join(folder, "pid")) && statSync(join(folder, "pid")).size > 0);
+  const parent = identify(Number(readFileSync(join(folder, "pid"), "utf8"))) ?? assert.fail("the parent isn't running");
+  t.after(() => signalProcess(parent, "SIGKILL"));
+  await shell.close();
+  await work;
+  assert.ok(waitedMs < 3_000, "it waited for the whole grace");
 });
