@@ -14,8 +14,8 @@ import { docker, projectOf, thingsInEngine } from "./engine-world.ts";
 const CUT_MS = 5_000;
 
 /**
- * Splits five nodes into three and two for that long, and restarts one of the two during the cut. Records the wall time
- * of each step.
+ * Splits five nodes into three and two for that long, and restarts one of the three during the cut. So each side keeps
+ * two nodes that ping each other, however long the restart takes. Records the wall time of each step.
  */
 const SCENARIO = `import { scenario } from "nomos-run";
 
@@ -31,7 +31,7 @@ const cut = {
     await ctx.cluster.control.setLinks(pairs.map(([from, to]) => ({ from, to, ...clear, loss: 1 })));
     const until = ctx.clock.now() + ${CUT_MS};
     say("cut");
-    await ctx.cluster.control.restart(few[0]);
+    await ctx.cluster.control.restart(many[0]);
     say("restarted");
     await ctx.clock.sleep(Math.max(0, until - ctx.clock.now()));
     say("ended");
@@ -160,7 +160,7 @@ test(
       const driven = events.findIndex((event) => event.type === "stage.started" && event.stage === "drive");
       const unseen = events
         .slice(driven)
-        .filter((event) => event.type === "node.reachable" && !event.reachable && event.node !== "validator-0");
+        .filter((event) => event.type === "node.reachable" && !event.reachable && event.node !== "validator-2");
       assert.deepEqual(unexplained(unseen, events), []);
       assert.equal(report.inventory.created, report.inventory.removed);
       assert.ok(report.inventory.items.some(({ kind }) => kind === "filter"));
