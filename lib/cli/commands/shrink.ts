@@ -160,6 +160,7 @@ const UNSHRUNK: Readonly<Record<Shrunk["end"], string>> = {
   smallest: "Couldn't repeat",
   budget: "Had no time to shrink",
   interrupted: "Stopped before shrinking",
+  edited: "Stopped before shrinking",
 };
 
 function resultText(

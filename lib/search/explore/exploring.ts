@@ -347,7 +347,8 @@ export class Exploration {
     // A symptom can hide another one of the same node.
     const isWhole = !hasEndedEarly(trial) && trial.failures.every(({ trace }) => trace?.role === "proof");
     if (isWhole && trial.run?.coverage.undecided.length === 0) return { ...trial, verdict: "passed" };
-    return { ...trial, verdict: "inconclusive", why: "a known bug spoiled the trial" };
+    const why = isWhole ? "a check stayed undecided, beside a known bug" : "a known bug spoiled the trial";
+    return { ...trial, verdict: "inconclusive", why };
   }
 
   /** Returns the rest of a trial's line in a log. */

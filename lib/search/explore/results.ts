@@ -43,6 +43,7 @@ const ENDS = {
   smallest: "",
   budget: "; the budget ran out, so it may shrink further",
   interrupted: "; interrupted, so it may shrink further",
+  edited: "; the file was edited, so shrinking stopped",
   lost: "; not shrunk, because the failure didn't repeat",
 } as const;
 

@@ -15,7 +15,7 @@ import type { Means } from "./context.ts";
 
 export interface Shrunk {
   /** `smallest` if no further change keeps the failure, and `lost` if even the unchanged scenario didn't show it. */
-  readonly end: "smallest" | "budget" | "interrupted" | "lost";
+  readonly end: "smallest" | "budget" | "interrupted" | "edited" | "lost";
   readonly from: Size;
   readonly to: Size;
   readonly rateBefore: Rate;
@@ -116,6 +116,7 @@ class Shrinking {
     this.#doing(`shrinking ${this.#file.failure.expectation}`);
     if (rateBefore.failed > 0) await this.#shrinker.shrink();
     if (!this.#signal.aborted) return { end: rateBefore.failed > 0 ? "smallest" : "lost", rateBefore };
+    if (this.#edited.signal.aborted) return { end: "edited", rateBefore };
     return { end: this.#means.session.interrupted.aborted ? "interrupted" : "budget", rateBefore };
   }
 

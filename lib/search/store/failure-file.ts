@@ -37,7 +37,7 @@ export interface PageFacts extends Pick<FindingFacts, "build" | "elsewhere" | "j
   linkTo?(bug: string): FindingFacts["linked"][number] | undefined;
   readonly shrunk?:
     | {
-        readonly end: "smallest" | "budget" | "interrupted" | "lost";
+        readonly end: "smallest" | "budget" | "interrupted" | "edited" | "lost";
         readonly rate: Rate;
         readonly rateOverSeeds: Rate;
         readonly inRealTime?: RealTimeOutcome;

@@ -176,7 +176,7 @@ export function joinSearches(paths: readonly string[], screen: Screen, folder: s
     if (totals.comparison) return joinedComparison(shards, totals, totals.comparison, lines, screen);
     const { verdict, why } = totals;
     const failures = shards.flatMap(({ shard, failures }) =>
-      failures.map((one): Row => [`shard ${shard.index}`, `${identityOf(one)}: ${one.file}`, "whole"]),
+      failures.map((one): Row => [`shard ${shard.index}`, `${one.bug ?? identityOf(one)}: ${one.file}`, "whole"]),
     );
     const title = titleOf(name, shards);
     const leads = totals.leads.length > 0 ? `\n${leadsText(totals.leads, screen)}` : "";

@@ -137,7 +137,5 @@ export async function followUp(inquiry: Inquiry): Promise<Conclusion> {
     const conclusion = await way(inquiry);
     if (conclusion) return conclusion;
   }
-  return open(
-    `it came again in a longer repeat, but ${inquiry.lead.kind === "undecided" ? "nothing" : "no check"} failed`,
-  );
+  return open("it came again in a longer repeat, but belongs to no finding");
 }

@@ -310,6 +310,19 @@ test("a scenario that the user edits during a search is neither replaced nor shr
   assert.equal(read("ledger.scenario.ts"), "// mine");
 });
 
+test("shrinking names the user's edit as the reason why it stopped", async (t) => {
+  const { begin, shrink, saved } = await searches(t);
+  const findings = begin();
+  findings.add(failing("1"), 1);
+  findings.add(failing("2", ["growth"]), 2);
+  // The first finding's shrinking has begun by now, and the second one's hasn't.
+  const shrinking = shrink(findings);
+  const second = [...findings.groups].find(([, { isShrinking }]) => !isShrinking) ?? assert.fail();
+  writeFileSync(join(saved, `${second[0]}.scenario.ts`), "// mine");
+  await shrinking;
+  assert.equal(second[1].shrunk?.end, "edited");
+});
+
 test("an earlier finding doesn't absorb a new failure as a symptom, and its mark doesn't hide a bug with its own file", async (t) => {
   const { begin } = await searches(t);
   const [lead, follower] = [afterRestart("ledger", 6_000), afterRestart("logs", 9_000)];

@@ -1,0 +1,17 @@
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import test from "node:test";
+import { joinSearches } from "../../../../lib/search/store/shard-results.ts";
+import { scratch } from "../../../support/program.ts";
+
+const STORED = join(import.meta.dirname, "../../../runs/released/a2e2bdb7/scenarios/shard-2/search-one-2-of-2.json");
+
+test("the summary of shards names a finding by its bug, which has the kind of a custom violation", (t) => {
+  const folder = scratch(t);
+  const path = join(folder, "search.json");
+  const failures = [{ expectation: "own", finding: "", summary: "", file: "a.scenario.ts", bug: "own: stale" }];
+  writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(STORED, "utf8")), failures, comparison: undefined }));
+  const screen = { write: () => undefined, columns: () => 100, color: false };
+  assert.deepEqual(joinSearches([path], screen, folder)[0]?.failures, ["shard 2: own: stale: a.scenario.ts"]);
+});
