@@ -69,10 +69,10 @@ export const endings = new Set<Promise<void>>();
 export async function sweepProcesses(options: SweepOptions): Promise<Sweep> {
   const { runId, clock, graceMs = 0, timeoutMs = 5_000, except = () => false, table = processTable } = options;
   const seen = new Map<string, MarkedProcess>();
-  const pass = (signalsFor: (isNew: boolean) => readonly NodeJS.Signals[]) => {
-    const found = processesOf(runId, table).filter((process) => !except(process));
+  const present = () => processesOf(runId, table).filter((process) => !except(process));
+  const pass = (found: MarkedProcess[], signalsFor: (isNew: boolean) => readonly NodeJS.Signals[]) => {
     for (const process of found) {
-      const id = `${process.pid}@${process.startTicks}`;
+      const id = idOf(process);
       // EPERM means that the process belongs to another user. It is then reported as still running.
       for (const signal of signalsFor(!seen.has(id))) attempt(() => signalProcess(process, signal, table), ["EPERM"]);
       seen.set(id, process);
@@ -89,8 +89,13 @@ export async function sweepProcesses(options: SweepOptions): Promise<Sweep> {
   if (graceMs > 0) {
     await Promise.allSettled(endings);
     const graceEnd = clock.now() + graceMs;
-    // SIGCONT lets a paused process handle SIGTERM. Send SIGTERM only once: a second one makes some programs abort.
-    const ask = () => pass((isNew) => (isNew ? ["SIGTERM", "SIGCONT"] : []));
+    const ask = () => {
+      const found = present();
+      const cleaning = startedByGuardian(found, (process) => seen.has(idOf(process)));
+      const others = found.filter(({ pid }) => !cleaning.has(pid));
+      // SIGCONT lets a paused process handle SIGTERM. Send SIGTERM only once: a second one makes some programs abort.
+      return pass(others, (isNew) => (isNew ? ["SIGTERM", "SIGCONT"] : []));
+    };
     for (let asked = ask(); asked.length > 0 && clock.now() < graceEnd; asked = ask()) await settle(asked, graceEnd);
   }
 
@@ -98,11 +103,25 @@ export async function sweepProcesses(options: SweepOptions): Promise<Sweep> {
   let emptyPasses = 0;
   let left: MarkedProcess[] = [];
   while (emptyPasses < 2) {
-    left = pass(() => ["SIGKILL"]);
+    left = pass(present(), () => ["SIGKILL"]);
     emptyPasses = left.length === 0 ? emptyPasses + 1 : 0;
     if (left.length > 0 && clock.now() >= deadline) break;
     if (emptyPasses < 2) await settle(left, deadline);
   }
-  const remaining = new Set(left.map((process) => `${process.pid}@${process.startTicks}`));
+  const remaining = new Set(left.map(idOf));
   return { removed: [...seen].filter(([id]) => !remaining.has(id)).map(([, process]) => process), left };
+}
+
+const idOf = ({ pid, startTicks }: ProcessIdentity) => `${pid}@${startTicks}`;
+
+/** Returns the pids of what a guardian has started since its SIGTERM. Those commands clean up, and it waits for them. */
+function startedByGuardian(
+  found: readonly MarkedProcess[],
+  wasAsked: (process: MarkedProcess) => boolean,
+): Set<number> {
+  const guardians = found.filter((process) => process.role === "guardian" && wasAsked(process));
+  const newChildren = ({ pid }: MarkedProcess) => found.filter((child) => child.parent === pid && !wasAsked(child));
+  const started = new Set(guardians.flatMap(newChildren));
+  for (const process of started) for (const child of newChildren(process)) started.add(child);
+  return new Set([...started].map(({ pid }) => pid));
 }

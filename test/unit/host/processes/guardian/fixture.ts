@@ -33,8 +33,9 @@ if (command === "guardian") {
         : { command: "/bin/sh", args },
   });
   if (mode === "die-before-nodes") process.kill(process.pid, "SIGKILL");
-  // The clean-up command only creates a file, which shows that it ran.
-  await guardian.atEnd(["-c", ': > "$0"', `${folder}/cleaned-up`], {});
+  // The clean-up command creates a file, which shows that it ran. That of a kept run lasts for several scans of `clean`.
+  const work = mode === "keep" ? "sleep 1" : "true";
+  await guardian.atEnd(["-c", `${work} && : > "$0"`, `${folder}/cleaned-up`], {});
   mkdirSync(`${folder}/logs`, { recursive: true });
   const start = (name: string) =>
     guardian.spawn({
