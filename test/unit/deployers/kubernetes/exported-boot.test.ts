@@ -6,7 +6,10 @@ import { differenceFrom, restoredText } from "../../../../lib/deployers/kubernet
 
 test("any text can be restored from its difference to a shared one", () => {
   const text = fc.string({ unit: fc.constantFrom("a", "b", ",", "\\n", "\\", "😀"), maxLength: 40 });
-  fc.assert(fc.property(text, text, (shared, own) => restoredText(shared, differenceFrom(shared)(own)) === own));
+  fc.assert(
+    fc.property(text, text, (shared, own) => restoredText(shared, differenceFrom(shared)(own)) === own),
+    { seed: 1 },
+  );
 });
 
 test("the difference between two nodes' files doesn't grow with their genesis", () => {

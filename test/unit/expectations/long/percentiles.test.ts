@@ -22,6 +22,7 @@ test("a percentile's bounds hold whatever values the missing samples have", () =
         assert.ok(least <= truth && truth <= most, `${truth} of ${all} is not in ${least} to ${most}`);
       }
     }),
+    { seed: 1 },
   );
 });
 

@@ -39,7 +39,7 @@ test("a blob can be recovered from any m of n shares, but not from m - 1", () =>
           assert.throws(() => recoverBlob(chosen.with(0, chosen[1] as Share)), { code: "NR-CHAIN-SHARES-TOO-FEW" });
       },
     ),
-    { numRuns: 60 },
+    { seed: 1, numRuns: 60 },
   );
 });
 

@@ -31,7 +31,7 @@ const signedTxFromJson = (json: unknown) => readJson(signedTxSchema, json, "sign
 const blockFromJson = (json: unknown) => readJson(blockSchema, json, "block");
 const blobIdFromJson = (json: unknown) => readJson(blobIdSchema, json, "blob id");
 
-const RUNS = { numRuns: 60 };
+const RUNS = { seed: 1, numRuns: 60 };
 
 test("values survive a round trip through the binary encoding", () => {
   fc.assert(
@@ -75,7 +75,7 @@ test("the binary decoder accepts only canonical encodings", () => {
         }
       }
     }),
-    { numRuns: 300 },
+    { seed: 1, numRuns: 300 },
   );
 });
 

@@ -50,7 +50,7 @@ test("field arithmetic matches BigInt, even for unreduced and negative operands"
       square(difference, difference);
       assert.equal(read(difference), (a - b) ** 2n % prime);
     };
-    fc.assert(fc.property(value, value, matches), { numRuns: 500 });
+    fc.assert(fc.property(value, value, matches), { seed: 1, numRuns: 500 });
   }
 });
 

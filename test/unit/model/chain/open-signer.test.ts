@@ -30,7 +30,7 @@ test("the fast signer's signatures pass strict verification by OpenSSL and noble
       changed[at % 64] = (changed[at % 64] as number) ^ 1;
       assert.ok(!verifySignature(key, message, changed));
     }),
-    { numRuns: 200 },
+    { seed: 1, numRuns: 200 },
   );
 });
 

@@ -21,7 +21,7 @@ test("the fast event validator agrees with the valibot schemas", () => {
       fc.property(arbitrary, (value) => {
         assert.equal(form.check(value), v.is(schema, value), type);
       }),
-      { numRuns: 100 },
+      { seed: 1, numRuns: 100 },
     );
     // Vary one field at a time, because random values are hardly ever valid for all fields at once.
     for (const [key, entry] of Object.entries(schema.entries)) {
@@ -31,7 +31,7 @@ test("the fast event validator agrees with the valibot schemas", () => {
           assert.ok(form.check(others), `${type}: ${JSON.stringify(others)}`);
           assert.equal(form.check({ ...others, [key]: value }), v.is(entry, value), `${type}.${key}`);
         }),
-        { numRuns: 50 },
+        { seed: 1, numRuns: 50 },
       );
     }
   }

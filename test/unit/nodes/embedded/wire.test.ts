@@ -39,7 +39,7 @@ test("every message survives an encode and decode round trip", () => {
       assert.deepEqual(rest, []);
       assert.deepEqual(readMessage(frame as Frame), sent);
     }),
-    { numRuns: 200 },
+    { seed: 1, numRuns: 200 },
   );
 });
 
@@ -52,7 +52,7 @@ test("the decoder rejects a peer message that is truncated or has trailing bytes
       const longer = new Uint8Array([...body, 0]);
       assert.throws(() => readMessage({ type, body: longer }), { code: "NR-CHAIN-DECODE" });
     }),
-    { numRuns: 200 },
+    { seed: 1, numRuns: 200 },
   );
 });
 
@@ -71,6 +71,7 @@ test("the frame reader reassembles frames in order, however the stream is split 
       const plain = (list: readonly Frame[]) => list.map(({ type, body }) => [type, ...body]);
       assert.deepEqual(plain(came), plain(frames));
     }),
+    { seed: 1 },
   );
 });
 

@@ -99,7 +99,8 @@ test("a transfer and an inscription become final on all three nodes", async (t) 
 test("late and restarted nodes catch up with the others", async (t) => {
   const nodes = await network(t, scratch(t), { names: ["a", "b"], chance: [4, 5], k: 10 });
   const [early, late] = nodes as [RunningNode, RunningNode];
-  await early.start().ready();
+  // If it ignored the restarted node for longer than k blocks take, a fork between them could become final.
+  await early.start({ STAND_IN_PAUSE_FACTOR: "0.02" }).ready();
   await until("some blocks", async () => (await early.info()).height >= 3);
   await late.start().ready();
   const caughtUp = async () => {

@@ -27,7 +27,8 @@ async function prepare(t: TestContext) {
       signal: AbortSignal.timeout(60_000),
       // The test clock runs twenty times as fast, so this is one real minute.
       silenceMs: 20 * 60_000,
-      onProgress: (done) => void fetch(`${server.url}/received/${plan}/file.bin/${done}`),
+      // The server may be killed before it answers the last report.
+      onProgress: (done) => void fetch(`${server.url}/received/${plan}/file.bin/${done}`).catch(() => undefined),
       ...options,
     });
   return { folder, body, server, path, get };

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import test, { type TestContext } from "node:test";
+import { processesOf } from "../../../../lib/host/processes/processes.ts";
 import { awaitEvent, latestRun, readEvents, readReport, scratch } from "../../../support/program.ts";
 import { runProgram, startProgram } from "./support/program.ts";
 
@@ -112,6 +113,5 @@ test("ends the run cleanly on Ctrl-C during a task", async (t) => {
   assert.equal(code, 130, stdout);
   assert.equal(readReport(latestRun(cwd)).verdict, "interrupted");
   assert.ok(!existsSync(join(cwd, "made/never")));
-  const { stdout: left } = await runProgram(t, ["ps"], { cwd });
-  assert.ok(!left.includes("resting") && !left.includes("task:slow"), left);
+  assert.deepEqual(processesOf(basename(latestRun(cwd))), []);
 });

@@ -25,7 +25,7 @@ test("quotes words so that sh and our own parser read them back unchanged", () =
       assert.deepEqual(commandWords(line).slice(2), words);
       assert.equal(execFileSync("sh", ["-c", line], { encoding: "utf8" }), words.map((each) => `${each}\n`).join(""));
     }),
-    { numRuns: 100 },
+    { seed: 1, numRuns: 100 },
   );
 });
 

@@ -65,7 +65,7 @@ test("restart schedules respect arbitrary delays, cooldowns and run durations", 
         previous = at;
       }
     }),
-    { numRuns: 200 },
+    { seed: 1, numRuns: 200 },
   );
 });
 

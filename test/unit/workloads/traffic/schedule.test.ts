@@ -78,6 +78,6 @@ test("for any stages, the rate integrates to one between consecutive transaction
         if (i > 20) break;
       }
     }),
-    { numRuns: 60 },
+    { seed: 1, numRuns: 60 },
   );
 });

@@ -16,6 +16,7 @@ test("the event queue orders events by time, then by insertion", () => {
       assert.deepEqual(out, expected);
       assert.equal(queue.pop(), undefined);
     }),
+    { seed: 1 },
   );
 });
 

@@ -159,7 +159,8 @@ test("the embedded node prints an internal error before it exits", async (t) => 
   database.exec("PRAGMA busy_timeout = 5000; PRAGMA synchronous = OFF; DROP TABLE blocks");
   database.close();
   assert.deepEqual(await node.ended(), { code: 70, signal: null });
-  assert.match(node.err, /no such table: .*blocks/);
+  // A write that meets the lock of the statement above fails before the table is gone.
+  assert.match(node.err, /no such table: .*blocks|database is locked/);
 });
 
 test("the node's time is the wall-clock time plus its offset", async (t) => {
