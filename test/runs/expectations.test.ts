@@ -62,7 +62,8 @@ test("names only the node that uses too much memory, and searches the logs", asy
   assert.ok(Math.abs(Number(judged?.figures.residentMiB) / seen - 1) < 0.2, `${seen} by /proc; ${judged?.summary}`);
   assert.ok((resident.get("validator-0") ?? 0) < 150);
   const limits = run.expectations.find(({ kind }) => kind === "thresholds");
-  assert.match(limits?.summary ?? "", /^max\(resources\.residentMiB\) < 200: it was [\d.]+ on validator-1$/);
+  // A stall of the machine adds its own words in front.
+  assert.match(limits?.summary ?? "", /(^|: )max\(resources\.residentMiB\) < 200: it was [\d.]+ on validator-1$/);
 
   const loose = pieceOf("resources", { maxResidentMiB: 2_000, maxCpuPercent: 100, maxPrivateMiB: null });
   const evidence = { plan: run.plan, events: run.events, occupancy: () => 0.9, judgementOf: () => undefined };

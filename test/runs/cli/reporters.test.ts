@@ -12,6 +12,7 @@ export default scenario("reported")
   .without("agreement")
   .withExpectation({
     name: "own",
+    dependsOnPace: false,
     judge: () => ({ outcome: "failed", summary: "never so", figures: {}, limits: {}, findings: ["100 %"] }),
   })
   .withRunDuration("16s")

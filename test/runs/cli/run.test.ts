@@ -198,7 +198,10 @@ describe("run", { concurrency: 2 }, () => {
         join(cwd, "bad.scenario.ts"),
         text
           .replace("quick", "bad")
-          .replace(".without(", `.withExpectation({ name: "own", judge: () => (${judgement}) })\n  .without(`),
+          .replace(
+            ".without(",
+            `.withExpectation({ name: "own", dependsOnPace: false, judge: () => (${judgement}) })\n  .without(`,
+          ),
       );
       const args = ["run", "bad.scenario.ts", "quick.scenario.ts", "--reporter", "plain", ...FAST];
       const { code, stdout } = await nomosRun(t, args, { cwd });

@@ -27,19 +27,30 @@ function project(t: TestContext, calls: string): string {
 }
 
 describe("runs on the fast clock", { skip, concurrency: 2 }, () => {
-  it("nodes, relays, the time server and the runner share a clock that gets ahead of real time", async (t) => {
+  it("nodes, relays, the time server and the runner share a clock that jumps ahead", async (t) => {
     const cwd = project(
       t,
       `.topologyWith((t) => t.networkFull().validators(3).slotDuration("5s").activeSlotCoeff(0.5).securityParam(20))
       .enableNodeControl().withRunDuration("3m").seed("1")
       .chaosWith((c) => c.pause({ at: "20s", for: "10s", targets: "validator-1" })
-        .delay({ at: "90s", for: "20s", targets: "validator-2", delay: "200ms" }))`,
+        .delay({ at: "90s", for: "20s", targets: "validator-2", delay: "200ms" }))
+      .withWorkload({ name: "timer", async start({ clock, events, signal }) {
+        for (;;) {
+          const from = Date.now();
+          await clock.sleep(1000, signal);
+          events.emit("observation", { by: "timer", data: { realMs: Date.now() - from } });
+        } } })`,
     );
     const { code, stdout, stderr } = await nomosRun(t, [...FAST, "--node-bin", LOGOS_NODE], { cwd });
     assert.equal(code, 0, stdout + stderr);
     assert.match(stdout, /PASSED +a, \w+ in \S+ on the fast clock/);
-    const { startedAt, endedAt, fastClockMs = 0 } = readReport(latestRun(cwd));
-    assert.ok(Date.parse(endedAt) <= Date.now() && Date.parse(startedAt) + fastClockMs > Date.now(), stdout);
+    const { endedAt, fastClockMs = 0 } = readReport(latestRun(cwd));
+    assert.ok(Date.parse(endedAt) <= Date.now() && fastClockMs >= 180_000, stdout);
+    // A busy machine slows the clock down, so the whole run may be slow. Only a jump makes a second shorter.
+    const seconds = readEvents(latestRun(cwd)).flatMap((event) =>
+      event.type === "observation" && event.by === "timer" ? Number(event.data["realMs"]) : [],
+    );
+    assert.ok(Math.min(...seconds) < 500, seconds.join());
     assert.equal((await nomosRun(t, ["recheck", "latest"], { cwd })).code, 0);
   });
 

@@ -38,7 +38,7 @@ export default scenario("star")
       await clock.sleep(100, signal);
     }
   } })
-  .withRunDuration("40s")
+  .withRunDuration("46s")
   .build();
 `;
 

@@ -28,7 +28,7 @@ export default scenario("real")
   .enableNodeControl()
   .chaosWith((c) => c.restart({ at: "2s", targets: "validator-0" }).kill({ at: "14s", for: "2s", targets: "validator-1" }))
   .expectThreshold("increase(consensus_tip_height) > 0")
-  .withRunDuration("24s")
+  .withRunDuration("28s")
   .build();
 `;
 

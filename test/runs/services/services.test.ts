@@ -15,8 +15,7 @@ async function run(t: TestContext, cwd: string, file: string) {
 }
 
 /** Runs one node with the service `app`, which is declared in line 3. */
-function runWith(t: TestContext, options: string, steps = "") {
-  const cwd = scratch(t);
+function runWith(t: TestContext, options: string, steps = "", cwd = scratch(t)) {
   writeFileSync(
     join(cwd, "own.scenario.ts"),
     `import { scenario } from "nomos-run";
@@ -74,12 +73,13 @@ test("a service that exits by itself fails the run", async (t) => {
   assert.match(said, /app ended unexpectedly: exit code 3/);
 });
 
-test("the log of an earlier start doesn't make a service ready", async (t) => {
-  const options = 'program: "sh", args: ["-c", "mkdir once && echo up; exec sleep 99"], ready: { log: /^up/ }';
-  const { report, said } = await runWith(t, options, 'await app.restart({ within: "300ms" });');
-  assert.equal(report.verdict, "failed", said);
-  assert.match(said, /it has not logged \/\^up\/ since its start/);
-});
+test("the log of an earlier start doesn't make a service ready", (t) =>
+  undisturbed(t, async (cwd) => {
+    const options = 'program: "sh", args: ["-c", "mkdir once && echo up; exec sleep 99"], ready: { log: /^up/ }';
+    const { report, said } = await runWith(t, options, 'await app.restart({ within: "300ms" });', cwd);
+    assert.equal(report.verdict, "failed", said);
+    assert.match(said, /it has not logged \/\^up\/ since its start/);
+  }));
 
 test("a pause also freezes the workers of a service", async (t) => {
   const options = 'program: "sh", args: ["-c", "cat; exit"], input: "up\\n", ready: { log: "up" }';
