@@ -115,7 +115,8 @@ export const etcd = nodeKind({
     return {
       files: [],
       program: ETCD,
-      args: Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]),
+      // Without a pre-vote, a member that was cut off forces elections when it returns.
+      args: [...Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]), "--pre-vote"],
       env: process.arch === "arm64" ? { ETCD_UNSUPPORTED_ARCH: "arm64" } : {},
     };
   },

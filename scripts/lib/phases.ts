@@ -36,7 +36,7 @@ const COMPUTED_IN_CHILDREN =
  * scenario with short slots needs a whole processor on average, and more while a node restarts.
  */
 const ALONE =
-  /^test\/(runs\/(alone\/|paced\/chaos\.)|needs\/(machine\/|compose\/run\/chaos\.)|unit\/host\/processes\/guardian\/kill\.)/;
+  /^test\/(runs\/(alone\/|paced\/chaos\.)|needs\/(machine\/|compose\/(reserve|run\/(chaos|out-of-memory))\.)|unit\/host\/processes\/guardian\/kill\.)/;
 /** Tests of whole runs that must keep up with short slots in real time. */
 const PACED = /^test\/(runs\/paced\/|needs\/(chroot\/|compose\/run\/|deno\/(compose|run)\.))/;
 /** Tests of whole runs whose slots are long and mostly idle, so that a paced test can run beside them. */
@@ -48,7 +48,7 @@ const ENDS_EARLY = /^test\/needs\/compose\/run\/(interrupt|kill|ways-to-engine|w
 const BROWSER = /^test\/needs\/browser\//;
 const IN_CLUSTER = /^test\/needs\/k8s\//;
 /** Tests on Kubernetes that make one run at a time, and neither change the cluster nor measure time. */
-const SHARES_CLUSTER = /\/(chaos|helm|node-kinds|port-forward|rights|steps)\.test\.ts$/;
+const SHARES_CLUSTER = /\/(chaos|node-kinds|port-forward|rights|steps)\.test\.ts$/;
 /** Tests on Kubernetes that start many pods or send many requests, but judge no chain. */
 const CROWDS_CLUSTER = /\/(backend|kill|many-pods|node-proxy|programs)\.test\.ts$/;
 /** Tests on Kubernetes whose runs are refused before a node starts. */

@@ -5,7 +5,8 @@ import test, { type TestContext } from "node:test";
 import { systemCode } from "../../../lib/core/errors.ts";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import { latestRun, nomosRun, readReport, scenario, scratch, start } from "../../support/program.ts";
+import { foldMachineTrouble } from "../../../lib/model/evidence/folds/machine-trouble.ts";
+import { latestRun, nomosRun, readEvents, readReport, scenario, scratch, start } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import { markedProcesses } from "../../support/world.ts";
 
@@ -125,7 +126,9 @@ test("runs the shipped scenario, in which a real etcd cluster survives a restart
     const justBelow = Math.ceil(Number(figures["longestGapMs"])) - 1;
     const stricter = ["recheck", "latest", "--set", `expectations.writes-go-on.longestGapMs=${justBelow}ms`];
     const flipped = await nomosRun(t, stricter, { cwd });
-    assert.equal(flipped.code, 1, flipped.stdout + flipped.stderr);
+    // Trouble in the machine leaves a pass as it is, but excuses a failure.
+    const isExcused = foldMachineTrouble(readEvents(latestRun(cwd))).length > 0;
+    assert.equal(flipped.code, isExcused ? 2 : 1, flipped.stdout + flipped.stderr);
   }));
 
 test("an etcd network can be kept and cleaned up, and replaying its run requires the original code", (t) =>

@@ -67,7 +67,7 @@ test("large responses to POST requests arrive whole through the API server", asy
       await post("/v3/kv/put", { key: KEY, value: VALUE });
       const failures: string[] = [];
       for (let reads = 0; reads < READS; reads++) {
-        await post("/v3/kv/range", { key: KEY })
+        await post("/v3/kv/range", { key: KEY, serializable: true })
           .then(({ text }) => assert.equal(JSON.parse(text).kvs[0].value, VALUE))
           .catch((thrown) => failures.push(errorText(thrown)));
       }
