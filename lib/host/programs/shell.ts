@@ -15,6 +15,8 @@ import { findShell } from "./find-tool.ts";
 /** Time between SIGTERM and SIGKILL for commands. */
 const GRACE_MS = 3_000;
 const POLL_MS = 20;
+/** A scan of all processes costs far more than a poll. */
+const POLLS_PER_SCAN = 5;
 /** This is also zx's default. */
 const BASH_PREFIX = "set -euo pipefail;";
 
@@ -153,11 +155,16 @@ export function openShell(given: ShellOptions): OpenShell {
 async function endGroups(leaders: readonly number[], clock: Clock): Promise<void> {
   let left = leaders.filter((pid) => signalGroup(pid, "SIGTERM"));
   const deadline = clock.now() + GRACE_MS;
-  while (left.length > 0 && clock.now() < deadline) {
+  let wasLive = new Set(left);
+  for (let polls = 1; left.length > 0 && clock.now() < deadline; polls++) {
     await clock.sleep(POLL_MS);
+    left = left.filter((pid) => signalGroup(pid, 0));
+    if (left.length === 0 || polls % POLLS_PER_SCAN !== 0) continue;
     // An orphan stays a zombie until the first process reaps it, which in a container may be never.
     const live = liveGroups();
-    left = left.filter((pid) => live.has(pid) && signalGroup(pid, 0));
+    // One scan can miss a member that is being created.
+    left = left.filter((pid) => live.has(pid) || wasLive.has(pid));
+    wasLive = live;
   }
   for (const pid of left) signalGroup(pid, "SIGKILL");
 }
