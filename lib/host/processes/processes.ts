@@ -7,6 +7,10 @@ import type { ProcessIdentity } from "./run-marks.ts";
 const POLL_INTERVAL_MS = 20;
 /** Interval between full scans of the process table during that wait. Each scan takes milliseconds of CPU time. */
 const SEARCH_INTERVAL_MS = 200;
+/** A guardian's clean-up commands extend the grace period by at most this. Hiding secrets reads all logs and state. */
+const CLEAN_UP_MS = 30_000;
+/** The time that a guardian has to exit after its last command. */
+const EXIT_MS = 1_000;
 
 /** Returns the current state of a process; null if it has ended, even if another process has its pid now. */
 export function lookAt(identity: ProcessIdentity, table: ProcessTable = processTable): ProcessState | null {
@@ -88,10 +92,12 @@ export async function sweepProcesses(options: SweepOptions): Promise<Sweep> {
 
   if (graceMs > 0) {
     await Promise.allSettled(endings);
-    const graceEnd = clock.now() + graceMs;
+    let graceEnd = clock.now() + graceMs;
+    const latestEnd = graceEnd + CLEAN_UP_MS;
     const ask = () => {
       const found = present();
-      const cleaning = startedByGuardian(found, (process) => seen.has(idOf(process)));
+      const cleaning = cleaningUp(found, (process) => seen.has(idOf(process)));
+      if (cleaning.size > 0) graceEnd = Math.min(latestEnd, Math.max(graceEnd, clock.now() + EXIT_MS));
       const others = found.filter(({ pid }) => !cleaning.has(pid));
       // SIGCONT lets a paused process handle SIGTERM. Send SIGTERM only once: a second one makes some programs abort.
       return pass(others, (isNew) => (isNew ? ["SIGTERM", "SIGCONT"] : []));
@@ -114,14 +120,13 @@ export async function sweepProcesses(options: SweepOptions): Promise<Sweep> {
 
 const idOf = ({ pid, startTicks }: ProcessIdentity) => `${pid}@${startTicks}`;
 
-/** Returns the pids of what a guardian has started since its SIGTERM. Those commands clean up, and it waits for them. */
-function startedByGuardian(
-  found: readonly MarkedProcess[],
-  wasAsked: (process: MarkedProcess) => boolean,
-): Set<number> {
-  const guardians = found.filter((process) => process.role === "guardian" && wasAsked(process));
+/** Returns the pids of a guardian's clean-up commands and their children. The guardian waits for them. */
+function cleaningUp(found: readonly MarkedProcess[], wasAsked: (process: MarkedProcess) => boolean): Set<number> {
   const newChildren = ({ pid }: MarkedProcess) => found.filter((child) => child.parent === pid && !wasAsked(child));
-  const started = new Set(guardians.flatMap(newChildren));
+  // A command has no marks of its own between fork and exec, but a guardian starts nothing else after its SIGTERM.
+  const commandsOf = (guardian: MarkedProcess) =>
+    newChildren(guardian).filter(({ role, node }) => wasAsked(guardian) || (role === "runner" && node === undefined));
+  const started = new Set(found.filter(({ role }) => role === "guardian").flatMap(commandsOf));
   for (const process of started) for (const child of newChildren(process)) started.add(child);
   return new Set([...started].map(({ pid }) => pid));
 }

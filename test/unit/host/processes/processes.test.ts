@@ -15,6 +15,7 @@ import {
 } from "../../../../lib/host/processes/processes.ts";
 import { markVariables, readMarks } from "../../../../lib/host/processes/run-marks.ts";
 import { cleanRun, listRuns } from "../../../../lib/host/processes/runs.ts";
+import { eventually } from "../../../support/eventually.ts";
 import { timed } from "../../../support/takes-less-than.ts";
 
 const tables = process.platform === "linux" ? { proc: procTable, ps: psTable } : { ps: psTable };
@@ -183,6 +184,21 @@ test("cleanup lets processes exit during the grace period, then kills the rest",
     [5, null],
     [null, "SIGKILL"],
   ]);
+});
+
+test("cleanup waits beyond the grace period for a command that a guardian has already started", async () => {
+  const runId = newRun();
+  const asRunner = Object.entries(markVariables({ runId, role: "runner" })).map(([name, value]) => `${name}=${value}`);
+  const guardian = spawn("/bin/sh", ["-c", 'trap : TERM; env "$@" sleep 2; exit $?', "sh", ...asRunner], {
+    env: { PATH: "/usr/bin:/bin", ...markVariables({ runId, role: "guardian" }) },
+    stdio: "ignore",
+  });
+  const exit = once(guardian, "exit");
+  await eventually("the command", async () =>
+    assert.ok(guardian.exitCode !== null || processesOf(runId).some(({ command }) => command === "sleep 2")),
+  );
+  await cleanRun({ runId, clock: systemClock, graceMs: 100 });
+  assert.deepEqual(await exit, [0, null]);
 });
 
 test("cleanup limits how often it rescans the process table while waiting for a process to exit", async () => {
