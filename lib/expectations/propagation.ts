@@ -145,8 +145,8 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   return { outcome: "passed", summary, figures, limits, findings: [], ...known };
 }
 
-/** Describes an unheard node by the restart before its first loss, and by the usual error that sets its log apart. */
-function findingOf(unheard: Unheard, { events }: Evidence, window: Window, fates: readonly BlockFate[]): Finding {
+/** Describes an unheard node by the restarts before its first loss, by what gossip carried, and by its log. */
+function findingOf(unheard: Unheard, { events, plan }: Evidence, window: Window, fates: readonly BlockFate[]): Finding {
   const { node, unexplained, gossipMs } = unheard;
   const atMs = slotStart(window, smallest(unexplained.map(({ slot }) => slot)));
   const groups = events.flatMap((event) => (event.type === "log.read" ? event.groups : []));
@@ -155,20 +155,37 @@ function findingOf(unheard: Unheard, { events }: Evidence, window: Window, fates
   const [telling] = groups
     .filter((one) => one.usual && excess(one) >= unexplained.length)
     .sort((a, b) => excess(b) - excess(a));
-  const restart = restartFinder(events)(node, atMs);
-  const isBetween = ({ slot }: BlockFate) =>
-    (restart?.t ?? 0) < slotStart(window, slot) && slotStart(window, slot) < atMs;
-  // Peers that fall behind a mute node ask for its tip and download its blocks, so being in the chain proves nothing.
-  const views = events.filter((event) => event.type === "chain.view");
-  const heard = new Set(
-    views.flatMap((view) => (view.node !== node && view.t <= slotStart(window, view.slot) + gossipMs ? view.tip : [])),
+  const restartOf = restartFinder(events);
+  const restart = restartOf(node, atMs);
+  const peers = plan.topology.nodes.filter(({ neighbours }) => neighbours.includes(node));
+  const ofPeers = peers.map(({ name }) => restartOf(name, atMs));
+  const peersDownMs = largest(
+    ofPeers.map((one) => (one && one.t > (restart?.t ?? 0) ? (one.downMs ?? Infinity) : Infinity)),
   );
+  const inChainSince = (t: number) => fates.filter(({ slot, loss }) => !loss && t < slotStart(window, slot));
+  // A node that falls behind asks for a tip and downloads its blocks, so only a prompt view proves that gossip worked.
+  const prompt = events
+    .filter((event) => event.type === "chain.view")
+    .filter(({ t, slot }) => t <= slotStart(window, slot) + gossipMs);
+  const heard = new Set(prompt.flatMap((view) => (view.node === node ? [] : view.tip)));
+  const received = new Set(prompt.flatMap((view) => (view.node === node ? view.tip : [])));
+  const ofOthers = inChainSince(
+    largest(
+      ofPeers.map((one) => one?.t ?? 0),
+      0,
+    ),
+  ).filter(({ leaders }) => !leaders.includes(node));
   const fields = {
     downMs: restart?.downMs ?? null,
-    heardBefore: fates.filter(
-      (fate) => !fate.loss && heard.has(fate.id) && fate.leaders.includes(node) && isBetween(fate),
+    heardBefore: inChainSince(restart?.t ?? 0).filter(
+      ({ id, slot, leaders }) => heard.has(id) && leaders.includes(node) && slotStart(window, slot) < atMs,
     ).length,
     usualError: telling?.usual ?? null,
+    peersDownMs: Number.isFinite(peersDownMs) ? peersDownMs : null,
+    receivedPercent:
+      ofOthers.length === 0
+        ? null
+        : Math.round((100 * ofOthers.filter(({ id }) => received.has(id)).length) / ofOthers.length),
   };
   return { kind: "unheard", text: unheardText(unheard), node, atMs, fields };
 }

@@ -313,6 +313,7 @@ const OF_CHECKS: Readonly<
     return hasEnded ? "a service ends by itself" : "a running node stops answering";
   },
   "keep-up": (finding) => (finding === "" ? "a node isn't ready at the end" : "a node stays behind the others"),
+  propagation: (finding) => (finding === "" ? "a node loses too many of its blocks" : undefined),
   conservation: (finding) => CONSERVATION[finding],
   compatibility: () => "a build doesn't work with the state or the blocks of another",
   logs: (pattern) => `a node's log breaks the scenario's rule for ${pattern}`,

@@ -100,6 +100,17 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     confirmedIn: AUGUST_2026,
   },
   {
+    id: "deaf-after-peers-restart",
+    title:
+      "if all its peers restart quickly, they send a node no more blocks, so it builds on old ones and loses its own",
+    expectation: "propagation",
+    kind: "unheard",
+    // It still polls for tips, and gets a few fresh blocks that way.
+    where: { peersDownMs: { atMost: 10_000 }, receivedPercent: { atMost: 30 } },
+    upstream: "libp2p/rust-libp2p#5097",
+    confirmedIn: AUGUST_2026,
+  },
+  {
     id: "withdrawal-lost",
     title: "a withdrawal gets the same nonce as the node's pending proof of activity, and is dropped without a word",
     expectation: "chain-rules",

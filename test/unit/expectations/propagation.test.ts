@@ -83,6 +83,17 @@ test("blocks that are lost soon after a restart don't count, but later ones do",
   assert.equal(judge(record({ earlier: 3, blocks: 30, before })).outcome, "failed");
 });
 
+test("a short silence doesn't excuse the blocks that are lost long after it, but a long one does", () => {
+  const node = "validator-2";
+  const silentFor = (ms: number) => (recording: Recording, height: number) => {
+    if (height === 1) recording.at(5_000, "node.reachable", { node, reachable: false, why: "timeout" });
+    if (height === Math.ceil(ms / 5_000))
+      recording.at(5_000 + ms, "node.reachable", { node, reachable: true, why: "" });
+  };
+  assert.equal(judge(record({ earlier: 3, blocks: 18, before: silentFor(1_000) })).outcome, "failed");
+  assert.equal(judge(record({ earlier: 3, blocks: 18, before: silentFor(10_000) })).outcome, "passed");
+});
+
 test("the machine's trouble excuses only the blocks that were lost while it lasted", () => {
   const starvedUntil = (last: number) => (recording: Recording, height: number) => {
     if (height <= last) recording.at(5_000 * height - 2_000, "machine.waits", { ms: 5_000, percent: 80 });
@@ -230,4 +241,30 @@ test("a node that is unheard after a quick restart is noticed, and is a known bu
   };
   assert.deepEqual(judged(true), ["failed", undefined]);
   assert.deepEqual(judged(false), ["passed", "unheard-after-restart"]);
+});
+
+test("a node that loses its blocks is known to be deaf only if all its peers restarted quickly, and their blocks come late", () => {
+  const node = "validator-2";
+  const judged = (peer: string, downMs: number, hears: boolean) => {
+    const recording = new Recording(plan).boot().opened(2, 0);
+    recording.at(2_500, "node.ended", { node: peer, start: 1, expected: true, why: "as asked" });
+    recording.at(2_500 + downMs, "node.started", { node: peer, start: 2, handle: "pid 1", by: "fault" });
+    recording.at(2_600 + downMs, "node.answered", { node: peer, start: 2 });
+    const propose = (by: string, block: string, slot: number) =>
+      recording.at(slot * 1_000 + 900, "block.proposed", { node: by, block, at: slot * 1_000 + 100 });
+    for (let height = 1; height <= 50; height++) {
+      const slot = 20 + 5 * height;
+      propose(node, `x${height}`, slot - 3);
+      recording.block(height, { slot, on: hears || height % 5 === 0 ? NAMES : HEARD });
+      propose("validator-1", `b${height}`, slot);
+    }
+    const evidence = { ...recording.closed(270, 50).evidence(), knownFaults: LOGOS_KNOWN_FAULTS };
+    const { outcome, known } = propagation.judge(evidence, optionsOf(propagation));
+    return [outcome, known?.[0]?.id];
+  };
+  // The hub of the star is the only peer.
+  assert.deepEqual(judged("validator-0", 1_000, false), ["passed", "deaf-after-peers-restart"]);
+  assert.deepEqual(judged("validator-0", 1_000, true), ["failed", undefined]);
+  assert.deepEqual(judged("validator-0", 16_000, false), ["failed", undefined]);
+  assert.deepEqual(judged("validator-3", 1_000, false), ["failed", undefined]);
 });

@@ -58,6 +58,8 @@ export interface StakeAlive {
   slotsWithout(node: string): number;
   /** Returns true if no link was impaired between two times, and the node counts in every slot that they touch. */
   isUndisturbed(node: string, from: number, to: number): boolean;
+  /** The same, but it overlooks silences that are too short to break a connection. */
+  stayedConnected(node: string, from: number, to: number): boolean;
 }
 
 /** The network's state is assumed constant from this long after the last event, and until this long before the first. */
@@ -79,16 +81,22 @@ export function foldStakeAlive({ events, plan }: Recorded, window: Window): Stak
     const groupsIn = groupFinder(nodes, [...nodes.flatMap(({ name }) => absencesOf(name)), ...cuts]);
     return (slot: number) => richest(groupsIn({ from: slotStart(window, slot - 1), to: slotStart(window, slot + 1) }));
   };
-  const responsive = mainGroupFinder((node) => timeline.absencesOf(node));
   const expected = mainGroupFinder((node) => timeline.plannedAbsencesOf(node));
   const isStakeless = foldStakeless(events);
   const isBootstrapping = foldBootstrapping(events);
-  const members = new Map<number, ReadonlySet<string>>();
-  const counts = (slot: number, node: string) =>
-    getOrMake(members, slot, () => new Set(responsive(slot).map(({ name }) => name))).has(node);
+  const membership = (mainGroupIn: (slot: number) => Group): StakeAlive["counts"] => {
+    const members = new Map<number, ReadonlySet<string>>();
+    return (slot, node) => getOrMake(members, slot, () => new Set(mainGroupIn(slot).map(({ name }) => name))).has(node);
+  };
+  const counts = membership(mainGroupFinder((node) => timeline.absencesOf(node)));
   // Clamp the time, because it can come from a block's claimed slot, which may be far outside the run.
   const slotNearRun = (t: number) =>
     slotAt(window, Math.max(-STEADY_MS, Math.min(t, (events.at(-1)?.t ?? 0) + STEADY_MS)));
+  const throughout = (isMember: StakeAlive["counts"]) => (node: string, from: number, to: number) => {
+    if (links.some((span) => overlap(span, { from, to }))) return false;
+    for (let slot = slotNearRun(from); slot <= slotNearRun(to); slot++) if (!isMember(slot, node)) return false;
+    return true;
+  };
   return {
     counts,
     stakes: (slot) =>
@@ -96,11 +104,8 @@ export function foldStakeAlive({ events, plan }: Recorded, window: Window): Stak
         .filter(({ name }) => ![isStakeless, isBootstrapping].some((is) => is(name, slotStart(window, slot))))
         .map(({ stake }) => stake),
     slotsWithout: (node) => slotsOf(window).filter((slot) => !counts(slot, node)).length,
-    isUndisturbed(node, from, to) {
-      if (links.some((span) => overlap(span, { from, to }))) return false;
-      for (let slot = slotNearRun(from); slot <= slotNearRun(to); slot++) if (!counts(slot, node)) return false;
-      return true;
-    },
+    isUndisturbed: throughout(counts),
+    stayedConnected: throughout(membership(mainGroupFinder((node) => timeline.lossyAbsencesOf(node)))),
   };
 }
 

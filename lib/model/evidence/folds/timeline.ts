@@ -67,7 +67,7 @@ export class Timeline {
   /** Returns true if a disturbance with this effect touches the period. Without `node`, it may affect any node. */
   explains(effect: Effect, span: Span, node?: string): boolean {
     if (effect === "stale-state") return this.hitting(span, node).length > 0;
-    this.#lossyTimes ??= this.#findLossyTimes();
+    this.#lossyTimes ??= [...this.#nodes.flatMap((one) => this.lossyAbsencesOf(one)), ...this.of("links")];
     return this.#lossyTimes.some((one) => touch(one, span));
   }
 
@@ -78,12 +78,10 @@ export class Timeline {
     return this.#staleTimes.filter((one) => touch(one, span) && hits(one)).map(({ cause }) => cause);
   }
 
-  #findLossyTimes(): Span[] {
-    const isLong = ({ from, to }: Span) => to - from >= CONNECTION_KEPT_MS;
-    const absences = this.#nodes
-      .map((node) => this.absencesOf(node))
-      .flatMap((own) => own.filter((one) => isLong(one) || !isUnplannedSilence(one, own)));
-    return [...absences, ...this.of("links")];
+  /** Returns the absences in which a node may have lost messages or connections. */
+  lossyAbsencesOf(node: string): readonly NodeAbsence[] {
+    const all = this.absencesOf(node);
+    return all.filter((one) => one.to - one.from >= CONNECTION_KEPT_MS || !isUnplannedSilence(one, all));
   }
 
   /** Returns when a node was down, paused, unresponsive or had a wrong clock. It is down until it first responds. */

@@ -8,6 +8,7 @@ import { foldLeaders, type Made } from "../folds/leaders.ts";
 import { foldStakeAlive } from "../folds/reach.ts";
 import { aggregate } from "../folds/samples.ts";
 import { slotStart, type Window } from "../folds/window.ts";
+import { GRACES } from "../graces.ts";
 import { unexplainedMs, wasClockSet } from "./excuses.ts";
 
 /** Two blocks tie if their slots are at most this far apart, or this many times the median way of other blocks. */
@@ -62,12 +63,17 @@ export function judgeLostBlocks(
 ): { readonly unheard: readonly Unheard[]; readonly suspects: readonly string[] } {
   const { nodes } = plan.topology;
   const made = foldLeaders(events);
-  const { isUndisturbed } = foldStakeAlive({ events, plan }, window);
+  const { isUndisturbed, stayedConnected } = foldStakeAlive({ events, plan }, window);
   // The winner counts too: a node that comes back with a longer branch displaces the blocks of healthy nodes.
   const isFault = (node: string, { slot, loss: { rival, forkSlot } }: Lost, afterMs = afterFaultMs) => {
-    const from = Math.max(slotStart(window, window.fromSlot), slotStart(window, forkSlot) - afterMs);
+    const from = (graceMs: number) =>
+      Math.max(slotStart(window, window.fromSlot), slotStart(window, forkSlot) - graceMs);
     const to = slotStart(window, Math.max(slot, rival.slot));
-    return [node, ...(made.get(rival.block)?.leaders ?? [])].some((name) => !isUndisturbed(name, from, to));
+    // A node that was only busy has its peers still, and needs just a moment for its backlog.
+    const backlogMs = Math.min(afterMs, GRACES.overload.ms);
+    return [node, ...(made.get(rival.block)?.leaders ?? [])].some(
+      (name) => !stayedConnected(name, from(afterMs), to) || !isUndisturbed(name, from(backlogMs), to),
+    );
   };
   const isMachine = ({ slot, loss: { rival } }: Lost) => {
     const from = slotStart(window, Math.min(slot, rival.slot));
