@@ -34,6 +34,8 @@ enum pace { REAL_TIME, NO_JUMPS, JUMPS };
 #define MIN_PAUSE (100 * MICROSECOND)
 /* Time is at most this many times as slow as real time, so that a thread that hangs in the kernel misses its deadlines. */
 #define MAX_SLOWDOWN 100
+/* The kernel may hide for ever where a thread sleeps, so the keeper waits only this long for one that reaps a child. */
+#define MAX_REAPING SECOND
 
 enum kind {
   FOLLOWER, /* it has the preloaded library, and so have its children */
@@ -64,6 +66,8 @@ static struct shared *shared;
 static enum pace pace = REAL_TIME;
 static nanos runner_deadline;
 static int newest_id_file;
+/* The real time at which a process last came or went, or 0 if all threads were seen to sleep since. */
+static nanos changed_at;
 
 static void require(bool holds, const char *what) {
   if (holds) return;
@@ -184,6 +188,26 @@ static bool is_busy(struct process *process, bool is_overdue) {
   return process->has_run = is_awake;
 }
 
+/* A thread's state says that it sleeps while it reaps a child. Its wait channel is 0 then, as for any thread that runs. */
+static bool is_reaping(void) {
+  if (!changed_at) return false;
+  bool is_recent = read_clock(CLOCK_MONOTONIC) - changed_at < MAX_REAPING;
+  for (struct process *process = processes; process && is_recent; process = process->next) {
+    for (struct thread *thread = process->threads; thread < process->threads + process->count; thread++) {
+      if (shared->waiters[thread->id].is_parked) continue;
+      char id[16], channel = 0;
+      snprintf(id, sizeof id, "%d", thread->id);
+      int file = open_proc(process->pid, id, "wchan");
+      if (file < 0) continue;
+      bool runs = read(file, &channel, 1) == 1 && channel == '0';
+      close(file);
+      if (runs && state_of(*thread) != 'Z') return true;
+    }
+  }
+  changed_at = 0;
+  return false;
+}
+
 /* Returns the CPU time that the run has used since the last call, and forgets the processes that have ended. */
 static nanos cpu_used(void) {
   nanos used = 0;
@@ -195,6 +219,7 @@ static nanos cpu_used(void) {
       *link = process->next;
       free(process->threads);
       free(process);
+      changed_at = read_clock(CLOCK_MONOTONIC);
       used++;
       continue;
     }
@@ -206,7 +231,7 @@ static nanos cpu_used(void) {
   return used;
 }
 
-/* Takes the runner's commands and the processes that have announced themselves. Returns true if there were any. */
+/* Takes the runner's commands and the processes that were announced. Returns true if there were any. */
 static bool take_news(void) {
   int64_t commands[64][2];
   ssize_t bytes = read(STDIN_FILENO, commands, sizeof commands);
@@ -218,12 +243,15 @@ static bool take_news(void) {
     if (command != SET_PACE) continue;
     /* The pace decides the kind of the runner's new children, so list those that it has now. */
     list_threads(processes);
+    /* The runner may be making a child just now, so that list can be incomplete. */
+    processes->listed_at = 0;
     pace = (enum pace)value;
   }
   bool has_news = bytes > 0;
   for (unsigned i = 0; i < MAX_ARRIVALS; i++) {
     if (!shared->arrivals[i]) continue;
     add_process(atomic_exchange(&shared->arrivals[i], 0), FOLLOWER);
+    changed_at = read_clock(CLOCK_MONOTONIC);
     has_news = true;
   }
   return has_news;
@@ -232,16 +260,17 @@ static bool take_news(void) {
 static bool is_held(void) {
   for (struct process *process = processes; process; process = process->next)
     if (process->kind == COMMAND) return true;
-  bool is_open = false;
+  bool has_hold = false;
   for (struct hold *hold = shared->holds; hold < shared->holds + MAX_HOLDS; hold++) {
     if (hold->pid <= 0) continue;
     char path[48];
     struct stat status;
     snprintf(path, sizeof path, "/proc/%d/fd/%d", hold->pid, hold->file);
-    if (stat(path, &status) == 0 && status.st_ino == hold->inode) is_open = true;
-    else hold->pid = 0;
+    if (stat(path, &status) || status.st_ino != hold->inode) hold->pid = 0;
+    /* A process may have woken and closed the file since it was seen asleep, so this also holds one last time. */
+    has_hold = true;
   }
-  return is_open;
+  return has_hold;
 }
 
 /* Ends the waits that are due. Returns the first deadline, including theirs, or INT64_MAX if there is none. */
@@ -314,6 +343,7 @@ int main(int count, char **arguments) {
     int busy = 0;
     /* A process that never sleeps can have new threads too, and they need to be woken. */
     for (struct process *process = processes; process; process = process->next) busy += is_busy(process, looks % 8 == 0);
+    if (!busy) busy = is_reaping();
     /* A thread that ran during this look may have woken one that had already been seen asleep. */
     nanos meanwhile = busy ? 0 : cpu_used();
     bool is_idle = !busy && !meanwhile && !take_news();

@@ -46,10 +46,7 @@ static void on_wake(int signal) {
   limit = to_timespec(0);
 }
 
-static void announce(void) {
-  self = NULL;
-  shared->arrivals[shared->arrived++ % MAX_ARRIVALS] = getpid();
-}
+static void forget_thread(void) { self = NULL; }
 
 static void attach(void) {
   if (shared) return;
@@ -66,8 +63,8 @@ static void attach(void) {
 
 __attribute__((constructor)) static void on_load(void) {
   attach();
-  announce();
-  pthread_atfork(NULL, NULL, announce);
+  announce_processes(shared);
+  pthread_atfork(NULL, NULL, forget_thread);
 }
 
 /* Clocks */

@@ -24,7 +24,7 @@ struct shared {
   _Atomic nanos now;  /* the monotonic time. It comes first, because the runner reads it there */
   nanos wall_offset;  /* the time of day minus the monotonic time */
 
-  /* A ring of processes that have announced themselves. A daemon can't be found through its parent. */
+  /* A ring of processes that were announced. A daemon can't be found through its parent. */
   _Atomic unsigned arrived;
   _Atomic int arrivals[MAX_ARRIVALS];
 
@@ -41,6 +41,9 @@ struct shared {
     _Atomic int is_parked;  /* set in a wait that no other process can end */
   } waiters[MAX_THREAD_ID];
 };
+
+/* The library calls this once. It announces the process, and from then on its children. */
+__attribute__((visibility("hidden"))) void announce_processes(struct shared *memory);
 
 static inline nanos to_nanos(const struct timespec *time) {
   if (time->tv_sec < 0) return 0;

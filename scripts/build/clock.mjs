@@ -4,7 +4,7 @@ import { join } from "node:path";
 /** Debian's names of the compilers for other processors. */
 const CROSS_COMPILERS = { x64: "x86_64-linux-gnu-gcc", arm64: "aarch64-linux-gnu-gcc" };
 const FLAGS = ["-O2", "-s", "-Wall", "-Wextra", "-Wconversion", "-Wshadow"];
-const PARTS = { keeper: [], preload: ["-shared", "-fPIC"] };
+const PARTS = { keeper: ["keeper.c"], preload: ["-shared", "-fPIC", "preload.c", "announce.c"] };
 
 /**
  * Compiles the native parts of the fast clock. If that fails, only a release ends with an error. Other builds then lack
@@ -23,7 +23,7 @@ export function compileClock({ root, folder, target, isRequired = false, flags =
   const compiler = target.isHost ? "cc" : CROSS_COMPILERS[/** @type {"x64" | "arm64"} */ (target.arch)];
   for (const [part, own] of Object.entries(PARTS)) {
     const name = `clock-${part}-${target.name}`;
-    const args = [...FLAGS, ...own, ...flags, "-o", join(folder, name), `${part}.c`, "-ldl", "-pthread"];
+    const args = [...FLAGS, ...own, ...flags, "-o", join(folder, name), "-ldl", "-pthread"];
     const { status, stderr, error } = spawnSync(compiler, args, { cwd: join(root, "assets/clock"), encoding: "utf8" });
     if (status !== 0) {
       const why = error ? `the C compiler ${compiler} is missing` : stderr.trim();

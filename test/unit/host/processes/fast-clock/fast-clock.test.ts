@@ -68,12 +68,30 @@ describe("the fast clock, with the sanitizer for undefined behaviour", { skip, t
     test(`it skips a wait of an hour: ${way}`, async () => within(await timeOf(way, 3_600), HOUR_MS, HOUR_MS + 500));
   }
 
+  // The orphan computes for 300 ms. A jump past it would add at least a second.
+  for (const way of ["forked orphan", "spawned orphan"])
+    test(`it waits for a new process whose parent has already ended: ${way}`, async () =>
+      within(await timeOf(way, 3_600), HOUR_MS, HOUR_MS + 1_000));
+
+  /** Without a jump, the clock is never ahead of real time. Returns the real ms. */
+  async function withoutJump(way: string, seconds: number): Promise<number> {
+    const began = performance.now();
+    const ms = await timeOf(way, seconds);
+    const realMs = performance.now() - began;
+    within(ms, 0, realMs);
+    return realMs;
+  }
+
   for (const way of ["timerfd", "socket timeout"])
     test(`it doesn't jump while the kernel keeps a timer: ${way}`, async () =>
-      within(await timeOf(way, 1), 100, 9_000));
+      within(await withoutJump(way, 1), 1_000, 60_000));
 
   test("it doesn't jump while processes hand work to each other, or start", async () => {
-    within(await timeOf("ping-pong", 3_600), 1, 9_000);
+    await withoutJump("ping-pong", 3_600);
+  });
+
+  test("it doesn't jump while a process reaps its children (slow)", async () => {
+    await withoutJump("reaping", 3_600);
   });
 
   test("a thread that spins doesn't stop the time", async () => {

@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <semaphore.h>
 #include <signal.h>
+#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,7 @@
 #include <sys/time.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 static int seconds;
@@ -50,6 +52,20 @@ static void *lock_for_ever(void *lock) {
 int __ppoll_chk(struct pollfd *, nfds_t, const struct timespec *, const sigset_t *, size_t);
 
 #define WAY(name) if (!strcmp(arguments[1], name))
+
+static int is_slow;
+
+static void start_slowly(void) {
+  while (is_slow && clock() < CLOCKS_PER_SEC * 3 / 10);
+}
+
+/* This runs before the clock's library. It delays a new process as a busy machine may, before it can announce itself. */
+static void before_libraries(int count, char **arguments) {
+  WAY("slow start") is_slow = 1;
+  start_slowly();
+  pthread_atfork(NULL, NULL, start_slowly);
+}
+__attribute__((section(".preinit_array"), used)) static void (*const first)(int, char **) = before_libraries;
 
 int main(int count, char **arguments) {
   seconds = atoi(arguments[2]);
@@ -117,6 +133,19 @@ int main(int count, char **arguments) {
     wait(NULL);
     assert(poll(&silent, 1, 2000 * seconds) == 1);
   }
+  WAY("forked orphan") {
+    if (!fork()) {
+      is_slow = 1;
+      _exit(fork() || sleep(seconds) || write(pair[1], "", 1));
+    }
+    assert(wait(NULL) > 0 && poll(&silent, 1, 2000 * seconds) == 1);
+  }
+  WAY("spawned orphan") {
+    char *command[] = {arguments[0], "slow start", arguments[2], NULL};
+    if (!fork()) exit(dup2(pair[1], STDOUT_FILENO) < 0 || posix_spawn(NULL, command[0], NULL, NULL, command, environ));
+    assert(wait(NULL) > 0 && poll(&silent, 1, 2000 * seconds) == 1);
+  }
+  WAY("slow start") assert(sleep(seconds) == 0);
   WAY("interrupted sleep") {
     signal(SIGUSR1, on_signal);
     if (!fork()) _exit(sleep(seconds) || kill(getppid(), SIGUSR1));
@@ -138,6 +167,19 @@ int main(int count, char **arguments) {
   WAY("spin beside a sleeper") {
     pthread_create(&thread, NULL, sleep_and_post, &semaphore);
     while (sem_trywait(&semaphore));
+  }
+  /* The kernel shows a thread as asleep while it reaps a child. */
+  WAY("reaping") {
+    /* After this, the run's next deadline is seconds away. */
+    sleep(5);
+    began = ms_of(CLOCK_MONOTONIC);
+    for (int i = 0; i < 1000; i++) {
+      if (!fork()) {
+        while (ms_of(CLOCK_PROCESS_CPUTIME_ID) < 1);
+        _exit(0);
+      }
+      assert(wait(NULL) > 0);
+    }
   }
   /* Somebody always has work here, so one jump would end a wait. */
   WAY("ping-pong") {
