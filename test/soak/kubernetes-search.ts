@@ -170,3 +170,19 @@ test("quota: with room for one of three workers, the search says why, and no tri
   await finished;
   assert.deepEqual(trials().slice(0, 4), [1, 2, 3, 4]);
 });
+
+test("clock: workers run their nodes as processes on the fast clock", async (t) => {
+  const cwd = scratch(t);
+  const source = `import { scenario } from "nomos-run";
+export default scenario("slow").topologyWith((t) => t.networkFull().validators(3).slotDuration("10s")).withRunDuration("10m")
+  .enableNodeControl().exploreWith({ nodes: 3, faults: ["kill"], faultCount: 1 }).build();`;
+  writeFileSync(join(cwd, "slow.scenario.ts"), source);
+  const search = ["slow.scenario.ts", "--backend", "local", "--clock", "fast", "--seed", "1", "--trials", "2"];
+  const { finished, runId } = await inCluster(t, cwd, search, 2);
+  const { code, stdout, stderr } = await finished;
+  assert.equal(code, 0, stdout + stderr);
+  assert.match(stderr, /2 at a time on the fast clock/);
+  // In real time, no trial could end before its drive does.
+  assert.match(stderr, /^\W*[1-5]?\d?\ds +trial \d: passed/m);
+  await assertGone(runId);
+});
