@@ -252,6 +252,7 @@ const PROCESSES = {
   panic: (fields) => panicTitle(fields),
   "log-error": ({ template, endsService }) =>
     `a node ${endsService ? "runs on without a service that ended with" : "logs the error"} ${quoted(template)}`,
+  "frequent-error": ({ usualError }) => `one node logs the usual error "${usualError}" far more often than the others`,
   "no-stop": "a node doesn't stop when it is asked to",
   "slow-stop": "a node takes too long to stop",
   "crash-at-stop": ({ signal, code }) => {

@@ -52,7 +52,7 @@ export function frequentFinding({ usual, calmCounts = {}, message }: Group, node
   // This needs three nodes, because one of two nodes may simply make most of the blocks.
   if (nodes < 3 || count < STANDS_OUT.count || count < STANDS_OUT.factor * next) return [];
   const others = next === 0 ? "no other node did" : `no other node more than ${counted(next, "time")}`;
-  const text = `${node} logged the usual error "${usual}" ${count} times without a fault, and ${others}: ${message}`;
+  const text = `${node} logged the usual error "${usual}" ${count} times while no fault was in force, and ${others}: ${message}`;
   return [{ kind: "frequent-error", text, node, fields: { usualError: usual ?? null, count } }];
 }
 

@@ -56,7 +56,8 @@ function documentedKinds(): readonly string[] {
 }
 
 test("every kind of violation has a short title without numbers", () => {
-  const kinds = documentedKinds();
+  // A search shows this warning as a lead.
+  const kinds = [...documentedKinds(), "frequent-error"];
   assert.ok(kinds.length > 70, `only ${kinds.length} kinds were read`);
   // These name the failure of a whole check.
   const ofChecks = ["silence", "standstill", "step-failed"];
