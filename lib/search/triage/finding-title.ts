@@ -31,5 +31,6 @@ function causesAmong(triggers: readonly Trigger[], isShrunk: boolean): readonly 
   const { node = [], peer = [], traffic = [] } = Object.groupBy(triggers, ({ of }) => of);
   const sent = traffic.length <= MOST_KINDS_OF_TRAFFIC ? traffic : [];
   if (!isShrunk) return node.length > 0 ? node.slice(-1) : sent;
-  return [...sent, ...(node.length > 0 ? node : peer)].slice(-MOST_TRIGGERS);
+  // Another node's absence and its return are one fault.
+  return [...sent, ...(node.length > 0 ? node : peer.slice(-1))].slice(-MOST_TRIGGERS);
 }

@@ -127,6 +127,7 @@ test("a finding's title names only the last trigger until the scenario is shrunk
 test("a finding's title doesn't name its trigger twice", () => {
   const restart: Trigger = { name: "a restart", of: "node" };
   const request: Trigger = { name: "a request to POST /a", of: "node", subject: "POST /a" };
+  const ofPeer: Trigger = { name: "a restart of another node", of: "peer" };
   const [lost] = failuresIn("chain-rules", { violations: [violation("height-fell-over-restart")] });
   const title = (failure: Failure | undefined, ...triggers: Trigger[]) =>
     failure && titleOf(failure, triggers, written.document, true);
@@ -135,11 +136,13 @@ test("a finding's title doesn't name its trigger twice", () => {
       title(lost, restart),
       title(titled("a node fails POST /a"), request),
       title(titled("a node fails POST /a"), restart, request),
+      title(titled("a node lags"), { name: "another node's absence", of: "peer" }, ofPeer),
     ],
     [
       "After a restart, a node loses blocks that it had stored",
       "A node fails POST /a",
       "After a restart, a node fails POST /a",
+      "After a restart of another node, a node lags",
     ],
   );
 });
