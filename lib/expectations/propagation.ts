@@ -159,27 +159,23 @@ function findingOf(unheard: Unheard, { events, plan }: Evidence, window: Window,
   const restart = restartOf(node, atMs);
   const peers = plan.topology.nodes.filter(({ neighbours }) => neighbours.includes(node));
   const ofPeers = peers.map(({ name }) => restartOf(name, atMs));
-  const peersDownMs = largest(
-    ofPeers.map((one) => (one && one.t > (restart?.t ?? 0) ? (one.downMs ?? Infinity) : Infinity)),
-  );
-  const inChainSince = (t: number) => fates.filter(({ slot, loss }) => !loss && t < slotStart(window, slot));
+  const starts = events.filter((event) => event.type === "node.started");
+  const startedAt = starts.findLast((one) => one.node === node && one.t <= atMs)?.t ?? 0;
+  const peersDownMs = largest(ofPeers.map((one) => (one && one.t > startedAt ? one.downMs : null) ?? Infinity));
+  const peersBack = ofPeers.map((one) => one?.t ?? 0);
+  const inChainSince = (t: number) =>
+    fates.filter(({ slot, loss }) => !loss && t < slotStart(window, slot) && slotStart(window, slot) < atMs);
   // A node that falls behind asks for a tip and downloads its blocks, so only a prompt view proves that gossip worked.
   const prompt = events
     .filter((event) => event.type === "chain.view")
     .filter(({ t, slot }) => t <= slotStart(window, slot) + gossipMs);
   const heard = new Set(prompt.flatMap((view) => (view.node === node ? [] : view.tip)));
   const received = new Set(prompt.flatMap((view) => (view.node === node ? view.tip : [])));
-  const ofOthers = inChainSince(
-    largest(
-      ofPeers.map((one) => one?.t ?? 0),
-      0,
-    ),
-  ).filter(({ leaders }) => !leaders.includes(node));
+  const ofOthers = inChainSince(largest(peersBack, 0)).filter(({ leaders }) => !leaders.includes(node));
   const fields = {
     downMs: restart?.downMs ?? null,
-    heardBefore: inChainSince(restart?.t ?? 0).filter(
-      ({ id, slot, leaders }) => heard.has(id) && leaders.includes(node) && slotStart(window, slot) < atMs,
-    ).length,
+    heardBefore: inChainSince(restart?.t ?? 0).filter(({ id, leaders }) => heard.has(id) && leaders.includes(node))
+      .length,
     usualError: telling?.usual ?? null,
     peersDownMs: Number.isFinite(peersDownMs) ? peersDownMs : null,
     receivedPercent:

@@ -183,6 +183,6 @@ export default scenario("slow").topologyWith((t) => t.networkFull().validators(3
   assert.equal(code, 0, stdout + stderr);
   assert.match(stderr, /2 at a time on the fast clock/);
   // In real time, no trial could end before its drive does.
-  assert.match(stderr, /^\W*[1-5]?\d?\ds +trial \d: passed/m);
+  assert.match(stderr, /^\W*(?:[1-5]?\d?\ds|\dm) +trial \d: passed/m);
   await assertGone(runId);
 });

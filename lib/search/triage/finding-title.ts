@@ -3,7 +3,7 @@
 import { names, ownFingerprint } from "../../model/evidence/text.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import type { Failure } from "./failure.ts";
-import type { Trigger } from "./story.ts";
+import { PEER_ABSENCE, type Trigger } from "./story.ts";
 
 const MOST_TRIGGERS = 2;
 const MOST_KINDS_OF_TRAFFIC = 2;
@@ -32,5 +32,6 @@ function causesAmong(triggers: readonly Trigger[], isShrunk: boolean): readonly 
   const sent = traffic.length <= MOST_KINDS_OF_TRAFFIC ? traffic : [];
   if (!isShrunk) return node.length > 0 ? node.slice(-1) : sent;
   // Another node's absence and its return are one fault.
-  return [...sent, ...(node.length > 0 ? node : peer.slice(-1))].slice(-MOST_TRIGGERS);
+  const ofPeers = peer.filter(({ name }, i) => name !== PEER_ABSENCE || i === peer.length - 1);
+  return [...sent, ...(node.length > 0 ? node : ofPeers)].slice(-MOST_TRIGGERS);
 }

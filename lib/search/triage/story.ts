@@ -19,6 +19,8 @@ export interface Trigger {
   readonly isCommon?: true;
 }
 
+export const PEER_ABSENCE = "another node's absence";
+
 export interface Moment {
   readonly t: number;
   readonly text: string;
@@ -111,7 +113,7 @@ function ofFault({ kind, target, targets, inForce, harm }: FaultHistory, node: s
   // A node may run on with a full disk, so no later start stands for that fault.
   const name = faultHas(kind, "fillsDisk") ? "a full disk" : TRIGGERS[harm.effect];
   const own: Trigger | undefined = name === undefined ? undefined : { name, of: "node" };
-  const ofPeer: Trigger = { name: name ? `${name} at another node` : "another node's absence", of: "peer" };
+  const ofPeer: Trigger = { name: name ? `${name} at another node` : PEER_ABSENCE, of: "peer" };
   const begun: Happening = { t: inForce.from, text: `fault: ${kind} of ${target}`, trigger: isOwn ? own : ofPeer };
   const ends = name !== undefined && harm.until <= until && harm.until > inForce.from;
   return [begun, ...(ends ? [{ t: harm.until, text: `the ${kind} of ${target} ends` }] : [])];

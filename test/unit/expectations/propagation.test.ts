@@ -245,17 +245,18 @@ test("a node that is unheard after a quick restart is noticed, and is a known bu
 
 test("a node that loses its blocks is known to be deaf only if all its peers restarted quickly, and their blocks come late", () => {
   const node = "validator-2";
-  const judged = (peer: string, downMs: number, hears: boolean) => {
+  const judged = (peer: string, downMs: number, hearsUntilHeight: number, joinsAt?: number) => {
     const recording = new Recording(plan).boot().opened(2, 0);
     recording.at(2_500, "node.ended", { node: peer, start: 1, expected: true, why: "as asked" });
     recording.at(2_500 + downMs, "node.started", { node: peer, start: 2, handle: "pid 1", by: "fault" });
     recording.at(2_600 + downMs, "node.answered", { node: peer, start: 2 });
+    if (joinsAt) recording.at(joinsAt, "node.started", { node, start: 1, handle: "pid 2", by: "fault" });
     const propose = (by: string, block: string, slot: number) =>
       recording.at(slot * 1_000 + 900, "block.proposed", { node: by, block, at: slot * 1_000 + 100 });
     for (let height = 1; height <= 50; height++) {
       const slot = 20 + 5 * height;
       propose(node, `x${height}`, slot - 3);
-      recording.block(height, { slot, on: hears || height % 5 === 0 ? NAMES : HEARD });
+      recording.block(height, { slot, on: height <= hearsUntilHeight || height % 5 === 0 ? NAMES : HEARD });
       propose("validator-1", `b${height}`, slot);
     }
     const evidence = { ...recording.closed(270, 50).evidence(), knownFaults: LOGOS_KNOWN_FAULTS };
@@ -263,8 +264,10 @@ test("a node that loses its blocks is known to be deaf only if all its peers res
     return [outcome, known?.[0]?.id];
   };
   // The hub of the star is the only peer.
-  assert.deepEqual(judged("validator-0", 1_000, false), ["passed", "deaf-after-peers-restart"]);
-  assert.deepEqual(judged("validator-0", 1_000, true), ["failed", undefined]);
-  assert.deepEqual(judged("validator-0", 16_000, false), ["failed", undefined]);
-  assert.deepEqual(judged("validator-3", 1_000, false), ["failed", undefined]);
+  assert.deepEqual(judged("validator-0", 1_000, 0), ["passed", "deaf-after-peers-restart"]);
+  assert.deepEqual(judged("validator-0", 1_000, 50), ["failed", undefined]);
+  assert.deepEqual(judged("validator-0", 1_000, 6), ["failed", undefined], "it heard them after the restart");
+  assert.deepEqual(judged("validator-0", 1_000, 0, 9_000), ["failed", undefined], "it joined after the restart");
+  assert.deepEqual(judged("validator-0", 16_000, 0), ["failed", undefined]);
+  assert.deepEqual(judged("validator-3", 1_000, 0), ["failed", undefined]);
 });

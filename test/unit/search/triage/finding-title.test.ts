@@ -137,12 +137,14 @@ test("a finding's title doesn't name its trigger twice", () => {
       title(titled("a node fails POST /a"), request),
       title(titled("a node fails POST /a"), restart, request),
       title(titled("a node lags"), { name: "another node's absence", of: "peer" }, ofPeer),
+      title(titled("a node lags"), { name: "a pause at another node", of: "peer" }, ofPeer),
     ],
     [
       "After a restart, a node loses blocks that it had stored",
       "A node fails POST /a",
       "After a restart, a node fails POST /a",
       "After a restart of another node, a node lags",
+      "After a pause at another node and a restart of another node, a node lags",
     ],
   );
 });
