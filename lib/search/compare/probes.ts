@@ -1,4 +1,4 @@
-/** The short scenarios without faults in which a comparison samples the answers of all routes. */
+/** The short scenarios in which a comparison samples the answers of all routes. */
 
 import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
 import { DEFAULT_BLEND, LEAST_PROVIDERS } from "../../model/node/chain-definition.ts";
@@ -9,7 +9,8 @@ import { REQUEST_WALLET, routeName } from "../../workloads/traffic/odd-requests/
 import { KINDS, type OperationKind } from "../../workloads/traffic/operations/kinds.ts";
 import { carried, OPERATION_WALLETS } from "../../workloads/traffic/operations/options.ts";
 import { withOwnWallets } from "../../workloads/traffic/own-wallets.ts";
-import { automaticExpectations } from "../generate/document.ts";
+import { automaticExpectations, fixedFault, withFaults } from "../generate/document.ts";
+import { RECONNECT_MS } from "../generate/episodes.ts";
 import { type Planner, resolvedIfValid } from "../generate/planner.ts";
 import { TRANSFER_WALLETS } from "../generate/themes/basic.ts";
 import { epochMs, throughEpochs, withChain } from "../generate/themes/settings.ts";
@@ -20,6 +21,8 @@ import { OLDER_BY, PROBE_WALLET } from "./sampler.ts";
 
 /** A run is sampled for this many blocks for each of its first two nodes. */
 const SAMPLED_BLOCKS = 15;
+/** The others must keep the chain going while one node restarts. */
+const FEWEST_WITH_RESTART = 3;
 /** With a larger k, waiting for final blocks takes too long. */
 const MOST_K = 30;
 /** Declarations and rewards take effect after two epochs. The run ends in mid-epoch, so that its last epoch is always the same. */
@@ -62,10 +65,13 @@ export function probeScenarios(base: WrittenDocument, planner: Planner): readonl
       .map(withoutWaitForFinality)
       .find((document) => resolvedIfValid(document, planner)) ?? [];
 
-  const blocks = plan.consensus.k + OLDER_BY + SAMPLED_BLOCKS * Math.min(nodes, 2);
-  const short = lasting(paying, blocks * blockMs);
+  const warmMs = (plan.consensus.k + OLDER_BY) * blockMs;
+  const short = lasting(paying, warmMs + SAMPLED_BLOCKS * Math.min(nodes, 2) * blockMs);
   const writing = withSubmissions(withWorkload(short, "inscriptions", MESSAGES), nodeKind.chain.routes());
-  const ofChannels = plan.consensus.k > MOST_K ? [] : firstValid(OF_CHANNELS, writing, short);
+  // The last node restarts while the chain is too short to be sampled. Its answers then come from what it has stored.
+  const restart = fixedFault({ kind: "restart", targets: [plan.topology.nodes.at(-1)?.name] }, warmMs / 2);
+  const restarting = nodes >= FEWEST_WITH_RESTART && warmMs / 2 >= RECONNECT_MS ? [withFaults(writing, [restart])] : [];
+  const ofChannels = plan.consensus.k > MOST_K ? [] : firstValid(OF_CHANNELS, ...restarting, writing, short);
   if (nodes < LEAST_PROVIDERS || !nodeKind.chainSettings?.includes("epoch")) return [ofChannels].flat();
 
   const quick = throughEpochs(paying, plan, 0);

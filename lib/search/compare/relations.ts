@@ -49,6 +49,7 @@ export function relationsIn(snapshots: readonly Snapshot[], known: KnownIds): Fa
           kindOfIds(values, field, known, namesOf) ??
           courseOf(rows, field, table));
       add("relation", subject, relation);
+      if (isConstant) add("relation", `${subject} across nodes`, agreementOf(rows, field));
     }
   }
   for (const [subject, samples] of lists) add("relation", `${subject} order`, orderOf(samples, known));
@@ -86,6 +87,12 @@ function shown(value: Scalar | undefined): string {
 function references(rows: readonly Row[]): Candidates {
   const names = new Set(rows.flatMap(({ snapshot }) => Object.keys(snapshot.references)));
   return [...names].map((name) => [name, rows.map(({ snapshot }) => snapshot.references[name])]);
+}
+
+/** A constant that chance decides, such as the slot of a message, can still be compared between the nodes. */
+function agreementOf(rows: readonly Row[], field: string): string | undefined {
+  if (byNode(rows, field).length < 2) return undefined;
+  return new Set(columnOf(rows, field)).size === 1 ? "is the same" : "differs";
 }
 
 /** A large constant, such as the time of the genesis, may be another in each run. */

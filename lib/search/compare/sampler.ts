@@ -3,10 +3,12 @@
 import { CodedError, must } from "../../core/errors.ts";
 import type { RunningNode } from "../../model/backend/cluster.ts";
 import { ZERO_ID } from "../../model/chain/types.ts";
+import type { RunEvent } from "../../model/events/events.ts";
 import type { SeenBlock } from "../../model/feed.ts";
 import { epochSlots } from "../../model/node/chain-definition.ts";
 import type { ProbeMaterial, RequestParts, RouteSample } from "../../model/odd-requests.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import { isWorkloadThat } from "../../model/traits.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
 import { requestOf } from "../../workloads/traffic/odd-requests/oddities.ts";
 import { routeName } from "../../workloads/traffic/odd-requests/options.ts";
@@ -14,6 +16,12 @@ import { materialFor } from "../../workloads/traffic/odd-requests/workload.ts";
 import type { KnownIds } from "./answer-tables.ts";
 import { type Answer, bodyOf, type Snapshot } from "./answers.ts";
 
+const FAULT_ENDS: readonly RunEvent["type"][] = [
+  "fault.healed",
+  "fault.unhealed",
+  "fault.ineffective",
+  "fault.skipped",
+];
 const ANSWER_MS = 5_000;
 const MOST_TIMEOUTS = 3;
 /** A transaction has reached all nodes of a calm network after this time, in ms. */
@@ -65,8 +73,10 @@ export class Sampler {
   async run(): Promise<void> {
     const { chainStart, clock, cluster, nodeKind, plan, signal } = this.#ctx;
     const { slotMs } = plan.consensus;
-    const nodes = cluster.running().filter((_, i, all) => i === 0 || i === all.length - 1);
     if (routesOf(this.#ctx).length === 0) return;
+    do await clock.sleep(slotMs, signal);
+    while (this.#awaitsRestart());
+    const nodes = cluster.running().filter((_, i, all) => i === 0 || i === all.length - 1);
     for (const node of nodes) {
       for (const route of routesOf(this.#ctx).filter(({ lines }) => lines === "endless"))
         void this.#follow(node, route);
@@ -79,6 +89,12 @@ export class Sampler {
       const snapshot = node && (await this.#snapshotOf(node).catch((thrown) => unanswered(thrown, signal)));
       if (snapshot) this.snapshots.push(snapshot);
     }
+  }
+
+  #awaitsRestart(): boolean {
+    const { plan, recorded = [] } = this.#ctx;
+    const isOver = ({ type }: RunEvent) => FAULT_ENDS.includes(type);
+    return plan.workloads.some(isWorkloadThat("injectsFaults")) && !recorded.some(isOver);
   }
 
   #slot(): number {

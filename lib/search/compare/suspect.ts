@@ -55,8 +55,8 @@ export interface Round {
   readonly runs: Test["tries"];
 }
 
-/** The numbers of runs on each side after which the counts are looked at. Four are the fewest that prove anything. */
-const ROUNDS = [4, 6, 10, 15, 22, 30];
+/** The numbers of runs on each side after which the counts are looked at. Four can prove a bug, and five a value. */
+const ROUNDS = [4, 5, 6, 10, 15, 22, 30];
 /** A mere difference is left unconfirmed after this many runs of each build. */
 const MAX_RUNS_OF_DIFFERENCE = 6;
 /** A build that had no chance to show an observation in this many runs probably can't run the scenario. */

@@ -94,7 +94,7 @@ test("real nodes get a probe with channels and one with Blend, and a single node
     "transactions inscriptions odd-requests operations",
     "transactions operations epoch blend",
   ];
-  assert.deepEqual(outline(3, 10), [channels, blend]);
+  assert.deepEqual(outline(3, 10), [channels.replace("operations", "chaos operations"), blend]);
   assert.deepEqual(outline(1, 10), [channels]);
   assert.deepEqual(outline(3, 120), [blend]);
 });
@@ -191,4 +191,28 @@ test("the shape of an answer doesn't depend on its ids or the length of its list
 test("a field that has become null changes a fact", async () => {
   const changed = regression<object>(await recording(), "GET /cryptarchia/info", (body) => ({ ...body, slot: null }));
   assert.deepEqual(changed, ["relation GET /cryptarchia/info slot: is null"]);
+});
+
+test("a probe samples its last node only after a restart, and compares that node's constants with another's", async () => {
+  const restarting = must(probesFor(3, 20)[0], "a probe scenario");
+  let sampler: Sampler | undefined;
+  const observe = (ctx: RunContext) => (sampler = new Sampler(ctx)).run();
+  const { events } = await simulate(restarting, { seed: "1", observer: { name: "sampler", observe } });
+  const { snapshots, known } = must(sampler, "the sampler");
+  const restarted = events.filter((event) => event.type === "node.started").filter(({ start }) => start > 1);
+  assert.deepEqual(
+    restarted.map(({ node }) => node),
+    ["validator-2"],
+  );
+  const forgetting = snapshots.map((one) => ({
+    ...one,
+    answers: one.answers.map((answer) =>
+      one.node === "validator-2" && answer.route === "GET /cryptarchia/info"
+        ? { ...answer, body: { ...(answer.body as object), mode: "Lost" } }
+        : answer,
+    ),
+  }));
+  const [healthy, changed] = [snapshots, forgetting].map((all) => factsOf({ snapshots: all, known }, "/info"));
+  const subject = "relation GET /cryptarchia/info mode across nodes";
+  assert.deepEqual([healthy?.get(subject), changed?.get(subject)], ["is the same", "differs"]);
 });
