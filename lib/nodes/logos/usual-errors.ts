@@ -12,6 +12,11 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
   { name: "missing parent", pattern: /^(?:Failed to process|Error processing) block: ParentMissing\b/ },
   { name: "repeated block", pattern: /^(?:Failed to process|Error processing) block: AlreadyApplied\b/ },
   {
+    name: "repeated block",
+    pattern:
+      /^Failed to enqueue block for orphan processing e=orphan block is already (?:in the queue|being downloaded)/,
+  },
+  {
     name: "unavailable block",
     pattern:
       /^Failed to create a block stream: requested target block is unavailable|^Error while starting download: .*Block not found/,
@@ -22,7 +27,7 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
       `^(?:Sending response failed|Failed to send blocks to peer|failed to send a (?:tip|block download) request|Error while starting download|Error while fetching blocks|Error while processing (?:incoming|tip|block download) request)\\b.*${BROKEN}`,
     ),
   },
-  { name: "broken stream", pattern: /^Failed to receive message from inbound stream .*ConnectionLost/ },
+  { name: "broken stream", pattern: /^Failed to receive message(?: from inbound stream|\. Error) .*ConnectionLost/ },
   { name: "repeated message", pattern: /^Failed to (?:forward|publish) message to blend network: DuplicateMessage$/ },
   // The edge service ends like this on purpose. `chain-rules` checks that the core service takes over.
   {
