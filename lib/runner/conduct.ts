@@ -48,7 +48,7 @@ export async function conduct(run: Run): Promise<Conducted> {
   const network = await boot(run);
   await fitToProofs(run, network);
   const window = openWindow(run, network, plan.durationMs, await probedWorkloads(run, network));
-  const early = watchForCertainFailure(run, network);
+  const early = watchForCertainFailure(run, network, window);
   await drive(run, network, window, early);
   await pauseAfterFailure(run, network);
   if (hasLoad(plan) || !hasSteps(plan)) await heal(run, network, early);

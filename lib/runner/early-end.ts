@@ -1,14 +1,21 @@
 import { knownFaultsFor } from "../expectations/judging/known-faults.ts";
+import { nameViolation } from "../expectations/titles.ts";
+import type { EventSink, RunEvent } from "../model/events/events.ts";
 import { Excuses } from "../model/evidence/judgement/excuses.ts";
+import type { Evidence } from "../model/expectation.ts";
+import type { Finding } from "../model/verdict.ts";
 import { pollUnitMs } from "../plan/clock.ts";
 import { knownExpectations } from "../plan/pieces.ts";
 import type { Network, Run, SoughtFailure } from "./run.ts";
 import { evidenceSoFar } from "./stages/watch-suspects.ts";
+import type { Window } from "./window.ts";
 
 const LOOK_MS = 1_000;
 /** The run goes on for this long after an alarm, so that the evidence also has what follows from the failure. */
 const GRACE_MS = 15_000;
 const GRACE_SLOTS = 5;
+/** A run looks at its logs again once it has grown by this part. */
+const LOOKS_AT_LOGS = 4;
 
 /** Ends the waits of a run whose failure is certain. */
 export interface EarlyEnd {
@@ -19,7 +26,7 @@ export interface EarlyEnd {
 }
 
 /** Watches the events for the expectations' alarms, and judges an expectation whose alarm went off. */
-export function watchForCertainFailure(run: Run, network: Network): EarlyEnd {
+export function watchForCertainFailure(run: Run, network: Network, window: Window): EarlyEnd {
   const certain = new AbortController();
   const stopped = new AbortController();
   run.teardown.background("the watch for a certain failure", async (over) => {
@@ -27,7 +34,7 @@ export function watchForCertainFailure(run: Run, network: Network): EarlyEnd {
     const found = new AbortController();
     const signal = AbortSignal.any([ended, found.signal]);
     try {
-      const sought = run.endsAt ? [soughtFailure(run, network, run.endsAt, signal)] : [];
+      const sought = run.endsAt ? [soughtFailure(run, network, window, run.endsAt, signal)] : [];
       const expectation = await Promise.race([certainFailure(run, network, signal), ...sought]).finally(() =>
         found.abort(),
       );
@@ -70,15 +77,23 @@ async function certainFailure(run: Run, network: Network, signal: AbortSignal): 
 /**
  * Resolves with the expectation's name once two polls in a row have seen the failure. A single poll may be premature.
  */
-async function soughtFailure(run: Run, network: Network, sought: SoughtFailure, signal: AbortSignal): Promise<string> {
+async function soughtFailure(
+  run: Run,
+  network: Network,
+  window: Window,
+  sought: SoughtFailure,
+  signal: AbortSignal,
+): Promise<string> {
   const { clock, plan, registry } = run;
   const watched = knownExpectations(plan, registry).find(({ piece }) => piece.name === sought.expectation);
+  const hasItsWay = (violation: Finding) => sought.way === undefined || nameViolation(violation)?.way === sought.way;
   const isShown = ({ kind, options }: NonNullable<typeof watched>) => {
-    const evidence = evidenceSoFar(run, network);
+    const soFar = evidenceSoFar(run, network);
+    const evidence = kind.observing?.readLogs ? withLogs(soFar, window, sought.expectation, signal) : soFar;
     const judgement = kind.judge({ ...evidence, knownFaults: knownFaultsFor(evidence, kind.kind) }, options);
     const { outcome } = new Excuses(evidence.events).weigh(judgement, kind.dependsOnPace);
     // A rule that waits for something is kept again once that comes, so the whole run might pass.
-    const lasting = judgement.violations?.filter(({ lateSinceMs }) => lateSinceMs === undefined);
+    const lasting = judgement.violations?.filter((one) => one.lateSinceMs === undefined && hasItsWay(one));
     const certain = lasting && kind.results?.hasKnownFaults ? { ...judgement, violations: lasting } : judgement;
     return outcome === "failed" && kind.results?.kindsOfFinding?.(certain, evidence).includes(sought.finding) === true;
   };
@@ -86,10 +101,26 @@ async function soughtFailure(run: Run, network: Network, sought: SoughtFailure, 
   const isFinal = ({ kind }: NonNullable<typeof watched>) =>
     (kind.results?.hasKnownFaults === true || kind.traits?.includes("limitsLag") === true) && !kind.dependsOnPace;
   for (let looks = 0; looks < 2; ) {
-    await clock.sleep(GRACE_SLOTS * plan.consensus.slotMs, signal);
+    // Each look reads all logs again, so the looks get rarer as those grow.
+    const readingMs = watched?.kind.observing?.readLogs && looks === 0 ? clock.now() / LOOKS_AT_LOGS : 0;
+    await clock.sleep(Math.max(readingMs, GRACE_SLOTS * plan.consensus.slotMs), signal);
     looks = watched && isFinal(watched) && isShown(watched) ? looks + 1 : 0;
   }
   return sought.expectation;
+}
+
+/** Adds what an expectation reads from the logs so far. The run records that only once, at its end. */
+function withLogs(evidence: Evidence, window: Window, name: string, signal: AbortSignal): Evidence {
+  const all = [...evidence.events];
+  const events: EventSink = {
+    emit(type, data) {
+      const { seq = 0, t = 0 } = all.at(-1) ?? {};
+      all.push({ v: 1, seq: seq + 1, t, type, ...data } as RunEvent);
+    },
+  };
+  const planned = window.expectations.find(({ expectation }) => expectation.name === name);
+  planned?.readLogs?.(Object.assign(window.context(name, signal), { events }));
+  return { ...evidence, events: all };
 }
 
 /** Runs work with a signal that also aborts at an early end, which is no error. */

@@ -209,4 +209,6 @@ export type LastLook = (node: RunningNode, stop: StopKind, signal: AbortSignal) 
 export interface SoughtFailure {
   readonly expectation: string;
   readonly finding: string;
+  /** Set if the rule can be broken in several ways, of which only this one counts. */
+  readonly way?: string | undefined;
 }

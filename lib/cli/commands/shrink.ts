@@ -122,11 +122,12 @@ export const shrinkCommand: CommandDetail = {
 /** @throws CodedError NR-SEARCH-RUN, NR-CLI-VALUE */
 function chosenFailure({ lock: { plan }, report, events }: RecordedRun, wanted: string | undefined): Failure {
   const failures = failuresOf(report, { plan, events });
-  const chosen = failures.find(({ expectation }) => wanted === undefined || expectation === wanted);
+  const chosen = failures.find((one) => wanted === undefined || [one.expectation, identityOf(one)].includes(wanted));
   if (chosen) return chosen;
   if (failures.length > 0) {
-    const failed = new Set(failures.map(({ expectation }) => expectation));
-    throw invalidFlag("--expectation", wanted, `These have failed: ${[...failed].join(", ")}.`);
+    const byName = [...Map.groupBy(failures, ({ expectation }) => expectation)];
+    const failed = byName.flatMap(([name, all]) => (all.length > 1 ? all.map(identityOf) : name));
+    throw invalidFlag("--expectation", wanted, `These have failed: ${failed.join(", ")}.`);
   }
   throw new CodedError(
     "NR-SEARCH-RUN",

@@ -187,7 +187,7 @@ async function runJob(
     observer,
     wantsCounts: (program) => countsLines && !(isCompared && program === OLD_NAME),
     snapshotTo: job.type === "draw" ? job.snapshotTo : undefined,
-    endsAt: job.type === "document" ? job.endsAt : undefined,
+    endsAt: job.type === "draw" ? undefined : job.endsAt,
     page: job.type === "file",
     scenarioDigest: loaded?.digest ?? null,
     ...(loaded && { scenario: loaded.scenario, sources: sourcesOf(loaded, world.env) }),

@@ -62,10 +62,11 @@ export class Findings {
 
   /** Returns one failure for each bug of a trial that isn't known. */
   mainFailures(trial: Trial): readonly Failure[] {
-    return this.#bundlesOf(trial).map(({ lead }) => lead);
+    return this.bundlesOf(trial).map(({ lead }) => lead);
   }
 
-  #bundlesOf({ failures }: Trial): readonly Bundle[] {
+  /** Groups the failures of a trial by bug, without the known bugs. */
+  bundlesOf({ failures }: Trial): readonly Bundle[] {
     const isOld = (failure: Failure) => withFormerName(failure).some((one) => this.#foundBefore.has(bugOf(one)));
     // An earlier finding covers only the symptoms on its page, and never becomes a symptom of another finding.
     const belongs = (failure: Failure, lead: Failure) => {
@@ -113,7 +114,7 @@ export class Findings {
   }
 
   add(trial: Trial, number: number): void {
-    const bundles = this.#bundlesOf(trial);
+    const bundles = this.bundlesOf(trial);
     for (const bundle of bundles) this.#add(bundle, trial, { number });
     // The pages of findings that one run has opened link to each other, so all must exist first.
     if (bundles.length > 1 && this.#openedBy.has(trial)) this.#writePages(bundles.map(({ lead }) => bugOf(lead)));
@@ -141,7 +142,7 @@ export class Findings {
     }
     for (const isOwn of [true, false]) {
       for (const { path, trial, bugs } of runs) {
-        const bundles = this.#bundlesOf(trial).filter(({ lead }) => bugs.includes(bugOf(lead)) === isOwn);
+        const bundles = this.bundlesOf(trial).filter(({ lead }) => bugs.includes(bugOf(lead)) === isOwn);
         for (const bundle of bundles) this.#add(bundle, trial, { path, isOwn });
       }
     }

@@ -16,6 +16,7 @@ import {
 } from "../triage/follow-ups.ts";
 import { isHarm, type Lead, showHarm } from "../triage/lead.ts";
 import { leadNamed, nameOf } from "../triage/observations.ts";
+import { troubleAmong } from "../triage/symptoms.ts";
 import { hasEndedEarly, type StoppingRule, type Trial, tallyOf } from "../trial.ts";
 import type { Means } from "./context.ts";
 import type { Findings } from "./findings.ts";
@@ -23,9 +24,9 @@ import type { Findings } from "./findings.ts";
 /** Ends an inquiry whose next run the queue has refused. */
 class OutOfRuns extends Error {}
 
-/** Returns the bug that may have caused the leads of a run. A broken rule counts only if it ended the run early. */
+/** Returns the bug that may have caused the leads of a run. */
 export function causeOf(trial: Trial, findings: Findings): string | undefined {
-  const cause = findings.mainFailures(trial).find(({ trace }) => hasEndedEarly(trial) || trace?.role !== "proof");
+  const cause = troubleAmong(findings.bundlesOf(trial), hasEndedEarly(trial));
   return cause && bugOf(cause);
 }
 
@@ -120,7 +121,8 @@ export class Inquirer {
     const keeps = (trial: Trial) => findings.isNew(trial) || (!isUrgent && this.#hasNewLeads(trial));
     const until: StoppingRule = (tally) => (isWanted() ? rule(tally) : 0);
     const purpose = isUrgent ? "confirm" : "lead";
-    const results = await resultsOf(this.#queue, { purpose, scenario, symptom, until, keeps });
+    const owner = isUrgent ? undefined : `trial ${scenario.trial}`;
+    const results = await resultsOf(this.#queue, { purpose, scenario, symptom, until, owner, keeps });
     return { results, isDone: rule(tallyOf(results, symptom)) === 0 };
   }
 

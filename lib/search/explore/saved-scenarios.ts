@@ -131,6 +131,8 @@ function findingOf(path: string, { failures }: Trial, { saved, memory, session }
   const same =
     failures.find((failure) => withFormerName(failure).some((one) => bugOf(one) === stored?.bug)) ??
     failures.find((failure) => failure.trace?.variant !== undefined && formerNames.includes(identityOf(failure))) ??
+    // Earlier versions named a symptom after its check if they found no node at fault.
+    failures.find((failure) => failure.trace?.role === "symptom" && identityOf(failure) === stored?.bug) ??
     failures.find((failure) => stored && hasMoved(stored, session.hide(failure)));
   if (!memory || !stored || !same || bugOf(same) === stored.bug) return stored;
   session.note(`the bug of ${session.shown(path)}, ${stored.bug}, is now called ${bugOf(same)}`);

@@ -1,4 +1,5 @@
 /** Shrinks a failing scenario into its file, and measures how often the result fails. */
+import { growth } from "../../expectations/growth.ts";
 import { keepUp, NODE_BEHIND } from "../../expectations/keep-up.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
@@ -59,6 +60,7 @@ export async function shrinkInto(
 ): Promise<{ readonly shrunk: Shrunk; readonly withRealTime: Promise<Shrunk> | undefined }> {
   const shrinking = new Shrinking(file, document, means, onWritten);
   const { end, rateBefore } = await shrinking.shrink();
+  if (end === "budget") await shrinking.giveUpLuckyForm();
   const repeat = () => file.clock === "fast" && repeatInRealTime(file, means);
   const [smallest, ofSmallest] = [file.written?.document, repeat()];
   // The rate of an edited file says nothing about the scenario on the page.
@@ -69,10 +71,11 @@ export async function shrinkInto(
   const rateOverSeeds = result.rate.failed > 0 ? await shrinking.measureSeeds() : UNMEASURED;
   const sizes = { from: sizeOf(document), to: sizeOf(shrinking.best) };
   const shrunk = { end, ...sizes, rateBefore, ...result, rateOverSeeds, undecided: shrinking.undecided };
-  return {
-    shrunk,
-    withRealTime: inRealTime ? inRealTime.then((outcome) => ({ ...shrunk, inRealTime: outcome })) : undefined,
-  };
+  const withOutcome = (outcome: RealTimeOutcome): Shrunk => ({
+    ...shrunk,
+    inRealTime: outcome === "not shown" && result.rate.failed < result.rate.runs ? "missed" : outcome,
+  });
+  return { shrunk, withRealTime: inRealTime ? inRealTime.then(withOutcome) : undefined };
 }
 
 class Shrinking {
@@ -82,6 +85,7 @@ class Shrinking {
   readonly #means: ShrinkMeans;
   readonly #onWritten: (() => void) | undefined;
   readonly #isExact: boolean;
+  readonly #endsAt: SoughtFailure | undefined;
   readonly #shrinker: Shrinker;
   readonly #edited = new AbortController();
   readonly #signal: AbortSignal;
@@ -94,8 +98,8 @@ class Shrinking {
     this.#onWritten = onWritten;
     this.#isExact = setting.isSimulated(setting.planner.resolve(document).plan);
     this.#signal = AbortSignal.any([queue.signalOf("shrink"), this.#edited.signal]);
-    const endsAt = this.#isExact ? undefined : earlyEndFor(file.failure);
-    const candidate = (one: WrittenDocument) => scenarioOf({ type: "document", document: one, endsAt });
+    this.#endsAt = this.#isExact ? undefined : earlyEndFor(file.failure);
+    const candidate = (one: WrittenDocument) => scenarioOf({ type: "document", document: one, endsAt: this.#endsAt });
     this.#shrinker = new Shrinker(document, {
       failure: file.failure,
       planner: setting.planner,
@@ -114,10 +118,23 @@ class Shrinking {
     this.#doing("repeating the failure");
     const rateBefore = await this.#shrinker.reproduce();
     this.#doing(`shrinking ${this.#file.failure.expectation}`);
-    if (rateBefore.failed > 0) await this.#shrinker.shrink();
-    if (!this.#signal.aborted) return { end: rateBefore.failed > 0 ? "smallest" : "lost", rateBefore };
+    const end = rateBefore.failed > 0 ? await this.#shrinker.shrink(() => this.#measureBest()) : undefined;
     if (this.#edited.signal.aborted) return { end: "edited", rateBefore };
+    if (end === "smallest" || !this.#signal.aborted) return { end: end ? "smallest" : "lost", rateBefore };
     return { end: this.#means.session.interrupted.aborted ? "interrupted" : "budget", rateBefore };
+  }
+
+  /** The file will probably stay as it is, so its rate can use these runs. */
+  async #measureBest(): Promise<Rate> {
+    return this.#file.isEdited ? UNMEASURED : (await this.#measureFile(({ failed, runs }) => failed < runs)).rate;
+  }
+
+  /** If the budget has ended just after a lucky run, the file goes back to a form that does show the failure. */
+  async giveUpLuckyForm(): Promise<void> {
+    const { proven } = this.#shrinker;
+    if (!proven || this.#file.isEdited) return;
+    const { rate } = await this.#measureFile(({ failed, runs }) => failed > 0 || runs >= TELLING_RUNS);
+    if (rate.failed === 0 && rate.runs >= TELLING_RUNS) this.#write(proven, proven);
   }
 
   /** Measures the written file. If that seldom fails, it tries a longer form, and keeps the one that fails more often. */
@@ -155,7 +172,9 @@ class Shrinking {
     const file = this.#file;
     const scenario = this.#writtenFile("own seed", () => 1);
     const keeps = (trial: Trial) => shows(trial, file.failure) && !this.#failedRunOf(scenario);
-    const until: Measurement["until"] = (tally) => (isEnough(tally) ? 0 : forRate(this.#isExact)(tally));
+    // The first run goes alone, because the others can end early once it has failed.
+    const until: Measurement["until"] = (tally) =>
+      isEnough(tally) ? 0 : tally.tries === 0 && this.#endsAt ? 1 : forRate(this.#isExact)(tally);
     const rate = rateOf(await this.#measure({ purpose: "rate", scenario, until, keeps }));
     const failed = this.#failedRunOf(scenario);
     if (failed) this.#describe(failed);
@@ -164,17 +183,21 @@ class Shrinking {
     return { rate, shownBy: failed && folder ? { finding, summary, trace, folder } : null };
   }
 
-  #writtenFile(seeds: string, roundOf: (round: number) => number): Scenario {
+  #writtenFile(seeds: "own seed" | "other seeds", roundOf: (round: number) => number): Scenario {
     const { shown, written } = this.#file;
+    const idWith = (which: typeof seeds) => idOf([shown, written?.source ?? "", which]);
+    // The page needs one whole run, with all that follows from the failure.
+    const endsAt = () => (this.#failedRunOf({ id: idWith("own seed") }) ? this.#endsAt : undefined);
     return {
-      id: idOf([shown, written?.source ?? "", seeds]),
-      jobFor: (_, round) => ({ type: "file", file: shown, round: roundOf(round) }),
+      id: idWith(seeds),
+      jobFor: (_, round) => ({ type: "file", file: shown, round: roundOf(round), endsAt: endsAt() }),
     };
   }
 
   async #measure(measurement: Omit<Measurement, "symptom">) {
     const { queue } = this.#means;
-    const tally = await measure(queue, { ...measurement, symptom: symptomOf(this.#file.failure) });
+    const { failure, path } = this.#file;
+    const tally = await measure(queue, { ...measurement, symptom: symptomOf(failure), owner: path });
     for (const trial of queue.table.resultsOf(measurement.scenario, "new")) {
       this.#file.experiments.add(trial);
       if (!isDecided(trial)) this.undecided = trial.why;
@@ -183,7 +206,7 @@ class Shrinking {
   }
 
   /** Prefers a run whose folder was kept. */
-  #failedRunOf(scenario: Scenario): Trial | undefined {
+  #failedRunOf(scenario: Pick<Scenario, "id">): Trial | undefined {
     const failed = this.#means.queue.table.resultsOf(scenario, "new").filter((one) => shows(one, this.#file.failure));
     return failed.find(({ run }) => run?.folder) ?? failed[0];
   }
@@ -211,12 +234,15 @@ class Shrinking {
   }
 }
 
-/** Returns the failure at which a candidate's run may end. The written file runs to its end in any case. */
+/** Returns the failure at which a run may end. */
 function earlyEndFor({ expectation, finding, trace }: Failure): SoughtFailure | undefined {
-  // A symptom, such as a late transaction, may still pass.
-  const isCertain = trace?.role !== "symptom" || (expectation === keepUp.kind && finding === NODE_BEHIND);
-  // A run can't tell the variants of a failure apart, so it might end at another one.
-  return trace && isCertain && trace.variant === undefined ? { expectation, finding } : undefined;
+  // A symptom, such as a late transaction, may still pass, and growth may level off.
+  const isCertain =
+    (trace?.role !== "symptom" && expectation !== growth.kind) ||
+    (expectation === keepUp.kind && finding === NODE_BEHIND);
+  // A run can't tell the answers of a node apart, so it might end at another one.
+  const isDistinct = trace?.variant === undefined || trace.way !== undefined;
+  return trace && isCertain && isDistinct ? { expectation, finding, way: trace.way } : undefined;
 }
 
 /** Repeats a finding of the fast clock in real time, to show that the clock didn't cause it. */

@@ -74,12 +74,28 @@ interface Waiter {
   readonly signal: AbortSignal;
   /** A short run goes before the others of its purpose. */
   readonly isShort: boolean;
+  /** Of the others, the one whose owner has had the least time goes first. */
+  readonly owner: string;
   /** Is asked again whenever a run starts or ends. */
   readonly wants: () => "now" | "later" | "no";
   resolve(turn: Turn | null): void;
 }
 
-type TurnOptions = { readonly [Name in "signal" | "wants" | "isShort"]?: Waiter[Name] | undefined };
+interface OpenTurn extends Pick<Waiter, "purpose" | "owner"> {
+  /** The search's time at its start. */
+  readonly since: number;
+  request?: Request;
+}
+
+/** What the runs of one purpose have used. */
+interface Account {
+  runs: number;
+  seconds: number;
+  maxRuns: number;
+  readonly secondsByOwner: Map<string, number>;
+}
+
+type TurnOptions = { readonly [Name in "signal" | "wants" | "isShort" | "owner"]?: Waiter[Name] | undefined };
 
 const ENDED: Trial = { verdict: "interrupted", why: "the search has ended", failures: [] };
 
@@ -92,8 +108,8 @@ export class Queue {
   readonly #options: QueueOptions;
   readonly #begunAt: number;
   readonly #ends = new Map<Purpose, { readonly closed: AbortController; readonly signal: AbortSignal }>();
-  readonly #accounts = new Map<Purpose, { runs: number; seconds: number; maxRuns: number }>();
-  readonly #turns = new Set<{ readonly purpose: Purpose; readonly since: number; request?: Request }>();
+  readonly #accounts = new Map<Purpose, Account>();
+  readonly #turns = new Set<OpenTurn>();
   readonly #tasks = new Set<Promise<void>>();
   readonly #changes = new Changes();
   #waiters: Waiter[] = [];
@@ -156,13 +172,13 @@ export class Queue {
   /** Waits for room for a run. It resolves with null if there will be none, or if it isn't wanted any more. */
   turn(
     purpose: Purpose,
-    { signal: cancel, wants = () => "now", isShort = false }: TurnOptions = {},
+    { signal: cancel, wants = () => "now", isShort = false, owner = "" }: TurnOptions = {},
   ): Promise<Turn | null> {
     const signal = cancel ? AbortSignal.any([cancel, this.signalOf(purpose)]) : this.signalOf(purpose);
     const { promise, resolve } = Promise.withResolvers<Turn | null>();
     const schedule = () => this.#schedule();
     cancel?.addEventListener("abort", schedule);
-    this.#waiters.push({ purpose, signal, wants, isShort, resolve });
+    this.#waiters.push({ purpose, signal, wants, isShort, owner, resolve });
     this.#schedule();
     return promise.finally(() => cancel?.removeEventListener("abort", schedule));
   }
@@ -245,7 +261,16 @@ export class Queue {
     if (isLate && FINISHING.some((purpose) => byPurpose.has(purpose))) byPurpose.delete("trial");
     const [purpose] = [...byPurpose.keys()].sort((a, b) => this.#usedShare(a) - this.#usedShare(b));
     const waiting = (purpose && byPurpose.get(purpose)) ?? [];
-    return waiting.find(({ isShort }) => isShort) ?? waiting[0];
+    return waiting.find(({ isShort }) => isShort) ?? waiting.sort((a, b) => this.#timeOf(a) - this.#timeOf(b))[0];
+  }
+
+  /** Returns the time that a waiter's owner has had for this purpose. */
+  #timeOf({ purpose, owner }: Waiter): number {
+    const { seconds: now } = this.#options.session;
+    const running = this.#turnsOf(purpose).filter((turn) => turn.owner === owner);
+    const ended = this.#accountOf(purpose).secondsByOwner.get(owner) ?? 0;
+    // A run that has only just begun must count too.
+    return running.reduce((sum, { since }) => sum + 1 + now - since, ended);
   }
 
   /** Returns the time of a purpose for each of its shares. The runs in progress and the next one count as usual ones. */
@@ -265,20 +290,23 @@ export class Queue {
     return [...this.#turns].filter((turn) => turn.purpose === purpose);
   }
 
-  #accountOf(purpose: Purpose) {
-    return getOrMake(this.#accounts, purpose, () => ({ runs: 0, seconds: 0, maxRuns: Infinity }));
+  #accountOf(purpose: Purpose): Account {
+    const empty = () => ({ runs: 0, seconds: 0, maxRuns: Infinity, secondsByOwner: new Map<string, number>() });
+    return getOrMake(this.#accounts, purpose, empty);
   }
 
-  #open({ purpose, signal }: Waiter, room: Disposable | null | undefined): Turn {
+  #open({ purpose, owner, signal }: Waiter, room: Disposable | null | undefined): Turn {
     const { session } = this.#options;
-    const turn: { purpose: Purpose; since: number; request?: Request } = { purpose, since: session.seconds };
+    const turn: OpenTurn = { purpose, owner, since: session.seconds };
     this.#turns.add(turn);
     const run = async (request: Request) => {
       const { job, side, keeps, onRefusal } = request;
       turn.request = request;
       const ran = await session.workers.run(job, signal, keeps).catch(onRefusal);
       const seconds = Math.round(10 * (session.seconds - turn.since)) / 10;
-      this.#accountOf(purpose).seconds += seconds;
+      const account = this.#accountOf(purpose);
+      account.seconds += seconds;
+      account.secondsByOwner.set(owner, seconds + (account.secondsByOwner.get(owner) ?? 0));
       if (ran.verdict === "interrupted") return ran;
       const scenario = typeof request.scenario === "function" ? request.scenario(ran) : request.scenario;
       const trial = scenario.renamed?.(ran) ?? ran;

@@ -18,9 +18,11 @@ export function without(action: Action, ...fields: readonly string[]): Action {
 }
 
 /** Returns an action in its plainest form. It keeps its time. */
-export function plainest({ workload, action }: Listed): Listed {
-  return { workload, action: without(action, "node", ...(searched({ kind: workload }).list?.details ?? [])) };
+export function plainest(one: Listed): Listed {
+  return { ...one, action: without(one.action, "node", ...detailsOf(one)) };
 }
+
+const detailsOf = ({ workload }: Listed) => searched({ kind: workload }).list?.details ?? [];
 
 /**
  * Returns the action that the violation names, if the document still has it. If the violation also names the operation
@@ -72,6 +74,7 @@ export function* simplerActions(document: WrittenDocument, { plan }: ResolvedPla
     yield ["ordinary", each((one) => searched({ kind: one.workload }).list?.ordinary ?? one.action)];
   yield ["plainest, in turn", each((one) => without(plainest(one).action, "atMs"))];
   yield ["plainest", each((one) => plainest(one).action)];
+  yield ["plainest, on its node", each((one) => without(one.action, ...detailsOf(one)))];
   yield ["in turn", each(({ action }) => without(action, "atMs"))];
   // Omit the first node and wallet 0, because they are the defaults.
   const first = roster(document.topology)[0]?.name;
@@ -87,6 +90,7 @@ export function* simplerActions(document: WrittenDocument, { plan }: ResolvedPla
       atMs === undefined || atMs % step === 0 ? [] : { atMs: step * Math.max(1, Math.round(atMs / step)) },
     );
     const changes = [
+      ["details", without(action, ...details)] as const,
       ...["atMs", "node", ...details]
         .filter((field) => field in action)
         .map((field) => [field, without(action, field)] as const),

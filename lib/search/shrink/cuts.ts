@@ -57,6 +57,14 @@ export const CUTS: readonly Cut[] = [
   afterFinality,
 ];
 
+/** A run on real nodes costs as much as it is long, so there the cuts of time come first. */
+export const CHEAPEST_FIRST: readonly Cut[] = [
+  ...new Set([quicker, fewerExpectations, tellingActions, lessWaiting, ...CUTS]),
+];
+
+/** The cuts that remove whole parts. The others may only make a failure rarer. */
+export const CUTS_OF_PARTS: readonly Cut[] = [lessTraffic, fewerFaults, fewerActions, fewerNodes];
+
 /** The cuts that gain enough to be tried with many seeds. */
 export const BOLD_CUTS: readonly Cut[] = [fewerFaults, lessTraffic, lessWaiting];
 
@@ -89,10 +97,12 @@ function* earlierEnd(document: WrittenDocument, resolved: ResolvedPlan): Generat
       plan,
     );
   const leastMs = drives.reduce((most, ms) => Math.max(most, ms), driveOf(faults));
-  const ends = [plan.durationMs / 2, leastMs, (3 * plan.durationMs) / 4];
-  for (const durationMs of ends.map((ms) => step * Math.ceil(ms / step)).filter((ms) => ms < plan.durationMs)) {
+  const ends = { half: plan.durationMs / 2, least: leastMs, "three quarters": (3 * plan.durationMs) / 4 };
+  for (const [end, ms] of Object.entries(ends)) {
+    const durationMs = step * Math.ceil(ms / step);
+    if (durationMs >= plan.durationMs) continue;
     const kept = faults.filter((fault) => driveOf([fault]) <= durationMs);
-    const change = kept.length < faults.length ? `keep ${kept.length} faults` : `end at ${durationMs}`;
+    const change = kept.length < faults.length ? `keep ${kept.length} faults` : `end at ${end}`;
     const fitting = actions.filter((_, i) => (drives[i] ?? 0) <= durationMs);
     yield [change, withActions(withFaults({ ...document, durationMs }, kept), fitting)];
   }
@@ -101,6 +111,45 @@ function* earlierEnd(document: WrittenDocument, resolved: ResolvedPlan): Generat
 export function* lessTraffic(document: WrittenDocument): Generator<Candidate> {
   for (const { name } of document.workloads.filter((one) => !one.custom && !isChaos(one))) {
     yield [name, withoutWorkload(document, name)];
+  }
+}
+
+/** Returns the names of a scenario's workloads and kinds of fault, as `fewerKinds` names their removal. */
+export function kindsIn(document: WrittenDocument): readonly string[] {
+  const traffic = document.workloads.filter((one) => !isChaos(one)).map(({ name }) => `workload ${name}`);
+  return [...traffic, ...faultsOf(document).map(({ kind }) => `fault ${kind}`)];
+}
+
+/** Removes a whole workload, or all faults of one kind. */
+export const fewerKinds: Cut = function* (document) {
+  for (const [name, smaller] of lessTraffic(document)) yield [`workload ${name}`, smaller];
+  const faults = faultsOf(document);
+  for (const gone of new Set(faults.map(({ kind }) => kind))) {
+    const kept = faults.filter(({ kind }) => kind !== gone);
+    yield [`fault ${gone}`, withFaults(document, kept)];
+  }
+};
+
+/** Lets everything happen in a fraction of the time. One run can then do what takes the other cuts a dozen. */
+function* quicker(document: WrittenDocument, resolved: ResolvedPlan): Generator<Candidate> {
+  const { plan } = resolved;
+  if (hasSteps(plan) || faultsOf(document).length === 0) return;
+  for (const factor of [4, 2]) {
+    const shorter = (ms: number) => Math.min(ms, unitOf(plan) * Math.ceil(ms / factor / unitOf(plan)));
+    const faults = faultsOf(document).map((fault) => ({
+      ...fault,
+      atMs: shorter(fault.atMs),
+      ...("forMs" in fault && { forMs: Math.max(plan.consensus.slotMs, shorter(fault.forMs)) }),
+    }));
+    const actions = actionsOf(document).map(({ workload, action }) => ({
+      workload,
+      action: { ...action, ...(action.atMs !== undefined && { atMs: shorter(action.atMs) }) },
+    }));
+    const latest = faults.map((fault) => atLatest(fault, resolved));
+    const durationMs = Math.max(shorter(plan.durationMs), driveFor(latest, plan), ...drivesFor(actions, resolved));
+    // A small gain isn't worth the run.
+    if (4 * durationMs <= 3 * plan.durationMs)
+      yield [`${factor} times as quick`, withActions(withFaults({ ...document, durationMs }, faults), actions)];
   }
 }
 

@@ -1,10 +1,11 @@
+import { must } from "../../core/errors.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import type { Planner } from "../generate/planner.ts";
 import type { Failure } from "../triage/failure.ts";
 import { leastRate, type Rate, runsToRuleOut, type StoppingRule, type Tally } from "../trial.ts";
 import type { Candidate, Cut } from "./candidate.ts";
-import { BOLD_CUTS, CUTS } from "./cuts.ts";
+import { BOLD_CUTS, CHEAPEST_FIRST, CUTS, CUTS_OF_PARTS, fewerKinds, kindsIn } from "./cuts.ts";
 import { type Accept, accepting, guesses } from "./guesses.ts";
 import { repeated } from "./repeated.ts";
 
@@ -36,8 +37,26 @@ const REPEATED_RATE = 0.95;
 const BLOCKS_AROUND_DRIVE = 15;
 
 /** Most cuts have fewer candidates than there are workers. Together they keep all busy. */
-const ALL_CUTS: Cut = (...now) =>
-  CUTS.flatMap((cut, i) => [...cut(...now)].map(([change, document]): Candidate => [`${i} ${change}`, document]));
+const ALL_CUTS: Cut = (...now) => [
+  ...fewerKinds(...now),
+  ...CHEAPEST_FIRST.flatMap((cut, i) => [...cut(...now)].map(([change, one]): Candidate => [`${i} ${change}`, one])),
+];
+
+/** A candidate is accepted after this many failures, unless it first passes `passes` times in a row. */
+interface Proof {
+  readonly failures: 1 | 2;
+  readonly passes: number;
+}
+const ONE_RUN: Proof = { failures: 1, passes: 1 };
+/** One lucky run could lead to a scenario that hardly ever fails. */
+const TWO_IN_A_ROW: Proof = { failures: 2, passes: 1 };
+const ANOTHER_FAILURE: Proof = { failures: 2, passes: 2 };
+
+/** A change that a single failure has justified. If it is undone, it counts among those that are ruled out. */
+interface Step {
+  readonly from: WrittenDocument;
+  readonly rejected: Set<string>;
+}
 
 /** Wants enough runs for a rate. A seed repeats a simulation exactly, so one run is enough there. */
 export function forRate(isExact: boolean): StoppingRule {
@@ -50,6 +69,10 @@ export function forRate(isExact: boolean): StoppingRule {
 
 export function rateOf({ failed, runs }: Rate): Rate {
   return { failed, runs };
+}
+
+function alwaysFails({ failed, runs }: Rate): boolean {
+  return failed > 0 && failed === runs;
 }
 
 /** Returns a careful estimate of a failure's probability: a few failures in a row don't prove that it always happens. */
@@ -69,6 +92,9 @@ export class Shrinker {
   #isUnproven = true;
   /** The changes that have kept the failure in some run beside the last accepted one. */
   #promising = new Set<string>();
+  /** True if the scenario has failed in each of its repeats before the cuts. */
+  #isSteady = false;
+  readonly #steps: Step[] = [];
 
   /** @throws RefusedPlan */
   constructor(document: WrittenDocument, options: ShrinkOptions) {
@@ -86,23 +112,66 @@ export class Shrinker {
   async reproduce(): Promise<Rate> {
     const { signal, isExact, failure, measure } = this.#options;
     const guessed = isExact ? [] : guesses(this.#best, failure, this.#accept);
-    if (await this.#tryOnce(() => this.#takeFirst(guessed, new Set(), 1))) return { failed: 1, runs: 1 };
-    const rate = rateOf(await measure(this.#best, forRate(isExact), signal));
+    this.#isSteady = await this.#tryOnce(() => this.#takeFirst(guessed, new Set(), TWO_IN_A_ROW));
+    if (this.#isSteady) return { failed: 1, runs: 1 };
+    // The original is the most costly scenario, and needs no rate if its first repeat fails.
+    const until: StoppingRule = (tally) => (tally.tries > tally.failed ? forRate(isExact)(tally) : 1 - tally.tries);
+    const rate = rateOf(await measure(this.#best, until, signal));
     this.#isUnproven = rate.runs === 0;
+    this.#isSteady = alwaysFails(rate);
     if (rate.failed > 0 || !isExact || this.#original.plan.snapshot) return rate;
-    const isFound = await this.#takeFirst(this.#reseeded(["", this.#best], MOST_MEASURED), new Set(), 1);
+    const isFound = await this.#takeFirst(this.#reseeded(["", this.#best], MOST_MEASURED), new Set(), ONE_RUN);
     return isFound ? { failed: 1, runs: 1 } : rate;
   }
 
-  /** Applies all cuts in rounds, until a round changes nothing. */
-  async shrink(): Promise<void> {
+  /**
+   * Applies the cuts until none is left. Outside the simulation, it first gives each change one chance. Most bugs show
+   * in every run, and then that is enough.
+   * @param measureBest measures the smallest scenario so far with fresh runs, until one passes
+   */
+  async shrink(measureBest?: () => Promise<Rate>): Promise<"smallest" | "unfinished"> {
+    const { isExact, signal } = this.#options;
+    for (let rejected: Set<string> | undefined = new Set(); rejected && !isExact; ) {
+      const known = rejected;
+      await this.#tryOnce(() => this.#exhaust(ALL_CUTS, this.#isSteady ? ONE_RUN : TWO_IN_A_ROW, known));
+      const rate = signal.aborted ? undefined : await measureBest?.();
+      if (rate && alwaysFails(rate) && rate.failed >= ENOUGH_FAILURES) return "smallest";
+      rejected = await this.#undoLuckySteps();
+    }
+    await this.#cutInRounds(!isExact && this.#isSteady ? CUTS_OF_PARTS : CUTS);
+    return signal.aborted ? "unfinished" : "smallest";
+  }
+
+  /** Goes back to the smallest form that fails a second time. If that is an earlier one, returns the changes it rules out. */
+  async #undoLuckySteps(): Promise<Set<string> | undefined> {
+    const { signal, onSmaller } = this.#options;
+    let undone: Step | undefined;
+    while (
+      this.#steps.length > 0 &&
+      !(await this.#fails(["", this.#best], ANOTHER_FAILURE, signal)) &&
+      !signal.aborted
+    ) {
+      undone = must(this.#steps.pop(), "the last step");
+      this.#best = undone.from;
+      onSmaller(undone.from);
+    }
+    if (!signal.aborted && !undone) this.#steps.length = 0;
+    return undone?.rejected;
+  }
+
+  /** The last form that has failed twice. Undefined if that is the smallest one. */
+  get proven(): WrittenDocument | undefined {
+    return this.#steps[0]?.from;
+  }
+
+  /** Applies cuts in rounds, until a round changes nothing. */
+  async #cutInRounds(cuts: readonly Cut[]): Promise<void> {
     const { isExact, measure, signal } = this.#options;
-    if (!isExact) await this.#tryOnce(() => this.#exhaust(ALL_CUTS, 1));
     for (let before: WrittenDocument | undefined; before !== this.#best; ) {
       before = this.#best;
       // Most runs go to cuts that lose the failure, and a scenario that is known to fail often needs few of them.
-      const repeats = isExact ? 1 : runsToRuleOut(probabilityOf(await measure(before, forRate(false), signal)));
-      for (const cut of CUTS) await this.#exhaust(cut, repeats);
+      const passes = isExact ? 1 : runsToRuleOut(probabilityOf(await measure(before, forRate(false), signal)));
+      for (const cut of cuts) await this.#exhaust(cut, { failures: 2, passes });
       if (isExact && before === this.#best && !this.#original.plan.snapshot) await this.#cutWithOtherSeeds();
     }
   }
@@ -138,7 +207,7 @@ export class Shrinker {
     }
     const seeds = runsToRuleOut(Math.max(LEAST_RATE, leastRate(rate)), SEEDS_CONFIDENCE);
     for (const cut of BOLD_CUTS) {
-      await this.#exhaust((...now) => [...cut(...now)].flatMap((one) => this.#reseeded(one, seeds)), 1);
+      await this.#exhaust((...now) => [...cut(...now)].flatMap((one) => this.#reseeded(one, seeds)), ONE_RUN);
     }
   }
 
@@ -147,13 +216,12 @@ export class Shrinker {
     return Array.from({ length: seeds }, (_, i) => [`${change} ${i}`, { ...document, seed: `${seed}-${i + 1}` }]);
   }
 
-  async #exhaust(cut: Cut, repeats: number): Promise<void> {
+  async #exhaust(cut: Cut, proof: Proof, rejected = new Set<string>()): Promise<void> {
     const { planner, failure } = this.#options;
-    const rejected = new Set<string>();
     this.#promising.clear();
     for (let isSmaller = true; isSmaller; ) {
       const single = cut(this.#best, planner.resolve(this.#best), failure);
-      isSmaller = await this.#takeFirst(chained(this.#together(cut), single), rejected, repeats);
+      isSmaller = await this.#takeFirst(chained(this.#together(cut), single), rejected, proof);
     }
   }
 
@@ -173,25 +241,29 @@ export class Shrinker {
    * Accepts the first candidate that fails in the same way. Later ones run ahead on free workers, but their results
    * count only in order, so the outcome doesn't depend on the number of workers.
    */
-  async #takeFirst(candidates: Iterable<Candidate>, rejected: Set<string>, repeats: number): Promise<boolean> {
-    const { jobs, onSmaller } = this.#options;
+  async #takeFirst(candidates: Iterable<Candidate>, rejected: Set<string>, proof: Proof): Promise<boolean> {
+    const { isExact, jobs, onSmaller } = this.#options;
     const over = new AbortController();
     const signal = AbortSignal.any([this.#options.signal, over.signal]);
     const waiting = this.#worthTrying(candidates, rejected);
     const start = () => {
       const next = signal.aborted ? undefined : waiting.next().value;
-      return next ? [{ ...next, fails: this.#fails([next.change, next.document], repeats, signal) }] : [];
+      return next ? [{ ...next, fails: this.#fails([next.change, next.document], proof, signal) }] : [];
     };
     const running = Array.from({ length: jobs }, start).flat();
     for (const { change, document, digest, fails } of running) {
       this.#tried.add(digest);
       if (await fails) {
-        over.abort();
-        await Promise.all(running.map((one) => one.fails));
-        this.#promising.delete(change);
+        const isSingle = !isExact && proof.failures === 1;
+        // A single run that is under way soon tells whether its change is promising.
+        if (!isSingle) over.abort();
+        const from = this.#best;
         this.#best = document;
         this.#isUnproven = false;
         onSmaller(document);
+        for (const one of running) if (!(await one.fails) && isSingle) rejected.add(one.change);
+        if (isSingle) this.#steps.push({ from, rejected: new Set([...rejected, change]) });
+        this.#promising.delete(change);
         return true;
       }
       rejected.add(change);
@@ -203,31 +275,36 @@ export class Shrinker {
 
   *#worthTrying(candidates: Iterable<Candidate>, rejected: ReadonlySet<string>) {
     const listed = new Set<string>();
+    const had = kindsIn(this.#best);
+    // Many changes also drop a workload or a kind of fault, which an earlier run may have shown to be needed.
+    const lacksNeeded = (kinds: readonly string[]) =>
+      kinds.every((kind) => had.includes(kind)) && had.some((kind) => rejected.has(kind) && !kinds.includes(kind));
     for (const [change, document] of candidates) {
-      const digest = rejected.has(change) ? undefined : this.#accept(document)?.digest;
+      const isRuledOut = rejected.has(change) || (!this.#options.isExact && lacksNeeded(kindsIn(document)));
+      const digest = isRuledOut ? undefined : this.#accept(document)?.digest;
       if (digest === undefined || this.#tried.has(digest) || listed.has(digest)) continue;
       listed.add(digest);
       yield { change, document, digest };
     }
   }
 
-  /** In real time a candidate must fail twice. One lucky run could lead to a scenario that hardly ever fails. */
-  async #fails([change, document]: Candidate, repeats: number, signal: AbortSignal): Promise<boolean> {
+  async #fails([change, document]: Candidate, { failures, passes }: Proof, signal: AbortSignal): Promise<boolean> {
     const { isExact, measure } = this.#options;
     if (isExact) return (await measure(document, forRate(true), signal)).failed > 0;
-    const first = await measure(document, failsOnceMore({ failed: 0, runs: 0, tries: 0 }, repeats), signal);
+    const first = await measure(document, failsOnceMore({ failed: 0, runs: 0, tries: 0 }, passes), signal);
     if (first.failed !== 1) return first.failed > 1;
     this.#promising.add(change);
-    const second = await measure(document, failsOnceMore(first, repeats), signal);
+    if (failures === 1) return true;
+    const second = await measure(document, failsOnceMore(first, passes), signal);
     // If the original has failed only once too, it needn't stay when there is no time for a second run.
     return second.failed > 1 || (this.#isUnproven && this.#options.signal.aborted && second.runs === first.runs);
   }
 }
 
-/** Wants one run after the other, until one fails or `repeats` have passed. As many may be undecided. */
-function failsOnceMore(before: Tally, repeats: number): StoppingRule {
+/** Wants one run after the other, until one fails or `passes` have passed. As many may be undecided. */
+function failsOnceMore(before: Tally, passes: number): StoppingRule {
   return ({ failed, runs, tries }) =>
-    Number(failed <= before.failed && runs - before.runs < repeats && tries - before.tries < 2 * repeats);
+    Number(failed <= before.failed && runs - before.runs < passes && tries - before.tries < 2 * passes);
 }
 
 function* chained<T>(first: Iterable<T>, second: Iterable<T>): Generator<T> {

@@ -92,6 +92,7 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
         ...((actions || busy.length > 0) && { actions: { ...actions, alike: others, busy } }),
         trace: {
           ...trace,
+          ...(way !== undefined && trace.variant !== undefined && { way }),
           ...(typeof flaw === "string" && { flaw }),
           ...(violation?.fields["endsService"] === true && { endsService: true as const }),
           title: trace.title ?? title,
@@ -191,6 +192,19 @@ function culpritOf(judged: JudgedExpectation, { history }: Pick<Remains, "histor
   return culprits.find(isNodeAtFault);
 }
 
+/** A fault explains why a lag began, but not why it lasts. So the node's own trouble begins when its last fault ends. */
+function leftBehind({ nodes, faults }: History): Pick<Culprit, "cause" | "node" | "firstAt"> | undefined {
+  const lags = nodes.flatMap(({ name: node, lag }) => {
+    if (!lag) return [];
+    const ends = faults.flatMap(({ targets, harm }) =>
+      targets.includes(node) && harm.until <= lag.to ? harm.until : [],
+    );
+    const firstAt = Math.max(lag.from, ...ends);
+    return { cause: "behind" as const, node, firstAt, ms: lag.to - firstAt };
+  });
+  return lags.sort((a, b) => b.ms - a.ms)[0];
+}
+
 const isNodeAtFault = ({ node, cause }: Culprit) => node !== null && !INNOCENT.includes(cause);
 
 function panicTrace(node: string | undefined, atMs: number | undefined, location: string | undefined, message: string) {
@@ -242,7 +256,8 @@ function symptomTrace(
   { history }: Remains,
   warningsOf: (node: string) => Warnings,
 ): Trace {
-  const culprit = culpritOf(judged, { history });
+  const isNodeBehind = hasTrait("limitsLag")(judged) && !violation;
+  const culprit = culpritOf(judged, { history }) ?? (isNodeBehind ? leftBehind(history) : undefined);
   const node = violation?.node ?? culprit?.node ?? undefined;
   if (node === undefined) return { bug, role: "symptom", atMs: violation?.lateSinceMs };
   const ofNode = culprit?.node === node ? culprit : undefined;

@@ -47,6 +47,8 @@ export interface Trace {
   readonly signs?: readonly string[];
   /** Distinguishes bugs with the same identity: the node's error message, the way of a breach, or a custom check's rule. */
   readonly variant?: string | undefined;
+  /** The way of the breach, if the variant is one. */
+  readonly way?: string | undefined;
   /** The flaw of the invalid transaction that caused the failure. */
   readonly flaw?: string | undefined;
   /** Set if the failure is a service that ended while its node ran on. */

@@ -12,6 +12,7 @@ import { block, code, link, prose, sealed } from "./markdown.ts";
 export const IN_REAL_TIME = {
   shown: "it also fails in real time",
   "not shown": "one run in real time didn't show it, so the clock may be its cause",
+  missed: "one run in real time didn't show it, but neither does every fast one",
   undecided: "one run in real time couldn't be judged",
   "no time": "the budget had no time for a run in real time",
 } as const;

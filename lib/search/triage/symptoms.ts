@@ -27,12 +27,16 @@ function isLogged({ expectation: kind }: Failure): boolean {
   return hasTrait("readsPanics")({ kind });
 }
 
+const isAcceptance = ({ trace }: Failure) => trace?.rule === "wrong-accepted";
+
 /** Returns true if a single run shows that a failure has the same cause as the more direct failure `lead`. */
 export function beginsWith(failure: Failure, lead: Failure): boolean {
   const [own, other] = [failure.trace, lead.trace];
   if (own?.atMs === undefined || other?.atMs === undefined || own.role === "crash") return false;
   // A way to make money must not hide on the page of a lesser bug.
   if (harmOf([failure], [], true) === "money" && harmOf([lead], [], true) !== "money") return false;
+  // A block can take a wrong transaction only after a node has accepted it.
+  if (isAcceptance(failure) && other.rule === "wrong-included") return own.flaw === other.flaw;
   const apartMs = Math.abs(own.atMs - other.atMs);
   // The nodes may differ here, because one node can log an error that delays another.
   if (isLogged(lead) && other.role === "proof" && own.role === "symptom") return apartMs <= NOTICE_MS;
@@ -67,7 +71,8 @@ export function bundlesOf(
   isOwn: (failure: Failure) => boolean = () => false,
 ): readonly Bundle[] {
   const own = mainFailures(failures);
-  const leads = own.toSorted((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || distanceOf(a) - distanceOf(b));
+  const rankOf = (one: Failure) => 2 * distanceOf(one) + Number(isAcceptance(one));
+  const leads = own.toSorted((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || rankOf(a) - rankOf(b));
   const bundles: Bundle[] = [];
   for (const failure of leads) {
     const home = bundles.find(({ lead }) => belongs(failure, lead));
@@ -84,4 +89,11 @@ export function bundlesOf(
     home?.symptoms.push(failure);
   }
   return bundles.sort((a, b) => own.indexOf(a.lead) - own.indexOf(b.lead));
+}
+
+/** Returns the bug that has disturbed a run. A broken rule counts only if it has a symptom, or has ended the run. */
+export function troubleAmong(bundles: readonly Bundle[], hasEndedEarly: boolean): Failure | undefined {
+  const isHarmful = ({ lead, symptoms }: Bundle) => [lead, ...symptoms].some(({ trace }) => trace?.role !== "proof");
+  const [latest] = bundles.toSorted((a, b) => (b.lead.trace?.atMs ?? 0) - (a.lead.trace?.atMs ?? 0));
+  return (bundles.find(isHarmful) ?? (hasEndedEarly ? latest : undefined))?.lead;
 }

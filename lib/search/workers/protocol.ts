@@ -57,6 +57,7 @@ type Work =
       readonly type: "file";
       readonly file: string;
       readonly round: number;
+      readonly endsAt?: SoughtFailure | undefined;
       readonly bisect?: BisectJob;
       /** Set for a file in the folder of findings. */
       readonly saved?: { readonly foundOn: ClockName | undefined };

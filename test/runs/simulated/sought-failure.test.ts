@@ -17,6 +17,9 @@ test("a shrinking run ends early once it shows the wanted failure, but not for a
   const [sought] = failuresOf(whole.report, whole).filter(({ expectation }) => expectation === "ledger");
   assert.ok(sought);
 
+  const otherWay = await simulate(miscounting, { seed: "1", endsAt: { ...sought, way: "another" } });
+  assert.ok(!otherWay.events.some(({ type }) => type === "window.cut"));
+
   const short = await simulate(miscounting, { seed: "1", endsAt: sought });
   assert.ok(failuresOf(short.report, short).some(({ finding }) => finding === sought.finding));
   assert.ok(Number(short.events.at(-1)?.t) < 120_000, `it took ${short.events.at(-1)?.t} ms`);
@@ -46,4 +49,23 @@ test("a shrinking run doesn't end at a delay, because a whole run might make it 
   const run = await simulate(silent, { seed: "1", endsAt: sought });
   assert.ok(failuresOf(run.report, run).some(({ finding }) => finding === sought.finding));
   assert.ok(!run.events.some(({ type }) => type === "window.cut"));
+});
+
+test("a shrinking run ends once a node has logged the wanted error, and records the logs only once", async () => {
+  const complaining = scenario("complaining")
+    .topologyWith((t) =>
+      t.validators(3).nodeConfigPatch(2, { misbehave: { kind: "keep-logging-errors", fromSlot: 3 } }),
+    )
+    .expect("log-errors", { failOnUnusual: true })
+    .withRunDuration("4m")
+    .build();
+  const whole = await simulate(complaining, { seed: "1", endsAt: { expectation: "log-errors", finding: "another" } });
+  assert.ok(!whole.events.some(({ type }) => type === "window.cut"));
+  const [sought] = failuresOf(whole.report, whole);
+  assert.equal(sought?.expectation, "log-errors");
+
+  const short = await simulate(complaining, { seed: "1", endsAt: sought });
+  assert.ok(failuresOf(short.report, short).some(({ finding }) => finding === sought.finding));
+  assert.ok(Number(short.events.at(-1)?.t) < 60_000, `it took ${short.events.at(-1)?.t} ms`);
+  assert.equal(short.events.filter(({ type }) => type === "log.read").length, 1);
 });

@@ -52,6 +52,20 @@ test("the runs of a short scenario go before those that have waited for longer",
   );
 });
 
+test("the findings of a search get equal time, so that slow runs don't hold up the others", async () => {
+  const { queue, session } = scriptedQueue((job) => {
+    session.seconds += job.type === "file" && job.file === "slow" ? 35 : 10;
+    return FAILED;
+  });
+  const of = (id: string, runs: number) =>
+    measure(queue, { purpose: "shrink", scenario: named(id), owner: id, symptom, until: times(runs) });
+  await Promise.all([of("slow", 2), of("quick", 5)]);
+  assert.deepEqual(
+    queue.table.rows.map((row) => row.scenario),
+    ["slow", "quick", "quick", "quick", "quick", "slow", "quick"],
+  );
+});
+
 test("the runs of one build don't count for another", async () => {
   const { queue } = scriptedQueue(() => FAILED);
   await measured(queue, "a", times(2));

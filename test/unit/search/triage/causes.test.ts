@@ -246,6 +246,27 @@ test("a fault that comes after the last bad sample is no trigger of a broken thr
   assert.deepEqual([found?.finding, found?.trace?.story?.triggers], ["max queue of w", []]);
 });
 
+test("a node that never catches up after its restart is at fault from the end of that restart", async () => {
+  const stuck = scenario("stuck")
+    .topologyWith((t) =>
+      t
+        .networkFull()
+        .validators(3)
+        .nodeConfigPatch(1, { misbehave: { kind: "stall", fromSlot: 20 } }),
+    )
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.stop({ at: "10s", for: "60s", targets: node }))
+    .withRunDuration("3m")
+    .build();
+  const run = await simulate(stuck, { seed: "1" });
+  const remains = { ...run, expectations: run.report.expectations, complaints: [], usualErrors: [] };
+  const history = foldHistory({ ...run, occupancy: () => 0.9 });
+  const { trace } =
+    traced(failuresOf(run.report, run), { ...remains, history }).find((one) => one.expectation === "keep-up") ?? {};
+  assert.deepEqual([trace?.bug, trace?.node], ["a node goes astray after a restart", node]);
+  assert.ok(Number(trace?.atMs) - Number(trace?.driveAtMs) >= 70_000, JSON.stringify(trace));
+});
+
 test("a title keeps the digits of a word, and leaves out numbers and ids", () => {
   assert.equal(
     quoted("GET /v2/blocks gave 503 for sha256 of Vec<u8> 0xab12cd34ef after 1.5s"),

@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { bugOf, type Failure, type Trace } from "../../../../lib/search/triage/failure.ts";
+import { bundlesOf, troubleAmong } from "../../../../lib/search/triage/symptoms.ts";
+
+function failure(expectation: string, trace: Trace): Failure {
+  return { expectation, finding: "", summary: "", trace };
+}
+
+const price = failure("chain-rules", { bug: "price", role: "proof", node: "validator-0", atMs: 1_000 });
+
+function troubleIn(hasEndedEarly: boolean, ...failures: Failure[]): string | undefined {
+  const trouble = troubleAmong(bundlesOf(failures), hasEndedEarly);
+  return trouble && bugOf(trouble);
+}
+
+test("a logged error explains the leads of its run if a standstill follows it", () => {
+  const error = failure("log-errors", { bug: "error", role: "proof", node: "validator-1", atMs: 9_000 });
+  const standstill = failure("keep-up", { bug: "standstill", role: "symptom", atMs: 10_000 });
+  assert.deepEqual([troubleIn(false, price, error, standstill), troubleIn(false, price, error)], ["error", undefined]);
+});
+
+test("a broken rule from the start of a run doesn't explain its leads, if another failure has ended that run", () => {
+  const fork = failure("agreement", { bug: "fork", role: "symptom", node: "validator-2", atMs: 90_000 });
+  const lie = failure("no-contradiction", { bug: "lie", role: "proof", node: "validator-2", atMs: 90_000 });
+  assert.deepEqual([troubleIn(true, price, fork), troubleIn(true, price, lie)], ["fork", "lie"]);
+});
+
+test("a wrong transaction that is accepted and then included is one bug, but another flaw is a second one", () => {
+  const wrong = (rule: string, flaw: string, node: string, atMs: number) =>
+    failure("operations", { bug: `${rule} ${flaw}`, role: "proof", rule, flaw, node, atMs });
+  const bundles = bundlesOf([
+    wrong("wrong-accepted", "no-notes", "validator-0", 5_000),
+    wrong("wrong-accepted", "no-keys", "validator-0", 6_000),
+    wrong("wrong-included", "no-notes", "validator-1", 8_000),
+  ]);
+  assert.deepEqual(
+    bundles.map(({ lead, symptoms }) => [lead, ...symptoms].map(bugOf)),
+    [["wrong-accepted no-keys"], ["wrong-included no-notes", "wrong-accepted no-notes"]],
+  );
+});
