@@ -134,3 +134,13 @@ test("a known fault of the scenario is no finding of its search", async (t) => {
   const strict = await nomosRun(t, [...explore, "--fail-on-known-faults"], { cwd });
   assert.equal(strict.code, 1, strict.stdout);
 });
+
+test("shrink can choose between two findings of one expectation, and lists them after a wrong name", async (t) => {
+  const cwd = scratch(t);
+  const metrics = '{ name: "w", metrics: ["a", "b"], start: async (ctx) => (ctx.metric("a", 9), ctx.metric("b", 9)) }';
+  const calls = `.withWorkload(${metrics}).expectThreshold("max(w.a) < 1").expectThreshold("max(w.b) < 1")`;
+  assert.equal((await nomosRun(t, [writeHealthy(cwd, calls), ...SIM], { cwd })).code, 1);
+  const shrink = (name: string) => nomosRun(t, ["shrink", "latest", "--budget", "1ms", "--expectation", name], { cwd });
+  assert.match((await shrink("other")).stderr, /thresholds \(max a of w\), thresholds \(max b of w\)/);
+  assert.match((await shrink("thresholds (max b of w)")).stderr, /shrinking thresholds \(max b of w\)/);
+});

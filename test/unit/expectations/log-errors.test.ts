@@ -351,3 +351,15 @@ test("the most frequent error keeps its warning among many rare ones", () => {
   const { warnings = [] } = judge([[...rare, ...Array.from({ length: 50 }, () => line(6, "flood"))]]);
   assert.ok(warnings.some(({ text }) => text.endsWith("flood")));
 });
+
+test("an orphan that is already on its way is a usual error, but one that the node has rejected isn't", () => {
+  const orphan = (why: string) =>
+    line(30, `Failed to enqueue block for orphan processing e=${why} block_id=HeaderId(1)`);
+  const closed = line(
+    31,
+    "Failed to receive message. Error Custom { kind: NotConnected, error: ConnectionLost(Reset) }",
+  );
+  const usual = [orphan("orphan block is already in the queue"), orphan("orphan block is already being downloaded")];
+  assert.equal(judge([[...usual, closed]]).figures["unusualGroups"], 0);
+  assert.equal(judge([[orphan("orphan block is rejected")]]).figures["unusualGroups"], 1);
+});

@@ -441,3 +441,10 @@ test("a saved finding follows its panic to another line, unless the message coul
     false,
   ]);
 });
+
+test("a saved symptom gets the name of its cause once a run shows the node at fault", async (t) => {
+  const { saved, memory, ...search } = await secondSearch(t);
+  const astray = failing("old", [failure("ledger", { bug: "a node goes astray", role: "symptom" })]);
+  const { bugs } = savedRun(join(saved, "ledger.scenario.ts"), astray, { ...search, saved, memory });
+  assert.deepEqual(bugs, ["a node goes astray"]);
+});

@@ -1,0 +1,51 @@
+/** What a finding's file holds and says if its runs don't repeat exactly, as on real nodes. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { must } from "../../../../../lib/core/errors.ts";
+import { scenario } from "../../../../../lib/index.ts";
+import type { WrittenDocument } from "../../../../../lib/plan/written.ts";
+import { shrinkInto } from "../../../../../lib/search/explore/shrinking.ts";
+import { FailureFile } from "../../../../../lib/search/store/failure-file.ts";
+import type { Job } from "../../../../../lib/search/workers/protocol.ts";
+import { scriptedQueue } from "../../../../support/scripted-queue.ts";
+import { openSearch } from "../../../../support/search-session.ts";
+
+const written = scenario("long")
+  .topologyWith((t) => t.validators(3))
+  .withRunDuration("4m")
+  .build();
+const trace = { bug: "behind", role: "proof" } as const;
+const failure = { expectation: "keep-up", finding: "node behind", summary: "", trace };
+
+/** @param fails can end the time for shrinking */
+async function shrunk(t: TestContext, fails: (document: WrittenDocument, job: Job, endBudget: () => void) => boolean) {
+  const { session, saved, ...opened } = await openSearch(t, written);
+  const setting = { ...opened.setting, isSimulated: () => false };
+  const file = new FailureFile(join(saved, "behind.scenario.ts"), failure, setting, session);
+  const { queue } = scriptedQueue((job) => {
+    const document = job.type === "document" ? job.document : must(file.written, "the file").document;
+    return fails(document, job, () => queue.close("shrink"))
+      ? { verdict: "failed", why: "", failures: [failure] }
+      : { verdict: "passed", why: "", failures: [] };
+  });
+  return (await shrinkInto(file, written.document, { session, setting, queue, jobs: () => 1 })).shrunk;
+}
+
+test("a file goes back to a form that fails, if the budget ends just after a lucky run", async (t) => {
+  const { end, to, rate } = await shrunk(t, ({ durationMs }, { type }, endBudget) => {
+    if (durationMs !== 240_000) endBudget();
+    return durationMs === 240_000 || type === "document";
+  });
+  assert.deepEqual([end, to.durationMs, rate], ["budget", 240_000, { failed: 4, runs: 4 }]);
+});
+
+test("the smallest file runs once to its end, and its other runs end at the failure", async (t) => {
+  const ends: boolean[] = [];
+  const { end, rate, rateOverSeeds } = await shrunk(t, (_, job) => {
+    if (job.type === "file") ends.push(job.endsAt !== undefined);
+    return true;
+  });
+  assert.deepEqual([end, rate.runs, rateOverSeeds.runs], ["smallest", 4, 4]);
+  assert.deepEqual(ends, [false, ...Array<boolean>(7).fill(true)]);
+});
