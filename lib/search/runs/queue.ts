@@ -87,7 +87,7 @@ interface OpenTurn extends Pick<Waiter, "purpose" | "owner"> {
   request?: Request;
 }
 
-/** What the runs of one purpose have used. */
+/** The runs and the time that one purpose has used. */
 interface Account {
   runs: number;
   seconds: number;

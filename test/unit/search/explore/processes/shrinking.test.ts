@@ -1,4 +1,4 @@
-/** What a finding's file holds and says if its runs don't repeat exactly, as on real nodes. */
+/** Tests a finding's file and rates with runs that don't repeat exactly, as on real nodes. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
