@@ -8,7 +8,7 @@ export const EXPLAINED: Readonly<Record<string, readonly string[]>> = {
   "faults.md": [
     ...["ChaosBuilder", "ChaosRestartBuilder", "RestartOptions", "StepFaults", "FaultTimes", "Moment", "LineRate"],
     ...["NodeFault", "LastingFault", "LinkFault", "Bandwidth", "ClockOffset", "Delay", "Flap", "Join", "Loss"],
-    ...["Partition", "PowerCut", "ProviderChange", "RollingRestart", "FaultTargets", "TargetRole"],
+    ...["Partition", "PowerCut", "ProviderChange", "RollingRestart", "FaultInputs", "FaultTargets", "TargetRole"],
     ...["one", "minority", "majority", "share", "all", "leaders"],
   ],
   "workloads.md#transactions": [

@@ -14,7 +14,13 @@ import type { PowerCut } from "../../workloads/faults/kinds/power-cut.ts";
 import type { ProviderChange } from "../../workloads/faults/kinds/providers.ts";
 import type { RollingRestart } from "../../workloads/faults/kinds/rolling-restart.ts";
 import type { Upgrade } from "../../workloads/faults/kinds/upgrade.ts";
-import { FAULT_KINDS, type FaultMethod, type FaultName, faultMethod } from "../../workloads/faults/kinds.ts";
+import {
+  FAULT_KINDS,
+  type FaultInputs,
+  type FaultMethod,
+  type FaultName,
+  faultMethod,
+} from "../../workloads/faults/kinds.ts";
 import { ChaosOptionsSchema, RandomRestartsSchema } from "../../workloads/faults/options.ts";
 import type { FaultTargets } from "../../workloads/faults/targets.ts";
 import type { Site } from "./part.ts";
@@ -270,4 +276,4 @@ export class ChaosRestartBuilder extends ChaosBuilder {
 }
 
 /** Makes the compiler check that the builder has a method for each kind of fault. */
-type FaultMethods = { readonly [Name in FaultMethod]: (options: never) => unknown };
+type FaultMethods = { readonly [Name in FaultMethod]: (options: FaultInputs[Name]) => unknown };

@@ -9,21 +9,9 @@ import { STEPS } from "../../model/steps.ts";
 import { isExpectationThat, kindName } from "../../model/traits.ts";
 import { checkCuts, checkSilence } from "../faults/checks/cuts.ts";
 import { checkNames } from "../faults/checks/faults.ts";
-import type { LastingFault, NodeFault } from "../faults/fields.ts";
 import { missingFor, whyNoChange } from "../faults/fit.ts";
 import type { FaultTimes, Field } from "../faults/kind.ts";
-import type { Bandwidth } from "../faults/kinds/bandwidth.ts";
-import type { ClockOffset } from "../faults/kinds/clock-offset.ts";
-import type { Delay } from "../faults/kinds/delay.ts";
-import type { Flap } from "../faults/kinds/flap.ts";
-import type { Join } from "../faults/kinds/join.ts";
-import type { Loss } from "../faults/kinds/loss.ts";
-import type { Partition } from "../faults/kinds/partition.ts";
-import type { PowerCut } from "../faults/kinds/power-cut.ts";
-import type { ProviderChange } from "../faults/kinds/providers.ts";
-import type { RollingRestart } from "../faults/kinds/rolling-restart.ts";
-import type { Upgrade } from "../faults/kinds/upgrade.ts";
-import { FAULT_KINDS, type FaultMethod, type FaultName, faultHas, faultMethod, kindOf } from "../faults/kinds.ts";
+import { FAULT_KINDS, type FaultInputs, type FaultName, faultHas, faultMethod, kindOf } from "../faults/kinds.ts";
 import { withServices } from "../faults/members.ts";
 import { type FaultOptions, FaultSchema } from "../faults/options.ts";
 import { FaultRun, type Meanwhile } from "../faults/run/fault-run.ts";
@@ -59,44 +47,11 @@ type Inject<Options> = (options?: InStep<Options>) => Promise<void>;
 type Hold<Options> = (options?: InStep<Options>, meanwhile?: () => Promise<unknown>) => Promise<void>;
 
 /** The faults of `chaosWith`, with the same options except for their times. */
-export interface StepFaults extends Record<FaultMethod, unknown> {
-  /** Restarts nodes with the same files and addresses. */
-  readonly restart: Inject<NodeFault>;
-  /** Restarts nodes one by one, each after the previous one has recovered. */
-  readonly rollingRestart: Inject<RollingRestart>;
-  /** Starts nodes with an empty disk. */
-  readonly join: Inject<Join & Pick<StartOptions, "peers">>;
-  /** Restarts nodes with another program, on the state that the old one left. */
-  readonly upgrade: Inject<Upgrade>;
-  /** Shuts nodes down, and starts them again. */
-  readonly stop: Hold<LastingFault>;
-  /** Kills nodes, and starts them again. */
-  readonly kill: Hold<LastingFault>;
-  /** Freezes nodes: they still accept connections but don't respond. */
-  readonly pause: Hold<LastingFault>;
-  /** Stops nodes, deletes their state, and starts them again. */
-  readonly wipe: Hold<LastingFault>;
-  /** Makes every write of nodes fail, and then restarts them with room on their disks. Needs `allowFaults`. */
-  readonly diskFull: Hold<LastingFault>;
-  /** Kills nodes, takes their newest writes, and starts them again. Needs `allowFaults`. */
-  readonly powerCut: Hold<PowerCut>;
-  /** Lets nodes declare themselves as providers of Blend. */
-  readonly declare: Inject<ProviderChange>;
-  /** Lets providers of Blend withdraw. */
-  readonly withdraw: Inject<ProviderChange>;
-  /** Splits the network into sides that can't communicate. Needs `allowFaults`. */
-  readonly partition: Hold<Partition>;
-  /** Delays messages. Needs `allowFaults`. */
-  readonly delay: Hold<Delay>;
-  /** Loses a share of the messages. Needs `allowFaults`. */
-  readonly loss: Hold<Loss>;
-  /** Cuts and restores links repeatedly. Needs `allowFaults`. */
-  readonly flap: Hold<Flap>;
-  /** Limits the bits per second of links. Needs `allowFaults`. */
-  readonly bandwidth: Hold<Bandwidth>;
-  /** Sets clocks ahead or behind. Needs `allowFaults`. */
-  readonly clockOffset: Hold<ClockOffset>;
-}
+export type StepFaults = {
+  readonly [Method in keyof FaultInputs]: "for" extends keyof FaultInputs[Method]
+    ? Hold<FaultInputs[Method]>
+    : Inject<FaultInputs[Method] & (Method extends "join" ? Pick<StartOptions, "peers"> : unknown)>;
+};
 
 export function stepFaults(tools: StepTools): StepFaults {
   let count = 0;
