@@ -197,7 +197,11 @@ class Shrinking {
   async #measure(measurement: Omit<Measurement, "symptom">) {
     const { queue } = this.#means;
     const { failure, path } = this.#file;
-    const tally = await measure(queue, { ...measurement, symptom: symptomOf(failure), owner: path });
+    // A run that another bug has ended can't rule a change out. It does lower the rate that a user will see.
+    const isSpoiled = (trial: Trial) =>
+      measurement.purpose === "shrink" && hasEndedEarly(trial) && !shows(trial, failure);
+    const symptom = (trial: Trial) => (!this.#isExact && isSpoiled(trial) ? undefined : symptomOf(failure)(trial));
+    const tally = await measure(queue, { ...measurement, symptom, owner: path });
     for (const trial of queue.table.resultsOf(measurement.scenario, "new")) {
       this.#file.experiments.add(trial);
       if (!isDecided(trial)) this.undecided = trial.why;

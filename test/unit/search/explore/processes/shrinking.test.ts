@@ -7,6 +7,7 @@ import { scenario } from "../../../../../lib/index.ts";
 import type { WrittenDocument } from "../../../../../lib/plan/written.ts";
 import { shrinkInto } from "../../../../../lib/search/explore/shrinking.ts";
 import { FailureFile } from "../../../../../lib/search/store/failure-file.ts";
+import type { Failure } from "../../../../../lib/search/triage/failure.ts";
 import type { Job } from "../../../../../lib/search/workers/protocol.ts";
 import { scriptedQueue } from "../../../../support/scripted-queue.ts";
 import { openSearch } from "../../../../support/search-session.ts";
@@ -18,15 +19,19 @@ const written = scenario("long")
 const trace = { bug: "behind", role: "proof" } as const;
 const failure = { expectation: "keep-up", finding: "node behind", summary: "", trace };
 
-/** @param fails can end the time for shrinking */
-async function shrunk(t: TestContext, fails: (document: WrittenDocument, job: Job, endBudget: () => void) => boolean) {
+/** @param fails can end the time for shrinking, and can return another failure than the wanted one */
+async function shrunk(
+  t: TestContext,
+  fails: (document: WrittenDocument, job: Job, endBudget: () => void) => boolean | Failure,
+) {
   const { session, saved, ...opened } = await openSearch(t, written);
   const setting = { ...opened.setting, isSimulated: () => false };
   const file = new FailureFile(join(saved, "behind.scenario.ts"), failure, setting, session);
   const { queue } = scriptedQueue((job) => {
     const document = job.type === "document" ? job.document : must(file.written, "the file").document;
-    return fails(document, job, () => queue.close("shrink"))
-      ? { verdict: "failed", why: "", failures: [failure] }
+    const shown = fails(document, job, () => queue.close("shrink"));
+    return shown
+      ? { verdict: "failed", why: "", failures: [shown === true ? failure : shown] }
       : { verdict: "passed", why: "", failures: [] };
   });
   return (await shrinkInto(file, written.document, { session, setting, queue, jobs: () => 1 })).shrunk;
@@ -48,4 +53,15 @@ test("the smallest file runs once to its end, and its other runs end at the fail
   });
   assert.deepEqual([end, rate.runs, rateOverSeeds.runs], ["smallest", 4, 4]);
   assert.deepEqual(ends, [false, ...Array<boolean>(7).fill(true)]);
+});
+
+test("a change gets a second run if the crash of another bug ends its first", async (t) => {
+  const crash: Failure = { ...failure, expectation: "no-unexpected-exit", trace: { bug: "panic", role: "crash" } };
+  const ran = new Set<WrittenDocument>();
+  const { end, to } = await shrunk(t, (document) => {
+    const crashes = document.topology.validators < 3 && !ran.has(document);
+    ran.add(document);
+    return crashes ? crash : true;
+  });
+  assert.deepEqual([end, to.nodes], ["smallest", 1]);
 });
