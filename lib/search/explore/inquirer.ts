@@ -5,7 +5,7 @@ import { withMoreBefore, withSeed } from "../generate/variations.ts";
 import { resultsOf } from "../runs/measure.ts";
 import type { Queue } from "../runs/queue.ts";
 import { idOf, type Scenario } from "../runs/table.ts";
-import { bugOf } from "../triage/failure.ts";
+import { bugOf, type Failure } from "../triage/failure.ts";
 import {
   belongsTo,
   type Conclusion,
@@ -146,7 +146,10 @@ export class Inquirer {
     if (strict) return bugOf(strict);
     // If the behaviour now fails a check, the run no longer lists it as a lead. Only a logged error is still listed.
     const fresh = lead.kind !== "error" || countIn(trial, lead) ? findings.openedBy(trial) : undefined;
-    return fresh ?? (isHarm(lead) && !hasEndedEarly(trial) ? causeOf(trial, findings) : undefined);
+    const isOfItsCheck = (one: Failure) => bugOf(one) === fresh && one.expectation === lead.expectation;
+    const cause = causeOf(trial, findings);
+    if (fresh !== undefined && (fresh === cause || trial.failures.some(isOfItsCheck))) return fresh;
+    return isHarm(lead) && !hasEndedEarly(trial) ? cause : undefined;
   }
 
   #steadyCompanion(lead: Lead): string | undefined {

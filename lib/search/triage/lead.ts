@@ -29,6 +29,8 @@ export interface Lead {
   /** One short sentence for readers. Absent if the id is one. */
   readonly title?: string | undefined;
   readonly kind: (typeof LEAD_KINDS)[number];
+  /** The check that noticed it, if one did. */
+  readonly expectation?: string | undefined;
   /** The full description from this run. */
   readonly text: string;
   /** How often the lead occurred in this run. For an error, it is the count of the node that logs it most. */
@@ -47,6 +49,7 @@ export const LeadSchema: v.GenericSchema<unknown, Lead> = v.object({
   id: v.string(),
   title: v.optional(v.string()),
   kind: v.picklist(LEAD_KINDS),
+  expectation: v.optional(v.string()),
   text: v.string(),
   count: v.number(),
   atMs: v.optional(v.number()),
@@ -178,16 +181,24 @@ function ofWarning(expectation: string, finding: Finding, recorded: Recorded): L
   const title = nameViolation(finding)?.title;
   if (kind === "error") {
     const stem = stemOf(String(fields["template"]));
-    return [{ id: `${expectation}: ${stem}`, title, kind, text, atMs, stem, ...courseOf(finding, recorded) }];
+    return [
+      { id: `${expectation}: ${stem}`, title, kind, expectation, text, atMs, stem, ...courseOf(finding, recorded) },
+    ];
   }
   const id = [`${expectation}:`, warning, ...TELLING.flatMap((field) => fields[field] ?? [])].join(" ");
-  return [{ id, title, kind: kind ?? "warning", text, count, atMs }];
+  return [{ id, title, kind: kind ?? "warning", expectation, text, count, atMs }];
 }
 
 /** Turns an undecided check into a lead. Its id omits the summary, whose figures differ from run to run. */
 function ofDoubt(one: Doubt): Lead {
   const doubt = isExcused(one) ? "it fails, but the machine had trouble" : (one.doubt ?? "it can't decide");
-  return { id: reasonOf({ ...one, doubt }), kind: "undecided", text: one.summary, count: 1 };
+  return {
+    id: reasonOf({ ...one, doubt }),
+    kind: "undecided",
+    expectation: one.expectation,
+    text: one.summary,
+    count: 1,
+  };
 }
 
 function longLag({ figures, summary }: JudgedExpectation): Lead[] {
