@@ -24,9 +24,11 @@ type Disturbance =
   /** A planned fault lasts until its nodes have recovered, or the run has given up on it. */
   | {
       readonly cause: "fault";
+      readonly fault: string;
       readonly kind: string;
       readonly targets: readonly string[] | undefined;
-      readonly isHealed?: boolean;
+      /** The time from which it can do no more harm. Absent if it was never undone, or never healed. */
+      readonly harmlessAt?: number | undefined;
     }
   /** The runner's machine stood still. */
   | { readonly cause: "stalled" }
@@ -72,6 +74,8 @@ class IntervalReader {
   /** By cause and subject, such as `paused validator-0`. */
   readonly #open = new Map<string, Interval>();
   readonly #nodes = new Set<string>();
+  readonly #ineffective = new Set<string>();
+  readonly #undone = new Set<string>();
   #read = 0;
 
   read(events: readonly RunEvent[]): readonly Interval[] {
@@ -121,12 +125,21 @@ class IntervalReader {
         if (event.conditions.length > 0) this.#begin(event, "all", { cause: "links", conditions: event.conditions });
         return;
       case "fault.started":
-        return this.#begin(event, event.fault, { cause: "fault", kind: event.kind, targets: event.targets });
+        return this.#begin(event, event.fault, {
+          cause: "fault",
+          fault: event.fault,
+          kind: event.kind,
+          targets: event.targets,
+        });
       case "fault.healed":
-        return this.#end(event, `fault ${event.fault}`, { isHealed: true });
+        return this.#end(event, `fault ${event.fault}`, { harmlessAt: event.t });
       case "fault.unhealed":
-      case "fault.ineffective":
         return this.#end(event, `fault ${event.fault}`);
+      case "fault.ineffective":
+        this.#end(event, `fault ${event.fault}`);
+        return this.#noteHarmless(event, this.#ineffective);
+      case "fault.ended":
+        return this.#noteHarmless(event, this.#undone);
       case "machine.stalled":
         return this.#past(event, event.ms, { cause: "stalled" });
       case "machine.waits":
@@ -149,10 +162,18 @@ class IntervalReader {
     }));
   }
 
-  #end({ t, seq }: RunEvent, key: string, outcome?: { readonly isHealed: true }): void {
+  #end({ t, seq }: RunEvent, key: string, outcome?: { readonly harmlessAt: number }): void {
     const open = this.#open.get(key);
     if (open) this.#closed.push({ ...open, ...outcome, to: t, toSeq: seq });
     this.#open.delete(key);
+  }
+
+  /** Nobody waits for a recovery from a fault without an effect. It is harmless once it is also undone, in either order. */
+  #noteHarmless({ fault, t }: EventOf<"fault.ineffective" | "fault.ended">, faults: Set<string>): void {
+    faults.add(fault);
+    if (!this.#ineffective.has(fault) || !this.#undone.has(fault)) return;
+    for (const [i, one] of this.#closed.entries())
+      if (one.cause === "fault" && one.fault === fault) this.#closed[i] = { ...one, harmlessAt: t };
   }
 
   /** Adds an interval that is known only at its end. */

@@ -157,7 +157,7 @@ function staleTimes(one: Interval): StaleTime[] {
   const answersAt = to + GRACES.answers.ms;
   switch (one.cause) {
     case "fault":
-      return [{ from, to: one.isHealed ? answersAt : Infinity, cause: one, nodes: one.targets }];
+      return [{ from, to: (one.harmlessAt ?? Infinity) + GRACES.answers.ms, cause: one, nodes: one.targets }];
     case "paused":
       return [{ from, to: answersAt, cause: one, nodes: [one.node] }];
     case "ending":
