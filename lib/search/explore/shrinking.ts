@@ -99,7 +99,6 @@ class Shrinking {
     this.#isExact = setting.isSimulated(setting.planner.resolve(document).plan);
     this.#signal = AbortSignal.any([queue.signalOf("shrink"), this.#edited.signal]);
     this.#endsAt = this.#isExact ? undefined : earlyEndFor(file.failure);
-    const candidate = (one: WrittenDocument) => scenarioOf({ type: "document", document: one, endsAt: this.#endsAt });
     this.#shrinker = new Shrinker(document, {
       failure: file.failure,
       planner: setting.planner,
@@ -108,9 +107,19 @@ class Shrinking {
       get jobs() {
         return means.jobs();
       },
-      measure: (one, until, signal) => this.#measure({ purpose: "shrink", scenario: candidate(one), until, signal }),
-      onSmaller: (smaller) => this.#write(smaller, smaller, this.#failedRunOf(candidate(smaller))),
+      measure: (one, until, signal) =>
+        this.#measure({ purpose: "shrink", scenario: this.#candidate(one), until, signal }),
+      onSmaller: (smaller) => this.#take(smaller),
     });
+  }
+
+  #candidate(document: WrittenDocument): Scenario {
+    return scenarioOf({ type: "document", document, endsAt: this.#endsAt });
+  }
+
+  /** Writes a candidate, with the evidence of its own run. */
+  #take(document: WrittenDocument): void {
+    this.#write(document, document, this.#failedRunOf(this.#candidate(document)));
   }
 
   async shrink(): Promise<Pick<Shrunk, "end" | "rateBefore">> {
@@ -134,7 +143,7 @@ class Shrinking {
     const { proven } = this.#shrinker;
     if (!proven || this.#file.isEdited) return;
     const { rate } = await this.#measureFile(({ failed, runs }) => failed > 0 || runs >= TELLING_RUNS);
-    if (rate.failed === 0 && rate.runs >= TELLING_RUNS) this.#write(proven, proven);
+    if (rate.failed === 0 && rate.runs >= TELLING_RUNS) this.#take(proven);
   }
 
   /** Measures the written file. If that seldom fails, it tries a longer form, and keeps the one that fails more often. */

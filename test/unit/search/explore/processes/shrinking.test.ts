@@ -34,7 +34,8 @@ async function shrunk(
       ? { verdict: "failed", why: "", failures: [shown === true ? failure : shown] }
       : { verdict: "passed", why: "", failures: [] };
   });
-  return (await shrinkInto(file, written.document, { session, setting, queue, jobs: () => 1 })).shrunk;
+  const result = await shrinkInto(file, written.document, { session, setting, queue, jobs: () => 1 });
+  return { ...result.shrunk, file };
 }
 
 test("a file goes back to a form that fails, if the budget ends just after a lucky run", async (t) => {
@@ -43,6 +44,14 @@ test("a file goes back to a form that fails, if the budget ends just after a luc
     return durationMs === 240_000 || type === "document";
   });
   assert.deepEqual([end, to.durationMs, rate], ["budget", 240_000, { failed: 4, runs: 4 }]);
+});
+
+test("a file that goes back to an earlier form also takes that form's evidence", async (t) => {
+  const { file } = await shrunk(t, ({ durationMs }, { type }, endBudget) => {
+    if (durationMs !== 240_000) endBudget();
+    return type === "document" && { ...failure, summary: `in ${durationMs} ms` };
+  });
+  assert.deepEqual([file.written?.document.durationMs, file.evidence.failure.summary], [240_000, "in 240000 ms"]);
 });
 
 test("the smallest file runs once to its end, and its other runs end at the failure", async (t) => {
