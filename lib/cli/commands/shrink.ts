@@ -16,7 +16,7 @@ import { Queue } from "../../search/runs/queue.ts";
 import { Table } from "../../search/runs/table.ts";
 import { withPlannedRestart } from "../../search/shrink/planned-restart.ts";
 import { evidenceIn, FailureFile, freePath } from "../../search/store/failure-file.ts";
-import { type Failure, failuresOf, identityOf } from "../../search/triage/failure.ts";
+import { bugOf, type Failure, failuresOf, identityOf } from "../../search/triage/failure.ts";
 import { testedBuild, tracedFailures } from "../../search/workers/remains.ts";
 import { type RecordedRun, readRecordedRun } from "../../suites/recorded/recorded-run.ts";
 import type { Arguments } from "../arguments.ts";
@@ -60,7 +60,7 @@ export const shrinkCommand: CommandDetail = {
     const recorded = readRecordedRun(folder);
     const { lock, events } = recorded;
     const { registry } = builtIn();
-    const chosen = chosenFailure(recorded, args.value("expectation"));
+    const failures = failuresIn(recorded);
     if (!registry.deployers.has(lock.plan.deployer)) {
       const hint = "Run the scenario on a new network, and shrink that run.";
       throw new CodedError(
@@ -83,7 +83,7 @@ export const shrinkCommand: CommandDetail = {
       plan.nodeKind,
     );
     const withTraces = nodeKind ? tracedFailures({ folder, plan, events, report: recorded.report }, nodeKind) : [];
-    const failure = withTraces.find((one) => identityOf(one) === identityOf(chosen)) ?? chosen;
+    const failure = chosenAmong(withTraces.length > 0 ? withTraces : failures, args.value("expectation"));
     const listed = withRecordedActions(documentOf(plan, setting.original?.plan.document, registry), events);
     const document = withPlannedRestart(withFaults(listed, fixedSchedule(plan, events)), failure, setting.planner);
     const clock = await searchClock(readClock(args), setting.planner.resolve(document), setting.parts, world);
@@ -119,16 +119,20 @@ export const shrinkCommand: CommandDetail = {
   },
 };
 
-/** @throws CodedError NR-SEARCH-RUN, NR-CLI-VALUE */
-function chosenFailure({ lock: { plan }, report, events }: RecordedRun, wanted: string | undefined): Failure {
-  const failures = failuresOf(report, { plan, events });
-  const chosen = failures.find((one) => wanted === undefined || [one.expectation, identityOf(one)].includes(wanted));
+/** @throws CodedError NR-CLI-VALUE */
+function chosenAmong(failures: readonly Failure[], wanted: string | undefined): Failure {
+  const namesOf = (one: Failure) => [one.expectation, identityOf(one), bugOf(one)];
+  const having = (name: string) => failures.filter((one) => namesOf(one).includes(name));
+  const [chosen] = wanted === undefined ? failures : having(wanted);
   if (chosen) return chosen;
-  if (failures.length > 0) {
-    const byName = [...Map.groupBy(failures, ({ expectation }) => expectation)];
-    const failed = byName.flatMap(([name, all]) => (all.length > 1 ? all.map(identityOf) : name));
-    throw invalidFlag("--expectation", wanted, `These have failed: ${failed.join(", ")}.`);
-  }
+  const shortest = failures.map((one) => namesOf(one).find((name) => having(name).length === 1) ?? bugOf(one));
+  throw invalidFlag("--expectation", wanted, `These have failed: ${[...new Set(shortest)].join(", ")}.`);
+}
+
+/** @throws CodedError NR-SEARCH-RUN */
+function failuresIn({ lock: { plan }, report, events }: RecordedRun): readonly Failure[] {
+  const failures = failuresOf(report, { plan, events });
+  if (failures.length > 0) return failures;
   throw new CodedError(
     "NR-SEARCH-RUN",
     `the verdict of run ${report.runId} is ${report.verdict}, but only a failed run can be shrunk`,
