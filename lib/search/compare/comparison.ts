@@ -2,8 +2,6 @@
 
 import { CodedError } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import { isConfirmedIn } from "../../expectations/judging/known-faults.ts";
-import type { KnownFault } from "../../model/node/known-fault.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import type { Findings } from "../explore/findings.ts";
 import { type FindingsOptions, type SavedRun, savedRun } from "../explore/saved-scenarios.ts";
@@ -15,7 +13,6 @@ import type { Queue } from "../runs/queue.ts";
 import type { EndedRun, Scenario } from "../runs/table.ts";
 import { bugOf, type Failure, mainFailures } from "../triage/failure.ts";
 import {
-  currentName,
   findingNamed,
   findingOf,
   hasManyCauses,
@@ -24,15 +21,15 @@ import {
   nameOf,
   type Observation,
   observationsOf,
-  Shown,
   wasJudged,
 } from "../triage/observations.ts";
 import { failedToStart } from "../triage/start-failure.ts";
 import { asError, hasEndedEarly, type StoppingRule, type Trial } from "../trial.ts";
 import { compareFigures, figuresOf, type Pair } from "./figures.ts";
-import { isBlind, probeScenarios } from "./probes.ts";
+import { probeScenarios } from "./probes.ts";
 import { type Builds, Scenarios } from "./scenarios.ts";
-import { type Background, keyOf, type Round, type Sighting, Suspect } from "./suspect.ts";
+import { Seen } from "./seen.ts";
+import { type Background, isSaved, keyOf, type Round, type Sighting, Suspect } from "./suspect.ts";
 import { Together, WAYS } from "./together.ts";
 
 export interface Against {
@@ -60,12 +57,8 @@ const NO_TRIAL = 0;
 
 export class Comparison {
   readonly builds: Builds;
-  readonly knownFaults: readonly KnownFault[];
-  /** The observations of each build in any scenario of this search. */
-  readonly shown: Readonly<Record<Side, Shown>> = { new: new Shown(), old: new Shown(), mixed: new Shown() };
+  readonly seen: Seen;
   readonly identities: Partial<Record<Side, Observed["build"]>> = {};
-  /** The names of the bugs with a single cause that the old build has shown. They excuse other shards too. */
-  readonly oldFaults = new Set<string>();
   /** The test of both builds in one network. Null if another shard runs it, or if the builds are identical. */
   together: Together | null = null;
   /** True if `--until-failure` has ended the search. */
@@ -84,8 +77,6 @@ export class Comparison {
   readonly #rounds = new Map<Suspect, Round | null>();
   readonly #sample: Sighting[] = [];
   readonly #background: Background;
-  /** The names of what earlier searches have seen on the same old build, with the same variables, settings and clock. */
-  #recalled: ReadonlySet<string> = new Set();
   #testingTogether: Promise<void> | undefined;
   #isStarted = false;
   #trials = 0;
@@ -94,7 +85,7 @@ export class Comparison {
     const { space, setting, queue, shard } = options;
     this.builds = builds;
     this.queue = queue;
-    this.knownFaults = setting.planner.kindOf(setting.planner.resolve(space.base)).knownFaults ?? [];
+    this.seen = new Seen(space.base, setting.planner.kindOf(setting.planner.resolve(space.base)));
     this.#options = options;
     this.#accept = accept;
     this.#scenarios = new Scenarios(space.base, builds, setting.planner);
@@ -106,8 +97,8 @@ export class Comparison {
     this.#background = {
       table: queue.table,
       sample: this.#sample,
-      hasShown: (side, observation) => this.#hasShown(side, observation),
-      isListed: (observation) => this.#isListed(observation),
+      hasShown: (side, observation) => this.seen.has(side, observation),
+      isPresumedOld: (observation) => this.seen.isPresumedOld(observation, this.identities.old?.version ?? ""),
       isExplained: (sighting, observation) => this.#isExplained(sighting, observation),
     };
     queue.listeners.push((ended) => this.#take(ended));
@@ -122,15 +113,11 @@ export class Comparison {
     session.status = () => "checking that both builds start";
     for (const side of ["old", "new"] as const) queue.spawn(this.#checkStart(side));
     await queue.finish();
-    const own = queue.table.rows.find(({ side }) => side === "old");
-    const earlier = queue.table.earlierRows.filter(
-      ({ side, program, clock }) => side === "old" && program === own?.program && clock === own.clock,
-    );
     // Nothing identifies an old build without a version.
-    if (this.identities.old) this.#recalled = new Set(earlier.flatMap(({ seen }) => seen.map(currentName)));
+    if (this.identities.old) this.seen.recall(queue.table);
     if (this.isSameFile) session.note("both builds are identical, so they aren't tested together in one network");
     else if (shard.index === 1)
-      this.together = new Together(this.#scenarios, queue.table, (one) => this.#hasShown("old", one));
+      this.together = new Together(this.#scenarios, queue.table, (one) => this.seen.has("old", one));
   }
 
   async #checkStart(side: "old" | "new"): Promise<void> {
@@ -257,7 +244,7 @@ export class Comparison {
 
   /** Every run tells about all suspects, so each of them reads its own tally from the table. */
   #measure(purpose: Purpose, scenario: Scenario, side: Side, until: StoppingRule): Promise<readonly Trial[]> {
-    const isUnseen = (one: Observation) => one.failure && !Object.values(this.shown).some((shown) => shown.has(one));
+    const isUnseen = (one: Observation) => one.failure && !Object.values(this.seen.by).some((shown) => shown.has(one));
     const keeps = (trial: Trial) =>
       side === "mixed"
         ? observationsOf(trial).some(isUnseen)
@@ -297,13 +284,11 @@ export class Comparison {
 
   #observe(sighting: Sighting, side: Side): void {
     const { scenario, first: trial } = sighting;
-    this.shown[side].add(trial);
+    this.seen.add(sighting, side);
     this.#rounds.clear();
     // The new build never runs the control of a mixed scenario.
     const isControl = side === "old" && this.queue.table.resultsOf(scenario, "mixed").length > 0;
     for (const observation of observationsOf(trial)) {
-      if (side === "old" && isFault(observation) && !hasManyCauses(observation))
-        this.oldFaults.add(nameOf(observation));
       // Values come only from the new build: one suspect covers a change, and a mixed network answers with either build.
       if (isControl || (side !== "new" && observation.value !== "")) continue;
       const key = keyOf(side, observation);
@@ -337,14 +322,15 @@ export class Comparison {
     // Shrinking may rewrite a saved file that other suspects are still tested with.
     const scenarios = suspect?.openTests.map(({ sighting }) => sighting.scenario) ?? [];
     const sharesFile = ({ openTests }: Suspect) =>
-      openTests.some(({ sighting: { scenario } }) => scenario.renamed && scenarios.includes(scenario));
+      openTests.some(({ sighting: { scenario } }) => isSaved(scenario) && scenarios.includes(scenario));
     for (const [other, ended] of this.#investigations) if (other === suspect || sharesFile(other)) await ended;
-    return suspect ? suspect.isShared : this.#hasShown("old", observation);
+    return suspect ? suspect.isShared : this.seen.has("old", observation);
   }
 
-  get isProbeBlind(): boolean {
+  /** The runs of each probe on both builds. */
+  get probed(): { readonly mine: readonly Trial[]; readonly old: readonly Trial[] }[] {
     const { table } = this.queue;
-    return this.#probes.some((probe) => isBlind(table.resultsOf(probe, "new"), table.resultsOf(probe, "old")));
+    return this.#probes.map((probe) => ({ mine: table.resultsOf(probe, "new"), old: table.resultsOf(probe, "old") }));
   }
 
   /** The figures of each run of the old build, with those of the same scenario on the new one. */
@@ -373,23 +359,11 @@ export class Comparison {
     return bugs.some((one) => one.state === "new" && !accepted.includes(one) && !follows(one));
   }
 
-  #hasShown(side: Side, observation: Observation): boolean {
-    const { failure, lead } = observation;
-    // The machine may have caused an earlier search's delays and undecided checks.
-    const lasts = isFault(observation) && failure?.trace?.role !== "symptom" && (lead?.kind ?? "error") === "error";
-    return this.shown[side].has(observation) || (side === "old" && lasts && this.#recalled.has(nameOf(observation)));
-  }
-
-  #isListed({ topic, subject }: Observation): boolean {
-    const known = topic === "known bug" && this.knownFaults.find(({ id }) => id === subject);
-    return !!known && isConfirmedIn(known, this.identities.old?.version ?? "");
-  }
-
   /** Returns true if an incompatibility, or the new build alone, accounts for what a mixed network has shown. */
   #isExplained({ scenario, first }: Sighting, observation: Observation): boolean {
     if (!this.queue.table.resultsOf(scenario, "mixed").includes(first)) return false;
     if (this.together?.speaksFor(scenario, first)) return true;
-    if (!hasManyCauses(observation)) return this.shown.new.has(observation);
+    if (!hasManyCauses(observation)) return this.seen.by.new.has(observation);
     const { state } = this.#suspects.get(keyOf("new", observation)) ?? {};
     return state === "new" || state === "undecided";
   }

@@ -2,6 +2,7 @@
 
 import { counted, names, wholeWords } from "../../model/evidence/text.ts";
 import type { ExploreResult } from "../explore/results.ts";
+import { gapsOf } from "../explore/verdict.ts";
 import type { Side } from "../runs/entries.ts";
 import { harmOf, isPrivate } from "../triage/harm.ts";
 import { findingNamed, hasManyCauses, isAccepted, isFault, nameOf, shownIn } from "../triage/observations.ts";
@@ -9,6 +10,7 @@ import { FIELD_SEPARATOR } from "./answers.ts";
 import type { ChangedCode } from "./changed-code.ts";
 import type { Comparison } from "./comparison.ts";
 import { distinct, type Entry, type Outcome, type State } from "./outcome.ts";
+import { hasRelations, isBlind } from "./probes.ts";
 import type { Suspect } from "./suspect.ts";
 import { WAYS, type Way } from "./together.ts";
 
@@ -28,7 +30,7 @@ interface Surroundings {
 }
 
 export function outcomeOf(comparison: Comparison, search: ExploreResult, given: Surroundings): Outcome {
-  const { suspects, together, identities, queue, cutTrials } = comparison;
+  const { suspects, together, identities, queue, cutTrials, probed } = comparison;
   const { against, accept, assumptions, shown } = given;
   const ways = WAYS.map((name) => ({ name, result: together?.resultOf(name) }));
   const isDoubted = (way: Way) =>
@@ -73,11 +75,12 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     isSameFile: comparison.isSameFile,
     accept: [...accept],
     entries: distinct(entries),
-    oldFaults: [...comparison.oldFaults],
+    oldFaults: [...comparison.seen.oldFaults],
     pairs: comparison.pairs,
     together: ways.flatMap(({ name, result }) => (result?.is === "working" && !isDoubted(name) ? name : [])),
     runs: { old: rowsOf("old").length, new: rowsOf("new").length, mixed: rowsOf("mixed").length },
     uncompared: suspects.filter(isUncompared).length,
+    unsampled: probed.filter(({ mine, old }) => !mine.some(hasRelations) || !old.some(hasRelations)).length,
     changed: given.changed,
     trouble: given.isInterrupted
       ? { verdict: "interrupted", why: "the search was interrupted" }
@@ -92,7 +95,13 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
       ...(["new", "old", "mixed"] as const)
         .filter(mostlyFails)
         .map((side) => `most runs of ${side === "mixed" ? "both builds together" : `the ${side} build`} had an error`),
-      ...(comparison.isProbeBlind ? ["a probe couldn't sample the answers of the new build"] : []),
+      ...gapsOf(Object.entries(search.sometimes), Object.entries(search.saved), search.shard),
+      ...(probed.some(({ mine, old }) => mine.length === 0 || old.length === 0)
+        ? ["the budget ended before both builds had run each probe"]
+        : []),
+      ...(probed.some(({ mine, old }) => isBlind(mine, old))
+        ? ["a probe couldn't sample the answers of the new build"]
+        : []),
       ...(blinding.length > 0 ? [`the new build breaks assumptions of nomos-run: ${names(blinding)}`] : []),
     ],
   };
@@ -118,12 +127,12 @@ function describe(
   search: ExploreResult,
   { shown }: Surroundings,
 ): Entry {
-  const { observation, side, isShared } = suspect;
+  const { observation, side } = suspect;
   const { topic, subject, value, failure, lead } = observation;
   const [test] = suspect.openTests;
   const finding = findingOf(suspect, search);
   const folder = side === "mixed" ? test?.sighting.first.run?.folder : null;
-  const known = topic === "known bug" ? comparison.knownFaults.find(({ id }) => id === subject)?.title : undefined;
+  const known = topic === "known bug" ? comparison.seen.knownFaults.find(({ id }) => id === subject)?.title : undefined;
   const logged = topic === "error" ? `only in the logs${WHERE[side] || " of the new build"}` : lead?.text;
   const change = value === "" || state === "in both" ? value : changeOf(suspect, comparison);
   const evidence = evidenceOf(suspect, comparison);
@@ -133,7 +142,8 @@ function describe(
     what: change || (known ?? (state === "in both" ? undefined : (logged ?? failure?.summary))),
     evidence: state === "in both" && evidence ? `presumed: ${evidence}` : evidence,
     path: finding?.page ?? finding?.file ?? (folder ? shown(folder) : undefined),
-    isWeak: (state === "in both" && (hasManyCauses(observation) || !isShared)) || undefined,
+    isWeak:
+      (state === "in both" && (hasManyCauses(observation) || !comparison.seen.has("old", observation))) || undefined,
     isPrivate: mayBeAttack(suspect, search) || undefined,
   };
 }
@@ -167,11 +177,11 @@ function mayBeAttack(suspect: Suspect, search: ExploreResult): boolean {
   return harms.some((harm) => isPrivate(harm) || harm === "crash" || harm === "standstill");
 }
 
-function changeOf({ observation, openTests: [test] }: Suspect, { queue, shown }: Comparison): string {
+function changeOf({ observation, openTests: [test] }: Suspect, { queue, seen }: Comparison): string {
   const { topic, value } = observation;
   const controls = test ? queue.table.resultsOf(test.sighting.scenario, "old") : [];
   const here = [...new Set(controls.flatMap((trial) => shownIn(trial).of(observation)))];
-  const old = (here.length > 0 ? here : shown.old.of(observation)).filter((one) => one !== value);
+  const old = (here.length > 0 ? here : seen.by.old.of(observation)).filter((one) => one !== value);
   if (old.length === 0) return value;
   const [mine, theirs] = [value.split(FIELD_SEPARATOR), old.flatMap((one) => one.split(FIELD_SEPARATOR))];
   const [lost, gained] = [theirs.filter((one) => !mine.includes(one)), mine.filter((one) => !theirs.includes(one))];

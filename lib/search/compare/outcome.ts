@@ -20,7 +20,7 @@ const EntrySchema = v.object({
   evidence: v.optional(v.string()),
   /** The path of the finding's page or run folder. */
   path: v.optional(v.string()),
-  /** Set if `in both` rests only on known bugs or an observation with many causes. Other shards can overrule it. */
+  /** Set if `in both` rests only on known bugs, saved files or an observation with many causes. Other shards can overrule it. */
   isWeak: v.optional(v.boolean()),
   /** Set if an attacker could exploit the bug, or if that isn't ruled out yet. */
   isPrivate: v.optional(v.boolean()),
@@ -46,6 +46,8 @@ export const OutcomeSchema = v.object({
   runs: v.object({ old: v.number(), new: v.number(), mixed: v.number() }),
   /** The number of the new build's answers that weren't compared with the old build. */
   uncompared: v.number(),
+  /** The number of probes in which a build gave no answers to compare. */
+  unsampled: v.optional(v.number()),
   /** How often each changed line has run. Absent unless the new build counts its lines. */
   changed: v.optional(ChangedCodeSchema),
   /** Set if the search was interrupted, or had an error. */
@@ -101,6 +103,7 @@ export function joinOutcomes([first, ...others]: readonly [Outcome, ...Outcome[]
     together: all.flatMap(({ together }) => together),
     runs: { old: sum(({ runs }) => runs.old), new: sum(({ runs }) => runs.new), mixed: sum(({ runs }) => runs.mixed) },
     uncompared: sum(({ uncompared }) => uncompared),
+    unsampled: sum(({ unsampled = 0 }) => unsampled),
     changed: joinChangedCode(all.map(({ changed }) => changed)),
     trouble: all.find(({ trouble }) => trouble)?.trouble ?? null,
     doubts: [...new Set(all.flatMap(({ doubts }) => doubts))],

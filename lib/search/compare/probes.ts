@@ -15,8 +15,7 @@ import { type Planner, resolvedIfValid } from "../generate/planner.ts";
 import { TRANSFER_WALLETS } from "../generate/themes/basic.ts";
 import { epochMs, throughEpochs, withChain } from "../generate/themes/settings.ts";
 import { withWallets, withWorkload } from "../generate/themes/theme.ts";
-import { wasJudged } from "../triage/observations.ts";
-import { hasEndedEarly, type Trial } from "../trial.ts";
+import type { Trial } from "../trial.ts";
 import { OLDER_BY, PROBE_WALLET } from "./sampler.ts";
 
 /** A run is sampled for this many blocks for each of its first two nodes. */
@@ -80,11 +79,13 @@ export function probeScenarios(base: WrittenDocument, planner: Planner): readonl
   return [ofChannels, firstValid(OF_EPOCHS, blended, epochal)].flat();
 }
 
-/** Returns true if a probe gave relations on the old build, but in none of several whole runs of the new one. */
+export function hasRelations({ run }: Trial): boolean {
+  return run?.observed?.facts.some(({ topic }) => topic === "relation") === true;
+}
+
+/** Returns true if a probe gave relations on the old build, but in none of several runs of the new one. */
 export function isBlind(mine: readonly Trial[], old: readonly Trial[]): boolean {
-  const hasRelations = ({ run }: Trial) => run?.observed?.facts.some(({ topic }) => topic === "relation") === true;
-  const whole = mine.filter((trial) => wasJudged(trial) && !hasEndedEarly(trial));
-  return whole.length > 1 && !mine.some(hasRelations) && old.some(hasRelations);
+  return mine.length > 1 && !mine.some(hasRelations) && old.some(hasRelations);
 }
 
 function lasting(document: WrittenDocument, ms: number): WrittenDocument {

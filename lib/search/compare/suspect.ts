@@ -33,8 +33,8 @@ export interface Background {
   readonly sample: readonly Sighting[];
   /** Returns true if a side has shown the observation in any scenario. */
   hasShown(side: Side, observation: Observation): boolean;
-  /** Returns true if the table of known bugs lists the observation for the old build's version. */
-  isListed(observation: Observation): boolean;
+  /** Returns true if the table of known bugs, or a saved file, suggests that the old build has it. */
+  isPresumedOld(observation: Observation): boolean;
   /** Returns true if a run of both builds is reported in another way. */
   isExplained(sighting: Sighting, observation: Observation): boolean;
 }
@@ -75,6 +75,8 @@ export function keyOf(side: Side, observation: Observation): string {
   return JSON.stringify([side, nameOf(observation), value, place]);
 }
 
+export const isSaved = ({ renamed }: Scenario) => renamed !== undefined;
+
 const isPromising = ({ hits, repeats }: Counts) => 2 * hits >= repeats;
 
 export class Suspect {
@@ -97,9 +99,11 @@ export class Suspect {
   add(sighting: Sighting): void {
     if (this.#sightings.some(({ scenario }) => scenario.id === sighting.scenario.id)) return;
     this.scenarios++;
+    // A saved file can't decide for other scenarios, so it takes no room from them.
+    const general = this.#sightings.filter(({ scenario }) => !isSaved(scenario));
     const isNeeded = this.#isPerScenario
       ? this.#sharedTests < this.#enoughShared
-      : this.#sightings.length < MAX_SIGHTINGS || this.#sightings.every(({ seconds }) => sighting.seconds < seconds);
+      : general.length < MAX_SIGHTINGS || general.every(({ seconds }) => sighting.seconds < seconds);
     if (isNeeded) this.#sightings.push(sighting);
   }
 
@@ -121,9 +125,13 @@ export class Suspect {
     return this.#tests.filter(({ isShared }) => isShared).length;
   }
 
+  get #isSharedAnywhere(): boolean {
+    return this.#background.hasShown(this.otherSide, this.observation);
+  }
+
   /** True if the other build has shown it too. */
   get isShared(): boolean {
-    if (!this.#isPerScenario) return this.#background.hasShown(this.otherSide, this.observation);
+    if (!this.#isPerScenario) return this.#isSharedAnywhere || this.#sharedTests === this.#sightings.length;
     // Other scenarios can't excuse one in which it repeats on this side alone.
     const isUneven = ({ isShared, hits, controls }: Test) => !isShared && hits > 0 && controls > 0;
     if (this.#tests.some(isUneven)) return false;
@@ -138,7 +146,9 @@ export class Suspect {
       const symptom = showing(observation, first);
       const repeats = table.resultsOf(scenario, side).filter((trial) => trial !== first);
       const [own, other] = [tallyOf(repeats, symptom), tallyOf(table.resultsOf(scenario, otherSide), symptom)];
-      const counts = { repeats: own.runs, hits: own.failed, controls: other.runs - other.failed };
+      // Unless a value is noise, each repeat has given one that the old build lacks.
+      const hits = isLocal(observation) ? own.runs : own.failed;
+      const counts = { repeats: own.runs, hits, controls: other.runs - other.failed };
       return { sighting, ...counts, tries: { own: own.tries, other: other.tries }, isShared: other.failed > 0 };
     });
   }
@@ -154,11 +164,13 @@ export class Suspect {
     return this.#tests.filter(isOpen).sort((a, b) => rankOf(a) - rankOf(b) || a.sighting.seconds - b.sighting.seconds);
   }
 
-  /** Returns true for a value that varies between the runs of one build. */
+  /** Returns true for a value that varies between the runs of the old build, or that some run of the new one shares with it. */
   #isNoise({ sighting: { scenario } }: Test): boolean {
+    if (!isLocal(this.observation)) return false;
     const valuesOf = (side: Side) =>
       this.#background.table.resultsOf(scenario, side).flatMap((trial) => shownIn(trial).of(this.observation));
-    return isLocal(this.observation) && [this.side, this.otherSide].some((side) => new Set(valuesOf(side)).size > 1);
+    const old = new Set(valuesOf(this.otherSide));
+    return old.size > 1 || valuesOf(this.side).some((value) => old.has(value));
   }
 
   /** A scenario has hundreds of values, so they get the stricter level. */
@@ -207,8 +219,8 @@ export class Suspect {
     const isUneven = test.hits > 0 && test.controls > 0;
     // Healthy nodes give many rare leads.
     if (observation.lead) return isUneven && isPromising(test);
-    // The list goes by the version, which a build with a fix can share with one without. So the runs can overrule it.
-    if (this.#background.isListed(observation)) return isUneven;
+    // A build with a fix can have the version of one without, and a saved file has its own settings. So runs can overrule both.
+    if (this.#background.isPresumedOld(observation)) return isUneven;
     const isRare = test.hits === 0 && test.repeats >= MISSED_REPEATS;
     return !isRare || !this.#background.hasShown("old", observation);
   }
@@ -254,7 +266,7 @@ export class Suspect {
       return round({ own: tries.own + 1, other: 0 });
     // A presumption needs as many misses as the budget allows.
     if (!isDecisive && !isPromising(test)) {
-      const isUntested = this.#background.isListed(observation) && tries.own < MISSED_REPEATS;
+      const isUntested = this.#background.isPresumedOld(observation) && tries.own < MISSED_REPEATS;
       return isUntested ? round({ own: MISSED_REPEATS, other: 0 }) : undefined;
     }
     const runs = ROUNDS.find((count) => count > Math.min(tries.own, tries.other));

@@ -79,10 +79,11 @@ function changedSection({ changed }: Outcome): string[] {
   return ["### Changed code", [prose(summary), ...items.map((item) => `- ${item}`)].join("\n")];
 }
 
-export function uncompared({ pairs, uncompared: answers }: Outcome): string[] {
+export function uncompared({ pairs, uncompared: answers, unsampled = 0 }: Outcome): string[] {
   const few = compareFigures(pairs).filter(({ outcome }) => outcome === "too few runs");
   const figures = pairs.length === 0 ? "all figures" : few.map(({ name }) => name).join(", ");
   return [
+    ...(unsampled > 0 ? [`the values of ${counted(unsampled, "probe")} (no samples from both builds)`] : []),
     ...(figures ? [`${figures} (too few runs)`] : []),
     ...(answers > 0
       ? [`${counted(answers, "answer")} of the new build (the old build had no time for their trials)`]

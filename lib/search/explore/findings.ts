@@ -81,7 +81,9 @@ export class Findings {
       return isJoined || (symptoms.includes(bugOf(failure)) && beginsWith(failure, lead));
     };
     const named = failures.map((failure) => this.#toldApart(failure));
-    return bundlesOf(named, belongs, isOld).filter(({ lead }) => this.markOf(lead) === undefined);
+    const unmarked = bundlesOf(named, belongs, isOld).filter(({ lead }) => this.markOf(lead) === undefined);
+    // The panics of one line share a finding, although a mark covers only one of them.
+    return unmarked.filter(({ lead }, i) => unmarked.findIndex((other) => bugOf(other.lead) === bugOf(lead)) === i);
   }
 
   /** Renames a failure that occurred without a restart, if the known bug with its name needs one. */

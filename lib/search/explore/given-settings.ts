@@ -1,4 +1,7 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { resolve } from "node:path";
 import { digestOf } from "../../core/canonical-json.ts";
+import { attempt } from "../../host/files/attempt.ts";
 import type { Space } from "../generate/space.ts";
 import type { Means } from "./context.ts";
 
@@ -8,5 +11,13 @@ export function settingsDigest({ base }: Space, { setting, session }: Means): st
   const { flags, original } = setting;
   const values = flags.filter((_, i) => ["--set", "--backend"].includes(flags[i - 1] ?? ""));
   const given = [nodeEnv, chain, consensus, topology, snapshot, services, values, original?.digest];
-  return digestOf(JSON.stringify(session.hide(given)));
+  const folders = flags.filter((_, i) => flags[i - 1] === "--node-files");
+  const files = folders.flatMap((folder) => configurationsIn(resolve(session.folder, folder)));
+  return digestOf(JSON.stringify([...session.hide(given), ...files]));
+}
+
+/** The first run reports a folder that can't be read. */
+function configurationsIn(folder: string) {
+  const names = attempt(() => readdirSync(folder))?.filter((name) => name.endsWith(".yaml")) ?? [];
+  return names.sort().map((name) => attempt(() => readFileSync(resolve(folder, name), "utf8")));
 }

@@ -1,13 +1,12 @@
 /** The results of `explore` and `shrink`, as data and as text. */
 
-import { counted, duration, names } from "../../model/evidence/text.ts";
+import { counted, duration } from "../../model/evidence/text.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { chance } from "../../plan/shown.ts";
 import { linesRows } from "../../report/lines-rows.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { paintFor, type Screen } from "../../report/screen.ts";
 import { clamp, shortIds } from "../../report/shorten.ts";
-import { actName } from "../../workloads/traffic/operations/plainest.ts";
 import { neverReached, pairsOf } from "../generate/coverage.ts";
 import { sizeOf, sizeText } from "../store/failure-file.ts";
 import { bugOf, identityOf } from "../triage/failure.ts";
@@ -20,6 +19,7 @@ import type { Exploration } from "./exploring.ts";
 import type { Findings } from "./findings.ts";
 import type { Group } from "./group.ts";
 import type { Shrunk } from "./shrinking.ts";
+import { verdictOf } from "./verdict.ts";
 
 /** A row with empty text is left out. A row that the user may copy stays in one line. */
 export type Row = readonly [label: string, text: string | null | undefined, copied?: "whole"];
@@ -60,6 +60,15 @@ export function shrunkRows({ from, to, end, rate, rateBefore, rateOverSeeds, und
   ];
 }
 
+/** These make no findings, because a smaller scenario may lie outside the bounds in which healthy nodes pass. */
+function bugsOnlyOfShrinking({ queue, findings: { known } }: Exploration): string[] {
+  const { shrinking = [], other = [] } = Object.groupBy(queue.table.rows, ({ purpose }) =>
+    ["shrink", "rate", "seeds", "real time"].includes(purpose) ? "shrinking" : "other",
+  );
+  const reported = new Set([...known.keys(), ...other.flatMap(({ bugs }) => bugs)]);
+  return [...new Set(shrinking.flatMap(({ bugs }) => bugs))].filter((bug) => !reported.has(bug)).sort();
+}
+
 export type ExploreResult = ReturnType<typeof exploreResult>;
 
 /** Returns the document that `explore --json` prints. */
@@ -69,6 +78,7 @@ export function exploreResult(search: Exploration) {
   const themes = carried?.themes.map(({ name }) => name) ?? [];
   const verdict = verdictOf(search);
   const leads = search.leads.results;
+  const metByShrinking = session.hide(bugsOnlyOfShrinking(search));
   const { operations, counts: guided, corpus } = search.guide;
   const all = (keys: readonly string[], counts: ReadonlyMap<string, number>) =>
     Object.fromEntries(keys.map((key) => [key, counts.get(key) ?? 0]));
@@ -101,6 +111,7 @@ export function exploreResult(search: Exploration) {
     rules: Object.fromEntries(coverage.rules),
     guidance: { ...guided, avoided: Object.fromEntries(guided.avoided), kept: corpus.trials.length },
     leads,
+    ...(metByShrinking.length > 0 && { metByShrinking }),
     repeats: search.leads.repeats,
     undecided: Object.fromEntries(coverage.undecided),
     reasons: Object.fromEntries(coverage.reasons),
@@ -137,44 +148,6 @@ function groupResult(group: Group, findings: Findings) {
   };
 }
 
-function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
-  const {
-    findings: { groups },
-    firstError,
-    coverage,
-    verdicts,
-    saved,
-    trials,
-    options,
-  } = search;
-  const never = neverReached(coverage.sometimes);
-  const [unsure] = [...saved].find(([, verdict]) => verdict === "inconclusive") ?? [];
-  const none = `no failure in ${counted(trials, "trial")}`;
-  const inconclusive = (why: string) => ({ verdict: "inconclusive", why }) as const;
-  const fresh = [...groups.values()].filter(({ isNew }) => isNew).length;
-  const news = saved.size > 0 ? `, ${fresh || "none"} new` : "";
-  const differing = Object.keys(options.differences ?? {});
-  const doubt = differing.length > 0 ? `; the build also breaks assumptions of nomos-run: ${names(differing)}` : "";
-  const { replaced } = search.queue.table;
-  const cut = replaced ? `; ${replaced}` : options.session.interrupted.aborted ? "; the search was interrupted" : "";
-  if (groups.size > 0) return { verdict: "failed", why: counted(groups.size, "finding") + news + doubt + cut };
-  if (replaced) return { verdict: "error", why: replaced };
-  if (options.session.interrupted.aborted) return { verdict: "interrupted", why: none };
-  if (firstError !== null) return { verdict: "error", why: "not every run could be completed" };
-  if (search.isSpare) return { verdict: "passed", why: "the other shards make all trials" };
-  if (trials === 0) return inconclusive("no trial ended in time; use a larger --budget");
-  if (2 * (verdicts.get("passed") ?? 0) < trials) return inconclusive("most trials couldn't be judged");
-  if (never.length > 0 && options.shard.count === 1) return inconclusive(`no trial reached ${names(never)}`);
-  if (unsure) return inconclusive(`${unsure} couldn't be judged`);
-  const untested = [...coverage.untested.keys()].map(actName);
-  if (untested.length > 0) return inconclusive(`${none}, but this stays untested: ${names(untested)}`);
-  if (differing.length > 0)
-    return inconclusive(`${none}, but the build breaks assumptions of nomos-run: ${names(differing)}`);
-  const early = search.isOutOfChance ? "; it ended early, because more would make a false alarm too likely" : "";
-  const open = never.length > 0 ? `; nomos-run summary judges whether another shard reached ${names(never)}` : "";
-  return { verdict: "passed", why: none + early + open };
-}
-
 /**
  * Formats the result of a search.
  * @param more blocks of text that come just before the verdict
@@ -205,6 +178,7 @@ function exploreText(result: ExploreResult, screen: Screen, more: readonly strin
     ...Object.entries(result.differences).map(([what, how], i): Row => [i === 0 ? "differs" : "", `${what}: ${how}`]),
     ...Object.values(result.untested).map((text, i): Row => [i === 0 ? "untested" : "", text]),
     ...(result.lines ? linesRows(result.lines) : []),
+    ["shrinking", result.metByShrinking && `also met ${result.metByShrinking.join("; ")}`],
     ["first error", result.firstError?.why],
     ["repeat", result.firstError?.command, "whole"],
   ];

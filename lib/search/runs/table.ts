@@ -164,7 +164,7 @@ export class Table {
       verdict,
       themes: [...(run?.coverage.themes ?? [])],
       faults: [...new Set(run?.coverage.faults)],
-      bugs: mainFailures(failures).map(bugOf),
+      bugs: [...new Set(mainFailures(failures).map(bugOf))],
       seen: [...new Set(observationsOf(trial).filter(isFault).map(nameOf))],
       ...(signals.length > 0 && { signals }),
     };

@@ -107,7 +107,11 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
       };
     });
   });
-  return [...new Map(all.map((one) => [`${identityOf(one)} ${one.trace?.bug} ${one.trace?.known}`, one])).values()];
+  return [
+    ...new Map(
+      all.map((one) => [`${identityOf(one)} ${one.trace?.bug} ${one.trace?.rest} ${one.trace?.known}`, one]),
+    ).values(),
+  ];
 }
 
 function tracesOf(

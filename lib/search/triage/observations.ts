@@ -117,11 +117,19 @@ export function wasJudged({ run, verdict }: Trial): boolean {
   return run !== undefined && verdict !== "error" && verdict !== "interrupted";
 }
 
+/** An edit can move a generic panic to another line. But it can't make one panic of two. */
+function lacksPlaceOf(observation: Observation, trial: Trial, first: Trial): boolean {
+  if (!observation.failure || !GENERIC_PANIC.test(observation.subject)) return false;
+  const placesIn = ({ failures }: Trial) =>
+    new Set(failures.filter((one) => nameOf(findingOf(one)) === nameOf(observation)).map(bugOf));
+  return !placesIn(trial).has(bugOf(observation.failure)) && placesIn(trial).size < placesIn(first).size;
+}
+
 /** @param first the run that showed the observation first */
 export function showing(observation: Observation, first: Trial): Symptom {
   return (trial) => {
     const shown = shownIn(trial);
-    if (shown.has(observation)) return true;
+    if (shown.has(observation)) return !lacksPlaceOf(observation, trial, first);
     if (observation.value !== "") return shown.of(observation).length > 0 ? false : undefined;
     if (!wasJudged(trial) || trial.run?.coverage.undecided.includes(observation.failure?.expectation ?? ""))
       return undefined;

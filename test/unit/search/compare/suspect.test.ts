@@ -45,7 +45,7 @@ function results() {
 }
 
 /** Suspects what `showing` shows. Scenarios have numbers, and a higher one is longer. */
-function suspecting(showing: () => Trial, { side = "new" as Side, isListed = false } = {}) {
+function suspecting(showing: () => Trial, { side = "new" as Side, isPresumedOld = false } = {}) {
   const table = results();
   const shown = { new: new Shown(), old: new Shown(), mixed: new Shown() };
   const sample: Sighting[] = [];
@@ -55,7 +55,7 @@ function suspecting(showing: () => Trial, { side = "new" as Side, isListed = fal
     table,
     sample,
     hasShown: (one, what) => shown[one].has(what),
-    isListed: () => isListed,
+    isPresumedOld: () => isPresumedOld,
     isExplained: () => false,
   });
   const see = (number: number, first = showing()) => {
@@ -159,8 +159,8 @@ test("a run of the old build that had no chance to show a bug doesn't count agai
 });
 
 test("a known bug of the old build's version is presumed old, until it repeats on the new build alone", () => {
-  const stateAfter = (mine: () => Trial, isListed: boolean) =>
-    decided((side) => (side === "new" ? mine() : clean()), known, { isListed }).state;
+  const stateAfter = (mine: () => Trial, isPresumedOld: boolean) =>
+    decided((side) => (side === "new" ? mine() : clean()), known, { isPresumedOld }).state;
   assert.deepEqual([stateAfter(clean, true), stateAfter(clean, false)], ["in both", "undecided"]);
   assert.equal(stateAfter(known, true), "new");
   let repeats = 0;
@@ -207,7 +207,16 @@ test("a failure of the old build is confirmed as fixed, even if one of its repea
   assert.equal(state, "fixed");
 });
 
-test("a value differs only if it is steady on each build", () => {
+test("a value that is steady on the old build differs if the new one gives only other values", () => {
+  const stateWith = (...mine: string[]) => {
+    let runs = 0;
+    return decided((side) => answering(side === "old" ? "6" : (mine[runs++ % mine.length] ?? ""))(), answering("5"))
+      .state;
+  };
+  assert.deepEqual([stateWith("4", "5"), stateWith("4", "6")], ["differs", null]);
+});
+
+test("a value differs only if it is steady on the old build", () => {
   const stateWith = (...old: string[]) => {
     let runs = 0;
     const make = (side: Side) => answering(side === "new" ? "5" : (old[runs++ % old.length] ?? ""))();
@@ -223,6 +232,8 @@ test("a probe is blind if only the old build's runs give relations", () => {
   const sampled = answering("rises", "relation");
   const blind = (...mine: Trial[]) => isBlind(mine, [sampled()]);
   assert.deepEqual([blind(clean(), clean()), blind(clean()), blind(clean(), sampled())], [true, false, false]);
+  const cut = () => runWith(["accepted"], { isCut: true });
+  assert.ok(blind(cut(), cut()), "a failure that ends each run hides all answers");
 });
 
 test("a delay or a generic panic of the old build excuses the new build only in the same scenario", () => {
@@ -240,6 +251,33 @@ test("two generic panics in one file are two suspects, so that a frequent old on
       (one) => keyOf("new", one),
     );
   assert.notDeepEqual(keysAt(10), keysAt(200));
+});
+
+test("a generic panic may move to another line, but one of the old build doesn't excuse two of the new one", () => {
+  const at = (...lines: number[]) =>
+    runWith(
+      lines.map((line) => `panic in a/lib.rs:${line}:5: index out of bounds`),
+      {},
+      "log-errors",
+      "crash",
+    );
+  const stateOfFirst = (...lines: number[]) =>
+    decided(
+      (side) => (side === "new" ? at(...lines) : at(7)),
+      () => at(...lines),
+    ).state;
+  assert.deepEqual([stateOfFirst(9), stateOfFirst(7, 90), stateOfFirst(90, 7)], ["in both", "in both", "new"]);
+});
+
+test("two panics of one line and one run are two observations if their later words differ", () => {
+  const failures = ["timeout", "corrupt"].map((rest) => ({
+    ...{ expectation: "log-errors", finding: "", summary: "" },
+    trace: { bug: "panic in a/lib.rs:7:5: the store has failed", role: "crash", rest } as const,
+  }));
+  assert.deepEqual(
+    observationsOf({ ...bug(), failures }).map(({ rest }) => rest),
+    ["timeout", "corrupt"],
+  );
 });
 
 test("an operation that the old build missed in another scenario excuses the new build only if its miss doesn't repeat", () => {

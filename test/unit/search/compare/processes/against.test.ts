@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, type TestContext, test } from "node:test";
 import type { JsonObject } from "../../../../../lib/plan/written.ts";
@@ -8,11 +8,13 @@ import { outcomeOf } from "../../../../../lib/search/compare/entries.ts";
 import { comparedVerdict, entriesOf, type Outcome } from "../../../../../lib/search/compare/outcome.ts";
 import type { Sighting } from "../../../../../lib/search/compare/suspect.ts";
 import { Exploration } from "../../../../../lib/search/explore/exploring.ts";
+import { settingsDigest } from "../../../../../lib/search/explore/given-settings.ts";
 import { exploreResult } from "../../../../../lib/search/explore/results.ts";
 import { spaceOf } from "../../../../../lib/search/generate/space.ts";
 import { Memory } from "../../../../../lib/search/store/memory.ts";
 import { scratch } from "../../../../support/program.ts";
 import { variants } from "../../../../support/repeats.ts";
+import { writeBuggy } from "../../../../support/search.ts";
 import { openSearch } from "../../../../support/search-session.ts";
 
 const SMALL = scenario("small")
@@ -167,6 +169,40 @@ test("the cached results of an old build are used only for that same build, vari
     const { names } = await compare(buggy("panic-in-task"), HEALTHY, { settles: false, given });
     assert.equal(names["in both"], undefined);
   }
+});
+
+test("a saved scenario whose own settings break the old build excuses no other scenario, now or later", async (t) => {
+  const compare = comparing(t);
+  const { saved } = (await compare(HARMLESS, HEALTHY, { settles: false })).search.options;
+  mkdirSync(saved, { recursive: true });
+  const file = writeBuggy(saved, { kind: "panic-in-task" }, 3, '.withRunDuration("30s")');
+  assert.deepEqual((await compare(HARMLESS, HEALTHY, SECOND_SHARD)).names, { "in both": [PANIC] });
+  assert.deepEqual((await compare(buggy("panic-in-task"), HEALTHY, SECOND_SHARD)).names, { new: [PANIC] });
+  rmSync(join(saved, file));
+  assert.equal((await compare(buggy("panic-in-task"), HEALTHY, { settles: false })).names["in both"], undefined);
+});
+
+test("the settings of a search include the content of --node-files", (t) => {
+  const folder = scratch(t);
+  const setting = { ...shared.setting, flags: ["--node-files", folder] };
+  const digestWith = (text: string) => {
+    writeFileSync(join(folder, "node-1.yaml"), text);
+    return settingsDigest(shared.space, { ...shared, setting });
+  };
+  assert.equal(new Set(["sync: fast", "sync: slow", "sync: fast"].map(digestWith)).size, 2);
+});
+
+test("a comparison doubts a probe that never ran, a state that no trial reached, and an unjudged saved file", async (t) => {
+  const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, { settles: false });
+  search.coverage.sometimes.set("a deep fork", 0);
+  search.saved.set("old.scenario.ts", "inconclusive");
+  const given = { against: "old", accept: [], assumptions: {}, isInterrupted: false, shown: String };
+  assert.deepEqual(outcomeOf(comparison, exploreResult(search), given).doubts, [
+    "no trial ended in time",
+    "no trial reached a deep fork",
+    "old.scenario.ts couldn't be judged",
+    "the budget ended before both builds had run each probe",
+  ]);
 });
 
 test("an error that only the new build logs is new, although it fails no check", async (t) => {

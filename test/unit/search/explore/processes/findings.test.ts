@@ -206,6 +206,8 @@ test("a .fail mark covers no other panic of the same line", async (t) => {
   begin().add(panic("InsufficientBalance"), 1);
   const second = begin({ panic: { ...panic("InsufficientBalance"), expectedFailure: { reason: "tracked" } } });
   assert.deepEqual([second.isNew(panic("InsufficientBalance")), second.isNew(panic("InvalidProof"))], [false, true]);
+  const both = ["InsufficientBalance", "InvalidProof"].flatMap((rest) => panic(rest).failures);
+  assert.ok(second.isNew(failing("2", both)), "not even in the same run");
 });
 
 test("a rule that breaks soon after another is a finding of its own once the other has broken without it", async (t) => {

@@ -1,0 +1,80 @@
+/** Remembers what each build has shown, and decides which runs of the old one speak for other scenarios too. */
+
+import { isConfirmedIn } from "../../expectations/judging/known-faults.ts";
+import type { KnownFault } from "../../model/node/known-fault.ts";
+import type { NodeKind } from "../../model/node/node-kind.ts";
+import type { WrittenDocument } from "../../plan/written.ts";
+import type { Side } from "../runs/entries.ts";
+import type { Table } from "../runs/table.ts";
+import {
+  currentName,
+  hasManyCauses,
+  isFault,
+  nameOf,
+  type Observation,
+  observationsOf,
+  Shown,
+} from "../triage/observations.ts";
+import type { Trial } from "../trial.ts";
+import { isSaved, type Sighting } from "./suspect.ts";
+
+export class Seen {
+  readonly knownFaults: readonly KnownFault[];
+  /** The observations of each side in this search. Those of the old build in saved files are left out. */
+  readonly by: Readonly<Record<Side, Shown>> = { new: new Shown(), old: new Shown(), mixed: new Shown() };
+  /** The names of the bugs with a single cause that the old build has shown. They excuse other shards too. */
+  readonly oldFaults = new Set<string>();
+  /** The old build's observations in the saved files that have the variables of this search. */
+  readonly #inSaved = new Shown();
+  readonly #variables: NonNullable<WrittenDocument["nodeEnv"]>;
+  readonly #threadsVariable: string | undefined;
+  #recalled: ReadonlySet<string> = new Set();
+
+  constructor({ nodeEnv = {} }: WrittenDocument, { knownFaults = [], program }: NodeKind) {
+    this.knownFaults = knownFaults;
+    this.#variables = nodeEnv;
+    this.#threadsVariable = program.threadsVariable;
+  }
+
+  /** Takes what earlier searches have seen on the same old build, with the same variables, settings and clock. */
+  recall({ rows, earlierRows }: Table): void {
+    const own = rows.find(({ side }) => side === "old");
+    // The runs of saved files have no trial, and may have had other variables and settings than their search.
+    const earlier = earlierRows.filter(
+      ({ side, program, clock, trial }) =>
+        side === "old" && trial !== undefined && program === own?.program && clock === own.clock,
+    );
+    this.#recalled = new Set(earlier.flatMap(({ seen }) => seen.map(currentName)));
+  }
+
+  add({ scenario, first: trial }: Sighting, side: Side): void {
+    if (side === "old" && isSaved(scenario)) {
+      if (this.#hasOwnVariables(trial)) this.#inSaved.add(trial);
+      return;
+    }
+    this.by[side].add(trial);
+    for (const one of side === "old" ? observationsOf(trial) : [])
+      if (isFault(one) && !hasManyCauses(one)) this.oldFaults.add(nameOf(one));
+  }
+
+  has(side: Side, observation: Observation): boolean {
+    const { failure, lead } = observation;
+    // The machine may have caused an earlier search's delays and undecided checks.
+    const lasts = isFault(observation) && failure?.trace?.role !== "symptom" && (lead?.kind ?? "error") === "error";
+    return this.by[side].has(observation) || (side === "old" && lasts && this.#recalled.has(nameOf(observation)));
+  }
+
+  isPresumedOld(observation: Observation, oldVersion: string): boolean {
+    const { topic, subject } = observation;
+    if (!hasManyCauses(observation) && this.#inSaved.has(observation)) return true;
+    const known = topic === "known bug" && this.knownFaults.find(({ id }) => id === subject);
+    return !!known && isConfirmedIn(known, oldVersion);
+  }
+
+  /** The number of threads may differ, because each trial draws its own. */
+  #hasOwnVariables({ run }: Trial): boolean {
+    const had = run?.document.nodeEnv ?? {};
+    const names = Object.keys({ ...this.#variables, ...had }).filter((name) => name !== this.#threadsVariable);
+    return names.every((name) => this.#variables[name] === had[name]);
+  }
+}
