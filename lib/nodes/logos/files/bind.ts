@@ -19,7 +19,7 @@ import { correctedIds, feeMismatch, ledgerMismatch, providersMismatch, timeMisma
 import { givingUp } from "../api/request-forms.ts";
 import { type Build, labelOf } from "../builds.ts";
 import { logosLedger } from "../chain-ledger.ts";
-import { nodeKeys } from "../keys.ts";
+import { type NodeKeys, nodeKeys } from "../keys.ts";
 import { addressOf, blendAddressOf, dialConfig, downloadConfig, isConfined, peeringConfig } from "../peering.ts";
 import { patchesGas, patchesGenesis } from "../protocol.ts";
 import { withFundings } from "../transactions/fundings.ts";
@@ -46,7 +46,11 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   const receiver = tracing.metricsUrl === undefined && pushes ? await context.receiveMetrics() : null;
   const confined = isConfined(plan, binding);
   const late = new Set(plan.topology.nodes.flatMap(({ name, joinsLate }) => (joinsLate ? [name] : [])));
-  const idOf = (name: string) => peerId(nodeKeys(plan.seed, name).peer.public);
+  // Checks ask for the identities again and again, and each derivation takes milliseconds.
+  const derived = new Map<string, NodeKeys>();
+  const keysOf = (name: string) =>
+    getOrMake(derived, name, () => nodeKeys(plan.seed, name, first.build.dialect.keyRule));
+  const idOf = (name: string) => peerId(keysOf(name).peer.public);
   const fullAddress = (name: string) => {
     const { host, peerPort } = boundNode(binding, name);
     return `${quic(host, peerPort)}/p2p/${idOf(name)}`;
@@ -103,7 +107,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
     startSettings: ["peers", "downloadFrom", "args", "patch", "program"],
 
     identityOf(name) {
-      const { stake, fees, blend, blendSigning } = nodeKeys(plan.seed, name, first.build.dialect.keyRule);
+      const { stake, fees, blend, blendSigning } = keysOf(name);
       const keys = { stake: stake.public, fees: fees.public, blend: blend.public, blendSigning: blendSigning.public };
       const blendAddress = blendAddressOf(boundNode(binding, name));
       return { peerId: idOf(name), address: fullAddress(name), blendAddress, keys };
