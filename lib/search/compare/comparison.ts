@@ -90,7 +90,7 @@ export class Comparison {
     this.#accept = accept;
     this.#scenarios = new Scenarios(space.base, builds, setting.planner);
     this.#calm = this.#scenarios.alone({ type: "document", document: this.#scenarios.calm }, NO_TRIAL);
-    const probes = shard.index === 1 ? probeScenarios(space.base, setting.planner) : [];
+    const probes = shard.index === 1 ? probeScenarios(space, setting.planner) : [];
     this.#probes = probes.map((document) =>
       this.#scenarios.alone({ type: "document", document, isProbe: true }, NO_TRIAL),
     );
@@ -213,6 +213,8 @@ export class Comparison {
         this.#measure(purpose, scenario, suspect.side, until(own)),
       ]);
     }
+    const { state, observation } = suspect;
+    if (state === "new" || state === "differs") this.#options.session.log(`${state}: ${nameOf(observation)}`);
   }
 
   /** Deciding takes eight runs or more, so it is worth a few to find a small scenario that shows the failure too. */

@@ -4,17 +4,20 @@ import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
 import { DEFAULT_BLEND, LEAST_PROVIDERS } from "../../model/node/chain-definition.ts";
 import type { RouteSample } from "../../model/odd-requests.ts";
 import type { ChainFeature } from "../../model/operations.ts";
+import { roster } from "../../plan/topology/topology.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { REQUEST_WALLET, routeName } from "../../workloads/traffic/odd-requests/options.ts";
 import { KINDS, type OperationKind } from "../../workloads/traffic/operations/kinds.ts";
 import { carried, OPERATION_WALLETS } from "../../workloads/traffic/operations/options.ts";
 import { withOwnWallets } from "../../workloads/traffic/own-wallets.ts";
 import { automaticExpectations, fixedFault, withFaults } from "../generate/document.ts";
+import { withSize } from "../generate/draw.ts";
 import { RECONNECT_MS } from "../generate/episodes.ts";
 import { type Planner, resolvedIfValid } from "../generate/planner.ts";
+import type { Space } from "../generate/space.ts";
 import { TRANSFER_WALLETS } from "../generate/themes/basic.ts";
 import { epochMs, throughEpochs, withChain } from "../generate/themes/settings.ts";
-import { withWallets, withWorkload } from "../generate/themes/theme.ts";
+import { withFewFeeNotes, withWallets, withWorkload } from "../generate/themes/theme.ts";
 import type { Trial } from "../trial.ts";
 import { OLDER_BY, PROBE_WALLET } from "./sampler.ts";
 
@@ -22,6 +25,8 @@ import { OLDER_BY, PROBE_WALLET } from "./sampler.ts";
 const SAMPLED_BLOCKS = 15;
 /** The others must keep the chain going while one node restarts. */
 const FEWEST_WITH_RESTART = 3;
+/** A real node that returns within 10 s can be mute, which makes its answers differ from run to run. */
+const DOWN_MS = 12_000;
 /** With a larger k, waiting for final blocks takes too long. */
 const MOST_K = 30;
 /** Declarations and rewards take effect after two epochs. The run ends in mid-epoch, so that its last epoch is always the same. */
@@ -45,8 +50,15 @@ const OF_EPOCHS: Script = [
 ];
 
 /** Returns a scenario with transfers and channels, and one with epochs and Blend, as far as the nodes can carry them. */
-export function probeScenarios(base: WrittenDocument, planner: Planner): readonly WrittenDocument[] {
-  const empty = emptied(base);
+export function probeScenarios(
+  { base, nodes: [fewest] }: Pick<Space, "base" | "nodes">,
+  planner: Planner,
+): readonly WrittenDocument[] {
+  // A changed value takes eleven runs, so a probe has no more nodes than it needs.
+  const size = Math.min(roster(base.topology).length, Math.max(fewest, FEWEST_WITH_RESTART));
+  const whole = emptied(base, planner);
+  const small = { ...whole, topology: withSize(whole.topology, size) };
+  const empty = resolvedIfValid(small, planner) ? small : whole;
   const resolved = planner.resolve(empty);
   const { plan, forecast } = resolved;
   const nodeKind = planner.kindOf(resolved);
@@ -68,7 +80,7 @@ export function probeScenarios(base: WrittenDocument, planner: Planner): readonl
   const short = lasting(paying, warmMs + SAMPLED_BLOCKS * Math.min(nodes, 2) * blockMs);
   const writing = withSubmissions(withWorkload(short, "inscriptions", MESSAGES), nodeKind.chain.routes());
   // The last node restarts while the chain is too short to be sampled. Its answers then come from what it has stored.
-  const restart = fixedFault({ kind: "restart", targets: [plan.topology.nodes.at(-1)?.name] }, warmMs / 2);
+  const restart = fixedFault({ kind: "stop", forMs: DOWN_MS, targets: [plan.topology.nodes.at(-1)?.name] }, warmMs / 2);
   const restarting = nodes >= FEWEST_WITH_RESTART && warmMs / 2 >= RECONNECT_MS ? [withFaults(writing, [restart])] : [];
   const ofChannels = plan.consensus.k > MOST_K ? [] : firstValid(OF_CHANNELS, ...restarting, writing, short);
   if (nodes < LEAST_PROVIDERS || !nodeKind.chainSettings?.includes("epoch")) return [ofChannels].flat();
@@ -108,10 +120,12 @@ function withSubmissions(document: WrittenDocument, routes: readonly RouteSample
   return actions.length === 0 ? document : withWorkload({ ...document, wallets }, "odd-requests", { actions });
 }
 
-/** Returns a scenario's network without its workloads and checks. */
-export function emptied(base: WrittenDocument): WrittenDocument {
+/** Returns a scenario's network without its workloads, its checks and its spare fee notes. */
+export function emptied(base: WrittenDocument, planner: Planner): WrittenDocument {
   const { startedBySteps: _, ...topology } = base.topology;
-  return { ...base, topology, workloads: [], expectations: [], without: [] };
+  const empty = { ...base, topology, workloads: [], expectations: [], without: [] };
+  const resolved = planner.resolve(empty);
+  return resolved.plan.nodeFiles ? empty : withFewFeeNotes(empty, [], planner.kindOf(resolved), resolved.plan);
 }
 
 /** Leaves out the checks that wait for finality, because they would lengthen an often repeated run. */

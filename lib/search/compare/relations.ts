@@ -3,6 +3,7 @@
  * meaning. A fact must be the same in every run of a healthy build, so it never quotes what chance decides.
  */
 
+import { getOrMake } from "../../core/get-or-make.ts";
 import type { Fact } from "../observed.ts";
 import { AnswerTables, type KnownIds, type Row, type Table } from "./answer-tables.ts";
 import { FIELD_SEPARATOR, type Scalar, type Snapshot } from "./answers.ts";
@@ -24,6 +25,7 @@ const SHOWN_CHARACTERS = 60;
 /** The values of one field, or of something that it may be related to, in the rows that have the field. */
 type Column = readonly (Scalar | undefined)[];
 type Candidates = readonly (readonly [name: string, column: Column])[];
+type NearCandidates = (field: string) => Candidates;
 
 export function relationsIn(snapshots: readonly Snapshot[], known: KnownIds): Fact[] {
   const { tables, lists, namesOf } = new AnswerTables(snapshots, known);
@@ -33,6 +35,11 @@ export function relationsIn(snapshots: readonly Snapshot[], known: KnownIds): Fa
   };
   const requests = [...tables.values()].filter(({ hasItems }) => !hasItems);
   for (const table of tables.values()) {
+    // Most fields of a table are in the same rows, and reading all their columns for each field takes seconds.
+    const nearByRows = new Map<string, NearCandidates>();
+    const places = new Map(table.rows.map((row, i) => [row, i]));
+    const nearOf = (rows: readonly Row[]) =>
+      getOrMake(nearByRows, rows.map((row) => places.get(row)).join(), () => nearCandidates(rows, known));
     for (const field of fieldsOf(table.rows)) {
       const subject = `${table.name} ${field}`;
       const all = table.rows.filter(({ fields }) => fields.has(field));
@@ -44,7 +51,7 @@ export function relationsIn(snapshots: readonly Snapshot[], known: KnownIds): Fa
       const isConstant = byNode(rows, field).every(([, own]) => new Set(own).size === 1);
       const relation = isConstant
         ? constantRelation(rows, values)
-        : (relationTo(nearCandidates(rows, field, known), values, known) ??
+        : (relationTo(nearOf(rows)(field), values, known) ??
           equalityTo(table.hasItems ? [] : otherAnswers(rows, table, requests), values) ??
           kindOfIds(values, field, known, namesOf) ??
           courseOf(rows, field, table));
@@ -85,7 +92,8 @@ function shown(value: Scalar | undefined): string {
 }
 
 function references(rows: readonly Row[]): Candidates {
-  const names = new Set(rows.flatMap(({ snapshot }) => Object.keys(snapshot.references)));
+  const snapshots = [...new Set(rows.map(({ snapshot }) => snapshot))];
+  const names = new Set(snapshots.flatMap((snapshot) => Object.keys(snapshot.references)));
   return [...names].map((name) => [name, rows.map(({ snapshot }) => snapshot.references[name])]);
 }
 
@@ -102,9 +110,10 @@ function constantRelation(rows: readonly Row[], values: Column): string {
 }
 
 /** Returns the references, the other fields of the same rows, and the properties of the blocks that those name. */
-function nearCandidates(rows: readonly Row[], field: string, known: KnownIds): Candidates {
-  const siblings = fieldsOf(rows).flatMap((name) => (name === field ? [] : [[name, columnOf(rows, name)] as const]));
-  const ofBlocks = siblings.flatMap(([name, column]): Candidates => {
+function nearCandidates(rows: readonly Row[], known: KnownIds): NearCandidates {
+  const given = references(rows);
+  const fields = fieldsOf(rows).map((name) => [name, columnOf(rows, name)] as const);
+  const ofBlocks = fields.map(([name, column]): Candidates => {
     if (!column.some((id) => blockOf(id, known))) return [];
     const blocks = column.map((id) => blockOf(id, known));
     return [
@@ -115,7 +124,10 @@ function nearCandidates(rows: readonly Row[], field: string, known: KnownIds): C
       [`the last transaction in ${name}`, blocks.map((block) => block?.txs.at(-1))],
     ];
   });
-  return [...references(rows), ...ofBlocks, ...siblings];
+  return (field) => {
+    const own = fields.findIndex(([name]) => name === field);
+    return [...given, ...ofBlocks.toSpliced(own, 1).flat(), ...fields.toSpliced(own, 1)];
+  };
 }
 
 /** Returns the fields of the other answers in the same snapshots. */

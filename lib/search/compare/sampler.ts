@@ -40,7 +40,9 @@ export const PROBE_WALLET = { name: "probes", notes: Array<number>(16).fill(1_00
 export async function askOnce(ctx: RunContext): Promise<Answer[]> {
   const [node] = ctx.cluster.running();
   if (!node || routesOf(ctx).length === 0) return [];
-  const material = materialFor(ctx, node, payerOf(ctx));
+  // The network's newest block may not have reached this node, which would change the status of many answers.
+  const info = await node.client.info({ signal: ctx.signal }).catch((thrown) => unanswered(thrown, ctx.signal));
+  const material = { ...materialFor(ctx, node, payerOf(ctx)), ...(info && { tip: info.tip }) };
   const answers: Answer[] = [];
   for (const route of routesOf(ctx).filter(({ method, onlyMalformed }) => method === "GET" && !onlyMalformed)) {
     answers.push(await ask(ctx, node, { route, variant: "", parts: route.sample?.(material) ?? {} }));

@@ -5,7 +5,6 @@ import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
 import { chaosOf, type FixedFault, faultsOf, fixedFault, withFaults } from "../generate/document.ts";
 import { driveFor, RECONNECT_MS } from "../generate/episodes.ts";
 import { type Planner, resolvedIfValid } from "../generate/planner.ts";
-import { TRANSFER_WALLETS } from "../generate/themes/basic.ts";
 import { throughEpochs } from "../generate/themes/settings.ts";
 import { withDrive, withWallets, withWorkload } from "../generate/themes/theme.ts";
 import type { Side } from "../runs/entries.ts";
@@ -18,6 +17,8 @@ import { emptied, withoutWaitForFinality } from "./probes.ts";
 /** The two builds, as named programs. */
 export type Builds = Readonly<Record<"old" | "new", WrittenProgram>>;
 
+/** Enough for a transfer in each block. A real node draws the lottery for every wallet in every slot. */
+const WALLETS = 12;
 const CALM_BLOCKS = 10;
 /** A mixed network runs for this many blocks, so that each build makes enough of them for the check `compatibility`. */
 const MIXED_BLOCKS = 30;
@@ -41,11 +42,11 @@ export class Scenarios {
   constructor(base: WrittenDocument, builds: Builds, planner: Planner) {
     this.#builds = builds;
     this.#planner = planner;
-    const empty = emptied(base);
+    const empty = emptied(base, planner);
     const { plan, forecast } = planner.resolve(empty);
     this.#blockMs = Math.max(plan.consensus.slotMs, forecast.blockIntervalMs);
     this.#k = plan.consensus.k;
-    const short = { ...withWallets(empty, TRANSFER_WALLETS), durationMs: this.#timeOf(CALM_BLOCKS) };
+    const short = { ...withWallets(empty, WALLETS), durationMs: this.#timeOf(CALM_BLOCKS) };
     const valid = (document: WrittenDocument) => (resolvedIfValid(document, planner) ? document : empty);
     this.calm = valid(withoutWaitForFinality(short));
     this.#busy = valid(withWorkload(short, "transactions", { rate: 1 }));

@@ -172,7 +172,7 @@ function drawNodes({ base, nodes, stakes }: Space, random: Random): WrittenDocum
 }
 
 /** Adds or removes validators of the most common sort, so that the nodes with special settings stay. */
-function withSize(topology: WrittenDocument["topology"], size: number): WrittenDocument["topology"] {
+export function withSize(topology: WrittenDocument["topology"], size: number): WrittenDocument["topology"] {
   const nodes = roster(topology);
   const validators = nodes.slice(0, topology.validators);
   const executors = nodes.slice(topology.validators).map(({ index }) => index);

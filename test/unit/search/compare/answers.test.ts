@@ -30,7 +30,7 @@ function probesFor(nodes: number, k: number, nodeKind?: "logos") {
     resolve: (document) => resolve(written(document), settings, registry),
     kindOf: ({ plan }) => must(registry.nodeKinds.get(plan.nodeKind), "the node kind"),
   };
-  return probeScenarios(base.document, planner).map(written);
+  return probeScenarios({ base: base.document, nodes: [Math.min(3, nodes), nodes] }, planner).map(written);
 }
 
 const probe = must(probesFor(2, 6)[0], "a probe scenario");
