@@ -32,6 +32,11 @@ export function requestName({ route, variant }: Answer): string {
   return variant ? `${route} (${variant})` : route;
 }
 
+/** Returns the route with which the subject of a fact begins, if it is about an answer. */
+export function routeIn(subject: string): string | undefined {
+  return /^[A-Z]+ \/\S*/.exec(subject)?.[0];
+}
+
 export function isSuccess({ status }: Answer): boolean {
   return status !== null && status < 300;
 }

@@ -6,7 +6,7 @@ import { gapsOf } from "../explore/verdict.ts";
 import type { Side } from "../runs/entries.ts";
 import { harmOf, isPrivate } from "../triage/harm.ts";
 import { findingNamed, hasManyCauses, isAccepted, isFault, nameOf, shownIn } from "../triage/observations.ts";
-import { FIELD_SEPARATOR } from "./answers.ts";
+import { FIELD_SEPARATOR, routeIn } from "./answers.ts";
 import type { ChangedCode } from "./changed-code.ts";
 import type { Comparison } from "./comparison.ts";
 import { distinct, type Entry, type Outcome, type State } from "./outcome.ts";
@@ -139,6 +139,7 @@ function describe(
   return {
     state,
     name: nameOf(observation),
+    route: value === "" ? undefined : routeIn(subject),
     what: change || (known ?? (state === "in both" ? undefined : (logged ?? failure?.summary))),
     evidence: state === "in both" && evidence ? `presumed: ${evidence}` : evidence,
     path: finding?.page ?? finding?.file ?? (folder ? shown(folder) : undefined),

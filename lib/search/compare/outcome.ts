@@ -14,6 +14,8 @@ const EntrySchema = v.object({
   state: v.picklist(STATES),
   /** The name that `--accept` takes for this entry. */
   name: v.string(),
+  /** The route whose answer differs, such as `GET /network/info`. */
+  route: v.optional(v.string()),
   /** A description, if the name isn't enough. */
   what: v.optional(v.string()),
   /** A sentence about the runs that support the state. */

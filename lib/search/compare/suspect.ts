@@ -269,7 +269,7 @@ export class Suspect {
       const isUntested = this.#background.isPresumedOld(observation) && tries.own < MISSED_REPEATS;
       return isUntested ? round({ own: MISSED_REPEATS, other: 0 }) : undefined;
     }
-    const runs = ROUNDS.find((count) => count > Math.min(tries.own, tries.other));
+    const runs = ROUNDS.slice(Number(isLocal(observation))).find((count) => count > Math.min(tries.own, tries.other));
     // A failure of the old build deserves more runs than a difference, because it may have been fixed.
     const isWorthMore = isDecisive || observation.failure !== undefined;
     return runs && (isWorthMore || runs <= MAX_RUNS_OF_DIFFERENCE) ? round({ own: runs, other: runs }) : undefined;

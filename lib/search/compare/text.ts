@@ -32,7 +32,7 @@ export function comparisonText(outcome: Outcome, screen: Screen): string {
   const { against, builds, together, runs } = outcome;
   const entries = entriesOf(outcome);
   const rowsOf = (state: State): Row[] => {
-    const all = entries[state];
+    const all = routesFirst(entries[state]);
     const isBrief = ["in both", "accepted", "open lead"].includes(state);
     if (isBrief) return [[state, all.map(({ name }) => name).join("; ")]];
     const rows = all.slice(0, MOST_ROWS).flatMap(({ name, what, evidence, path }): Row[] => [
@@ -57,6 +57,12 @@ export function comparisonText(outcome: Outcome, screen: Screen): string {
     ...IN_ORDER.toReversed().flatMap(rowsOf),
   ];
   return `Compared with ${printable(against)}\n${rowsText(rows, screen)}`;
+}
+
+/** Puts one entry of each route first. One change can alter a dozen facts, which would push other routes off the list. */
+function routesFirst(entries: readonly Entry[]): Entry[] {
+  const groups = [...Map.groupBy(entries, ({ name, route }) => route ?? name).values()];
+  return [...groups.flatMap((same) => same.slice(0, 1)), ...groups.flatMap((same) => same.slice(1))];
 }
 
 /** Returns the accepted names that no entry has. They are misspelt, or no longer needed. */
@@ -106,7 +112,10 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
   };
   const sections = IN_ORDER.filter((state) => entries[state].length > 0).flatMap((state) => {
     const rest = entries[state].length - MOST_ITEMS;
-    const items = [...entries[state].slice(0, MOST_ITEMS).map(item), ...(rest > 0 ? [`- and ${rest} more`] : [])];
+    const items = [
+      ...routesFirst(entries[state]).slice(0, MOST_ITEMS).map(item),
+      ...(rest > 0 ? [`- and ${rest} more`] : []),
+    ];
     return [`### ${HEADINGS[state]}`, items.join("\n")];
   });
   const table = compareFigures(pairs).map(

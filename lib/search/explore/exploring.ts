@@ -84,7 +84,13 @@ export class Exploration {
     const search = { subject, settings: settingsDigest(space, options) };
     const file = new TableFile(saved, session.hide, !carried);
     const table = new Table(search, file, migratedEntries(saved, search, space.base));
-    this.queue = new Queue({ ...options, table, isSimulated: space.isSimulated, isCompared: against !== undefined });
+    this.queue = new Queue({
+      ...options,
+      table,
+      isSimulated: space.isSimulated,
+      isCompared: against !== undefined,
+      isOpening: () => this.guide.mixes?.isOpening === true,
+    });
     this.findings = new Findings(options);
     this.guide = new Guide(options, table);
     this.comparison = against && new Comparison(against, { ...options, queue: this.queue, findings: this.findings });

@@ -32,8 +32,12 @@ const SHARES: Readonly<Record<Purpose, number>> = {
   "real time": Infinity,
 };
 
-/** In this last part of the budget, trials wait for the runs that finish what has been found. */
+/** The first trial of a theme finds most bugs, so early findings must not keep later themes from theirs. */
+const OPENING_SHARE = 36;
+
+/** In this last part of the budget, the runs that look for more wait for those that finish what has been found. */
 const LATE = { share: 0.5, maxMs: 45 * 60_000 };
+const LOOKING: readonly Purpose[] = ["trial", "seeds", "difference"];
 const FINISHING: readonly Purpose[] = ["confirm", "shrink", "rate"];
 /** Shrinking ends before this last part, in which its results are measured. */
 const MEASURING = { share: 0.2, maxMs: 10 * 60_000 };
@@ -51,6 +55,8 @@ export interface QueueOptions {
   readonly budgetMs: number;
   readonly isSimulated: boolean;
   readonly isCompared?: boolean;
+  /** Returns true while some theme waits for its first trial. */
+  readonly isOpening?: () => boolean;
 }
 
 export interface Request {
@@ -258,7 +264,8 @@ export class Queue {
     const ready = this.#waiters.filter((one) => hasRoom(one) && !this.#isOver(one) && one.wants() === "now");
     const isLate = this.#leftMs < Math.min(LATE.share * budgetMs, LATE.maxMs);
     const byPurpose = Map.groupBy(ready, ({ purpose }) => purpose);
-    if (isLate && FINISHING.some((purpose) => byPurpose.has(purpose))) byPurpose.delete("trial");
+    if (isLate && FINISHING.some((purpose) => byPurpose.has(purpose)))
+      for (const purpose of LOOKING) byPurpose.delete(purpose);
     const [purpose] = [...byPurpose.keys()].sort((a, b) => this.#usedShare(a) - this.#usedShare(b));
     const waiting = (purpose && byPurpose.get(purpose)) ?? [];
     return waiting.find(({ isShort }) => isShort) ?? waiting.sort((a, b) => this.#timeOf(a) - this.#timeOf(b))[0];
@@ -283,7 +290,9 @@ export class Queue {
       ) / Math.max(1, this.table.rows.length);
     const { seconds: now } = this.#options.session;
     const running = this.#turnsOf(purpose).reduce((sum, { since }) => sum + Math.max(usual, now - since), 0);
-    return (this.#accountOf(purpose).seconds + running + usual) / SHARES[purpose];
+    const { isCompared, isOpening } = this.#options;
+    const share = purpose === "trial" && !isCompared && isOpening?.() ? OPENING_SHARE : SHARES[purpose];
+    return (this.#accountOf(purpose).seconds + running + usual) / share;
   }
 
   #turnsOf(purpose: Purpose) {

@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { randomStream } from "../../../../lib/core/random.ts";
+import { routeIn } from "../../../../lib/search/compare/answers.ts";
 import { compareFigures } from "../../../../lib/search/compare/figures.ts";
 import { oldBuildNamed } from "../../../../lib/search/compare/old-build.ts";
 import { comparedVerdict, type Entry, joinOutcomes, type Outcome } from "../../../../lib/search/compare/outcome.ts";
@@ -126,4 +127,13 @@ test("a bug isn't new if another shard saw it only on the old build", () => {
     outcomeWith([], { oldFaults: ["finding a"] }),
   ] as const;
   assert.equal(comparedVerdict(joinOutcomes(shards)).why, "nothing new; 1 in both");
+});
+
+test("the many differences of one route don't push another route off the list", () => {
+  const subjects = [...Array.from({ length: 40 }, (_, i) => `GET /blocks (range ${i}) length`), "GET /prices tip"];
+  const entries = subjects.map((one): Entry => ({ state: "differs", name: `value ${one}`, route: routeIn(one) }));
+  assert.match(
+    comparisonPage(outcomeWith(entries), { trials: 1, themes: {} }).join("\n"),
+    /range 0.*\n.*GET \/prices tip/,
+  );
 });

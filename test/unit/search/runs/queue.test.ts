@@ -108,6 +108,17 @@ test("leads get a quarter of the time while trials wait too", async () => {
   );
 });
 
+test("an early finding hardly delays the first trials of the themes, and catches up afterwards", async () => {
+  const isOpening = (): boolean => purposes().filter((purpose) => purpose === "trial").length < 20;
+  const { queue, makeTrials, purposes } = timed({ isOpening });
+  await Promise.all([makeTrials(30), measured(queue, "finding", times(20))]);
+  const shrunkBy = (runs: number) =>
+    purposes()
+      .slice(0, runs)
+      .filter((purpose) => purpose === "shrink").length;
+  assert.deepEqual([shrunkBy(21), shrunkBy(30)], [1, 10]);
+});
+
 test("trials wait for shrinking in the second half of the budget", async () => {
   const { queue, makeTrials, purposes } = timed({ budgetMs: 600_000 });
   await Promise.all([makeTrials(40), measured(queue, "finding", times(20))]);
