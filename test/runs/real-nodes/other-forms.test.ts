@@ -181,6 +181,14 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     assert.ok(events.some((event) => event.type === "operation.claimed" && event.answer === "early"));
   });
 
+  it("the plainest declaration locks a wallet's largest note, so a node that ignores locks is caught", async (t) => {
+    const list =
+      'send("declaration", { wallet: 0, at: "1s" }).send("funded", { wallet: 0, at: "8s", age: "included" })';
+    const source = scenarioWith(`.operationsWith((o) => o.${list}).withRunDuration("20s").seed("1")`);
+    const { report, output } = await run(t, { STAND_IN_CHANGE: "ignores-locks" }, source, STEADY_CLOCK);
+    assert.match(report.expectations.find(({ kind }) => kind === "ledger")?.summary ?? "", /funded .* locked/, output);
+  });
+
   it("reward claims are reported as untested if the answer has an unknown format", async (t) => {
     const source = sending('kinds(["payment", "claim"]).rate(2)');
     const changed = await run(t, { STAND_IN_CHANGE: "claim-form" }, source, STEADY_CLOCK);

@@ -5,6 +5,7 @@ import { transactionHash } from "../chain/hashes.ts";
 import { zkSign } from "../chain/proofs.ts";
 import { isLocked } from "../chain/provider.ts";
 import type { Operation, Output, Proof } from "../chain/types.ts";
+import { isChanged } from "../command/formats.ts";
 import { isSince, noteField } from "../command/version.ts";
 import type { UserConfig } from "../config/user.ts";
 
@@ -64,7 +65,10 @@ export class Wallet {
       opcode === 32 ? [payload[noteField()]] : "inputs" in payload ? payload.inputs : [],
     );
     const own = [...at.ledger.notes]
-      .filter(([id, { pk, channel }]) => keys.has(pk) && !channel && !isLocked(id, providers, at.epoch))
+      .filter(
+        ([id, { pk, channel }]) =>
+          keys.has(pk) && !channel && (isChanged("ignores-locks") || !isLocked(id, providers, at.epoch)),
+      )
       .filter(
         ([id]) => !named.includes(id) && (this.reserved.get(id) ?? 0) <= height && this.chain.tip.ledger.notes.has(id),
       )

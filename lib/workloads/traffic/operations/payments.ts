@@ -236,7 +236,10 @@ export const declaration: KindOfOperation = {
     const { ctx, wallet, node } = action;
     if (wallet.hasDeclared) throw new Abandoned("the wallet has already declared a provider", "not-started");
     wallet.hasDeclared = true;
-    const [note = action.note] = await ownNotes(action, 1, Math.ceil((action.note.value * action.size(30, 80)) / 100));
+    // A wallet pays from its largest note, so only a lock on that one tests its choice. But small sizes are drawn most often.
+    const drawn = action.size(30, 80);
+    const percent = drawn < 40 ? 100 - drawn : drawn;
+    const [note = action.note] = await ownNotes(action, 1, Math.ceil((action.note.value * percent) / 100));
     // Derive the provider from the note, because actions of two wallets may share a seed.
     const declared = { note, provider: signerOf(hexToBytes(note.id)), at: node.bound };
     const { tx } = await action.send("a declaration", { acts: [{ type: "declare", ...declared }] });
