@@ -249,13 +249,23 @@ export class Suspect {
     return rounds.find(({ purpose }) => purpose === "confirm") ?? rounds[0];
   }
 
+  /** Returns true if a mere difference would be proved, should all its remaining runs agree with it. */
+  #mayProve({ tries, repeats, hits, controls }: Test): boolean {
+    const left = (runs: number) => Math.max(0, MAX_RUNS_OF_DIFFERENCE - runs);
+    const own = left(tries.own);
+    return this.#proves({ repeats: repeats + own, hits: hits + own, controls: controls + left(tries.other) });
+  }
+
   #roundOf(test: Test): Round | undefined {
     const { observation } = this;
     const { sighting, tries, repeats, controls } = test;
     const isDecisive = this.#isDecisive(test);
     const maxBlind = isDecisive ? MAX_BLIND : 1;
     if ((controls === 0 && tries.other >= maxBlind) || (repeats === 0 && tries.own >= MAX_BLIND)) return undefined;
-    const isOtherAnswer = observation.value !== "" && controls > 0;
+    if (observation.value !== "" && !isFault(observation) && !this.#mayProve(test)) return undefined;
+    // Healthy builds have dozens of answers that come and go, and those must not hold up a steady one.
+    const isOtherAnswer =
+      observation.value !== "" && controls > 0 && controls === tries.other && test.hits === tries.own;
     const isUrgent = isDecisive ? isPromising(test) || repeats < MISSED_REPEATS : isOtherAnswer;
     const round = (runs: Round["runs"]): Round => ({ sighting, purpose: isUrgent ? "confirm" : "difference", runs });
     // One run of the other build decides most suspects. One repeat decides most of the rest.

@@ -381,3 +381,14 @@ test("a crash that the old build has shown in another scenario proves no incompa
   assert.match((await together(make)).summary, /^broken/);
   assert.match((await together(make, () => true)).summary, /^open/);
 });
+
+test("a value that only some runs sample waits for the others, and gets no runs once they can't prove it", () => {
+  const { suspect, run } = suspecting(answering("5"));
+  run(1, "old", answering("6"), 2);
+  run(1, "new", answering("5"));
+  assert.equal(suspect.nextRound?.purpose, "confirm");
+  run(1, "new", clean);
+  assert.equal(suspect.nextRound?.purpose, "difference");
+  run(1, "new", clean, 2);
+  assert.deepEqual([suspect.nextRound, suspect.state], [undefined, "unconfirmed"]);
+});
