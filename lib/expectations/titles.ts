@@ -45,6 +45,14 @@ export function quoted(message: unknown): string {
   return `"${wholeWords(text, MOST_QUOTED)}"`;
 }
 
+/** Shortens a long chain of errors to its first and its last link, because the cause stands at the end. */
+function withCause(message: string): string {
+  if (message.length <= MOST_QUOTED) return message;
+  const [first = "", ...causes] = message.replace(/ \{.*/s, "").split(": ");
+  const cause = causes.findLast((link) => /[a-z]{3}/i.test(link))?.replace(/\. .*/s, "");
+  return cause ? `${first}: ${cause}` : message;
+}
+
 /** Returns the message with which a node has refused a request. It is undefined if the answer has none of its own. */
 function messageIn({ status, said }: Fields): string | undefined {
   if (typeof status !== "number" || status < 400 || typeof said !== "string") return undefined;
@@ -251,7 +259,7 @@ const TRAFFIC = {
 const PROCESSES = {
   panic: (fields) => panicTitle(fields),
   "log-error": ({ template, endsService }) =>
-    `a node ${endsService ? "runs on without a service that ended with" : "logs the error"} ${quoted(template)}`,
+    `a node ${endsService ? "runs on without a service that ended with" : "logs the error"} ${quoted(withCause(String(template)))}`,
   "frequent-error": ({ usualError }) => `one node logs the usual error "${usualError}" far more often than the others`,
   "no-stop": "a node doesn't stop when it is asked to",
   "slow-stop": "a node takes too long to stop",

@@ -4,7 +4,7 @@ import { counted, names, wholeWords } from "../../model/evidence/text.ts";
 import type { ExploreResult } from "../explore/results.ts";
 import { gapsOf } from "../explore/verdict.ts";
 import type { Side } from "../runs/entries.ts";
-import { harmOf, isPrivate } from "../triage/harm.ts";
+import { harmOf, isPrivate, mayBecomeAttack } from "../triage/harm.ts";
 import { findingNamed, hasManyCauses, isAccepted, isFault, nameOf, shownIn } from "../triage/observations.ts";
 import { FIELD_SEPARATOR, routeIn } from "./answers.ts";
 import type { ChangedCode } from "./changed-code.ts";
@@ -168,14 +168,14 @@ function evidenceOf(suspect: Suspect, { queue }: Comparison): string | undefined
   return `${own}${WHERE[side]}, and ${other}`;
 }
 
-/** Returns true if an attacker might trigger a failure. That is assumed for a crash or standstill until it is shrunk. */
+/** Returns true if an attacker might trigger a failure. That is assumed for a crash, fork or standstill until it is shrunk. */
 function mayBeAttack(suspect: Suspect, search: ExploreResult): boolean {
   const { failure } = suspect.observation;
   if (!failure) return false;
   const finding = findingOf(suspect, search);
   if (finding?.shrunk?.end === "smallest") return isPrivate(finding.harm);
   const harms = [harmOf([failure], [], true), ...(finding ? [finding.harm] : [])];
-  return harms.some((harm) => isPrivate(harm) || harm === "crash" || harm === "standstill");
+  return harms.some((harm) => isPrivate(harm) || mayBecomeAttack(harm));
 }
 
 function changeOf({ observation, openTests: [test] }: Suspect, { queue, seen }: Comparison): string {

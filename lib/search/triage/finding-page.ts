@@ -4,7 +4,7 @@ import { counted, few, seconds } from "../../model/evidence/text.ts";
 import type { Need } from "../shrink/experiments.ts";
 import type { Rate } from "../trial.ts";
 import { bugOf, type Failure, identityOf, type Trace } from "./failure.ts";
-import { HARMS, type Harm, isPrivate } from "./harm.ts";
+import { HARMS, type Harm, isPrivate, mayBecomeAttack } from "./harm.ts";
 import type { Quote } from "./log-clues.ts";
 import { block, code, link, prose, sealed } from "./markdown.ts";
 
@@ -95,7 +95,8 @@ function warning({ harm, shrunk }: FindingFacts): string[] {
     const send = "Send this page to the node's team, and not to a public tracker.";
     return [`> **This belongs in a private report:** the evidence shows that ${HARMS[harm]}. ${send}`];
   }
-  const isOpen = (harm === "crash" || harm === "standstill") && !shrunk?.isSmallest;
+  const needsFault = shrunk?.needs.some(({ type }) => type === "fault");
+  const isOpen = mayBecomeAttack(harm) && !shrunk?.isSmallest && !needsFault;
   return isOpen
     ? [
         "> It isn't known yet whether an attacker could cause this with traffic alone. Shrink the scenario before you publish this page.",
@@ -140,7 +141,8 @@ function timed(t: number, text: string): string {
 
 function timeline({ story, atMs, node, role, began, driveAtMs }: Trace): string[] {
   if (!story || story.timeline.length === 0) return [];
-  const text = `>> the trouble ${role === "symptom" ? "begins" : "shows"}${node ? ` at ${node}` : ""}`;
+  const place = node ? ` at ${node}` : "";
+  const text = role === "symptom" ? `>> the trouble${place} begins here or soon after` : `>> the trouble shows${place}`;
   const moments = [...story.timeline, ...(atMs === undefined ? [] : [{ t: atMs, text }])].sort((a, b) => a.t - b.t);
   const { revived } = story;
   const ofSteps = driveAtMs === undefined ? "" : ` The steps' times count from ${seconds(driveAtMs)}.`;
@@ -174,7 +176,11 @@ function logs({ node, knownFaults = [], clues, logLines = [], atMs, role }: Trac
     block(knownFaults.join("\n")),
   ];
   if (knownFaults.length > 0 && parts.length > 0) parts.push(...known);
-  return ["## Logs", ...(isPlain || parts.length === 0 ? ["No log has an unusual line."] : []), ...parts];
+  return [
+    "## Logs",
+    ...(isPlain || parts.length === 0 ? ["Healthy nodes log the same kinds of line, including any errors."] : []),
+    ...parts,
+  ];
 }
 
 function symptoms(facts: FindingFacts): string[] {

@@ -62,7 +62,7 @@ export function harmOf(symptoms: readonly Failure[], needs: readonly Need[], has
     if (MONEY.includes(rule) && !FLAWS_OF_FORM.includes(flaw)) return "money";
     if (FATAL_REQUEST.includes(rule) || (stops && (isSent || story?.isAfterRequest))) return "attack";
     if (stops) return role === "crash" ? "crash" : "standstill";
-    if (isExpectationThat("forbidsForks")({ kind })) return "fork";
+    if (isExpectationThat("forbidsForks")({ kind })) return isSent ? "attack" : "fork";
     return role === "proof" ? "rule" : "lateness";
   });
   return WORST_FIRST.find((harm) => harms.includes(harm)) ?? "rule";
@@ -70,4 +70,9 @@ export function harmOf(symptoms: readonly Failure[], needs: readonly Need[], has
 
 export function isPrivate(harm: Harm): boolean {
   return harm === "money" || harm === "attack";
+}
+
+/** Returns true for a harm that counts as an attack if shrinking shows that traffic alone causes it. */
+export function mayBecomeAttack(harm: Harm): boolean {
+  return harm === "crash" || harm === "standstill" || harm === "fork";
 }

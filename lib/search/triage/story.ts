@@ -67,7 +67,7 @@ export function storyOf(
   events: readonly RunEvent[],
   history: History,
 ): Story {
-  const until = atMs === undefined ? Infinity : atMs + (role === "symptom" ? NOTICE_MS : 0);
+  const until = atMs === undefined ? Infinity : role === "symptom" ? latestCauseOf(atMs, history) : atMs;
   const past = events.filter(({ t }) => t <= until);
   const search = findWindow(events);
   const openedAt = "window" in search ? search.window.openedAt : Infinity;
@@ -96,10 +96,20 @@ export function storyOf(
   };
 }
 
+/** No chain grows while all nodes are down. So if such an outage begins a delay, their return is its cause. */
+function latestCauseOf(lateSinceMs: number, { faults, nodes }: History): number {
+  const noticedAt = lateSinceMs + NOTICE_MS;
+  const outages = faults.filter(
+    ({ inForce, targets, harm }) =>
+      inForce && inForce.from <= noticedAt && harm.effect === "down" && targets.length === nodes.length,
+  );
+  return Math.max(noticedAt, ...outages.map(({ harm }) => harm.until));
+}
+
 const TRIGGERS: Readonly<Partial<Record<FaultHistory["harm"]["effect"], string>>> = {
   paused: "a pause",
   clock: "a wrong clock",
-  role: "a change of role in Blend",
+  role: "a Blend declaration or withdrawal",
   cut: "a partition",
   loss: "lost packets",
   delay: "slow links",
@@ -111,7 +121,7 @@ function ofFault({ kind, target, targets, inForce, harm }: FaultHistory, node: s
   if (!inForce || inForce.from > until) return [];
   const isOwn = node === undefined || targets.includes(node) || harm.effect === "cut";
   // A node may run on with a full disk, so no later start stands for that fault.
-  const name = faultHas(kind, "fillsDisk") ? "a full disk" : TRIGGERS[harm.effect];
+  const name = faultHas(kind, "fillsDisk") ? "writes to a full disk" : TRIGGERS[harm.effect];
   const own: Trigger | undefined = name === undefined ? undefined : { name, of: "node" };
   const ofPeer: Trigger = { name: name ? `${name} at another node` : PEER_ABSENCE, of: "peer" };
   const begun: Happening = { t: inForce.from, text: `fault: ${kind} of ${target}`, trigger: isOwn ? own : ofPeer };
@@ -135,7 +145,10 @@ function ofStart(
   );
   const isWiped = ended.some(({ harm }) => harm.effect === "wiped");
   const [, height, final] = history.nodes.find(({ name }) => name === node)?.heights.findLast(([at]) => at < t) ?? [];
-  const had = height === undefined ? "" : `; it had height ${height}${final == null ? "" : `, final up to ${final}`}`;
+  const had =
+    height === undefined
+      ? ""
+      : `; it had reported height ${height}${final == null ? "" : `, final up to ${final}`} (the newest blocks may be unstored)`;
   const [name, does] =
     start === 1
       ? ["a late start", "starts for the first time"]

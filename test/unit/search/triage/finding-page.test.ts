@@ -80,7 +80,7 @@ test("a full disk counts as a trigger, although its node doesn't restart", () =>
     .at(19_000, "fault.started", { fault: "chaos 1", kind: "disk-full", target: node, targets: [node] })
     .at(19_100, "fault.effective", { fault: "chaos 1", seen: "" })
     .at(42_000, "fault.ended", { fault: "chaos 1" });
-  assert.deepEqual(storyAt(24_000, run).triggers, [{ name: "a full disk", of: "node" }]);
+  assert.deepEqual(storyAt(24_000, run).triggers, [{ name: "writes to a full disk", of: "node" }]);
 });
 
 test("only the first start after a wipe has an empty disk, and the restart that ends a full disk is no trigger", () => {
@@ -97,7 +97,7 @@ test("only the first start after a wipe has an empty disk, and the restart that 
   const { triggers, timeline } = storyAt(26_000, run.closed(30, 0));
   assert.deepEqual(
     triggers.map(({ name }) => name),
-    ["a start with an empty disk", "a full disk"],
+    ["a start with an empty disk", "writes to a full disk"],
   );
   assert.equal(timeline.filter(({ text }) => text.includes("empty disk")).length, 1);
 });
@@ -196,4 +196,36 @@ test("an invalid transaction in a block is rated as a way to make money, unless 
     harmOf([failure("operations", { rule: "wrong-included", flaw })], [], false),
   );
   assert.deepEqual(harms, ["money", "rule"]);
+});
+
+test("a standstill that begins with a long outage of all nodes has their restart as its trigger", () => {
+  const targets = plan.topology.nodes.map(({ name }) => name);
+  const fault = { fault: "chaos 1", kind: "kill", target: targets.join(", ") };
+  const run = new Recording(plan)
+    .boot()
+    .opened(1, 0)
+    .at(3_000, "fault.planned", { ...fault, at: 61_000 })
+    .at(61_000, "fault.started", { ...fault, targets })
+    .at(61_100, "fault.effective", { fault: "chaos 1", seen: "" });
+  for (const name of targets) run.at(120_000, "node.started", { node: name, start: 2, handle: "", by: "fault" });
+  const { events } = run.at(120_100, "fault.ended", { fault: "chaos 1" });
+  const history = foldHistory({ plan, events, occupancy: () => 0.9 });
+  const { triggers } = storyOf({ role: "symptom", atMs: 60_000 }, undefined, events, history);
+  assert.deepEqual(triggers, [{ name: "a restart", of: "node" }]);
+});
+
+test("a fork that needs only traffic asks for a private report", () => {
+  const harmWith = (hasFaults: boolean) =>
+    harmOf([failure("agreement")], [{ type: "traffic", text: "", runs: 2 }], hasFaults);
+  assert.deepEqual([harmWith(false), harmWith(true)], ["attack", "fork"]);
+});
+
+test("a page warns that traffic alone may cause a fork or a standstill, until a fault is shown to be necessary", () => {
+  const rate = { failed: 2, runs: 2 };
+  const warns = (harm: FindingFacts["harm"], ...needs: Need[]) =>
+    pageOf({ harm, shrunk: { isSmallest: false, own: rate, overSeeds: rate, needs } }).includes("traffic alone");
+  assert.deepEqual(
+    [warns("fork"), warns("standstill"), warns("standstill", { type: "fault", text: "", runs: 3 })],
+    [true, true, false],
+  );
 });

@@ -219,3 +219,17 @@ test("a page's steps name every setting that differs from its default", () => {
     "Let it run until 25s and then until the chain has settled, and check transaction-inclusion (p95: 6s)",
   ]);
 });
+
+test("the title of a long chain of errors has its first part and its cause", () => {
+  const titleFor = (template: string) => nameViolation({ kind: "log-error", fields: { template } })?.title;
+  assert.equal(
+    titleFor(
+      "Failed to send blocks to peer #: Peer #: Failed to unpack data from reader: Message too large. Maximum size is #",
+    ),
+    'a node logs the error "Failed to send blocks to peer …: Message too large"',
+  );
+  assert.equal(
+    titleFor("Failed to reconstruct block from proposal: UnresolvedReference { index: #, prefix: TxHashPrefix(#) }"),
+    'a node logs the error "Failed to reconstruct block from proposal: UnresolvedReference"',
+  );
+});
