@@ -26,7 +26,7 @@ import {
 import { failedToStart } from "../triage/start-failure.ts";
 import { asError, hasEndedEarly, type StoppingRule, type Trial } from "../trial.ts";
 import { compareFigures, figuresOf, type Pair } from "./figures.ts";
-import { probeScenarios } from "./probes.ts";
+import { isBlind, probeScenarios } from "./probes.ts";
 import { type Builds, Scenarios } from "./scenarios.ts";
 import { Seen } from "./seen.ts";
 import { type Background, isSaved, keyOf, type Round, type Sighting, Suspect } from "./suspect.ts";
@@ -50,7 +50,7 @@ interface Options extends FindingsOptions {
 /** A larger sample would mostly have trials that the old build never runs, which prove nothing. */
 const MAX_SAMPLED = 11;
 const MIXED_EVERY = 3;
-/** Each build runs each probe at least this often, and up to this often while a figure seems to have changed. */
+/** Each build runs each probe at least this often, and up to this often while a figure seems to have changed or samples are missing. */
 const PROBE_RUNS = { least: 2, most: 8 };
 /** The trial number for findings from the comparison's own scenarios. */
 const NO_TRIAL = 0;
@@ -178,6 +178,13 @@ export class Comparison {
       );
     const suspectsFigure = () => compareFigures(this.pairs).some(({ outcome }) => outcome === "unconfirmed");
     await Promise.all(run("confirm", PROBE_RUNS.least));
+    // A crash that both builds have now and then may have ended the first runs.
+    for (const scenario of this.#probes) {
+      const runsOf = (side: Side) => this.queue.table.resultsOf(scenario, side);
+      const until: StoppingRule = ({ tries }) =>
+        Number(tries < PROBE_RUNS.most && isBlind(runsOf("new"), runsOf("old")));
+      await this.#measure("confirm", scenario, "new", until);
+    }
     for (let runs = PROBE_RUNS.least + 1; runs <= PROBE_RUNS.most && suspectsFigure(); runs++)
       await Promise.all(run("difference", runs));
   }
@@ -307,7 +314,9 @@ export class Comparison {
     const origin = scenario.trial === NO_TRIAL ? own : `trial ${scenario.trial}`;
     const place = scenario.trial === undefined ? "" : ` in ${scenario.isShort ? "a part of " : ""}${origin}`;
     const detail =
-      trial.verdict === "passed" ? "" : `, ${mainFailures(trial.failures).map(bugOf).join("; ") || trial.why}`;
+      trial.verdict === "passed"
+        ? ""
+        : `, ${[...new Set(mainFailures(trial.failures).map(bugOf))].join("; ") || trial.why}`;
     this.#options.session.log(`${who}${way ? ` (${way})` : place}: ${trial.verdict}${detail}`);
   }
 

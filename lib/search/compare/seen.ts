@@ -39,7 +39,7 @@ export class Seen {
   /** Takes what earlier searches have seen on the same old build, with the same variables, settings and clock. */
   recall({ rows, earlierRows }: Table): void {
     const own = rows.find(({ side }) => side === "old");
-    // The runs of saved files have no trial, and may have had other variables and settings than their search.
+    // A run without a trial may be that of a saved file, which has its own variables and settings.
     const earlier = earlierRows.filter(
       ({ side, program, clock, trial }) =>
         side === "old" && trial !== undefined && program === own?.program && clock === own.clock,

@@ -83,7 +83,9 @@ export class Findings {
     const named = failures.map((failure) => this.#toldApart(failure));
     const unmarked = bundlesOf(named, belongs, isOld).filter(({ lead }) => this.markOf(lead) === undefined);
     // The panics of one line share a finding, although a mark covers only one of them.
-    return unmarked.filter(({ lead }, i) => unmarked.findIndex((other) => bugOf(other.lead) === bugOf(lead)) === i);
+    return [...Map.groupBy(unmarked, ({ lead }) => bugOf(lead)).values()].map((same) =>
+      same.reduce((first, next) => ({ ...first, symptoms: [...first.symptoms, ...next.symptoms] })),
+    );
   }
 
   /** Renames a failure that occurred without a restart, if the known bug with its name needs one. */

@@ -23,6 +23,7 @@ import { comparedVerdict, entriesOf, joinOutcomes, type Outcome, OutcomeSchema }
 import { comparisonPage, comparisonText } from "../compare/text.ts";
 import { joinLines } from "../explore/lines.ts";
 import { coverageRows, type ExploreResult, leadsText, type Row, rowsText, verdictLine } from "../explore/results.ts";
+import { gapsOf } from "../explore/verdict.ts";
 import { neverReached } from "../generate/coverage.ts";
 import { type History, HistorySchema, joinHistories, sumOfCounts } from "../page/history.ts";
 import { identityOf } from "../triage/failure.ts";
@@ -195,8 +196,11 @@ function joined(name: string, shards: readonly ShardResult[]) {
   const absence = absenceAmong(shards);
   const [first, ...others] = shards.flatMap(({ comparison }) => comparison ?? []);
   const outcome = first && joinOutcomes([first, ...others]);
-  const comparison = outcome && { ...outcome, trouble: absence ?? outcome.trouble };
   const totals = totalsOf(shards);
+  const doubts = [
+    ...new Set([...(outcome?.doubts ?? []), ...gapsOf(Object.entries(totals.sometimes), [], { count: 1 })]),
+  ];
+  const comparison = outcome && { ...outcome, doubts, trouble: absence ?? outcome.trouble };
   const { verdict, why } = comparison ? comparedVerdict(comparison) : unlessAbsent(verdictOf(shards, totals), absence);
   return { ...totals, name, verdict, why, comparison, absence, shards: counted(shards.length, "shard") };
 }

@@ -266,7 +266,12 @@ test("a generic panic may move to another line, but one of the old build doesn't
       (side) => (side === "new" ? at(...lines) : at(7)),
       () => at(...lines),
     ).state;
-  assert.deepEqual([stateOfFirst(9), stateOfFirst(7, 90), stateOfFirst(90, 7)], ["in both", "in both", "new"]);
+  assert.deepEqual([stateOfFirst(9), stateOfFirst(90, 7)], ["in both", "new"]);
+  const { state } = decided(
+    (side) => at(side === "new" ? 9 : 7),
+    () => at(9, 90),
+  );
+  assert.notEqual(state, "new", "a second panic in one run doesn't make the moved one new");
 });
 
 test("two panics of one line and one run are two observations if their later words differ", () => {

@@ -15,3 +15,15 @@ test("the summary of shards names a finding by its bug, which has the kind of a 
   const screen = { write: () => undefined, columns: () => 100, color: false };
   assert.deepEqual(joinSearches([path], screen, folder)[0]?.failures, ["shard 2: own: stale: a.scenario.ts"]);
 });
+
+test("the summary of a comparison is inconclusive if no shard has reached a state", (t) => {
+  const folder = scratch(t);
+  const path = join(folder, "search.json");
+  const lists = { accept: [], entries: [], pairs: [], together: [], doubts: [] };
+  const counts = { runs: { old: 1, new: 1, mixed: 0 }, uncompared: 0 };
+  const comparison = { against: "old", builds: { old: "a", new: "b" }, ...lists, ...counts, trouble: null };
+  const whole = { shard: { index: 1, count: 1 }, sometimes: { "a deep fork": 0 }, comparison };
+  writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(STORED, "utf8")), ...whole }));
+  const screen = { write: () => undefined, columns: () => 100, color: false };
+  assert.equal(joinSearches([path], screen, folder)[0]?.why, "nothing new so far, but no trial reached a deep fork");
+});
