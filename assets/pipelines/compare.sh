@@ -1,6 +1,8 @@
 set -o pipefail
 change=$(git rev-parse HEAD)
 tool=logos-blockchain-tools-genesis
+# A build may clean the work tree while tee creates this file, so it lies in git's own folder.
+output=$(git rev-parse --git-path nomos-build-output)
 fail() {
   echo "$1" >&2
   exit 1
@@ -20,10 +22,10 @@ build() {
   find . -path ./.nomos -prune -o -name "$tool" ! -type d -exec rm -f {} +
   rm -f "${CARGO_TARGET_DIR:-target}"/{*,*/*}/{"$tool",logos-blockchain-node}
   switch_to "$2" || fail "git couldn't check out the commit $2 with its submodules"
-  bash -eo pipefail -c "${NOMOS_NODE_BUILD//$'\r'/}" | tee .nomos/built >&2 ||
+  bash -eo pipefail -c "${NOMOS_NODE_BUILD//$'\r'/}" | tee "$output" >&2 ||
     fail "NOMOS_NODE_BUILD couldn't build $1 from the commit $2"
-  [ -f .nomos/built ] || fail "NOMOS_NODE_BUILD must not delete .nomos; give git clean the option -e .nomos"
-  node=$(tail -n 1 .nomos/built)
+  [ -f .nomos/began ] || fail "NOMOS_NODE_BUILD must not delete .nomos; give git clean the option -e .nomos"
+  node=$(tail -n 1 "$output")
   cp "$node" ".nomos/bin/$1" ||
     fail "NOMOS_NODE_BUILD made no $1. Its last line must be the path of the node, from the repository's root"
   # A node elsewhere, such as in Nix's store, may be old, and isn't ours to delete.

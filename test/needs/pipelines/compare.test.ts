@@ -101,6 +101,13 @@ test("a build that fails ends the comparison with an error that names it", async
   }
 });
 
+test("a build that deletes .nomos is told so, even if it is quicker than the start of tee", async (t) => {
+  const { runJob } = await repository(t);
+  const late = { ...GITHUB, script: `tee() { local all=$(cat); command tee "$@" <<<"$all"; }\n${GITHUB.script}` };
+  const { stderr } = await runJob(late, "merged", { NOMOS_NODE_BUILD: `git clean -fdxq; ${BUILD}` });
+  assert.match(stderr, /must not delete \.nomos/);
+});
+
 test("a build without a genesis tool gets neither that of its base nor a cached one", async (t) => {
   const { runJob } = await repository(t);
   const cached = { ...GITHUB, script: `mkdir out; touch out/${TOOL}\n${GITHUB.script}` };
