@@ -55,6 +55,7 @@ export const CUTS: readonly Cut[] = [
   fewerPatches,
   rounderTimes,
   afterFinality,
+  usualNodeWallets,
 ];
 
 /** A run on real nodes costs as much as it is long, so there the cuts of time come first. */
@@ -256,8 +257,15 @@ export function* plainerNetwork(document: WrittenDocument): Generator<Candidate>
   yield ["equal stakes", { ...document, topology: { ...topology, stakes: {} } }];
   yield ["one down", withFaults(document, faultsOf(document), 1)];
   if (workloads.every(isChaos) && !expectations.some(({ custom }) => custom)) {
-    yield ["no wallets", { ...document, wallets: { count: 0, totalFunds: 0 } }];
+    const { ofNodes } = document.wallets;
+    yield ["no wallets", { ...document, wallets: { count: 0, totalFunds: 0, ...(ofNodes && { ofNodes }) } }];
   }
+}
+
+/** This cut comes last, because nodes with their usual number of notes need a third more CPU time. */
+function* usualNodeWallets(document: WrittenDocument): Generator<Candidate> {
+  const { ofNodes, ...wallets } = document.wallets;
+  if (ofNodes) yield ["usual node wallets", { ...document, wallets }];
 }
 
 /** Gives one node at a time the usual configuration. */

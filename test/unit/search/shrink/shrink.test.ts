@@ -5,6 +5,7 @@ import { randomStream } from "../../../../lib/core/random.ts";
 import { scenario } from "../../../../lib/index.ts";
 import type { WrittenDocument } from "../../../../lib/plan/written.ts";
 import { faultsOf } from "../../../../lib/search/generate/document.ts";
+import { CUTS } from "../../../../lib/search/shrink/cuts.ts";
 import { guesses } from "../../../../lib/search/shrink/guesses.ts";
 import { Shrinker } from "../../../../lib/search/shrink/shrink.ts";
 import { stepsInWords } from "../../../../lib/search/triage/steps-in-words.ts";
@@ -326,4 +327,20 @@ test("two passes rule a cut out if the smallest scenario fails in every run", as
   await shrinker.reproduce();
   await shrinker.shrink();
   assert.equal(Math.max(...[...Map.groupBy(passing, (one) => one).values()].map(({ length }) => length)), 2);
+});
+
+test("nodes keep their few notes while a scenario shrinks, and lose that setting at the end", () => {
+  const written = scenario("notes")
+    .topologyWith((t) => t.networkFull().validators(4))
+    .wallets(5)
+    .withRunDuration("2m")
+    .build();
+  const original = { ...written.document, wallets: { ...written.document.wallets, ofNodes: [7] } };
+  const resolved = plannerOf(written).resolve(written.document);
+  const changed = CUTS.flatMap((cut) => [...cut(original, resolved, failure)]).map(([, { wallets }]) => wallets);
+  assert.deepEqual(
+    changed.filter(({ ofNodes }) => !ofNodes),
+    changed.slice(-1),
+  );
+  assert.ok(changed.some(({ count }) => count === 0));
 });
