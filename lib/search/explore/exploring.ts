@@ -71,8 +71,8 @@ export class Exploration {
   /** The trials that failed to start, by number. They wait until another network shows that these nodes can start. */
   readonly #unstarted = new Map<number, Trial>();
   #hasStarted = false;
-  /** The themes of each trial that is chosen and hasn't ended, by its number. */
-  readonly #underWay = new Map<number, readonly string[]>();
+  /** The numbers of the trials that are chosen and haven't ended. */
+  readonly #underWay = new Set<number>();
   /** The bugs whose shrinking is under way or waits to begin. */
   readonly #shrinking = new Set<string>();
   readonly #changes = new Changes();
@@ -160,16 +160,15 @@ export class Exploration {
 
   /** Returns false if the queue takes no more trials. */
   async #makeFamily(family: readonly number[], chain: GrownChain | null): Promise<boolean> {
-    const running = () => (this.#adapts ? [...this.#underWay.values()].flat() : []);
     let jobs: ReadonlyMap<number, TrialJob> | undefined;
     let isWhole = false;
-    for (const number of family) this.#underWay.set(number, []);
+    for (const number of family) this.#underWay.add(number);
     try {
       for (const number of family) {
         using turn = await this.queue.turn("trial");
         if (!turn) return false;
         // Choose as late as possible, because the trials that have ended meanwhile guide the choice.
-        jobs ??= await this.guide.jobsOf(family, running);
+        jobs ??= await this.guide.jobsOf(family);
         await this.#makeTrial(must(jobs.get(number), "the trial's job"), number, turn, chain);
         turn[Symbol.dispose]();
         this.#changes.notify();
@@ -188,7 +187,6 @@ export class Exploration {
   async #makeTrial(chosen: TrialJob, number: number, turn: Turn, chain: GrownChain | null): Promise<void> {
     const wants = (trial: Trial) => this.findings.wants(trial, number) || this.leads.wants(trial);
     const run = (job: TrialJob) => {
-      this.#underWay.set(number, (job.type === "draw" && job.mix) || []);
       const scenario = ({ run: ran }: Trial) =>
         scenarioOf({ type: "document", document: ran?.document ?? this.options.space.base }, number);
       const onRefusal = (thrown: unknown) => {
@@ -234,7 +232,7 @@ export class Exploration {
     const { findings, queue, comparison } = this;
     const groupOf = () => must(findings.groups.get(bug), "the finding");
     // An earlier trial may still show the bug, and a seed must give the same findings with any number of workers.
-    const isFirst = () => [...this.#underWay.keys()].every((number) => number >= (groupOf().trial ?? 0));
+    const isFirst = () => [...this.#underWay].every((number) => number >= (groupOf().trial ?? 0));
     if (queue.isSimulated) await this.#changes.until(isFirst);
     // Another scenario may yet prove it new, so it is asked again after later runs.
     if (await comparison?.isOld(groupOf().file.failure)) return void this.#shrinking.delete(bug);
@@ -338,7 +336,7 @@ export class Exploration {
     // The next search tries the themes again that one of their companions may have cut short.
     if (!hasEndedEarly(trial) || coverage.themes.length === 1)
       memory?.addTrial(coverage.themes, isRepeat, reachedBy(coverage));
-    if (this.#adapts) this.guide.mixes?.note(coverage.themes, isRepeat, hasEndedEarly(trial));
+    if (this.#adapts) this.guide.mixes?.note(coverage.themes, isRepeat);
   }
 
   #endIfFound(): void {

@@ -106,15 +106,14 @@ export class Guide {
   /**
    * Returns the job of each trial in a family. In a simulation, it first waits for the trials that guide them, so that
    * a seed gives the same trials regardless of timing.
-   * @param running returns the themes of the trials that are in progress
    */
-  async jobsOf(family: readonly number[], running: () => readonly string[]): Promise<Map<number, TrialJob>> {
+  async jobsOf(family: readonly number[]): Promise<Map<number, TrialJob>> {
     const [first = 0] = family;
     if (this.#isGuiding && this.#options.space.isSimulated) {
       const known = first <= FIRST_DRAWS.simulated ? 0 : Math.max(Math.floor(first / 2), first - MOST_UNKNOWN);
       await this.#changes.until(() => this.#isClosed || (this.#chosen === first - 1 && this.#learnUpTo(known)));
     }
-    const jobs = new Map(family.map((number) => [number, this.#jobOf(number, first, running())]));
+    const jobs = new Map(family.map((number) => [number, this.#jobOf(number, first)]));
     this.#chosen += family.length;
     this.#changes.notify();
     return jobs;
@@ -158,10 +157,10 @@ export class Guide {
     this.corpus.add({ document, themes: coverage.themes, signals: unreached });
   }
 
-  #jobOf(number: number, first: number, running: readonly string[]): TrialJob {
+  #jobOf(number: number, first: number): TrialJob {
     const { space, seed } = this.#options;
     const draw = { type: "draw", space, seeds: { family: `${seed}-${first}`, trial: `${seed}-${number}` } } as const;
-    if (!this.#isGuiding) return { ...draw, mix: this.mixes?.of(number, running) };
+    if (!this.#isGuiding) return { ...draw, mix: this.mixes?.of(number) };
     const again = this.#first.shift();
     const document = again && this.#options.session.reveal(again.document);
     if (again && document) return { type: "document", document, asTrial: { themes: again.themes } };
@@ -169,7 +168,7 @@ export class Guide {
     const isEarly = number <= FIRST_DRAWS[space.isSimulated ? "simulated" : "real"];
     const isOpening = this.mixes ? this.mixes.isOpening || (space.isSimulated && isEarly) : isEarly;
     const suspects = random.float() < SHARES.avoiding ? this.#triggers.suspects : [];
-    // The first trial of a theme must have that theme's faults.
+    // An opening trial of a theme must have that theme's faults.
     const avoid = this.mixes?.isOpening ? suspects.filter(({ type }) => type !== "fault") : suspects;
     const { avoided } = this.counts;
     for (const part of avoid.map(partText)) avoided.set(part, (avoided.get(part) ?? 0) + 1);
@@ -180,7 +179,7 @@ export class Guide {
     const faults = space.faults.filter((kind) => !avoid.some(({ type, name }) => type === "fault" && name === kind));
     const spared = faults.length > 0 ? { ...space, faults } : space;
     const untried = aim && { untried: this.operations.filter((kind) => this.#gaps?.hasOperation(kind)) };
-    return { ...draw, space: { ...spared, ...untried }, avoid, mix: this.mixes?.of(++this.#mixed, running, aim) };
+    return { ...draw, space: { ...spared, ...untried }, avoid, mix: this.mixes?.of(++this.#mixed, aim) };
   }
 
   #variation(number: number, random: Random, avoid: readonly Part[]): TrialJob | undefined {

@@ -1,7 +1,7 @@
 /** Chooses the themes of each trial of a search without a file. */
 import { type Random, randomStream } from "../../core/random.ts";
 import { count, pairsOf } from "./coverage.ts";
-import type { PlacedTheme } from "./themes/opening.ts";
+import { OPENING, type PlacedTheme } from "./themes/opening.ts";
 import type { Theme } from "./themes/theme.ts";
 
 /** What trials have covered. */
@@ -31,15 +31,13 @@ export function withFoundations(theme: Theme, themes: readonly Theme[]): readonl
 }
 
 /**
- * Gives each theme that this build hasn't met a first trial. Then it mixes them: each mix leaves most themes out,
+ * Gives each theme the opening trials that this build lacks. Then it mixes them: each mix leaves most themes out,
  * because one can hide the bugs of another, and favours the pairs that have met least often.
  */
 export class Mixes {
   readonly #themes: readonly Theme[];
   readonly #seed: string;
-  readonly #firstTrials: (readonly Theme[])[];
-  /** The themes that have shared their first trial, until a trial has tested them to its end. */
-  readonly #unproven = new Set<Theme>();
+  readonly #opening: (readonly Theme[])[];
   /** Counts the mixes that were handed out, so that the choice doesn't depend on which trial ends first. */
   readonly #pairs: Map<string, number>;
   readonly #trials: Map<string, number>;
@@ -49,54 +47,43 @@ export class Mixes {
   constructor(themes: readonly PlacedTheme[], seed: string, earlier: Covered) {
     this.#themes = themes;
     this.#seed = seed;
-    const untried = themes.filter(({ name }) => !earlier.themes[name]);
-    const inOrder = untried.toSorted((a, b) => (a.opening ?? themes.length) - (b.opening ?? themes.length));
-    this.#firstTrials = [...Map.groupBy(inOrder, ({ name, opening }) => opening ?? name).values()];
+    const due = themes
+      .flatMap((theme, i) =>
+        (theme.openings ?? [OPENING.length + i]).slice(earlier.themes[theme.name]).map((place) => ({ theme, place })),
+      )
+      .sort((a, b) => a.place - b.place);
+    this.#opening = [...Map.groupBy(due, ({ place }) => place).values()].map((all) => all.map(({ theme }) => theme));
     this.#pairs = new Map(Object.entries(earlier.pairs));
     this.#trials = new Map(Object.entries(earlier.themes));
     this.#repeats = new Map(Object.entries(earlier.repeats));
   }
 
-  /** True while some theme waits for its first trial. */
+  /** True while some theme waits for an opening trial. */
   get isOpening(): boolean {
-    return this.#firstTrials.length > 0;
+    return this.#opening.length > 0;
   }
 
   /**
    * Returns the themes of a trial. Trial numbers must increase, but a shard may skip some.
-   * @param running the themes of the trials in progress, which may still cover them
-   * @param wanted the themes that the mix must have, unless a theme still waits for its first trial
+   * @param wanted the themes that the mix must have, unless a theme still waits for an opening trial
    */
-  of(number: number, running: readonly string[] = [], wanted?: readonly string[]): readonly string[] {
+  of(number: number, wanted?: readonly string[]): readonly string[] {
     let mix: readonly Theme[] = [];
     while (this.#number < number) {
       const random = randomStream(`${this.#seed}-${++this.#number}`, "explore", "mix");
-      const first = this.#nextFirst(running) ?? (wanted && this.#themes.filter(({ name }) => wanted.includes(name)));
+      const first = this.#opening.shift() ?? (wanted && this.#themes.filter(({ name }) => wanted.includes(name)));
       mix = first?.reduce<readonly Theme[]>((some, theme) => this.#joined(some, theme), []) ?? this.#best(random);
       for (const pair of pairsOf(namesOf(mix))) count(this.#pairs, pair);
     }
     return namesOf(this.#themes.filter((theme) => mix.includes(theme)));
   }
 
-  /**
-   * Notes a trial that was decided. Themes whose trials keep meeting old faults become rarer, but never vanish.
-   * @param isCut true if a failure ended it early, which may have hidden the bugs of its other themes
-   */
-  note(themes: readonly string[], isRepeat: boolean, isCut = false): void {
-    for (const theme of isCut ? [] : this.#unproven) if (themes.includes(theme.name)) this.#unproven.delete(theme);
+  /** Notes a trial that was decided. Themes whose trials keep meeting old faults become rarer, but never vanish. */
+  note(themes: readonly string[], isRepeat: boolean): void {
     for (const name of themes) {
       count(this.#trials, name);
       count(this.#repeats, name, Number(isRepeat));
     }
-  }
-
-  /** After the first trials, each theme whose shared trial didn't test it gets one of its own. */
-  #nextFirst(running: readonly string[]): readonly Theme[] | undefined {
-    const first = this.#firstTrials.shift();
-    for (const theme of first && first.length > 1 ? first : []) this.#unproven.add(theme);
-    if (first) return first;
-    const again = [...this.#unproven].find(({ name }) => !running.includes(name));
-    return again && this.#unproven.delete(again) ? [again] : undefined;
   }
 
   #best(random: Random): readonly Theme[] {

@@ -32,7 +32,7 @@ const SHARES: Readonly<Record<Purpose, number>> = {
   "real time": Infinity,
 };
 
-/** The first trial of a theme finds most bugs, so early findings must not keep later themes from theirs. */
+/** The opening trials of a theme find most bugs, so early findings must not keep later themes from theirs. */
 const OPENING_SHARE = 36;
 
 /** In this last part of the budget, the runs that look for more wait for those that finish what has been found. */
@@ -55,7 +55,7 @@ export interface QueueOptions {
   readonly budgetMs: number;
   readonly isSimulated: boolean;
   readonly isCompared?: boolean;
-  /** Returns true while some theme waits for its first trial. */
+  /** Returns true while some theme waits for an opening trial. */
   readonly isOpening?: () => boolean;
 }
 

@@ -11,7 +11,7 @@ import type { Planner } from "../../../lib/search/generate/planner.ts";
 import { spaceOf } from "../../../lib/search/generate/space.ts";
 import { transfers } from "../../../lib/search/generate/themes/basic.ts";
 import { carriedThemes } from "../../../lib/search/generate/themes/carried.ts";
-import { OPENING } from "../../../lib/search/generate/themes/opening.ts";
+import { FIRST_ROUND, OPENING, SECOND_ROUND } from "../../../lib/search/generate/themes/opening.ts";
 import { THEMES } from "../../../lib/search/generate/themes/themes.ts";
 import { FAULT_KINDS } from "../../../lib/workloads/faults/kinds.ts";
 import { plannerOf, registry } from "./support.ts";
@@ -39,9 +39,15 @@ test("every kind of fault has a theme, and themes name only themes that exist, t
   }
 });
 
-test("the first trials in real time name each theme at most once, and never two that exclude each other", () => {
-  const named = OPENING.flat();
-  assert.deepEqual(named.toSorted(), THEMES.flatMap(({ name }) => (named.includes(name) ? name : [])).sort());
+test("the first round has each theme once, and a theme that shared its trial gets new partners in the second", () => {
+  assert.deepEqual(FIRST_ROUND.flat().sort(), THEMES.map(({ name }) => name).sort());
+  for (const shared of FIRST_ROUND.filter(({ length }) => length > 1)) {
+    const again = SECOND_ROUND.filter((names) => names.some((name) => shared.includes(name)));
+    assert.equal(again.length, shared.length, shared.join());
+  }
+});
+
+test("no opening trial has two themes that exclude each other", () => {
   for (const { name, excludes = [] } of THEMES) {
     assert.ok(!OPENING.some((trial) => trial.includes(name) && excludes.some((other) => trial.includes(other))), name);
   }
@@ -112,7 +118,7 @@ test("the node that must download long messages comes when the chain has many of
   assert.ok(Number(arrival?.atMs) >= 20 * calm.forecast.blockIntervalMs);
 });
 
-test("every first trial can be drawn for logos nodes, and drawn faults leave them the time to reconnect (slow)", () => {
+test("every opening trial can be drawn for logos nodes, and drawn faults leave them the time to reconnect (slow)", () => {
   const { written: real, settings } = calmNetwork({ drawnSeed: "1", nodeKind: "logos" }, registry);
   const first = resolve(real, settings, registry);
   const logos: Planner = {
@@ -122,7 +128,7 @@ test("every first trial can be drawn for logos nodes, and drawn faults leave the
   };
   const inRealTime = spaceOf(documentOf(first.plan, undefined, registry), first, {}, false);
   const seeds = { family: "1", trial: "1" };
-  for (const names of OPENING) {
+  for (const names of OPENING.filter((some) => !some.includes("blobs"))) {
     const mix = THEMES.filter(({ name }) => names.includes(name)).flatMap(({ name, buildsOn = [] }) => [
       ...buildsOn,
       name,

@@ -1,10 +1,12 @@
 import type { Theme } from "./theme.ts";
 
+type Round = readonly (readonly string[])[];
+
 /**
- * The first trials in real time, where a search may have room for only a dozen. Themes that don't disturb each other
- * share one, and the long ones come last. Bursts and odd requests often end a trial, so they stay alone.
+ * The first trials outside the simulation, where a search may have room for only a dozen. Themes that don't disturb
+ * each other share one, and the long ones come last. Bursts and odd requests often end a trial, so they stay alone.
  */
-export const OPENING: readonly (readonly string[])[] = [
+export const FIRST_ROUND: Round = [
   ["payments", "rivals-across-cuts", "partitions"],
   ["odd-genesis", "wrong-transactions"],
   ["odd-requests"],
@@ -26,15 +28,37 @@ export const OPENING: readonly (readonly string[])[] = [
   ["providers"],
   ["long-chain"],
   ["public-network"],
+  ["blobs"],
 ];
 
-/** A theme, and its place in a search in real time. */
+/** One trial often misses a theme's bug, or a partner's crash hides it. So short themes get another, with new partners. */
+export const SECOND_ROUND: Round = [
+  ["short-epochs", "node-wallets"],
+  ["initial-download", "low-limits"],
+  ["funding-across-cuts"],
+  ["transfers", "partitions"],
+  ["channels", "wrong-transactions"],
+  ["payments", "bad-moments"],
+  ["other-settings", "long-absence"],
+  ["uneven-stakes", "rivals-across-cuts"],
+  ["messages", "bad-links"],
+  ["newcomers", "bootstrap"],
+  ["idle-times", "blackout"],
+  ["odd-genesis", "lone-start"],
+  ["restarts", "bad-time"],
+  ["crowd", "troubled-download"],
+  ["bad-disks"],
+];
+
+export const OPENING: Round = [...FIRST_ROUND, ...SECOND_ROUND];
+
+/** A theme, and its places in a search outside the simulation. */
 export interface PlacedTheme extends Theme {
-  /** Themes with the same number share their first trial. Without it, a theme has its own, after those. */
-  readonly opening?: number;
+  /** Themes with the same number share that trial. Without any, a theme has one of its own, after those. */
+  readonly openings?: readonly number[];
 }
 
 export function placed(theme: Theme): PlacedTheme {
-  const opening = OPENING.findIndex((names) => names.includes(theme.name));
-  return opening < 0 ? theme : { ...theme, opening };
+  const openings = OPENING.flatMap((names, i) => (names.includes(theme.name) ? i : []));
+  return openings.length > 0 ? { ...theme, openings } : theme;
 }

@@ -1,7 +1,7 @@
 /**
  * A theme is one way to strain a network. `explore` without a file gives each theme a trial, and then mixes them.
  *
- * To add one, write a {@link Theme} in a file of this folder, and list it in `THEMES` of `themes.ts` and in `OPENING`.
+ * To add one, write a {@link Theme} in a file of this folder, and list it in `THEMES` of `themes.ts` and in `opening.ts`.
  * - Use only what a scenario can say, so that a failing trial can be printed and run again.
  * - Expect other themes before and after yours: add to the document, and don't replace what it has.
  * - Don't check the result. A draw that `plan` refuses, or warns about, is drawn again.

@@ -30,23 +30,18 @@ test("each theme gets a trial first, then mixes leave themes out until all pairs
 
 test("themes with one place in the opening share their first trial, unless this build has met them", () => {
   const places: Record<string, number> = { disk: 0, kills: 1, cuts: 1, blend: 2 };
-  const themes = THEMES.map((one) => ({ ...one, ...(one.name in places && { opening: places[one.name] ?? 0 }) }));
+  const themes = THEMES.map((one) => ({ ...one, ...(one.name in places && { openings: [places[one.name] ?? 0] }) }));
   const all = first(4, new Mixes(themes, "1", NOTHING_COVERED));
   assert.deepEqual(all, [["disk"], ["kills", "cuts"], ["epochs", "blend"], ["epochs"]]);
   assert.deepEqual(new Mixes(themes, "1", { ...NOTHING_COVERED, themes: { disk: 1, kills: 1 } }).of(1), ["cuts"]);
 });
 
-test("themes get a trial of their own if a crash ended their shared one, or if it wasn't decided", () => {
-  const themes = ["a", "b", "c", "d", "e", "f"].map((name, i) => ({ name, about: "", opening: i >> 1 }));
-  const mixes = new Mixes(themes, "1", NOTHING_COVERED);
-  const [crashed = [], whole = []] = first(3, mixes);
-  mixes.note(crashed, false, true);
-  mixes.note(whole, false);
-  assert.deepEqual(
-    [4, 5, 6, 7].map((number) => mixes.of(number)),
-    [["a"], ["b"], ["e"], ["f"]],
-  );
-  assert.ok(mixes.of(8).length > 1);
+test("a later search makes only those opening trials of a theme that this build lacks", () => {
+  const places = { a: [0, 2], b: [0, 3], c: [1, 2] };
+  const themes = Object.entries(places).map(([name, openings]) => ({ name, about: "", openings }));
+  assert.deepEqual(first(4, new Mixes(themes, "1", NOTHING_COVERED)), [["a", "b"], ["c"], ["a", "c"], ["b"]]);
+  const later = new Mixes(themes, "1", { ...NOTHING_COVERED, themes: { a: 1, b: 2 } });
+  assert.deepEqual([first(2, later), later.isOpening], [[["c"], ["a", "c"]], false]);
 });
 
 test("a theme with a small share gets fewer mixes", () => {
@@ -78,11 +73,4 @@ test("a theme that keeps meeting an old fault becomes rare, but still comes with
   assert.ok(having("kills").length < having("cuts").length / 4);
   assert.ok(having("blend").length > 10);
   assert.ok(having("blend").every((mix) => mix.includes("epochs")));
-});
-
-test("a theme gets no second trial while its first is still running", () => {
-  const themes = ["a", "b", "c", "d"].map((name, i) => ({ name, about: "", opening: i >> 1 }));
-  const mixes = new Mixes(themes, "1", NOTHING_COVERED);
-  first(2, mixes);
-  assert.deepEqual([mixes.of(3, ["a", "b"]), mixes.of(4)], [["c"], ["a"]]);
 });

@@ -69,7 +69,7 @@ async function jobsOf(guide: Guide, lanes: number): Promise<TrialJob[]> {
   const jobs: TrialJob[] = [];
   await inParallel(lanes, async () => {
     for (const family of waiting) {
-      for (const [number, job] of await guide.jobsOf(family, () => [])) {
+      for (const [number, job] of await guide.jobsOf(family)) {
         jobs[number - 1] = job;
         for (let turns = (number * 7) % 11; turns > 0; turns--) await new Promise(setImmediate);
         guide.add(outcomeOf(number), number);
