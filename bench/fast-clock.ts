@@ -15,7 +15,7 @@ import { meanOf, squaresOf } from "../lib/core/statistics/student.ts";
 import { temporaryFolder } from "../lib/host/files/temporary-folder.ts";
 import { readSystemFile } from "../lib/host/machine/system-file.ts";
 import { descendantsOf } from "../lib/host/processes/process-table.ts";
-import type { RunReport } from "../lib/runner/run-report.ts";
+import type { RunReport } from "../lib/runner/record/run-report.ts";
 
 const here = (path: string) => resolve(import.meta.dirname, path);
 const EXECUTABLE = here("../dist/nomos-run");

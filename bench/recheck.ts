@@ -17,7 +17,7 @@ import { systemClock } from "../lib/host/machine/system-clock.ts";
 import type { EventData, EventType } from "../lib/model/events/events.ts";
 import { lockPlan } from "../lib/plan/lock.ts";
 import { resolve as resolvePlan } from "../lib/plan/resolve.ts";
-import type { RunReport } from "../lib/runner/run-report.ts";
+import type { RunReport } from "../lib/runner/record/run-report.ts";
 import { scenario } from "../lib/scenario/builder/scenario.ts";
 
 const EXECUTABLE = resolve(import.meta.dirname, "../dist/nomos-run");

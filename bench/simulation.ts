@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { systemClock } from "../lib/host/machine/system-clock.ts";
-import type { RunReport } from "../lib/runner/run-report.ts";
+import type { RunReport } from "../lib/runner/record/run-report.ts";
 
 const EXECUTABLE = resolve(import.meta.dirname, "../dist/nomos-run");
 const WATCH_MS = 100;

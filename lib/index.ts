@@ -30,7 +30,7 @@ export {
 export type { CustomExpectation, CustomWorkload, WrittenPlan } from "./plan/written.ts";
 export type { DeployedCluster, Within } from "./runner/library/deployed-cluster.ts";
 export type { LibraryOptions } from "./runner/library/options.ts";
-export type { RunReport } from "./runner/run-report.ts";
+export type { RunReport } from "./runner/record/run-report.ts";
 export type { BenchBuilder } from "./scenario/builder/bench.ts";
 export type * from "./scenario/builder/chaos.ts";
 export type { DataAvailabilityBuilder } from "./scenario/builder/data-availability.ts";

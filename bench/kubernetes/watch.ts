@@ -23,7 +23,7 @@ import type { Cluster, RunningNode } from "../../lib/model/backend/cluster.ts";
 import type { RunEvent } from "../../lib/model/events/events.ts";
 import { createNodeClient } from "../../lib/nodes/client/node-client.ts";
 import { ClusterFeed, feedIntervalMs } from "../../lib/runner/feed/block-feed.ts";
-import { Recorder } from "../../lib/runner/recorder.ts";
+import { Recorder } from "../../lib/runner/record/recorder.ts";
 import { eventually } from "../../test/support/eventually.ts";
 
 const NODES = 1_000;

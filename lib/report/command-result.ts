@@ -1,7 +1,7 @@
 /** The one result of a command. Its exit code and all its outputs come from this value, so they can't disagree. */
 
 import { type Verdict, worstVerdict } from "../model/verdict.ts";
-import type { RunReport } from "../runner/run-report.ts";
+import type { RunReport } from "../runner/record/run-report.ts";
 import { countsAs, type MarkedEnd } from "../scenario/suite/outcome.ts";
 import type { Skipped, Test } from "../scenario/suite/test.ts";
 import { type Comparison, outcomeOf } from "./comparison.ts";

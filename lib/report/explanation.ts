@@ -11,9 +11,9 @@ import { few, shortIds } from "../expectations/diagnosis/words.ts";
 import { findingsOf } from "../model/details.ts";
 import { atTime } from "../model/evidence/text.ts";
 import { isSteps } from "../model/steps.ts";
-import type { JudgedExpectation } from "../runner/judged.ts";
-import type { RunReport } from "../runner/run-report.ts";
-import { isUnfinished } from "../runner/unfinished.ts";
+import type { JudgedExpectation } from "../runner/record/judged.ts";
+import type { RunReport } from "../runner/record/run-report.ts";
+import { isUnfinished } from "../runner/record/unfinished.ts";
 import { printable } from "./printable.ts";
 import { wrap } from "./screen.ts";
 

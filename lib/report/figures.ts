@@ -8,8 +8,8 @@ import { latencyFigures } from "../model/evidence/latency.ts";
 import { isSteps } from "../model/steps.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import type { Detail, Figure, Margin } from "../model/verdict.ts";
-import type { JudgedExpectation } from "../runner/judged.ts";
-import type { RunReport } from "../runner/run-report.ts";
+import type { JudgedExpectation } from "../runner/record/judged.ts";
+import type { RunReport } from "../runner/record/run-report.ts";
 
 /** The unit of a figure's raw value. It is empty for counts and for texts. */
 export type Unit = "ms" | "%" | "MiB" | "slots" | "tx/s" | "tx/block" | "";

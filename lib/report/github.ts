@@ -2,7 +2,7 @@ import { counted } from "../model/evidence/text.ts";
 import { standingOf } from "../model/standing.ts";
 import { isSteps } from "../model/steps.ts";
 import type { Verdict } from "../model/verdict.ts";
-import type { RunReport } from "../runner/run-report.ts";
+import type { RunReport } from "../runner/record/run-report.ts";
 import { markedEnd, markedText } from "../scenario/suite/outcome.ts";
 import { type CommandResult, countRuns, type Unfinished } from "./command-result.ts";
 import { type Comparison, isOneSided, outcomeOf } from "./comparison.ts";

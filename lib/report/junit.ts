@@ -1,7 +1,7 @@
 import { standingOf } from "../model/standing.ts";
 import { isSteps } from "../model/steps.ts";
-import type { JudgedExpectation } from "../runner/judged.ts";
-import type { RunReport } from "../runner/run-report.ts";
+import type { JudgedExpectation } from "../runner/record/judged.ts";
+import type { RunReport } from "../runner/record/run-report.ts";
 import { markedEnd, markedText } from "../scenario/suite/outcome.ts";
 import type { Skipped } from "../scenario/suite/test.ts";
 import { type CommandResult, labelled, type Unfinished } from "./command-result.ts";

@@ -1,8 +1,8 @@
 import type { RunEvent } from "../model/events/events.ts";
 import { standingOf } from "../model/standing.ts";
 import type { Figure, Judgement, Verdict } from "../model/verdict.ts";
-import type { JudgedExpectation } from "../runner/judged.ts";
-import type { RunReport } from "../runner/run-report.ts";
+import type { JudgedExpectation } from "../runner/record/judged.ts";
+import type { RunReport } from "../runner/record/run-report.ts";
 import { type MarkedEnd, markedText, stateOf } from "../scenario/suite/outcome.ts";
 import { printable } from "./printable.ts";
 import { ALL, failureLines, remarkLines, rowLines, type View } from "./result-lines.ts";

@@ -1,6 +1,6 @@
 import { standingOf } from "../model/standing.ts";
 import type { KnownOccurrence } from "../model/verdict.ts";
-import type { JudgedExpectation } from "../runner/judged.ts";
+import type { JudgedExpectation } from "../runner/record/judged.ts";
 
 /** Something that the reader should see, whatever the verdict is. */
 export interface Remark {

@@ -2,7 +2,7 @@ import type { RunEvent } from "../model/events/events.ts";
 import type { FoundProgram } from "../model/node/node-program.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Forecast } from "../model/workload.ts";
-import type { RunReport } from "../runner/run-report.ts";
+import type { RunReport } from "../runner/record/run-report.ts";
 import type { CommandResult, Unfinished } from "./command-result.ts";
 
 /** File name of the HTML report in a run folder. */

@@ -2,7 +2,7 @@ import { basename } from "node:path";
 import { counted } from "../model/evidence/text.ts";
 import { VERDICTS_WORST_FIRST, type Verdict } from "../model/verdict.ts";
 import { nodesText } from "../plan/topology/check-program.ts";
-import type { RunReport } from "../runner/run-report.ts";
+import type { RunReport } from "../runner/record/run-report.ts";
 import { markedEnd, type State, stateOf } from "../scenario/suite/outcome.ts";
 import { type CommandResult, countRuns, type Ended, fieldsText, verdictOfRuns } from "./command-result.ts";
 import { outcomeOf } from "./comparison.ts";

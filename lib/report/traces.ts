@@ -6,7 +6,7 @@ import { BatchSpanProcessor, type SpanExporter, TracerProvider } from "@opentele
 import { errorText } from "../core/errors.ts";
 import { jsonOrNull } from "../host/files/attempt.ts";
 import { wallNow } from "../host/machine/system-clock.ts";
-import type { RunReport } from "../runner/run-report.ts";
+import type { RunReport } from "../runner/record/run-report.ts";
 import { printable } from "./printable.ts";
 import { type Outlet, SILENT } from "./reporter.ts";
 

@@ -10,7 +10,7 @@ import { isSteps } from "../model/steps.ts";
 import { kindName } from "../model/traits.ts";
 import { fieldLabel, fittedTexts } from "../plan/fit.ts";
 import { nodesText } from "../plan/topology/check-program.ts";
-import type { RunReport } from "../runner/run-report.ts";
+import type { RunReport } from "../runner/record/run-report.ts";
 import { countsAs, markedEnd, markedText } from "../scenario/suite/outcome.ts";
 import { keyFigures, labelOf } from "./figures.ts";
 import { keptAddresses } from "./kept-addresses.ts";

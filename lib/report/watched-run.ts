@@ -1,7 +1,7 @@
 import type { RunEvent } from "../model/events/events.ts";
 import { failedStep } from "../model/evidence/folds/steps.ts";
 import type { Place } from "../plan/call-site.ts";
-import type { RunReport } from "../runner/run-report.ts";
+import type { RunReport } from "../runner/record/run-report.ts";
 import type { RunHeader } from "./reporter.ts";
 import { type WorkloadProblem, workloadProblems } from "./workload-problems.ts";
 

@@ -2,7 +2,7 @@ import type { RunEvent } from "../model/events/events.ts";
 import { failedStep } from "../model/evidence/folds/steps.ts";
 import { isSteps } from "../model/steps.ts";
 import type { Place } from "../plan/call-site.ts";
-import type { RunReport } from "../runner/run-report.ts";
+import type { RunReport } from "../runner/record/run-report.ts";
 
 /** A workload that has a share in a run's verdict. */
 export interface WorkloadProblem {

@@ -6,11 +6,10 @@ import type { PreparedNodes } from "../model/node/node-program.ts";
 import { hasLoad, hasSteps } from "../model/steps.ts";
 import { hasCode } from "./coded.ts";
 import { type EarlyEnd, untilEarlyEnd, watchForCertainFailure } from "./early-end.ts";
-import type { Conducted } from "./judged.ts";
-import { endGuardian } from "./part-from-guardian.ts";
 import { pauseAfterFailure } from "./pause.ts";
 import { fitToProofs } from "./proof-time.ts";
-import { readBackOnceStarted, withReadBack } from "./read-back.ts";
+import type { Conducted } from "./record/judged.ts";
+import { readBackOnceStarted, withReadBack } from "./record/read-back.ts";
 import type { Network, Run } from "./run.ts";
 import { restartServices, startServices } from "./services/start.ts";
 import { withUnspentNotes } from "./snapshots/origin.ts";
@@ -19,6 +18,7 @@ import { deploy, reserve } from "./stages/deploy.ts";
 import { drive } from "./stages/drive.ts";
 import { judge } from "./stages/judge.ts";
 import { settle } from "./stages/settle.ts";
+import { endGuardian } from "./teardown/part-from-guardian.ts";
 import { openWindow, probedWorkloads } from "./window.ts";
 
 /** Boots a network, and waits until all nodes share a first block, unless steps are to start them. */

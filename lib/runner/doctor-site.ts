@@ -32,7 +32,7 @@ import { START } from "../nodes/logos/files/files.ts";
 import type { LogosProgram } from "../nodes/logos/program.ts";
 import type { NetworkPlan } from "../nodes/real/network.ts";
 import { refusalOf } from "../nodes/real/program.ts";
-import { endGuardian, startGuardianIn } from "./part-from-guardian.ts";
+import { endGuardian, startGuardianIn } from "./teardown/part-from-guardian.ts";
 
 interface Place {
   readonly program: LogosProgram;

@@ -4,13 +4,13 @@ import { type Verdict, worstVerdict } from "../model/verdict.ts";
 import { testFields } from "../scenario/suite/outcome.ts";
 import { hasCode } from "./coded.ts";
 import { conduct } from "./conduct.ts";
-import { leftovers } from "./inventory.ts";
-import type { Conducted } from "./judged.ts";
-import { leaveToGuardian } from "./part-from-guardian.ts";
 import { fittedLoads } from "./proof-time.ts";
+import type { Conducted } from "./record/judged.ts";
+import { deciding, describeError, type ReportedError, type RunReport } from "./record/run-report.ts";
 import { beginRun, type Run, type RunOptions } from "./run.ts";
-import { deciding, describeError, type ReportedError, type RunReport } from "./run-report.ts";
 import { stageDeadlines } from "./stage-runner.ts";
+import { leftovers } from "./teardown/inventory.ts";
+import { leaveToGuardian } from "./teardown/part-from-guardian.ts";
 import { inVirtualTime } from "./virtual-time.ts";
 
 /** Records an error in the event stream and in `run.json`. */

@@ -12,8 +12,8 @@ import type { Registry } from "../model/registry.ts";
 import { ANSWER_MS } from "../nodes/real/ask-program.ts";
 import { noFastClock } from "../plan/clock.ts";
 import type { EarlyProgram } from "./node-program.ts";
+import type { RunReport } from "./record/run-report.ts";
 import type { RunOptions } from "./run.ts";
-import type { RunReport } from "./run-report.ts";
 
 /** The programs that have passed. A search starts the same ones again and again. */
 const checked = new Set<string>();

@@ -5,7 +5,7 @@ import { serviceNames } from "../model/service.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import { withNeighbours } from "../plan/topology/topology.ts";
 import { boot } from "./conduct.ts";
-import type { Conducted } from "./judged.ts";
+import type { Conducted } from "./record/judged.ts";
 import type { Run } from "./run.ts";
 
 /** Reduces a plan to its network: without workloads and expectations, and with every node up from the start. */

@@ -21,13 +21,13 @@ import { problemLine } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import { checkPrepared } from "../plan/topology/check-program.ts";
 import type { TaskPlace } from "../tasks/prepare.ts";
-import { RunInventory } from "./inventory.ts";
-import type { Conducted } from "./judged.ts";
 import type { PausedNetwork } from "./paused-network.ts";
 import type { CustomPieces } from "./pieces.ts";
-import { Recorder } from "./recorder.ts";
+import type { Conducted } from "./record/judged.ts";
+import { Recorder } from "./record/recorder.ts";
 import { StageRunner, stageDeadlines } from "./stage-runner.ts";
-import { TeardownStack } from "./teardown.ts";
+import { RunInventory } from "./teardown/inventory.ts";
+import { TeardownStack } from "./teardown/teardown.ts";
 
 /** Condition for leaving the nodes up after the run. */
 export type Keep = "never" | "on-failure" | "always" | "on-success";

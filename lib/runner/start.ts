@@ -29,11 +29,11 @@ import { type KeptSources, writeSources } from "../scenario/loader/kept-sources.
 import type { TaskPlace } from "../tasks/prepare.ts";
 import { executeRun } from "./execute.ts";
 import { prepareEarly } from "./node-program.ts";
-import { startGuardianIn } from "./part-from-guardian.ts";
+import type { RunReport } from "./record/run-report.ts";
+import type { Unfinished } from "./record/unfinished.ts";
 import type { RunOptions } from "./run.ts";
-import type { RunReport } from "./run-report.ts";
+import { startGuardianIn } from "./teardown/part-from-guardian.ts";
 import { prometheusFetch } from "./telemetry/prometheus-login.ts";
-import type { Unfinished } from "./unfinished.ts";
 
 /** The registry of everything that a plan can refer to, and the backends that implement it. */
 export interface Parts {

@@ -2,8 +2,8 @@ import { AsyncLocalStorage, createHook } from "node:async_hooks";
 import { CodedError } from "../core/errors.ts";
 import type { SimulatedTime, Standstill } from "../model/backend/deployer.ts";
 import type { CustomPieces } from "./pieces.ts";
+import type { RunReport } from "./record/run-report.ts";
 import type { RunOptions } from "./run.ts";
-import type { RunReport } from "./run-report.ts";
 
 /** Executes a run in virtual time, without processes, threads or the time of day. */
 export async function inVirtualTime(

@@ -7,7 +7,7 @@ import { counted } from "../model/evidence/text.ts";
 import { type Comparison, compareRuns, outcomeOf, type Sample, type Tolerances } from "../report/comparison.ts";
 import { keyFigures, stepsTime } from "../report/figures.ts";
 import { printable } from "../report/printable.ts";
-import { readReport } from "../runner/run-report.ts";
+import { readReport } from "../runner/record/run-report.ts";
 import { hasLastingName } from "../scenario/suite/identity.ts";
 import { readRunDocuments } from "./recorded/recorded-run.ts";
 

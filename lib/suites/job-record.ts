@@ -12,7 +12,7 @@ import { type Proof, removeOwnFile, replaceable } from "../host/files/own-files.
 import { documentIn } from "../host/run-folder/regular-file.ts";
 import type { Unfinished } from "../report/command-result.ts";
 import type { Comparison } from "../report/comparison.ts";
-import { readRunFile } from "../runner/run-report.ts";
+import { readRunFile } from "../runner/record/run-report.ts";
 import type { Skipped } from "../scenario/suite/test.ts";
 
 export const JOB_FILE = "last-command.json";

@@ -7,7 +7,7 @@ import { smallest } from "../core/statistics/extremes.ts";
 import { attempt } from "../host/files/attempt.ts";
 import { countRuns, type Ended, type LeftOut, type Unfinished, type Work } from "../report/command-result.ts";
 import { type Comparison, isOneSided } from "../report/comparison.ts";
-import { readReport } from "../runner/run-report.ts";
+import { readReport } from "../runner/record/run-report.ts";
 import { JOB_FILE, type JobRecord, readJobRecord } from "./job-record.ts";
 import { MOST_LEVELS, madeAt, skippedAmong, storedIn } from "./recorded/stored-runs.ts";
 import { absentShards, readShardRecord } from "./shard-record.ts";

@@ -2,7 +2,7 @@
 
 import type { Plan } from "../model/plan.ts";
 import type { Fields } from "../report/command-result.ts";
-import type { RunReport } from "../runner/run-report.ts";
+import type { RunReport } from "../runner/record/run-report.ts";
 import type { StartOptions } from "../runner/start.ts";
 import type { Test } from "../scenario/suite/test.ts";
 import type { OwedRun } from "./last-call.ts";

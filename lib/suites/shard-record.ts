@@ -6,7 +6,7 @@ import type { Hide } from "../core/secrets.ts";
 import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
 import { jsonOrNull } from "../host/files/attempt.ts";
 import { type Proof, removeOwnFile, replaceable } from "../host/files/own-files.ts";
-import { readRunFile } from "../runner/run-report.ts";
+import { readRunFile } from "../runner/record/run-report.ts";
 import { JOB_ENTRIES } from "./job-record.ts";
 import type { Shard } from "./shard.ts";
 

@@ -4,7 +4,7 @@ import { BindingSchema } from "../../lib/model/backend/binding.ts";
 import { EVENT_SCHEMAS } from "../../lib/model/events/events.ts";
 import { PlanSchema } from "../../lib/model/plan.ts";
 import { lockEnvironment } from "../../lib/plan/lock.ts";
-import { RunReportSchema } from "../../lib/runner/run-report.ts";
+import { RunReportSchema } from "../../lib/runner/record/run-report.ts";
 
 /** A line of `events.ndjson`: the fields that every line has, and those of its type. */
 const eventLine = v.variant(

@@ -7,7 +7,7 @@ import { referenceKind } from "../../lib/nodes/embedded/kind.ts";
 import { resolve } from "../../lib/plan/resolve.ts";
 import type { WrittenPlan } from "../../lib/plan/written.ts";
 import { conduct } from "../../lib/runner/conduct.ts";
-import type { Conducted } from "../../lib/runner/judged.ts";
+import type { Conducted } from "../../lib/runner/record/judged.ts";
 import { beginRun, type RunOptions } from "../../lib/runner/run.ts";
 import { BUILT_IN_WORKLOADS } from "../../lib/scenario/builder/workloads.ts";
 

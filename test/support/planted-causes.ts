@@ -5,7 +5,7 @@ import { runCulprits } from "../../lib/expectations/diagnosis/culprits.ts";
 import { foldHistory } from "../../lib/expectations/diagnosis/fold-history.ts";
 import { VICTIMS } from "../../lib/expectations/diagnosis/victims.ts";
 import { scenario } from "../../lib/index.ts";
-import { evidenceOf } from "../../lib/runner/recheck.ts";
+import { evidenceOf } from "../../lib/runner/record/recheck.ts";
 import { registryOf, simulate } from "./simulate.ts";
 
 type Builder = ReturnType<typeof scenario>;

@@ -7,7 +7,7 @@ import type { TestContext } from "node:test";
 import { waitFor } from "../../lib/core/wait.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
 import type { RunEvent } from "../../lib/model/events/events.ts";
-import type { RunReport } from "../../lib/runner/run-report.ts";
+import type { RunReport } from "../../lib/runner/record/run-report.ts";
 
 const REPOSITORY = resolve(import.meta.dirname, "../..");
 

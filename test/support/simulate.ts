@@ -15,8 +15,8 @@ import { referenceKind } from "../../lib/nodes/embedded/kind.ts";
 import { resolve } from "../../lib/plan/resolve.ts";
 import type { WrittenPlan } from "../../lib/plan/written.ts";
 import { executeRun } from "../../lib/runner/execute.ts";
+import type { RunReport } from "../../lib/runner/record/run-report.ts";
 import type { SoughtFailure } from "../../lib/runner/run.ts";
-import type { RunReport } from "../../lib/runner/run-report.ts";
 import { BUILT_IN_WORKLOADS } from "../../lib/scenario/builder/workloads.ts";
 
 /** Result of a simulated run. */

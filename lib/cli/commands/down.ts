@@ -4,7 +4,7 @@ import { runAliveError } from "../../core/refusals.ts";
 import { leftOf, removalText } from "../../deployers/present-runs.ts";
 import { listRuns, type RunOnMachine } from "../../host/processes/runs.ts";
 import { nearest } from "../../plan/nearest.ts";
-import { takeDown } from "../../runner/take-down.ts";
+import { takeDown } from "../../runner/teardown/take-down.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notes, warnOfUnreachable } from "../notes.ts";

@@ -9,7 +9,7 @@ import { documentIn, firstLineIn } from "../../host/run-folder/regular-file.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { printableJson } from "../../report/printable.ts";
 import { tableText } from "../../report/screen.ts";
-import { readReport } from "../../runner/run-report.ts";
+import { readReport } from "../../runner/record/run-report.ts";
 import { type MarkedEnd, markedEnd } from "../../scenario/suite/outcome.ts";
 import { madeAt } from "../../suites/recorded/stored-runs.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";

@@ -17,8 +17,8 @@ import {
   recheckText,
 } from "../../report/recheck-text.ts";
 import { viewOf } from "../../report/verdict-block.ts";
-import { recheck } from "../../runner/recheck.ts";
-import { deciding } from "../../runner/run-report.ts";
+import { recheck } from "../../runner/record/recheck.ts";
+import { deciding } from "../../runner/record/run-report.ts";
 import { countsAs, markedEnd } from "../../scenario/suite/outcome.ts";
 import { readRecordedRun } from "../../suites/recorded/recorded-run.ts";
 import { type CommandDetail, JSON_OPTION, VERBOSE_OPTION } from "../command.ts";

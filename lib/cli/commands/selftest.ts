@@ -5,7 +5,7 @@ import type { Settings } from "../../plan/inputs.ts";
 import { didYouMean } from "../../plan/nearest.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { tableText } from "../../report/screen.ts";
-import type { RunReport } from "../../runner/run-report.ts";
+import type { RunReport } from "../../runner/record/run-report.ts";
 import { passedText } from "../../runner/stages/judge.ts";
 import type { Parts } from "../../runner/start.ts";
 import type { Arguments } from "../arguments.ts";

@@ -9,7 +9,7 @@ import { jsonOrNull } from "../../host/files/attempt.ts";
 import { eventLines } from "../../host/run-folder/log-lines.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import { printable, printableOutput } from "../../report/printable.ts";
-import type { RunReport } from "../../runner/run-report.ts";
+import type { RunReport } from "../../runner/record/run-report.ts";
 import { readRunDocuments } from "../../suites/recorded/recorded-run.ts";
 import type { Interrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";

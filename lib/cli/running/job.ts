@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import { CodedError } from "../../core/errors.ts";
 import { selfCommand } from "../../host/runtime/self.ts";
-import type { RunReport } from "../../runner/run-report.ts";
+import type { RunReport } from "../../runner/record/run-report.ts";
 import { importedBy, ROOTS } from "../../scenario/loader/loaded-files.ts";
 import type { Outcome } from "../../suites/prepared-run.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";

@@ -1,4 +1,4 @@
-import type { RunReport } from "../../runner/run-report.ts";
+import type { RunReport } from "../../runner/record/run-report.ts";
 import { notes } from "../notes.ts";
 
 /**

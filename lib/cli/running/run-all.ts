@@ -16,7 +16,7 @@ import { printable } from "../../report/printable.ts";
 import type { Reporter } from "../../report/reporter.ts";
 import { testTitle } from "../../report/suite/tests.ts";
 import { highlightsOf, resultText } from "../../report/summary.ts";
-import type { RunReport } from "../../runner/run-report.ts";
+import type { RunReport } from "../../runner/record/run-report.ts";
 import { type Parts, type RunPlace, type StartedRun, type StartOptions, startRun } from "../../runner/start.ts";
 import { countsAs } from "../../scenario/suite/outcome.ts";
 import { placeOf, type Skipped } from "../../scenario/suite/test.ts";

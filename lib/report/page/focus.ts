@@ -2,7 +2,7 @@ import { type RunCulprit, runCulprits } from "../../expectations/diagnosis/culpr
 import type { History } from "../../expectations/diagnosis/history.ts";
 import { BLAMELESS } from "../../expectations/diagnosis/victims.ts";
 import type { RunEvent } from "../../model/events/events.ts";
-import type { JudgedExpectation } from "../../runner/judged.ts";
+import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import type { ChartName, Focus, Limit } from "./data.ts";
 
 /** The chart for a failure that has no limit to draw. The heights of the nodes show all others. */

@@ -4,7 +4,7 @@ import { LATENCY_BOUNDS } from "../../expectations/transactions/inclusion-time.t
 import type { RunEvent } from "../../model/events/events.ts";
 import { STARVED_PERCENT } from "../../model/evidence/folds/intervals.ts";
 import type { Plan } from "../../model/plan.ts";
-import type { JudgedExpectation } from "../../runner/judged.ts";
+import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { brokenLimits, limitsOf, type ShownLimit, valueText } from "../figures.ts";
 import type { Limit, Series } from "./data.ts";
 

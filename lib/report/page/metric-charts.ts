@@ -3,7 +3,7 @@ import { hasTrait } from "../../expectations/built-in.ts";
 import { brokenMetrics, limitsTotal, samplesUnder } from "../../expectations/diagnosis/bad-samples.ts";
 import type { History, MetricHistory, MetricLimit } from "../../expectations/diagnosis/history.ts";
 import type { TimedSample } from "../../model/evidence/folds/samples.ts";
-import type { JudgedExpectation } from "../../runner/judged.ts";
+import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { labelOf, valueText } from "../figures.ts";
 import { type Limit, type MetricChart, MOST_LINES } from "./data.ts";
 

@@ -6,9 +6,9 @@ import { byTime, LogReader, logNames } from "../../host/run-folder/node-logs.ts"
 import { foldMachineTrouble } from "../../model/evidence/folds/machine-trouble.ts";
 import type { Registry } from "../../model/registry.ts";
 import { kindName } from "../../model/traits.ts";
-import { evidenceOf } from "../../runner/recheck.ts";
+import { evidenceOf } from "../../runner/record/recheck.ts";
+import { isUnfinished } from "../../runner/record/unfinished.ts";
 import type { RunRecord } from "../../runner/start.ts";
-import { isUnfinished } from "../../runner/unfinished.ts";
 import { reasonsFor } from "../explanation.ts";
 import { printable, printableOutput } from "../printable.ts";
 import { resultsOf } from "../results.ts";

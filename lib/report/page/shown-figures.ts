@@ -4,7 +4,7 @@ import type { History } from "../../expectations/diagnosis/history.ts";
 import { usedBy } from "../../expectations/diagnosis/margin.ts";
 import { foldSteps } from "../../model/evidence/folds/steps.ts";
 import type { Figure } from "../../model/verdict.ts";
-import type { JudgedExpectation } from "../../runner/judged.ts";
+import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import type { RunRecord } from "../../runner/start.ts";
 import { hasDirection } from "../comparison.ts";
 import { brokenLimits, type KeyFigure, keyFigures, labelOf, limitsOf, showFigure, valueText } from "../figures.ts";

@@ -6,7 +6,7 @@ import type { Clock } from "../../core/clock.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import { counted, seconds } from "../../model/evidence/text.ts";
 import { nodesText } from "../../plan/topology/check-program.ts";
-import type { RunReport } from "../../runner/run-report.ts";
+import type { RunReport } from "../../runner/record/run-report.ts";
 import { countsAs, markedEnd, markedText, stateOf } from "../../scenario/suite/outcome.ts";
 import { countRuns } from "../command-result.ts";
 import { LiveRun } from "../live-run.ts";

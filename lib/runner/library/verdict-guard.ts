@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { CodedError } from "../../core/errors.ts";
-import type { RunReport } from "../run-report.ts";
+import type { RunReport } from "../record/run-report.ts";
 
 /** The members of a report that show a failure. */
 const TELLING = ["verdict", "why", "expectations", "errors"] as const;

@@ -7,7 +7,7 @@ import { errorText, systemCode } from "../../core/errors.ts";
 import type { EventSink } from "../../model/events/events.ts";
 import type { MetricsUrlOf } from "../../model/node/node-program.ts";
 import { readOtlpMetrics } from "../../model/telemetry/otlp-metrics.ts";
-import type { TeardownStack } from "../teardown.ts";
+import type { TeardownStack } from "../teardown/teardown.ts";
 
 /** Maximum request size, before and after decompression. A node pushes only a few kilobytes at a time. */
 const MOST_BYTES = 4 * 2 ** 20;

@@ -6,7 +6,7 @@ import type { RunEvent } from "../../model/events/events.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { keyFigures } from "../../report/figures.ts";
-import type { RunReport } from "../../runner/run-report.ts";
+import type { RunReport } from "../../runner/record/run-report.ts";
 import type { Fact, Observed } from "../../search/observed.ts";
 import { UNCHANGED } from "../../workloads/traffic/odd-requests/options.ts";
 import { type Answer, joinFacts, shapeOf } from "./answers.ts";

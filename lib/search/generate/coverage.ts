@@ -6,7 +6,7 @@ import { foldReorganisations } from "../../model/evidence/folds/reorganisations.
 import { fingerprint, wholeWords } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Customs } from "../../plan/written.ts";
-import type { JudgedExpectation } from "../../runner/judged.ts";
+import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { chaosIn } from "../../workloads/faults/foresee.ts";
 import { chaosOf } from "./document.ts";
 import type { Theme } from "./themes/theme.ts";

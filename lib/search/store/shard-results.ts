@@ -16,7 +16,7 @@ import { VERDICTS_WORST_FIRST, type Verdict, worstVerdict } from "../../model/ve
 import { linesRows } from "../../report/lines-rows.ts";
 import { printable } from "../../report/printable.ts";
 import type { Screen } from "../../report/screen.ts";
-import { readRunFile } from "../../runner/run-report.ts";
+import { readRunFile } from "../../runner/record/run-report.ts";
 import type { Shard } from "../../suites/shard.ts";
 import { absentShards, smallCount } from "../../suites/shard-record.ts";
 import { comparedVerdict, entriesOf, joinOutcomes, type Outcome, OutcomeSchema } from "../compare/outcome.ts";

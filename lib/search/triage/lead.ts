@@ -12,7 +12,7 @@ import { stemOf } from "../../model/evidence/log-groups.ts";
 import { atTime, counted, seconds } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Finding, Verdict } from "../../model/verdict.ts";
-import type { JudgedExpectation } from "../../runner/judged.ts";
+import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { cutsShort, isExcused, reasonOf } from "../generate/coverage.ts";
 
 /**

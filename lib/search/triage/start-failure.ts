@@ -5,7 +5,7 @@ import { quoted } from "../../expectations/titles.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import { foldMachineTrouble } from "../../model/evidence/folds/machine-trouble.ts";
 import { fingerprint } from "../../model/evidence/text.ts";
-import type { RunReport } from "../../runner/run-report.ts";
+import type { RunReport } from "../../runner/record/run-report.ts";
 import { isDecided, type Trial } from "../trial.ts";
 import { type Failure, identityOf } from "./failure.ts";
 

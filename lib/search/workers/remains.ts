@@ -12,7 +12,7 @@ import type { RunEvent } from "../../model/events/events.ts";
 import { lotteryOf, type NodeKind } from "../../model/node/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 import { isExpectationThat, kindName, nodeKindHas } from "../../model/traits.ts";
-import type { RunReport } from "../../runner/run-report.ts";
+import type { RunReport } from "../../runner/record/run-report.ts";
 import { complaintsIn } from "../../suites/recorded/culprit-warnings.ts";
 import { logSignals } from "../generate/signals.ts";
 import { traced } from "../triage/causes.ts";

@@ -4,7 +4,7 @@ import { lstatSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt, codedErrorOf } from "../../host/files/attempt.ts";
 import { runsIn } from "../../model/traits.ts";
-import { type RunReport, readReport } from "../../runner/run-report.ts";
+import { type RunReport, readReport } from "../../runner/record/run-report.ts";
 import { isProvenRun } from "./delete-run.ts";
 import { madeAt } from "./stored-runs.ts";
 

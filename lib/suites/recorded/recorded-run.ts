@@ -8,8 +8,8 @@ import { isSealed, type RecordedStream, readEventFile, readEventsSoFar } from ".
 import type { RunEvent } from "../../model/events/events.ts";
 import { counted } from "../../model/evidence/text.ts";
 import { type PlanLock, readLock } from "../../plan/lock.ts";
-import { alteredError, type RunReport, readReport, readRunFile } from "../../runner/run-report.ts";
-import { type Unfinished, unfinished } from "../../runner/unfinished.ts";
+import { alteredError, type RunReport, readReport, readRunFile } from "../../runner/record/run-report.ts";
+import { type Unfinished, unfinished } from "../../runner/record/unfinished.ts";
 
 /** A run read from its folder, complete and consistent. */
 export interface RecordedRun {

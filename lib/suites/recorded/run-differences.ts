@@ -3,7 +3,7 @@ import { percentText } from "../../report/comparison-text.ts";
 import { cellOf, type Difference, documentDifferences } from "../../report/differences.ts";
 import { showFigure } from "../../report/figures.ts";
 import { tableText } from "../../report/screen.ts";
-import type { RunReport } from "../../runner/run-report.ts";
+import type { RunReport } from "../../runner/record/run-report.ts";
 import { readRunDocuments } from "./recorded-run.ts";
 
 /** The differences between two single runs. */

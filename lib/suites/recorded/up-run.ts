@@ -9,7 +9,7 @@ import { type Binding, BindingSchema } from "../../model/backend/binding.ts";
 import { RESTORE } from "../../model/evidence/stream/event-reader.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { PlanLock } from "../../plan/lock.ts";
-import { alteredError } from "../../runner/run-report.ts";
+import { alteredError } from "../../runner/record/run-report.ts";
 import { readRunDocuments } from "./recorded-run.ts";
 
 /** A run whose network is up on this machine. */

@@ -4,7 +4,7 @@ import { join, relative } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { sweepProcesses } from "../../../lib/host/processes/processes.ts";
-import type { RunReport } from "../../../lib/runner/run-report.ts";
+import type { RunReport } from "../../../lib/runner/record/run-report.ts";
 import { pause } from "../../support/pause.ts";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
 import { assertMatchesSchemas } from "../../support/published-schemas.ts";

@@ -10,8 +10,8 @@ import { foldHistory } from "../../../lib/expectations/diagnosis/fold-history.ts
 import { lookUp } from "../../../lib/expectations/diagnosis/lives.ts";
 import type { RunEvent } from "../../../lib/model/events/events.ts";
 import { runData } from "../../../lib/report/page/run-data.ts";
-import { evidenceOf, recheck } from "../../../lib/runner/recheck.ts";
-import { unfinished } from "../../../lib/runner/unfinished.ts";
+import { evidenceOf, recheck } from "../../../lib/runner/record/recheck.ts";
+import { unfinished } from "../../../lib/runner/record/unfinished.ts";
 import { ends, HUGE, rounds } from "../../support/absurd.ts";
 import { repeats } from "../../support/repeats.ts";
 import {

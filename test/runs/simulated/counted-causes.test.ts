@@ -8,7 +8,7 @@ import { leaders, minority, scenario } from "../../../lib/index.ts";
 import type { RunEvent } from "../../../lib/model/events/events.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { reasonsFor, reasonsText, warningReasons } from "../../../lib/report/explanation.ts";
-import { evidenceOf } from "../../../lib/runner/recheck.ts";
+import { evidenceOf } from "../../../lib/runner/record/recheck.ts";
 import { culpritWarnings } from "../../../lib/suites/recorded/culprit-warnings.ts";
 import { plant } from "../../support/planted-causes.ts";
 import { scratch } from "../../support/program.ts";

@@ -5,7 +5,7 @@ import { foldHistory } from "../../../lib/expectations/diagnosis/fold-history.ts
 import { lookUp } from "../../../lib/expectations/diagnosis/lives.ts";
 import { minority, scenario } from "../../../lib/index.ts";
 import { reasonsFor } from "../../../lib/report/explanation.ts";
-import { evidenceOf } from "../../../lib/runner/recheck.ts";
+import { evidenceOf } from "../../../lib/runner/record/recheck.ts";
 import { registryOf, simulate } from "../../support/simulate.ts";
 
 type Builder = ReturnType<typeof scenario>;

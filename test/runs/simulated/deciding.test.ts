@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { createSimulationDeployer } from "../../../lib/deployers/simulation/simulation.ts";
 import type { RunEvent } from "../../../lib/model/events/events.ts";
-import { recheck } from "../../../lib/runner/recheck.ts";
+import { recheck } from "../../../lib/runner/record/recheck.ts";
 import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { registryOf, type SimulatedRun, simulate } from "../../support/simulate.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { recheck } from "../../../lib/runner/recheck.ts";
+import { recheck } from "../../../lib/runner/record/recheck.ts";
 import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { caughtBy, fiveNodes, withCulprit, withFrozen } from "../../support/misbehaviours.ts";
 import { registryOf, simulate } from "../../support/simulate.ts";

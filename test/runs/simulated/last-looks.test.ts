@@ -5,7 +5,7 @@ import test, { type TestContext } from "node:test";
 import { SELFTEST_CASES, selftestPlan } from "../../../lib/cli/selftest/cases.ts";
 import type { Cluster } from "../../../lib/model/backend/cluster.ts";
 import type { RunEvent } from "../../../lib/model/events/events.ts";
-import { recheck } from "../../../lib/runner/recheck.ts";
+import { recheck } from "../../../lib/runner/record/recheck.ts";
 import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { scratch } from "../../support/program.ts";
 import { registryOf, type SimulatedRun, simulate } from "../../support/simulate.ts";

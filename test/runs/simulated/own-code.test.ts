@@ -6,7 +6,7 @@ import { EventReader } from "../../../lib/model/evidence/stream/event-reader.ts"
 import type { Expectation } from "../../../lib/model/expectation.ts";
 import type { RunContext } from "../../../lib/model/run-context.ts";
 import type { Workload } from "../../../lib/model/workload.ts";
-import { recheck } from "../../../lib/runner/recheck.ts";
+import { recheck } from "../../../lib/runner/record/recheck.ts";
 import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { registryOf, simulate } from "../../support/simulate.ts";
 

@@ -6,7 +6,7 @@ import { lookUp } from "../../../lib/expectations/diagnosis/lives.ts";
 import { type CustomWorkload, scenario } from "../../../lib/index.ts";
 import { reasonsFor } from "../../../lib/report/explanation.ts";
 import { runData } from "../../../lib/report/page/run-data.ts";
-import { evidenceOf } from "../../../lib/runner/recheck.ts";
+import { evidenceOf } from "../../../lib/runner/record/recheck.ts";
 import { registryOf, type SimulatedRun, simulate } from "../../support/simulate.ts";
 
 const registry = registryOf([]);

@@ -13,7 +13,7 @@ import { compareRuns, type Sample } from "../../../lib/report/comparison.ts";
 import { REPORTERS } from "../../../lib/report/create.ts";
 import { summaryHtml } from "../../../lib/report/suite/summary-page.ts";
 import { highlightsOf, resultText } from "../../../lib/report/summary.ts";
-import type { RunReport } from "../../../lib/runner/run-report.ts";
+import type { RunReport } from "../../../lib/runner/record/run-report.ts";
 import { scratch } from "../../support/program.ts";
 import { header, paper, report, story } from "../report/fixture.ts";
 

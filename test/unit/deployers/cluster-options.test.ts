@@ -9,7 +9,7 @@ import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { patched } from "../../../lib/model/backend/pod-patch.ts";
 import { readEnvironment } from "../../../lib/plan/environment.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
-import { leftovers } from "../../../lib/runner/inventory.ts";
+import { leftovers } from "../../../lib/runner/teardown/inventory.ts";
 import type { KubernetesOptions } from "../../../lib/scenario/builder/kubernetes.ts";
 import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { problemsOf } from "../plan/scenario-files.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { createGithubReporter } from "../../../lib/report/github.ts";
-import type { RunReport } from "../../../lib/runner/run-report.ts";
+import type { RunReport } from "../../../lib/runner/record/run-report.ts";
 import { report } from "./fixture.ts";
 
 function told(runs: RunReport | readonly RunReport[], site?: string) {

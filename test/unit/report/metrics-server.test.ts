@@ -5,7 +5,7 @@ import type { Clock } from "../../../lib/core/clock.ts";
 import type { Verdict } from "../../../lib/model/verdict.ts";
 import { serveMetrics } from "../../../lib/report/metrics-server.ts";
 import type { RunHeader } from "../../../lib/report/reporter.ts";
-import type { RunReport } from "../../../lib/runner/run-report.ts";
+import type { RunReport } from "../../../lib/runner/record/run-report.ts";
 
 /** Serves a run's metrics, on a clock that only the test moves. */
 async function served(host = "127.0.0.1") {

@@ -15,8 +15,8 @@ import { heightOf } from "../../../lib/report/shorten.ts";
 import { summaryHtml } from "../../../lib/report/suite/summary-page.ts";
 import { highlightsOf, resultText } from "../../../lib/report/summary.ts";
 import { verdictBlock, viewOf } from "../../../lib/report/verdict-block.ts";
-import type { JudgedExpectation } from "../../../lib/runner/judged.ts";
-import type { RunReport } from "../../../lib/runner/run-report.ts";
+import type { JudgedExpectation } from "../../../lib/runner/record/judged.ts";
+import type { RunReport } from "../../../lib/runner/record/run-report.ts";
 import { verdictOf } from "../../../lib/runner/stages/judge.ts";
 import { event, header, paper, report } from "./fixture.ts";
 

@@ -13,7 +13,7 @@ import { recheckText } from "../../../lib/report/recheck-text.ts";
 import { fit, tableText, wrap } from "../../../lib/report/screen.ts";
 import { taskProgressInLines } from "../../../lib/report/task-progress.ts";
 import { viewOf } from "../../../lib/report/verdict-block.ts";
-import type { RunReport } from "../../../lib/runner/run-report.ts";
+import type { RunReport } from "../../../lib/runner/record/run-report.ts";
 import { event, header, paper, report } from "./fixture.ts";
 
 /** Strings that try to break out of a line, control a terminal or send commands to a build server. */

@@ -7,8 +7,8 @@ import { withQuoted } from "../../../lib/model/evidence/stream/migration.ts";
 import { brokenLimits, limitSentence, showFigure } from "../../../lib/report/figures.ts";
 import { heightOf, shortIds } from "../../../lib/report/shorten.ts";
 import { verdictBlock } from "../../../lib/report/verdict-block.ts";
-import type { JudgedExpectation } from "../../../lib/runner/judged.ts";
-import type { RunReport } from "../../../lib/runner/run-report.ts";
+import type { JudgedExpectation } from "../../../lib/runner/record/judged.ts";
+import type { RunReport } from "../../../lib/runner/record/run-report.ts";
 import { scratch } from "../../support/program.ts";
 import { event, header, paper, report } from "./fixture.ts";
 

@@ -5,7 +5,7 @@ import { ValueType } from "@opentelemetry/api";
 import { OTLPMetricExporter } from "@opentelemetry/exporter-metrics-otlp-proto";
 import { MeterProvider, PeriodicExportingMetricReader } from "@opentelemetry/sdk-metrics";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import { TeardownStack } from "../../../lib/runner/teardown.ts";
+import { TeardownStack } from "../../../lib/runner/teardown/teardown.ts";
 import { receiveMetrics } from "../../../lib/runner/telemetry/metrics-receiver.ts";
 
 async function receiver(t: TestContext) {

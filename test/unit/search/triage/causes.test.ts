@@ -4,7 +4,7 @@ import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history
 import { nameViolation, quoted } from "../../../../lib/expectations/titles.ts";
 import { scenario } from "../../../../lib/index.ts";
 import type { RunEvent } from "../../../../lib/model/events/events.ts";
-import type { JudgedExpectation } from "../../../../lib/runner/judged.ts";
+import type { JudgedExpectation } from "../../../../lib/runner/record/judged.ts";
 import { CoverageTotals, coverageOf } from "../../../../lib/search/generate/coverage.ts";
 import { traced } from "../../../../lib/search/triage/causes.ts";
 import {

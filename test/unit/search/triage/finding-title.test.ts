@@ -5,7 +5,7 @@ import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history
 import { nameViolation } from "../../../../lib/expectations/titles.ts";
 import { scenario } from "../../../../lib/index.ts";
 import type { Finding } from "../../../../lib/model/verdict.ts";
-import type { JudgedExpectation } from "../../../../lib/runner/judged.ts";
+import type { JudgedExpectation } from "../../../../lib/runner/record/judged.ts";
 import { traced } from "../../../../lib/search/triage/causes.ts";
 import { bugOf, type Failure, failuresOf, isSame, withFormerName } from "../../../../lib/search/triage/failure.ts";
 import { titleOf } from "../../../../lib/search/triage/finding-title.ts";

@@ -3,7 +3,7 @@ import test from "node:test";
 import { BUILT_IN_EXPECTATIONS } from "../../../../lib/expectations/built-in.ts";
 import type { RunEvent } from "../../../../lib/model/events/events.ts";
 import { referenceKind } from "../../../../lib/nodes/embedded/kind.ts";
-import { recheck } from "../../../../lib/runner/recheck.ts";
+import { recheck } from "../../../../lib/runner/record/recheck.ts";
 import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { runVirtually } from "../../../support/virtual-run.ts";
 

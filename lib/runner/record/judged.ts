@@ -1,5 +1,5 @@
-import type { Judgement, Verdict } from "../model/verdict.ts";
-import type { Place } from "../plan/call-site.ts";
+import type { Judgement, Verdict } from "../../model/verdict.ts";
+import type { Place } from "../../plan/call-site.ts";
 
 /** An expectation's judgement, as `run.json` holds it. */
 export interface JudgedExpectation extends Judgement {

@@ -2,11 +2,11 @@
  * Ends a run with an error if its nodes have misread their configuration files, so that this isn't reported as a bug.
  */
 
-import { CodedError, errorText } from "../core/errors.ts";
-import { pause } from "../core/wait.ts";
-import type { RunningNode } from "../model/backend/cluster.ts";
-import { programOf } from "../model/programs.ts";
-import type { Network, Run } from "./run.ts";
+import { CodedError, errorText } from "../../core/errors.ts";
+import { pause } from "../../core/wait.ts";
+import type { RunningNode } from "../../model/backend/cluster.ts";
+import { programOf } from "../../model/programs.ts";
+import type { Network, Run } from "../run.ts";
 
 const RETRY_MS = 250;
 /** The number of attempts once a node has a block. If it still doesn't answer, the run's checks judge it. */

@@ -1,5 +1,5 @@
-import type { RunEvent } from "../model/events/events.ts";
-import { atTime } from "../model/evidence/text.ts";
+import type { RunEvent } from "../../model/events/events.ts";
+import { atTime } from "../../model/evidence/text.ts";
 import type { RunReport } from "./run-report.ts";
 
 /** The state of a run without a verdict. Its members have the meaning of those in `run.json`. */

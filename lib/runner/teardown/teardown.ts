@@ -1,7 +1,7 @@
-import type { Clock } from "../core/clock.ts";
-import { type CodedError, must } from "../core/errors.ts";
-import { withDeadline } from "../core/wait.ts";
-import { asCoded } from "./coded.ts";
+import type { Clock } from "../../core/clock.ts";
+import { type CodedError, must } from "../../core/errors.ts";
+import { withDeadline } from "../../core/wait.ts";
+import { asCoded } from "../coded.ts";
 
 interface Step {
   readonly title: string;

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
-import type { Clock } from "../core/clock.ts";
-import type { LineWriter } from "../host/run-folder/line-writer.ts";
-import type { EventData, EventSink, EventType, RunEvent } from "../model/events/events.ts";
-import { asCoded } from "./coded.ts";
+import type { Clock } from "../../core/clock.ts";
+import type { LineWriter } from "../../host/run-folder/line-writer.ts";
+import type { EventData, EventSink, EventType, RunEvent } from "../../model/events/events.ts";
+import { asCoded } from "../coded.ts";
 
 interface RecorderOptions {
   readonly clock: Clock;

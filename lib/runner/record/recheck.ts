@@ -1,13 +1,13 @@
-import { CodedError, must } from "../core/errors.ts";
-import type { RunEvent } from "../model/events/events.ts";
-import type { Evidence } from "../model/expectation.ts";
-import { lotteryOf } from "../model/node/node-kind.ts";
-import type { Plan } from "../model/plan.ts";
-import type { Registry } from "../model/registry.ts";
-import { worstVerdict } from "../model/verdict.ts";
+import { CodedError, must } from "../../core/errors.ts";
+import type { RunEvent } from "../../model/events/events.ts";
+import type { Evidence } from "../../model/expectation.ts";
+import { lotteryOf } from "../../model/node/node-kind.ts";
+import type { Plan } from "../../model/plan.ts";
+import type { Registry } from "../../model/registry.ts";
+import { worstVerdict } from "../../model/verdict.ts";
+import { type CustomPieces, makeExpectations } from "../pieces.ts";
+import { eventsToJudge, judgeAll, verdictOf } from "../stages/judge.ts";
 import type { Conducted } from "./judged.ts";
-import { type CustomPieces, makeExpectations } from "./pieces.ts";
-import { eventsToJudge, judgeAll, verdictOf } from "./stages/judge.ts";
 
 /**
  * Judges a recorded run again from its event stream alone. Like the run itself, it uses only the events from before the

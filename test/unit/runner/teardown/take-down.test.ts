@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { takeDown } from "../../../lib/runner/take-down.ts";
-import { scratch } from "../../support/program.ts";
+import { takeDown } from "../../../../lib/runner/teardown/take-down.ts";
+import { scratch } from "../../../support/program.ts";
 
 test("taking down a run with a corrupt run.json reports the damaged file instead of an internal error", async (t) => {
   const folder = scratch(t);

@@ -1,21 +1,21 @@
 import { join } from "node:path";
 import * as v from "valibot";
-import { CodedError, errorText, systemCode } from "../core/errors.ts";
-import { readRegular } from "../host/run-folder/regular-file.ts";
-import { announceError } from "../host/runtime/caught-errors.ts";
-import { permissionError } from "../host/runtime/permission.ts";
-import type { InventorySummary } from "../model/backend/inventory.ts";
-import { EVENT_SCHEMAS, type EventData } from "../model/events/events.ts";
-import { RESTORE } from "../model/evidence/stream/event-reader.ts";
-import { withQuoted } from "../model/evidence/stream/migration.ts";
-import type { FoundProgram } from "../model/node/node-program.ts";
-import { type Fitted, FittedSchema } from "../model/plan.ts";
-import type { Verdict } from "../model/verdict.ts";
-import type { Forecast } from "../model/workload.ts";
-import type { TestFields } from "../scenario/suite/outcome.ts";
+import { CodedError, errorText, systemCode } from "../../core/errors.ts";
+import { readRegular } from "../../host/run-folder/regular-file.ts";
+import { announceError } from "../../host/runtime/caught-errors.ts";
+import { permissionError } from "../../host/runtime/permission.ts";
+import type { InventorySummary } from "../../model/backend/inventory.ts";
+import { EVENT_SCHEMAS, type EventData } from "../../model/events/events.ts";
+import { RESTORE } from "../../model/evidence/stream/event-reader.ts";
+import { withQuoted } from "../../model/evidence/stream/migration.ts";
+import type { FoundProgram } from "../../model/node/node-program.ts";
+import { type Fitted, FittedSchema } from "../../model/plan.ts";
+import type { Verdict } from "../../model/verdict.ts";
+import type { Forecast } from "../../model/workload.ts";
+import type { TestFields } from "../../scenario/suite/outcome.ts";
+import { scenarioError } from "../own-error-text.ts";
+import { STAGES, type StageTiming } from "../stage-runner.ts";
 import type { JudgedExpectation } from "./judged.ts";
-import { scenarioError } from "./own-error-text.ts";
-import { STAGES, type StageTiming } from "./stage-runner.ts";
 
 /** An error that ended a run, or one from its teardown. */
 export type ReportedError = Readonly<EventData<"error">>;

@@ -1,6 +1,6 @@
-import { CodedError } from "../core/errors.ts";
-import type { Inventory, InventoryItem, InventorySummary } from "../model/backend/inventory.ts";
-import type { EventSink } from "../model/events/events.ts";
+import { CodedError } from "../../core/errors.ts";
+import type { Inventory, InventoryItem, InventorySummary } from "../../model/backend/inventory.ts";
+import type { EventSink } from "../../model/events/events.ts";
 
 /** Records what a run creates, and checks that it is gone. */
 export class RunInventory implements Inventory {

@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import { CodedError } from "../core/errors.ts";
-import { type Guardian, startGuardian } from "../host/guardian/client.ts";
-import { systemClock } from "../host/machine/system-clock.ts";
-import { hasCode } from "./coded.ts";
+import { CodedError } from "../../core/errors.ts";
+import { type Guardian, startGuardian } from "../../host/guardian/client.ts";
+import { systemClock } from "../../host/machine/system-clock.ts";
+import { hasCode } from "../coded.ts";
 import type { TeardownStack } from "./teardown.ts";
 
 /** Starts the guardian of a run, with its log in the run folder. */

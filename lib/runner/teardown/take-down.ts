@@ -1,17 +1,17 @@
 import { join } from "node:path";
-import { CodedError } from "../core/errors.ts";
-import { connectToPlace, readPlace } from "../deployers/kubernetes/client/run-place.ts";
-import { sweepCluster } from "../deployers/kubernetes/client/sweep.ts";
-import { isListening } from "../deployers/local/listeners.ts";
-import { type Removal, removeRun } from "../deployers/present-runs.ts";
-import type { Engine } from "../host/docker/engine/engine.ts";
-import { isGone as isGoneFrom, readItemId } from "../host/docker/runs/things.ts";
-import { writeFileAtomically } from "../host/files/atomic-files.ts";
-import { systemClock, wallNow } from "../host/machine/system-clock.ts";
-import { lookAt } from "../host/processes/processes.ts";
-import type { InventoryItem } from "../model/backend/inventory.ts";
-import { runsIn } from "../model/traits.ts";
-import { type RunReport, readReport } from "./run-report.ts";
+import { CodedError } from "../../core/errors.ts";
+import { connectToPlace, readPlace } from "../../deployers/kubernetes/client/run-place.ts";
+import { sweepCluster } from "../../deployers/kubernetes/client/sweep.ts";
+import { isListening } from "../../deployers/local/listeners.ts";
+import { type Removal, removeRun } from "../../deployers/present-runs.ts";
+import type { Engine } from "../../host/docker/engine/engine.ts";
+import { isGone as isGoneFrom, readItemId } from "../../host/docker/runs/things.ts";
+import { writeFileAtomically } from "../../host/files/atomic-files.ts";
+import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
+import { lookAt } from "../../host/processes/processes.ts";
+import type { InventoryItem } from "../../model/backend/inventory.ts";
+import { runsIn } from "../../model/traits.ts";
+import { type RunReport, readReport } from "../record/run-report.ts";
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -52,9 +52,9 @@ async function engineOf(
   env: Variables,
 ): Promise<{ engine: Engine | null; unreachable?: CodedError }> {
   if (report && !runsIn(report.deployer, "containers")) return { engine: null };
-  const { recordedEngine } = await import("../host/docker/engine/address.ts");
+  const { recordedEngine } = await import("../../host/docker/engine/address.ts");
   const recorded = folder === null ? null : recordedEngine(folder);
-  const { connectEngine, presentEngine } = await import("../host/docker/engine/engine.ts");
+  const { connectEngine, presentEngine } = await import("../../host/docker/engine/engine.ts");
   try {
     if (recorded) return { engine: await connectEngine(recorded, systemClock) };
     // If the run folder doesn't name the engine, the inventory may.
