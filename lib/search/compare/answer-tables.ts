@@ -2,11 +2,11 @@
 
 import { bytesToHex } from "../../core/bytes.ts";
 import type { SeenBlock } from "../../model/feed.ts";
-import { isSuccess, itemsOf, MOST_DEPTH, requestName, type Scalar, type Snapshot } from "./answers.ts";
+import { isSuccess, itemsOf, MAX_DEPTH, requestName, type Scalar, type Snapshot } from "./answers.ts";
 
 /** Long lists repeat their items in every snapshot. An item gets at most this many rows. */
-const MOST_REPEATS = 6;
-const FEWEST_BYTES = 32;
+const MAX_REPEATS = 6;
+const MIN_BYTES = 32;
 
 /** The run's facts about the ids in answers. */
 export interface KnownIds {
@@ -50,7 +50,7 @@ export class AnswerTables {
   #addRow(snapshot: Snapshot, name: string, route: string, whole: unknown, root: readonly string[]): void {
     const fields = new Map<string, Scalar>();
     const walk = (part: unknown, path: readonly string[]): void => {
-      if (path.length > MOST_DEPTH) return;
+      if (path.length > MAX_DEPTH) return;
       const set = (value: Scalar, ...more: string[]) => fields.set([...path, ...more].join("."), value);
       if (typeof part !== "object" || part === null) {
         if (typeof part === "string") this.#noteName(part, path);
@@ -88,7 +88,7 @@ export class AnswerTables {
     const key = `${snapshot.node} ${route} ${path.join(".")} ${JSON.stringify(item)}`;
     const repeats = this.#repeats.get(key) ?? 0;
     this.#repeats.set(key, repeats + 1);
-    if (repeats < MOST_REPEATS) this.#addRow(snapshot, route, route, item, path);
+    if (repeats < MAX_REPEATS) this.#addRow(snapshot, route, route, item, path);
   }
 
   #noteName(text: string, path: readonly string[]): void {
@@ -107,12 +107,12 @@ export class AnswerTables {
 
 function* scalarsIn(part: unknown, depth = 0): Generator<Scalar, undefined> {
   if (typeof part !== "object" || part === null) yield part as Scalar;
-  else if (depth < MOST_DEPTH) for (const member of Object.values(part)) yield* scalarsIn(member, depth + 1);
+  else if (depth < MAX_DEPTH) for (const member of Object.values(part)) yield* scalarsIn(member, depth + 1);
 }
 
 /** Some nodes write keys and proofs as lists of numbers. */
 function isBytes(part: object): part is number[] {
-  return Array.isArray(part) && part.length >= FEWEST_BYTES && part.every((item) => item === (item & 0xff));
+  return Array.isArray(part) && part.length >= MIN_BYTES && part.every((item) => item === (item & 0xff));
 }
 
 const sumOf = (numbers: readonly number[]) => numbers.reduce((sum, one) => sum + one, 0);

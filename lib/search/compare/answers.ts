@@ -5,7 +5,7 @@ import type { Fact } from "../observed.ts";
 
 /** Matches object keys that are data rather than field names: ids, addresses and numbers. */
 const DATA_KEY = /^\d|^[\da-f]{16}|^.{40}/;
-export const MOST_DEPTH = 12;
+export const MAX_DEPTH = 12;
 export const FIELD_SEPARATOR = ", ";
 
 export type Scalar = string | number | boolean | null;
@@ -57,11 +57,11 @@ export function itemsOf(part: object): readonly unknown[] | null {
  * Returns each status, field and type that the answers have. A subject can occur with several values.
  * @param mostLists how many lists deep to look
  */
-export function shapeOf(answers: readonly Answer[], mostLists = MOST_DEPTH): Fact[] {
+export function shapeOf(answers: readonly Answer[], mostLists = MAX_DEPTH): Fact[] {
   const facts: Fact[] = [];
   /** Takes all values at one path together, because a probe has the same paths in thousands of blocks. */
   const walk = (route: string, parts: readonly unknown[], path: readonly string[]): void => {
-    if (path.length > MOST_DEPTH || path.filter((key) => key === "*").length > mostLists) return;
+    if (path.length > MAX_DEPTH || path.filter((key) => key === "*").length > mostLists) return;
     const subject = `${route} ${path.join(".")}`.trim();
     const types = new Set<string>();
     const members = new Map<string, unknown[]>();

@@ -17,7 +17,7 @@ import { WAYS, type Way } from "./together.ts";
 /** The reason for an inconclusive run is cut to this length, because it can name many checks. */
 const REASON_CHARACTERS = 200;
 /** A search needs a few crashes to learn what causes them, and avoids that afterwards. */
-const LEAST_CUT_TRIALS = 3;
+const MIN_CUT_TRIALS = 3;
 
 interface Surroundings {
   readonly against: string;
@@ -91,7 +91,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
       ...(comparison.hasEnded ? ["--until-failure ended the search early"] : []),
       ...(search.trials === 0 && search.verdict !== "passed" ? ["no trial ended in time"] : []),
       ...(2 * decided < search.trials ? ["most trials couldn't be judged"] : []),
-      ...(cutTrials >= LEAST_CUT_TRIALS && 2 * cutTrials > search.trials ? ["failures cut most trials short"] : []),
+      ...(cutTrials >= MIN_CUT_TRIALS && 2 * cutTrials > search.trials ? ["failures cut most trials short"] : []),
       ...(["new", "old", "mixed"] as const)
         .filter(mostlyFails)
         .map((side) => `most runs of ${side === "mixed" ? "both builds together" : `the ${side} build`} had an error`),
@@ -115,9 +115,9 @@ function findingOf({ observation }: Suspect, { failures }: ExploreResult) {
 /** Returns true if this failure is a symptom on the page of a new finding, so that it needs no entry of its own. */
 function isSymptom(suspect: Suspect, all: readonly Suspect[], search: ExploreResult): boolean {
   const runOf = ({ openTests }: Suspect) => openTests[0]?.sighting.first;
-  const isLead = (other: Suspect) =>
+  const isMain = (other: Suspect) =>
     findingOf(other, search) && other.state === "new" && runOf(other) === runOf(suspect);
-  return suspect.observation.failure !== undefined && !findingOf(suspect, search) && all.some(isLead);
+  return suspect.observation.failure !== undefined && !findingOf(suspect, search) && all.some(isMain);
 }
 
 function describe(

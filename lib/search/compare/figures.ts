@@ -29,11 +29,11 @@ export function figuresOf(trial: Trial | undefined): Pair["old"] | undefined {
   return trial && wasJudged(trial) && !hasEndedEarly(trial) ? trial.run?.observed?.figures : undefined;
 }
 
-export const FEWEST_PAIRS = 4;
+export const MIN_PAIRS = 4;
 /** A few runs can agree closely by luck, so the test assumes at least this deviation between pairs. */
-const LEAST_NOISE = 0.05;
+const MIN_NOISE = 0.05;
 /** Changes below this factor are ignored, because two builds of the same source can differ that much. */
-const LEAST_FACTOR = 1.2;
+const MIN_FACTOR = 1.2;
 /** A change that noise explains less often than this is listed as unconfirmed, until more pairs decide it. */
 const SUSPECT_CHANCE = 0.05;
 
@@ -59,10 +59,10 @@ export function compareFigures(all: readonly Pair[]): FigureChange[] {
     if (pairs.length === 0) return [];
     const logs = pairs.map(({ a, b }) => Math.log((b + least) / (a + least)));
     const shift = Math.abs(meanOf(logs));
-    const deviation = Math.max(LEAST_NOISE, Math.sqrt(squaresOf(logs) / (logs.length - 1)));
+    const deviation = Math.max(MIN_NOISE, Math.sqrt(squaresOf(logs) / (logs.length - 1)));
     const chance = 2 * studentTail((shift * Math.sqrt(logs.length)) / deviation, logs.length - 1);
-    const isSuspect = chance < SUSPECT_CHANCE && shift >= Math.log(LEAST_FACTOR);
-    const isEnough = pairs.length >= FEWEST_PAIRS;
+    const isSuspect = chance < SUSPECT_CHANCE && shift >= Math.log(MIN_FACTOR);
+    const isEnough = pairs.length >= MIN_PAIRS;
     const ifSuspect = isEnough && figures.length * chance < NOISE_CHANCE ? "differs" : "unconfirmed";
     const mean = (side: "a" | "b") => Number(meanOf(pairs.map((pair) => pair[side])).toPrecision(3)) + unit;
     return {

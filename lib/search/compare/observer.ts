@@ -15,7 +15,7 @@ import { relationsIn } from "./relations.ts";
 import { askOnce, Sampler } from "./sampler.ts";
 
 /** The cost per block is measured only over at least this many blocks. */
-const FEWEST_BLOCKS = 5;
+const MIN_BLOCKS = 5;
 
 interface Sample {
   readonly height: number;
@@ -90,7 +90,7 @@ async function takeSample({ cluster, feed }: RunContext): Promise<Sample> {
 /** Returns the costs between two samples. A figure that the backend can't measure is NaN. */
 function costsBetween(first: Sample, last: Sample): Partial<Record<FigureName, number>> {
   const blocks = last.height - first.height;
-  if (blocks < FEWEST_BLOCKS) return {};
+  if (blocks < MIN_BLOCKS) return {};
   const lived = [...last.usage].flatMap(([life, after]) => {
     const before = first.usage.get(life);
     return before ? { before, after } : [];

@@ -117,7 +117,7 @@ interface Ending {
   readonly why: string;
 }
 
-const MOST_NAMED = 3;
+const MAX_NAMED = 3;
 
 /**
  * Returns the verdict of a comparison.
@@ -127,8 +127,8 @@ export function comparedVerdict(outcome: Outcome, named = ({ name }: Entry) => n
   const { trouble } = outcome;
   const entries = entriesOf(outcome);
   const list = (state: State) => {
-    const more = entries[state].length > MOST_NAMED ? ", and more" : "";
-    return `${entries[state].length} ${state}: ${entries[state].slice(0, MOST_NAMED).map(named).join(", ")}${more}`;
+    const more = entries[state].length > MAX_NAMED ? ", and more" : "";
+    return `${entries[state].length} ${state}: ${entries[state].slice(0, MAX_NAMED).map(named).join(", ")}${more}`;
   };
   const ending = (verdict: Verdict, start: string, ...states: State[]): Ending => {
     const rest = [...states, "in both", "fixed", "accepted"] as const;

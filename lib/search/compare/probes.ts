@@ -24,11 +24,11 @@ import { OLDER_BY, PROBE_WALLET } from "./sampler.ts";
 /** A run is sampled for this many blocks for each of its first two nodes. */
 const SAMPLED_BLOCKS = 15;
 /** The others must keep the chain going while one node restarts. */
-const FEWEST_WITH_RESTART = 3;
+const MIN_WITH_RESTART = 3;
 /** A real node that returns within 10 s can be mute, which makes its answers differ from run to run. */
 const DOWN_MS = 12_000;
 /** With a larger k, waiting for final blocks takes too long. */
-const MOST_K = 30;
+const MAX_K = 30;
 /** Declarations and rewards take effect after two epochs. The run ends in mid-epoch, so that its last epoch is always the same. */
 const EPOCHS = 3.4;
 /** Payments to others make balances change. */
@@ -55,7 +55,7 @@ export function probeScenarios(
   planner: Planner,
 ): readonly WrittenDocument[] {
   // A changed value takes eleven runs, so a probe has no more nodes than it needs.
-  const size = Math.min(roster(base.topology).length, Math.max(fewest, FEWEST_WITH_RESTART));
+  const size = Math.min(roster(base.topology).length, Math.max(fewest, MIN_WITH_RESTART));
   const whole = emptied(base, planner);
   const small = { ...whole, topology: withSize(whole.topology, size) };
   const empty = resolvedIfValid(small, planner) ? small : whole;
@@ -81,8 +81,8 @@ export function probeScenarios(
   const writing = withSubmissions(withWorkload(short, "inscriptions", MESSAGES), nodeKind.chain.routes());
   // The last node restarts while the chain is too short to be sampled. Its answers then come from what it has stored.
   const restart = fixedFault({ kind: "stop", forMs: DOWN_MS, targets: [plan.topology.nodes.at(-1)?.name] }, warmMs / 2);
-  const restarting = nodes >= FEWEST_WITH_RESTART && warmMs / 2 >= RECONNECT_MS ? [withFaults(writing, [restart])] : [];
-  const ofChannels = plan.consensus.k > MOST_K ? [] : firstValid(OF_CHANNELS, ...restarting, writing, short);
+  const restarting = nodes >= MIN_WITH_RESTART && warmMs / 2 >= RECONNECT_MS ? [withFaults(writing, [restart])] : [];
+  const ofChannels = plan.consensus.k > MAX_K ? [] : firstValid(OF_CHANNELS, ...restarting, writing, short);
   if (nodes < LEAST_PROVIDERS || !nodeKind.chainSettings?.includes("epoch")) return [ofChannels].flat();
 
   const quick = throughEpochs(paying, plan, 0);

@@ -8,13 +8,13 @@ import type { Fact } from "../observed.ts";
 import { AnswerTables, type KnownIds, type Row, type Table } from "./answer-tables.ts";
 import { FIELD_SEPARATOR, type Scalar, type Snapshot } from "./answers.ts";
 
-const FEWEST_ROWS = 4;
+const MIN_ROWS = 4;
 /** A field with up to this many values has them listed. With more, chance can't explain a steady offset or course. */
 const FEW_VALUES = 4;
 /** A relation may fail once for this many different values, because a node's services learn of a block in turn. */
 const VALUES_PER_EXCEPTION = 12;
 /** An order needs this many different pairs of neighbours, and this share of them must keep it. */
-const FEWEST_PAIRS = 12;
+const MIN_PAIRS = 12;
 const ORDERED_SHARE = 0.9;
 /** A list is unordered below this share. In between, chance would decide, so it gets no fact. */
 const UNORDERED_SHARE = 0.7;
@@ -43,10 +43,10 @@ export function relationsIn(snapshots: readonly Snapshot[], known: KnownIds): Fa
     for (const field of fieldsOf(table.rows)) {
       const subject = `${table.name} ${field}`;
       const all = table.rows.filter(({ fields }) => fields.has(field));
-      if (all.length >= FEWEST_ROWS) add("value", subject, listedValues(all, field, known));
+      if (all.length >= MIN_ROWS) add("value", subject, listedValues(all, field, known));
       const rows = all.filter(({ fields }) => fields.get(field) !== null);
-      if (rows.length === 0 && all.length >= FEWEST_ROWS) add("relation", subject, "is null");
-      if (rows.length < FEWEST_ROWS) continue;
+      if (rows.length === 0 && all.length >= MIN_ROWS) add("relation", subject, "is null");
+      if (rows.length < MIN_ROWS) continue;
       const values = columnOf(rows, field);
       const isConstant = byNode(rows, field).every(([, own]) => new Set(own).size === 1);
       const relation = isConstant
@@ -77,7 +77,7 @@ function byNode(rows: readonly Row[], field: string): (readonly [node: string, v
 function listedValues(rows: readonly Row[], field: string, known: KnownIds): string | undefined {
   const counts = Map.groupBy(columnOf(rows, field), (value) => value);
   if (counts.size > FEW_VALUES) return undefined;
-  if ([...counts].some(([value, same]) => same.length < FEWEST_ROWS || blockOf(value, known))) return undefined;
+  if ([...counts].some(([value, same]) => same.length < MIN_ROWS || blockOf(value, known))) return undefined;
   const listed = (values: Column) => [...new Set(values.map(shown))].sort().join(FIELD_SEPARATOR);
   const nodes = byNode(rows, field).map(([node, values]) => ({ node, text: listed(values) }));
   const isPerNode = nodes.length === counts.size && new Set(nodes.map(({ text }) => text)).size > 1;
@@ -219,7 +219,7 @@ function orderOf(lists: readonly (readonly Scalar[])[], known: KnownIds): string
       steps.set(`${list[i]} ${id}`, step);
     }
   }
-  if (steps.size < FEWEST_PAIRS) return undefined;
+  if (steps.size < MIN_PAIRS) return undefined;
   const all = [...steps.values()];
   const [rising, falling] = [all.filter((step) => step >= 0).length, all.filter((step) => step <= 0).length];
   const share = Math.max(rising, falling) / all.length;

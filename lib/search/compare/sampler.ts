@@ -23,10 +23,10 @@ const FAULT_ENDS: readonly RunEvent["type"][] = [
   "fault.skipped",
 ];
 const ANSWER_MS = 5_000;
-const MOST_TIMEOUTS = 3;
+const MAX_TIMEOUTS = 3;
 /** A transaction has reached all nodes of a calm network after this time, in ms. */
 const SPREAD_MS = 300;
-const MOST_SNAPSHOTS = 100;
+const MAX_SNAPSHOTS = 100;
 /** A costly route is asked in this many rounds. */
 const COSTLY_ROUNDS = 10;
 /** A snapshot has this many of a stream's latest lines. */
@@ -47,7 +47,7 @@ export async function askOnce(ctx: RunContext): Promise<Answer[]> {
   for (const route of routesOf(ctx).filter(({ method, onlyMalformed }) => method === "GET" && !onlyMalformed)) {
     answers.push(await ask(ctx, node, { route, variant: "", parts: route.sample?.(material) ?? {} }));
     // Each further route would probably time out too. The checks report a node that doesn't answer.
-    if (answers.filter(({ status }) => status === null).length === MOST_TIMEOUTS) break;
+    if (answers.filter(({ status }) => status === null).length === MAX_TIMEOUTS) break;
   }
   return answers;
 }
@@ -84,7 +84,7 @@ export class Sampler {
         void this.#follow(node, route);
     }
     const slots = Math.max(1, Math.floor((0.8 * blockIntervalMs(plan, nodeKind)) / slotMs));
-    while (this.snapshots.length < MOST_SNAPSHOTS) {
+    while (this.snapshots.length < MAX_SNAPSHOTS) {
       // A slot's block has usually spread by then, and most of the slot is left.
       await clock.sleep(chainStart + (this.#slot() + slots + 0.4) * slotMs - clock.now(), signal);
       const node = nodes[this.#rounds % nodes.length];

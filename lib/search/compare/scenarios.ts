@@ -25,9 +25,9 @@ const MIXED_BLOCKS = 30;
 /** Each build runs for this many blocks after an upgrade or a rollback. */
 const TURN_BLOCKS = 5;
 /** The upgrade starts after at most this many blocks, because waiting for finality takes too long with a large k. */
-const MOST_BLOCKS_BEFORE = 30;
+const MAX_BLOCKS_BEFORE = 30;
 /** The later guesses are hardly smaller than their scenario. */
-const MOST_GUESSES = 3;
+const MAX_GUESSES = 3;
 
 export class Scenarios {
   /** A short run without traffic and faults. */
@@ -69,7 +69,7 @@ export class Scenarios {
     const all = original ? guesses(document, failure, accepting(original, failure, this.#planner)) : [];
     const others = all.filter(([, one]) => resolvedIfValid(one, this.#planner)?.digest !== original?.digest);
     return others
-      .slice(0, MOST_GUESSES)
+      .slice(0, MAX_GUESSES)
       .map(([, one]) => ({ ...this.alone({ type: "document", document: one }, trial), isShort: true }));
   }
 
@@ -93,7 +93,7 @@ export class Scenarios {
   /** Upgrades all nodes at once, so that each must recover from its own disk instead of from a peer. */
   upgradeOfAll(rollback: boolean): Scenario | null {
     const targets = roster(this.#busy.topology).map(({ name }) => name);
-    const atMs = this.#timeOf(Math.min(this.#k + TURN_BLOCKS, MOST_BLOCKS_BEFORE));
+    const atMs = this.#timeOf(Math.min(this.#k + TURN_BLOCKS, MAX_BLOCKS_BEFORE));
     return this.#upgrade(this.#busy, { targets, atOnce: true, rollback }, atMs);
   }
 

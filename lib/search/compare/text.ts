@@ -24,8 +24,8 @@ const HEADINGS: Readonly<Record<State, string>> = {
   "in both": "In both builds",
 };
 const IN_ORDER = Object.keys(HEADINGS) as State[];
-const MOST_ROWS = 6;
-const MOST_ITEMS = 30;
+const MAX_ROWS = 6;
+const MAX_ITEMS = 30;
 
 /** Formats a comparison for the terminal. The most important rows come last, just above the verdict. */
 export function comparisonText(outcome: Outcome, screen: Screen): string {
@@ -35,12 +35,12 @@ export function comparisonText(outcome: Outcome, screen: Screen): string {
     const all = routesFirst(entries[state]);
     const isBrief = ["in both", "accepted", "open lead"].includes(state);
     if (isBrief) return [[state, all.map(({ name }) => name).join("; ")]];
-    const rows = all.slice(0, MOST_ROWS).flatMap(({ name, what, evidence, path }): Row[] => [
+    const rows = all.slice(0, MAX_ROWS).flatMap(({ name, what, evidence, path }): Row[] => [
       [state, what && !path ? `${name}: ${what}` : name],
       ["", state === "differs" || state === "unconfirmed" ? null : evidence],
       ["", path, "whole"],
     ]);
-    return [...rows, ["", all.length > MOST_ROWS ? `and ${all.length - MOST_ROWS} more, which --json lists` : null]];
+    return [...rows, ["", all.length > MAX_ROWS ? `and ${all.length - MAX_ROWS} more, which --json lists` : null]];
   };
   const rows: Row[] = [
     ["builds", `old ${builds.old}, new ${builds.new}`],
@@ -74,14 +74,14 @@ function unmatched(outcome: Outcome): string[] {
 function changedRows({ changed }: Outcome): Row[] {
   if (changed === undefined) return [];
   const { summary, places } = changedCodeText(changed);
-  return [["changed code", summary], ...places.slice(0, MOST_ROWS).map((place): Row => ["", place, "whole"])];
+  return [["changed code", summary], ...places.slice(0, MAX_ROWS).map((place): Row => ["", place, "whole"])];
 }
 
 function changedSection({ changed }: Outcome): string[] {
   if (changed === undefined) return [];
   const { summary, places } = changedCodeText(changed);
-  const rest = places.length - MOST_ITEMS;
-  const items = [...places.slice(0, MOST_ITEMS).map(code), ...(rest > 0 ? [`and ${rest} more`] : [])];
+  const rest = places.length - MAX_ITEMS;
+  const items = [...places.slice(0, MAX_ITEMS).map(code), ...(rest > 0 ? [`and ${rest} more`] : [])];
   return ["### Changed code", [prose(summary), ...items.map((item) => `- ${item}`)].join("\n")];
 }
 
@@ -111,9 +111,9 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
     return `- ${[title, evidence && prose(evidence), path && code(path)].filter(Boolean).join("  \n  ")}`;
   };
   const sections = IN_ORDER.filter((state) => entries[state].length > 0).flatMap((state) => {
-    const rest = entries[state].length - MOST_ITEMS;
+    const rest = entries[state].length - MAX_ITEMS;
     const items = [
-      ...routesFirst(entries[state]).slice(0, MOST_ITEMS).map(item),
+      ...routesFirst(entries[state]).slice(0, MAX_ITEMS).map(item),
       ...(rest > 0 ? [`- and ${rest} more`] : []),
     ];
     return [`### ${HEADINGS[state]}`, items.join("\n")];

@@ -44,7 +44,7 @@ export interface ExploreOptions extends FindingsOptions, GuideOptions {
 }
 
 /** After this many errors in a row, the machine or the nodes can't run any plan. */
-const MOST_ERRORS = 3;
+const MAX_ERRORS = 3;
 /** After the last trial, the repeats of leads may amount to this share of the trials, and at least to this number. */
 const LAST_REPEATS = { share: 0.25, least: 4 };
 
@@ -209,10 +209,10 @@ export class Exploration {
 
   /** A node dies at its start within seconds, while the networks that did start need minutes to say so. */
   async #awaitDoubtfulStarts(): Promise<void> {
-    if (this.#unstarted.size < MOST_ERRORS) return;
+    if (this.#unstarted.size < MAX_ERRORS) return;
     const isRunning = () => this.queue.running.some(({ purpose }) => purpose === "trial");
-    await this.#changes.until(() => this.#unstarted.size < MOST_ERRORS || !isRunning());
-    if (this.#unstarted.size >= MOST_ERRORS) this.#countUnstarted();
+    await this.#changes.until(() => this.#unstarted.size < MAX_ERRORS || !isRunning());
+    if (this.#unstarted.size >= MAX_ERRORS) this.#countUnstarted();
   }
 
   /** Starts to follow up the new leads, and to shrink the new findings. */
@@ -308,7 +308,7 @@ export class Exploration {
     this.#endIfFound();
     const ahead = jobs * (trial.run?.coverage.falseAlarm ?? 0);
     this.isOutOfChance ||= this.coverage.falseAlarm + ahead > SEARCH_FALSE_ALARM / shard.count;
-    if (this.isOutOfChance || this.#errorsInARow === MOST_ERRORS) this.queue.close("trial", "lead");
+    if (this.isOutOfChance || this.#errorsInARow === MAX_ERRORS) this.queue.close("trial", "lead");
   }
 
   /** An error says nothing about the nodes, so its scenario doesn't join the saved ones. */

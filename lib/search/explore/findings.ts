@@ -62,28 +62,28 @@ export class Findings {
 
   /** Returns one failure for each bug of a trial that isn't known. */
   mainFailures(trial: Trial): readonly Failure[] {
-    return this.bundlesOf(trial).map(({ lead }) => lead);
+    return this.bundlesOf(trial).map(({ main }) => main);
   }
 
   /** Groups the failures of a trial by bug, without the known bugs. */
   bundlesOf({ failures }: Trial): readonly Bundle[] {
     const isOld = (failure: Failure) => withFormerName(failure).some((one) => this.#foundBefore.has(bugOf(one)));
     // An earlier finding covers only the symptoms on its page, and never becomes a symptom of another finding.
-    const belongs = (failure: Failure, lead: Failure) => {
+    const belongs = (failure: Failure, main: Failure) => {
       if (isOld(failure)) return false;
-      if (!isOld(lead) && this.markOf(lead) === undefined) {
-        const cameWithout = this.groups.get(bugOf(lead))?.symptoms.has(bugOf(failure)) === false;
-        return beginsWith(failure, lead) && !(cameWithout && isLooselyTied(failure, lead));
+      if (!isOld(main) && this.markOf(main) === undefined) {
+        const cameWithout = this.groups.get(bugOf(main))?.symptoms.has(bugOf(failure)) === false;
+        return beginsWith(failure, main) && !(cameWithout && isLooselyTied(failure, main));
       }
-      const { symptoms = [], joined = {} } = this.#foundBefore.get(bugOf(lead)) ?? {};
-      const nodes = new Set([failure, lead].flatMap(({ trace }) => trace?.node ?? []));
+      const { symptoms = [], joined = {} } = this.#foundBefore.get(bugOf(main)) ?? {};
+      const nodes = new Set([failure, main].flatMap(({ trace }) => trace?.node ?? []));
       const isJoined = Object.hasOwn(joined, bugOf(failure)) && nodes.size <= 1;
-      return isJoined || (symptoms.includes(bugOf(failure)) && beginsWith(failure, lead));
+      return isJoined || (symptoms.includes(bugOf(failure)) && beginsWith(failure, main));
     };
     const named = failures.map((failure) => this.#toldApart(failure));
-    const unmarked = bundlesOf(named, belongs, isOld).filter(({ lead }) => this.markOf(lead) === undefined);
+    const unmarked = bundlesOf(named, belongs, isOld).filter(({ main }) => this.markOf(main) === undefined);
     // The panics of one line share a finding, although a mark covers only one of them.
-    return [...Map.groupBy(unmarked, ({ lead }) => bugOf(lead)).values()].map((same) =>
+    return [...Map.groupBy(unmarked, ({ main }) => bugOf(main)).values()].map((same) =>
       same.reduce((first, next) => ({ ...first, symptoms: [...first.symptoms, ...next.symptoms] })),
     );
   }
@@ -121,7 +121,7 @@ export class Findings {
     const bundles = this.bundlesOf(trial);
     for (const bundle of bundles) this.#add(bundle, trial, { number });
     // The pages of findings that one run has opened link to each other, so all must exist first.
-    if (bundles.length > 1 && this.#openedBy.has(trial)) this.#writePages(bundles.map(({ lead }) => bugOf(lead)));
+    if (bundles.length > 1 && this.#openedBy.has(trial)) this.#writePages(bundles.map(({ main }) => bugOf(main)));
     const before = this.#seen.size;
     for (const failure of trial.failures) this.#seen.add(bugOf(this.#toldApart(failure)));
     if (bundles.length > 0 || this.#seen.size > before) this.#writeIndex();
@@ -146,14 +146,14 @@ export class Findings {
     }
     for (const isOwn of [true, false]) {
       for (const { path, trial, bugs } of runs) {
-        const bundles = this.bundlesOf(trial).filter(({ lead }) => bugs.includes(bugOf(lead)) === isOwn);
+        const bundles = this.bundlesOf(trial).filter(({ main }) => bugs.includes(bugOf(main)) === isOwn);
         for (const bundle of bundles) this.#add(bundle, trial, { path, isOwn });
       }
     }
     this.#writeIndex();
   }
 
-  #add({ lead: failure, symptoms }: Bundle, trial: Trial, origin: Origin): void {
+  #add({ main: failure, symptoms }: Bundle, trial: Trial, origin: Origin): void {
     const { run: ran, failures } = trial;
     if (!ran) return;
     const run = { ...ran, folder: ran.folder && this.#options.session.shown(ran.folder) };
@@ -193,9 +193,9 @@ export class Findings {
   }
 
   /** Adds a failure of a kept trial as a bug of its own. */
-  #addAsOwn(lead: Failure, { trial: number, failures, run }: Sighting): void {
+  #addAsOwn(main: Failure, { trial: number, failures, run }: Sighting): void {
     const shown = { ...run, folder: run.folder && resolve(this.#options.session.folder, run.folder) };
-    this.#add({ lead, symptoms: [] }, { verdict: "failed", why: "", failures, run: shown }, { number });
+    this.#add({ main, symptoms: [] }, { verdict: "failed", why: "", failures, run: shown }, { number });
   }
 
   /** Removes the folder of a trial, unless another finding or a lead still refers to it. */

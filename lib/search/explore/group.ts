@@ -41,7 +41,7 @@ export interface Group {
   shrunk?: Shrunk;
 }
 
-const MOST_KEPT = 3;
+const MAX_KEPT = 3;
 
 export function lacksRestart({ trace }: Failure): boolean {
   return trace?.story?.isAfterRestart === false;
@@ -51,7 +51,7 @@ export function lacksRestart({ trace }: Failure): boolean {
 export function worthKeeping<T extends Pick<Sighting, "trial" | "failure">>(all: readonly T[]): T[] {
   const sorted = all.toSorted((a, b) => a.trial - b.trial);
   const plain = sorted.find(({ failure }) => lacksRestart(failure));
-  return sorted.filter((one, i) => i < MOST_KEPT || one === plain);
+  return sorted.filter((one, i) => i < MAX_KEPT || one === plain);
 }
 
 export function pageFacts({ build, symptoms, joined, kept, shrunk }: Group): PageFacts {

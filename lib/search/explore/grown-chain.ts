@@ -21,7 +21,7 @@ interface Places {
 }
 
 /** Nodes that fail this many trials without faults have a bug that would fail the next one too. */
-const MOST_TRIES = 2;
+const MAX_TRIES = 2;
 const FRESH_EVERY = 4;
 
 export class GrownChain {
@@ -60,7 +60,7 @@ export class GrownChain {
   }
 
   async #grow(job: DrawJob, run: (job: DrawJob) => Promise<Trial>): Promise<Trial> {
-    const space = !this.#isGrowing && this.#tries < MOST_TRIES && spaceToGrow(job.space, this.#planner);
+    const space = !this.#isGrowing && this.#tries < MAX_TRIES && spaceToGrow(job.space, this.#planner);
     if (!space) return await run(job);
     this.#tries++;
     this.#isGrowing = true;

@@ -37,12 +37,12 @@ const SHARES = { varying: 1 / 3, aiming: 1 / 3, avoiding: 3 / 4 };
 /** A search with a scenario file generates this many trials from scratch before it varies any. */
 const FIRST_DRAWS = { simulated: 32, real: 8 };
 /** A simulated trial ignores the results of the later half of the trials before it, but of at most this many. */
-const MOST_UNKNOWN = 512;
+const MAX_UNKNOWN = 512;
 /** A varied trial lasts at most this many times the median duration in the corpus. */
-const MOST_GROWTH = 2;
+const MAX_GROWTH = 2;
 
 /** At most this many corpus trials run first. A large change matches most of them, and the themes need time too. */
-const MOST_FIRST = 6;
+const MAX_FIRST = 6;
 
 export class Guide {
   readonly mixes: Mixes | undefined;
@@ -99,7 +99,7 @@ export class Guide {
 
   /** Schedules first the corpus trials that have a signal with one of these prefixes. Returns their number. */
   beginWith(starts: readonly string[]): number {
-    this.#first = this.corpus.reaching(starts).slice(0, MOST_FIRST);
+    this.#first = this.corpus.reaching(starts).slice(0, MAX_FIRST);
     return this.#first.length;
   }
 
@@ -110,7 +110,7 @@ export class Guide {
   async jobsOf(family: readonly number[]): Promise<Map<number, TrialJob>> {
     const [first = 0] = family;
     if (this.#isGuiding && this.#options.space.isSimulated) {
-      const known = first <= FIRST_DRAWS.simulated ? 0 : Math.max(Math.floor(first / 2), first - MOST_UNKNOWN);
+      const known = first <= FIRST_DRAWS.simulated ? 0 : Math.max(Math.floor(first / 2), first - MAX_UNKNOWN);
       await this.#changes.until(() => this.#isClosed || (this.#chosen === first - 1 && this.#learnUpTo(known)));
     }
     const jobs = new Map(family.map((number) => [number, this.#jobOf(number, first)]));
@@ -192,7 +192,7 @@ export class Guide {
     const drives = this.corpus.trials.map(({ document }) => document.durationMs ?? 0).sort((a, b) => a - b);
     const usualMs = drives[drives.length >> 1] ?? 0;
     const [least, most] = carried ? [0, Infinity] : space.faultCount;
-    const mostMs = Math.max(parentMs ?? 0, space.lengthens ? MOST_GROWTH * usualMs : 0);
+    const mostMs = Math.max(parentMs ?? 0, space.lengthens ? MAX_GROWTH * usualMs : 0);
     const fits = (one: WrittenDocument) =>
       (one.durationMs ?? 0) <= mostMs && least <= faultsOf(one).length && faultsOf(one).length <= most;
     const document = varied(kept, { seed: `${seed}-${number}`, random, planner }, fits);

@@ -25,15 +25,15 @@ import { verdictOf } from "./verdict.ts";
 export type Row = readonly [label: string, text: string | null | undefined, copied?: "whole"];
 
 const LABEL_COLUMNS = 15;
-const MOST_LINES = 3;
-const MOST_REASONS = 3;
-const MOST_WARNINGS = 6;
+const MAX_LINES = 3;
+const MAX_REASONS = 3;
+const MAX_WARNINGS = 6;
 
 export function rowsText(rows: readonly Row[], screen: Screen): string {
   const columns = Math.max(40, screen.columns()) - LABEL_COLUMNS;
   const lines = rows.flatMap(([label, text, copied]) => {
     if (!text) return [];
-    const parts = copied ? [printable(text)] : clamp(shortIds(printable(text)), columns, MOST_LINES);
+    const parts = copied ? [printable(text)] : clamp(shortIds(printable(text)), columns, MAX_LINES);
     return parts.map((part, i) => `${(i === 0 ? `  ${label}` : "").padEnd(LABEL_COLUMNS)}${part}\n`);
   });
   return lines.join("");
@@ -231,7 +231,7 @@ export function coverageRows(
     ["undecided", countsText(result.undecided)],
     ...Object.entries(result.reasons)
       .sort(([, a], [, b]) => b - a)
-      .slice(0, MOST_REASONS)
+      .slice(0, MAX_REASONS)
       .map(([reason, trials], i): Row => [i === 0 ? "because" : "", `${reason} (${counted(trials, "trial")})`]),
     ["themes", countsText(reached(result.themes))],
     ["faults", result.trials > 0 ? countsText(hasThemes ? reached(result.faults) : result.faults) : null],
@@ -261,8 +261,8 @@ function warningRows(warnings: Counts): Row[] {
   const all = Object.entries(warnings)
     .sort(([a, inA], [b, inB]) => inA - inB || (a < b ? -1 : 1))
     .map(([warning, trials]) => `${warning} (${counted(trials, "trial")})`);
-  const more = all.length > MOST_WARNINGS ? [`and ${all.length - MOST_WARNINGS} more, which --json lists`] : [];
-  return [...all.slice(0, MOST_WARNINGS), ...more].map((text, i) => [i === 0 ? "warnings" : "", text]);
+  const more = all.length > MAX_WARNINGS ? [`and ${all.length - MAX_WARNINGS} more, which --json lists`] : [];
+  return [...all.slice(0, MAX_WARNINGS), ...more].map((text, i) => [i === 0 ? "warnings" : "", text]);
 }
 
 export function verdictLine(verdict: Verdict, why: string, screen: Screen): string {
@@ -324,7 +324,7 @@ function guidanceRows({ varied, aimed, avoided, kept }: ExploreResult["guidance"
   ];
 }
 
-const MOST_OPEN_LEADS = 4;
+const MAX_OPEN_LEADS = 4;
 
 /**
  * Formats the leads of a search.
@@ -332,8 +332,8 @@ const MOST_OPEN_LEADS = 4;
  */
 export function leadsText(leads: readonly LeadResult[], screen: Screen): string {
   const { open = [], finding = [], explained = [] } = Object.groupBy(leads, ({ state }) => state);
-  const more = open.length - MOST_OPEN_LEADS;
-  const rows = open.slice(0, MOST_OPEN_LEADS).flatMap(({ id, title = id, why, trials, folder, file }): Row[] => [
+  const more = open.length - MAX_OPEN_LEADS;
+  const rows = open.slice(0, MAX_OPEN_LEADS).flatMap(({ id, title = id, why, trials, folder, file }): Row[] => [
     [trials > 0 ? counted(trials, "trial") : "earlier", `${title}; ${why}`],
     ["", folder ?? file, "whole"],
   ]);

@@ -64,7 +64,7 @@ export interface ActionClues {
   readonly unstarted?: readonly Listed[] | undefined;
 }
 
-const MOST_BUSY = 12;
+const MAX_BUSY = 12;
 
 /** Returns the operations that last made a transaction before a time. Their start may lie many blocks earlier. */
 export function busyBefore(atMs: number, events: readonly RunEvent[]): Listed[] {
@@ -78,7 +78,7 @@ export function busyBefore(atMs: number, events: readonly RunEvent[]): Listed[] 
       // For an operation with a flaw, count only the invalid transaction. The valid ones are just preparation.
       return one && (role === "wrong" || !("flaw" in one.action)) ? one : [];
     });
-  return [...new Set(busy.toReversed())].slice(0, MOST_BUSY);
+  return [...new Set(busy.toReversed())].slice(0, MAX_BUSY);
 }
 
 /**

@@ -11,7 +11,7 @@ export interface KeptTrial {
   varied: number;
 }
 
-const MOST_TRIALS = 100;
+const MAX_TRIALS = 100;
 
 /** A trial's weight. New signals count only logarithmically, because early trials have many regardless of merit. */
 const promiseOf = ({ signals, varied }: KeptTrial) => Math.log2(1 + signals.length) / (1 + varied);
@@ -22,7 +22,7 @@ export class Corpus {
 
   /** @param earlier the trials that earlier searches have kept, the newest last */
   constructor(earlier: readonly Omit<KeptTrial, "varied">[] = []) {
-    this.#trials = earlier.slice(-MOST_TRIALS).map((trial) => ({ ...trial, varied: 0 }));
+    this.#trials = earlier.slice(-MAX_TRIALS).map((trial) => ({ ...trial, varied: 0 }));
   }
 
   get trials(): readonly KeptTrial[] {
@@ -34,7 +34,7 @@ export class Corpus {
     const signals = trial.signals.filter((signal) => !this.#seen.has(signal));
     if (signals.length === 0) return false;
     for (const signal of signals) this.#seen.add(signal);
-    const others = this.#trials.toSorted((a, b) => promiseOf(b) - promiseOf(a)).slice(0, MOST_TRIALS - 1);
+    const others = this.#trials.toSorted((a, b) => promiseOf(b) - promiseOf(a)).slice(0, MAX_TRIALS - 1);
     this.#trials = [...others, { ...trial, signals, varied: 0 }];
     return true;
   }

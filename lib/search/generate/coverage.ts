@@ -168,7 +168,7 @@ function statesIn({ kind, expectation, outcome, figures, limits }: JudgedExpecta
   return Object.entries(limits).map(([name, least]) => [name, Number(figures[name]) >= Number(least)]);
 }
 
-const MOST_WARNINGS = 200;
+const MAX_WARNINGS = 200;
 
 /** Counts what the trials of a search have tested. Its size doesn't grow with their number. */
 export class CoverageTotals {
@@ -198,7 +198,7 @@ export class CoverageTotals {
       for (const name of coverage[list]) count(this[list], name);
     }
     for (const name of coverage.warnings)
-      count(this.warnings, this.warnings.has(name) || this.warnings.size < MOST_WARNINGS ? name : "others");
+      count(this.warnings, this.warnings.has(name) || this.warnings.size < MAX_WARNINGS ? name : "others");
     for (const list of ["sometimes", "operations", "rules"] as const) {
       for (const [name, isReached] of Object.entries(coverage[list])) count(this[list], name, Number(isReached));
     }

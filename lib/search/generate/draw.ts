@@ -22,7 +22,7 @@ import { THEMES } from "./themes/themes.ts";
 import { searched } from "./workloads.ts";
 
 /** A trial gives up after this many networks. */
-const MOST_NETWORKS = 50;
+const MAX_NETWORKS = 50;
 /** A theme is left out of a real trial only if it finds no room in this many further networks. */
 const SPARE_NETWORKS = 2;
 /** A network gets this many spare draws, because it may have no room for the drawn kinds. */
@@ -52,7 +52,7 @@ export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner, 
     problems.push(...result.problems.slice(0, 1));
     return null;
   };
-  for (let left = MOST_NETWORKS; left > 0; left--) {
+  for (let left = MAX_NETWORKS; left > 0; left--) {
     const workloads = base.workloads.map((workload) => drawLoad(workload, space, random));
     const topology = { ...drawNodes(space, shared), layout: random.pick(space.layouts) };
     // The keys of a snapshot derive from its seed.
@@ -64,7 +64,7 @@ export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner, 
     const { resolved, themes, ...drawn } = mix ? withThemes(start, mix, { space, seed, planner, accept }) : start;
     // Real trials are scarce, so try another network if a theme didn't fit this one, for example because of its layout.
     const lacksTheme = mix && !space.isSimulated && themes.length < mix.length;
-    if (lacksTheme && left > MOST_NETWORKS - SPARE_NETWORKS) continue;
+    if (lacksTheme && left > MAX_NETWORKS - SPARE_NETWORKS) continue;
     const network = mix ? withFewFeeNotes(drawn.document, themes, planner.kindOf(resolved), resolved.plan) : plain;
     const kinds = mix
       ? possibleFaults(resolved).filter((kind) => themes.some(({ faults }) => faults?.includes(kind)))
@@ -83,7 +83,7 @@ export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner, 
     const refused = problems.map(({ code }) => code);
     return { document, refused, themes: themes.map(({ name }) => name), lastProblem: problems.at(-1)?.message };
   }
-  const message = `none of ${MOST_NETWORKS} drawn networks passed the checks with ${counted(faultCount[0], "fault")}`;
+  const message = `none of ${MAX_NETWORKS} drawn networks passed the checks with ${counted(faultCount[0], "fault")}`;
   const hint = "Widen the bounds of exploreWith, or lower its faultCount.";
   throw new RefusedPlan("the search", [{ code: "NR-PLAN-IMPOSSIBLE", message, hint }, ...problems.slice(-1)]);
 }

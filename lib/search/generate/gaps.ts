@@ -49,7 +49,7 @@ export function reachedBy({ operations, rules, faults }: Pick<Coverage, "operati
 }
 
 /** The search gives up on a coverage gap after this many trials have aimed at it. */
-const MOST_TRIES = 4;
+const MAX_TRIES = 4;
 
 /** The themes, operations and faults that a search's nodes and backend support. */
 export interface Reach {
@@ -89,7 +89,7 @@ export class Gaps {
   /** Returns the themes for the gap with the fewest attempts; undefined if no gap has attempts left. */
   aim(): readonly string[] | undefined {
     const tries = (name: string) => this.#tries.get(name) ?? 0;
-    const [next] = [...this.#open].filter(([name]) => tries(name) < MOST_TRIES).sort(([a], [b]) => tries(a) - tries(b));
+    const [next] = [...this.#open].filter(([name]) => tries(name) < MAX_TRIES).sort(([a], [b]) => tries(a) - tries(b));
     if (!next) return undefined;
     const [, needed] = next;
     for (const [name, own] of this.#open) if (own.every((theme) => needed.includes(theme))) count(this.#tries, name);

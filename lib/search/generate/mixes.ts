@@ -19,7 +19,7 @@ export const NOTHING_COVERED: Covered = { themes: {}, repeats: {}, pairs: {} };
 /** A mix is the best of this many. */
 const CANDIDATES = 8;
 /** More themes than this get in each other's way. */
-const MOST_THEMES = 6;
+const MAX_THEMES = 6;
 
 /** Returns a theme with all that it builds on. Null if one of those is not among `themes`. */
 export function withFoundations(theme: Theme, themes: readonly Theme[]): readonly Theme[] | null {
@@ -87,7 +87,7 @@ export class Mixes {
   }
 
   #best(random: Random): readonly Theme[] {
-    const size = random.int(2, Math.min(MOST_THEMES, Math.max(2, Math.ceil((2 * this.#themes.length) / 3))));
+    const size = random.int(2, Math.min(MAX_THEMES, Math.max(2, Math.ceil((2 * this.#themes.length) / 3))));
     const mixes = Array.from({ length: CANDIDATES }, () => this.#drawn(size, random));
     return mixes.reduce((best, mix) => (this.#novelty(mix) > this.#novelty(best) ? mix : best));
   }

@@ -11,7 +11,7 @@ import type { Coverage } from "./coverage.ts";
 import { reachedBy } from "./gaps.ts";
 
 /** The limit on signals per log module, so that ever-changing lines don't make every trial look new. */
-const MOST_OF_MODULE = 50;
+const MAX_OF_MODULE = 50;
 const STEM_CHARACTERS = 60;
 
 /** Returns a signal for each kind of message in the nodes' logs, at any level. */
@@ -22,7 +22,7 @@ export function logSignals(logs: Iterable<Iterable<string>>): readonly string[] 
       const entry = entryIn(asTextLine(plainLine(line)));
       if (!entry) continue;
       const stems = byModule.get(entry.module) ?? new Set();
-      if (stems.size < MOST_OF_MODULE) stems.add(stemOf(entry.template).slice(0, STEM_CHARACTERS));
+      if (stems.size < MAX_OF_MODULE) stems.add(stemOf(entry.template).slice(0, STEM_CHARACTERS));
       byModule.set(entry.module, stems);
     }
   }

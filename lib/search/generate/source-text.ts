@@ -4,7 +4,7 @@ import type { Json } from "../../model/plan.ts";
 import type { JsonObject } from "../../plan/written.ts";
 
 /** A chain of a few thousand calls overflows the stack when it is compiled. */
-const MOST_CHAINED = 200;
+const MAX_CHAINED = 200;
 const COLUMNS = 100;
 const SECRET = /\[secret:(\w+)\]/;
 
@@ -65,9 +65,9 @@ export function call(method: string, ...args: readonly Json[]): string {
 export function closureCall(method: string, parameter: string, calls: readonly string[]): string {
   const line = `.${method}((${parameter}) => ${parameter}${calls.join("")})`;
   if (line.length + 2 <= COLUMNS) return line;
-  const chain = (first: number) => [parameter, ...calls.slice(first, first + MOST_CHAINED)].join("\n      ");
-  if (calls.length <= MOST_CHAINED) return `.${method}((${parameter}) =>\n    ${chain(0)},\n  )`;
-  const statements = calls.flatMap((_, i) => (i % MOST_CHAINED === 0 ? `    ${chain(i)};\n` : []));
+  const chain = (first: number) => [parameter, ...calls.slice(first, first + MAX_CHAINED)].join("\n      ");
+  if (calls.length <= MAX_CHAINED) return `.${method}((${parameter}) =>\n    ${chain(0)},\n  )`;
+  const statements = calls.flatMap((_, i) => (i % MAX_CHAINED === 0 ? `    ${chain(i)};\n` : []));
   return `.${method}((${parameter}) => {\n${statements.join("")}  })`;
 }
 

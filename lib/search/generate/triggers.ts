@@ -19,8 +19,8 @@ export interface Part {
 export const partText = ({ type, name }: Part) => `${type} ${name}`;
 
 /** Only this many recent trials count. */
-const MOST_TRIALS = 200;
-const MOST_TRIGGERS = 4;
+const MAX_TRIALS = 200;
+const MAX_TRIGGERS = 4;
 /** A part counts as a trigger if at least this many of its trials, and this share of them, ended early. */
 const LEAST = { ended: 2, share: 0.5 };
 
@@ -33,7 +33,7 @@ export class Triggers {
    */
   add(document: WrittenDocument, isCut: boolean): void {
     const parts = new Map(partsOf(document).map((part) => [partText(part), part]));
-    this.#trials = [...this.#trials.slice(1 - MOST_TRIALS), { parts, isCut }];
+    this.#trials = [...this.#trials.slice(1 - MAX_TRIALS), { parts, isCut }];
   }
 
   /**
@@ -43,7 +43,7 @@ export class Triggers {
   get suspects(): readonly Part[] {
     const found: Part[] = [];
     let trials = this.#trials;
-    while (found.length < MOST_TRIGGERS) {
+    while (found.length < MAX_TRIGGERS) {
       const candidates = new Map(trials.toReversed().flatMap(({ parts, isCut }) => (isCut ? [...parts] : [])));
       const [best] = [...candidates]
         .map(([key, part]) => {

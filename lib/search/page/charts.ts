@@ -9,7 +9,7 @@ type Trials = History["trials"];
 
 /** Trials that end in the same part of the axis share a bar. */
 const PARTS = 200;
-const MOST_TICKS = 8;
+const MAX_TICKS = 8;
 const TICK_SECONDS = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_200, 1_800, 3_600, 7_200, 14_400, 43_200, 86_400];
 
 const timeText = (seconds: number) => longDuration(1_000 * seconds).replace(".0s", "s");
@@ -42,7 +42,7 @@ export function charts({ trials, bugs }: History, findings: readonly Finding[], 
     // These are networks that didn't start, and that no finding has yet.
     return own && (verdict === "failed" ? lane("other failures", "dim", own) : lane(verdict, verdict, own));
   });
-  const step = TICK_SECONDS.find((one) => whole / one < MOST_TICKS) ?? whole;
+  const step = TICK_SECONDS.find((one) => whole / one < MAX_TICKS) ?? whole;
   const ticks = Array.from({ length: Math.floor(whole / step) + 1 }, (_, i) => i * step).map(
     (at) => html`<span style="left:${percent(at)}%">${at && timeText(at)}</span>`,
   );
@@ -63,7 +63,7 @@ function coverageCurve(trials: Trials, whole: number): Content {
 }
 
 /** Fewer passed trials can't show that coverage has stopped growing. */
-const FEWEST_FOR_TREND = 20;
+const MIN_FOR_TREND = 20;
 
 /** Says whether the last quarter of the passed trials still reached new coverage. Only those without any bug record it. */
 export function trendOf({ trials, bugs }: History): {
@@ -72,7 +72,7 @@ export function trendOf({ trials, bugs }: History): {
 } {
   const withBugs = new Set(bugs.flatMap(([, numbers]) => numbers));
   const passed = trials.filter(([number, , verdict]) => verdict === "passed" && !withBugs.has(number));
-  if (passed.length < FEWEST_FOR_TREND)
+  if (passed.length < MIN_FOR_TREND)
     return {
       is: "unknown",
       text: `${counted(passed.length, "trial")} showed no bug, which is too few to judge the coverage.`,

@@ -60,7 +60,7 @@ export function findingsOf({ failures, comparison }: JoinedSearch) {
 }
 
 /** A shorter list needs no filters. */
-const MOST_UNFILTERED = 5;
+const MAX_UNFILTERED = 5;
 
 export function findingsList(findings: readonly Finding[], linkTo: LinkTo, mayFilter: boolean): Content {
   const entries = findings.map((finding) => {
@@ -72,7 +72,7 @@ export function findingsList(findings: readonly Finding[], linkTo: LinkTo, mayFi
       !finding.state && !finding.isNew && state("found before", "dim"),
       harm && state(HARMS[harm], "failed"),
     ];
-    const hasFilters = mayFilter && findings.length > MOST_UNFILTERED;
+    const hasFilters = mayFilter && findings.length > MAX_UNFILTERED;
     return {
       head: html`${badge(number)}<span><b>${title}</b><span class="facts">${marks}<span>${rateText(finding)}</span></span><span class="steps">${steps.map((step) => html`<span>${step}</span>`)}</span></span><span class="whole">${link && html`<a href="${link}">${shrunk?.shownBy ? "smallest run" : "report"}</a>`}</span>`,
       details: detailsOf(finding, findings),

@@ -36,7 +36,7 @@ const LIVE_SCRIPT = `const update = async () => {
 setTimeout(update, 2000);`;
 
 /** More gaps don't fit on the first screen. */
-const MOST_GAPS = 5;
+const MAX_GAPS = 5;
 
 export function searchHtml(search: JoinedSearch, { linkTo, runningAt, isLive = false }: PageOptions): string {
   const { comparison, history, leads } = search;
@@ -129,13 +129,12 @@ function descriptionOf(search: JoinedSearch): Dashboard["description"] {
 }
 
 function gapsText(gaps: readonly Gap[]): Content {
-  const shown = gaps.slice(0, MOST_GAPS).map(({ what, items }) => {
+  const shown = gaps.slice(0, MAX_GAPS).map(({ what, items }) => {
     const text = items.join(", ");
     return html`<div class="gap"><b>${what}</b><div class="dim" title="${text}">${text}</div></div>`;
   });
   const more =
-    gaps.length > MOST_GAPS &&
-    html`<div class="dim">and ${gaps.length - MOST_GAPS} more, at the end of this page</div>`;
+    gaps.length > MAX_GAPS && html`<div class="dim">and ${gaps.length - MAX_GAPS} more, at the end of this page</div>`;
   return html`<h2>Not tested</h2>${gaps.length > 0 ? shown : "The search reached every theme, fault and rule that it has."}${more}`;
 }
 

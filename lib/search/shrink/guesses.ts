@@ -31,12 +31,12 @@ export function accepting(original: ResolvedPlan, failure: Failure, planner: Pla
 }
 
 /** Most checks compare a node with others, so a guess keeps this many nodes. */
-const LEAST_NODES = 3;
+const MIN_NODES = 3;
 
-const MOST_ALIKE = 2;
+const MAX_ALIKE = 2;
 
 const fewNodes: Cut = (document) =>
-  [...fewerNodes(document)].filter(([, { topology }]) => topology.validators + topology.executors >= LEAST_NODES);
+  [...fewerNodes(document)].filter(([, { topology }]) => topology.validators + topology.executors >= MIN_NODES);
 
 const otherTraffic: Cut = (document) =>
   [...lessTraffic(document)].filter(([name]) => !actionsOf(document).some(({ workload }) => workload === name));
@@ -74,7 +74,7 @@ export function guesses(document: WrittenDocument, failure: Failure, accept: Acc
   const calm = [otherTraffic, plainerNetwork, fewNodes];
   const small = [lessTraffic, plainerNetwork, fewNodes];
   const named = namedAction(document, failure);
-  const alike = failure.actions?.alike?.slice(0, MOST_ALIKE) ?? [];
+  const alike = failure.actions?.alike?.slice(0, MAX_ALIKE) ?? [];
   const latest = latestActions(document, failure, atMs);
   const soon = (actions: readonly Listed[]) => withActions(document, inQuickSuccession(actions));
   const suspected = soon(suspectsAmong(latest));

@@ -24,13 +24,13 @@ export interface ShrinkOptions {
 
 /** A measurement ends when it has seen the failure this often, or after this many runs. */
 const ENOUGH_FAILURES = 4;
-const MOST_MEASURED = 20;
+const MAX_MEASURED = 20;
 /** A simulation tries each cut with so many seeds that it misses the failure in only 2 % of the cases. */
 const SEEDS_CONFIDENCE = 0.98;
 /** A lower rate would take too many seeds. */
-const LEAST_RATE = 0.1;
+const MIN_RATE = 0.1;
 /** A longer scenario would be hard to read, and slow to measure. */
-const MOST_REPEATS = 5;
+const MAX_REPEATS = 5;
 /** The repeats aim at this rate. */
 const REPEATED_RATE = 0.95;
 /** An idle network can also fail before and after its drive, and makes about this many blocks then. */
@@ -63,7 +63,7 @@ export function forRate(isExact: boolean): StoppingRule {
   return ({ failed, runs, tries }) => {
     // More runs than the rate so far calls for would only keep other work waiting.
     const needed = Math.ceil(((ENOUGH_FAILURES - failed) * (runs + 1)) / (failed + 1));
-    return Math.min(needed, (isExact ? 1 : MOST_MEASURED) - tries);
+    return Math.min(needed, (isExact ? 1 : MAX_MEASURED) - tries);
   };
 }
 
@@ -120,7 +120,7 @@ export class Shrinker {
     this.#isUnproven = rate.runs === 0;
     this.#isSteady = alwaysFails(rate);
     if (rate.failed > 0 || !isExact || this.#original.plan.snapshot) return rate;
-    const isFound = await this.#takeFirst(this.#reseeded(["", this.#best], MOST_MEASURED), new Set(), ONE_RUN);
+    const isFound = await this.#takeFirst(this.#reseeded(["", this.#best], MAX_MEASURED), new Set(), ONE_RUN);
     return isFound ? { failed: 1, runs: 1 } : rate;
   }
 
@@ -178,7 +178,7 @@ export class Shrinker {
 
   /** Returns the smallest scenario with its faults and its drive repeated, so that it fails more often. Null if it can't run. */
   likelier(rate: Rate): WrittenDocument | null {
-    const times = Math.min(MOST_REPEATS, runsToRuleOut(rate.failed / rate.runs, REPEATED_RATE));
+    const times = Math.min(MAX_REPEATS, runsToRuleOut(rate.failed / rate.runs, REPEATED_RATE));
     const { plan, forecast } = this.#options.planner.resolve(this.#best);
     const leastMs = this.#best.workloads.length === 0 ? BLOCKS_AROUND_DRIVE * forecast.blockIntervalMs : 0;
     const durationMs = Math.max(plan.durationMs, 1_000 * Math.ceil(leastMs / 1_000));
@@ -199,13 +199,13 @@ export class Shrinker {
     const { measure, signal } = this.#options;
     const rate = { failed: 0, runs: 0 };
     // Several runs at a time would make the rate, and so the result, depend on which ends first.
-    for (const [, document] of this.#reseeded(["", this.#best], MOST_MEASURED).toReversed()) {
+    for (const [, document] of this.#reseeded(["", this.#best], MAX_MEASURED).toReversed()) {
       if (rate.failed === ENOUGH_FAILURES) break;
       const { failed, runs } = await measure(document, forRate(true), signal);
       rate.failed += failed;
       rate.runs += runs;
     }
-    const seeds = runsToRuleOut(Math.max(LEAST_RATE, leastRate(rate)), SEEDS_CONFIDENCE);
+    const seeds = runsToRuleOut(Math.max(MIN_RATE, leastRate(rate)), SEEDS_CONFIDENCE);
     for (const cut of BOLD_CUTS) {
       await this.#exhaust((...now) => [...cut(...now)].flatMap((one) => this.#reseeded(one, seeds)), ONE_RUN);
     }

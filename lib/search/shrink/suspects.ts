@@ -7,7 +7,7 @@ import type { Failure } from "../triage/failure.ts";
 import { without } from "./action-cuts.ts";
 
 /** The limit on suspected actions. Together with one fault, they give a scenario of five steps. */
-const MOST_SUSPECTS = 4;
+const MAX_SUSPECTS = 4;
 const APART_MS = 1_000;
 
 /** Returns an action's type: its string fields except the node. Its numbers are only times, sizes and seeds. */
@@ -29,7 +29,7 @@ export function latestActions(document: WrittenDocument, { actions }: Failure, a
 
 /** Returns the largest action of each of the most recent types. */
 export function suspectsAmong(latest: readonly Listed[]): readonly Listed[] {
-  const sorts = [...Map.groupBy(latest, sortOf).values()].slice(0, MOST_SUSPECTS);
+  const sorts = [...Map.groupBy(latest, sortOf).values()].slice(0, MAX_SUSPECTS);
   return sorts.map((all) => all.reduce((most, one) => (sizeOf(one) > sizeOf(most) ? one : most))).toReversed();
 }
 
@@ -47,7 +47,7 @@ export function inTurnAt(node: string | undefined, latest: readonly Listed[]): r
  * Returns several copies of an action, for a failure that occurs only sometimes. Each copy gets its own wallet, if any.
  */
 export function copiesOf({ workload, action }: Listed): readonly Listed[] {
-  return Array.from({ length: MOST_SUSPECTS }, (_, i) => ({
+  return Array.from({ length: MAX_SUSPECTS }, (_, i) => ({
     workload,
     action: { ...action, ...("wallet" in action && { wallet: i }) },
   }));

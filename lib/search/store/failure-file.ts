@@ -58,10 +58,10 @@ export interface Evidence {
 export function evidenceIn(failures: readonly Failure[], wanted: Failure, folder: string | null): Evidence {
   const alike = failures.filter((one) => isSame(one, wanted));
   const failure = alike.find((one) => bugOf(one) === bugOf(wanted)) ?? alike[0] ?? wanted;
-  const { own = [], others = [] } = Object.groupBy(bundlesOf(failures), ({ lead }) =>
-    lead === failure ? "own" : "others",
+  const { own = [], others = [] } = Object.groupBy(bundlesOf(failures), ({ main }) =>
+    main === failure ? "own" : "others",
   );
-  return { failure, symptoms: own[0]?.symptoms ?? [], otherBugs: others.map(({ lead }) => bugOf(lead)), folder };
+  return { failure, symptoms: own[0]?.symptoms ?? [], otherBugs: others.map(({ main }) => bugOf(main)), folder };
 }
 
 /** Returns the command that runs a saved scenario as the search did. */
@@ -328,10 +328,10 @@ export function sizeOf(document: WrittenDocument) {
 }
 
 /** The text names the kinds of at most this many faults. */
-const MOST_NAMED = 4;
+const MAX_NAMED = 4;
 
 export function sizeText({ faults, nodes, workloads, durationMs }: Size): string {
-  const kinds = faults.length > 0 && faults.length <= MOST_NAMED ? ` (${faults.join(", ")})` : "";
+  const kinds = faults.length > 0 && faults.length <= MAX_NAMED ? ` (${faults.join(", ")})` : "";
   const time = durationMs === null ? [] : [duration(durationMs)];
   return [counted(faults.length, "fault") + kinds, counted(nodes, "node"), ...workloads, ...time].join(", ");
 }

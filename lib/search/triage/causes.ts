@@ -38,8 +38,8 @@ const DYING_MS = 30_000;
 /** A bug's name uses only this many characters of a message, because the rest often has values that vary. */
 const NAME_CHARACTERS = 42;
 const REST_WORDS = 8;
-const MOST_SIGNS = 20;
-const MOST_DETAILS = 5;
+const MAX_SIGNS = 20;
+const MAX_DETAILS = 5;
 
 /** A node that doesn't stay with the others fails whichever expectation notices it first. */
 const ASTRAY: readonly Cause[] = ["forked", "behind", "unheard"];
@@ -66,7 +66,7 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
     }
     const violations = violationsOf(judged, failure.finding, remains);
     const texts = judged.violations ? violations.map(({ text }) => text) : judged.findings;
-    const details = texts.filter((text) => !failure.summary.includes(text)).slice(0, MOST_DETAILS);
+    const details = texts.filter((text) => !failure.summary.includes(text)).slice(0, MAX_DETAILS);
     // Use the first finding as the symptom, because the summary of a check without violations only has counts.
     const found = judged.findings.find((line) => !judged.details?.some(({ text }) => text === line));
     const nameOf = (violation: Finding | undefined) => named(violation, failure, judged, remains.events);
@@ -274,7 +274,7 @@ function symptomTrace(
   );
   const what = fork || (ofNode && ASTRAY.includes(ofNode.cause)) ? "a node goes astray" : bug;
   const after = warning === undefined ? fault && AFTER[fault.harm.effect] : `"${warning}"`;
-  const signs = [...new Set([warning ?? [], ...warnings.keys()].flat())].slice(0, MOST_SIGNS);
+  const signs = [...new Set([warning ?? [], ...warnings.keys()].flat())].slice(0, MAX_SIGNS);
   return { bug: after ? `${what} after ${after}` : what, role: "symptom", node, atMs, warning, signs };
 }
 

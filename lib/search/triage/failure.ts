@@ -123,9 +123,9 @@ export function mainFailures(failures: readonly Failure[]): readonly Failure[] {
   const comesFirst = ({ trace }: Failure) =>
     placed.every((other) => (trace?.atMs ?? Infinity) < (other.trace?.atMs ?? 0) - NOTICE_MS);
   const kept = [...ofNodes, open.find(comesFirst), ...forks];
-  const leads = failures.filter((one) => (symptom.includes(one) ? kept.includes(one) : !one.trace?.known));
+  const main = failures.filter((one) => (symptom.includes(one) ? kept.includes(one) : !one.trace?.known));
   const isAlike = (a: Failure, b: Failure) => bugOf(a) === bugOf(b) && a.trace?.rest === b.trace?.rest;
-  return leads.filter((one, i) => leads.findIndex((other) => isAlike(one, other)) === i);
+  return main.filter((one, i) => main.findIndex((other) => isAlike(one, other)) === i);
 }
 
 /** Rust has these messages for a panic on any line, so only the line tells two such bugs apart. */

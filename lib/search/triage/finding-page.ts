@@ -81,13 +81,13 @@ export function findingPage(facts: FindingFacts): string {
   ]);
 }
 
-const MOST_DETAILS = 3;
+const MAX_DETAILS = 3;
 
 function actual({ summary, trace }: Failure): string[] {
   const { symptom = summary, details = [], backtrace: frames } = trace ?? {};
   // Each report of a panic repeats its message.
   const more = frames ? [] : [summary, ...details].filter((text) => !text.startsWith(symptom));
-  return [symptom, ...more.slice(0, MOST_DETAILS)];
+  return [symptom, ...more.slice(0, MAX_DETAILS)];
 }
 
 function warning({ harm, shrunk }: FindingFacts): string[] {

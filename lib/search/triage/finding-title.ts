@@ -5,8 +5,8 @@ import type { WrittenDocument } from "../../plan/written.ts";
 import type { Failure } from "./failure.ts";
 import { PEER_ABSENCE, type Trigger } from "./story.ts";
 
-const MOST_TRIGGERS = 2;
-const MOST_KINDS_OF_TRAFFIC = 2;
+const MAX_TRIGGERS = 2;
+const MAX_KINDS_OF_TRAFFIC = 2;
 
 /**
  * @param triggers what came before the failure in every run that showed it
@@ -29,9 +29,9 @@ export function titleOf(
 
 function causesAmong(triggers: readonly Trigger[], isShrunk: boolean): readonly Trigger[] {
   const { node = [], peer = [], traffic = [] } = Object.groupBy(triggers, ({ of }) => of);
-  const sent = traffic.length <= MOST_KINDS_OF_TRAFFIC ? traffic : [];
+  const sent = traffic.length <= MAX_KINDS_OF_TRAFFIC ? traffic : [];
   if (!isShrunk) return node.length > 0 ? node.slice(-1) : sent;
   // Another node's absence and its return are one fault.
   const ofPeers = peer.filter(({ name }, i) => name !== PEER_ABSENCE || i === peer.length - 1);
-  return [...sent, ...(node.length > 0 ? node : ofPeers)].slice(-MOST_TRIGGERS);
+  return [...sent, ...(node.length > 0 ? node : ofPeers)].slice(-MAX_TRIGGERS);
 }

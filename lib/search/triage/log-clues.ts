@@ -70,12 +70,12 @@ interface Suspect {
 const UNUSUAL = 3;
 /** An error that healthy nodes log too must occur this often to be reported. */
 const MANY = 10;
-const MOST_QUOTES = 6;
-const MOST_MISSING = 10;
-const MOST_CHARACTERS = 500;
+const MAX_QUOTES = 6;
+const MAX_MISSING = 10;
+const MAX_CHARACTERS = 500;
 const KEY_CHARACTERS = 300;
 /** The limit on distinct kinds of line, so that a log in which every line differs can't fill the memory. */
-const MOST_KINDS = 5_000;
+const MAX_KINDS = 5_000;
 
 export function logClues(logs: Logs, { node, healthy, until, restartedAt }: Suspect): LogClues {
   const kinds = new Map(logs.nodes.map((name) => [name, kindsIn(logs, name, until)]));
@@ -105,7 +105,7 @@ export function logClues(logs: Logs, { node, healthy, until, restartedAt }: Susp
     // Keep the last ones, because a peer's first lines are about the genesis, which a restarted node skips.
     missing: [...(peers[0] ?? [])]
       .filter(isMissing)
-      .slice(-MOST_MISSING)
+      .slice(-MAX_MISSING)
       .map(([, { first, count }]) =>
         quote(
           first,
@@ -117,7 +117,7 @@ export function logClues(logs: Logs, { node, healthy, until, restartedAt }: Susp
       .filter(isChanged)
       .map(([, { last }]) => quote(last))
       .sort((a, b) => a.t - b.t)
-      .slice(0, MOST_QUOTES),
+      .slice(0, MAX_QUOTES),
     others: sharedComplaints(kinds, own, logs.openedAt),
   };
 }
@@ -128,7 +128,7 @@ function gravest<T extends Pick<Kind, "level" | "first">>(kinds: readonly T[]): 
   const byTime = (a: T, b: T) => a.first.t - b.first.t;
   return kinds
     .toSorted((a, b) => rank(a) - rank(b) || byTime(a, b))
-    .slice(0, MOST_QUOTES)
+    .slice(0, MAX_QUOTES)
     .sort(byTime);
 }
 
@@ -166,7 +166,7 @@ function kindsIn(logs: Logs, node: string, until: number): Map<string, Kind> {
     const key = `${module} ${template.slice(0, KEY_CHARACTERS)}`;
     const kind = kinds.get(key);
     if (kind) Object.assign(kind, { earlierAt: kind.last.t, last: line, count: kind.count + 1 });
-    else if (kinds.size < MOST_KINDS) {
+    else if (kinds.size < MAX_KINDS) {
       const isUsual = logs.usualErrors.some(({ pattern }) => pattern.test(message));
       kinds.set(key, { level, isUsual, first: line, last: line, earlierAt: -Infinity, count: 1 });
     }
@@ -176,7 +176,7 @@ function kindsIn(logs: Logs, node: string, until: number): Map<string, Kind> {
 
 function cut(text: string): string {
   const short = shortIds(text);
-  return short.length > MOST_CHARACTERS ? `${short.slice(0, MOST_CHARACTERS)}...` : short;
+  return short.length > MAX_CHARACTERS ? `${short.slice(0, MAX_CHARACTERS)}...` : short;
 }
 
 /** Yields a node's log lines with their times. A line without a timestamp gets that of the previous line. */
@@ -189,9 +189,9 @@ function* timedLines({ linesOf, startedAt }: Logs, node: string): Generator<{ t:
   }
 }
 
-const MOST_LAST_LINES = 8;
+const MAX_LAST_LINES = 8;
 /** The limit on the lines of a panic report. Rust prints two lines for each stack frame. */
-const MOST_REPORT_LINES = 400;
+const MAX_REPORT_LINES = 400;
 
 /** Returns a node's last lines up to a time. With `toPanic`, they end at its last panic, and come with the backtrace. */
 export function lastWords(logs: Logs, node: string, until: number, toPanic: boolean) {
@@ -201,9 +201,9 @@ export function lastWords(logs: Logs, node: string, until: number, toPanic: bool
     if (t > until) break;
     // Rust's own report has the message in its second line.
     if (panic?.report.length === 1 && timeOfLine(text) === null) panic.lines.push(cut(text));
-    if (panic && panic.report.length < MOST_REPORT_LINES) panic.report.push(text);
+    if (panic && panic.report.length < MAX_REPORT_LINES) panic.report.push(text);
     recent.push(cut(text.replace(/ panic[_.]backtrace=".*/, "")));
-    if (recent.length > MOST_LAST_LINES) recent.shift();
+    if (recent.length > MAX_LAST_LINES) recent.shift();
     if (toPanic && panicIn(text)) panic = { lines: [...recent], report: [text] };
   }
   return { logLines: panic?.lines ?? recent, ...(panic && { backtrace: backtraceIn(panic.report) }) };
@@ -212,7 +212,7 @@ export function lastWords(logs: Logs, node: string, until: number, toPanic: bool
 /** Matches the stack frames of Rust's standard library and common frameworks, which say nothing about the node. */
 const FOREIGN_FRAME =
   /^(?:<?&?(?:mut )?(?:std|core|alloc|tokio|futures\w*|tracing\w*|tower\w*|hyper\w*|axum\w*)::|<\w as |_|rust_|<unknown>|start_thread|clone3?$|main$)|_hook\b/;
-const MOST_FRAMES = 14;
+const MAX_FRAMES = 14;
 
 /** Reads a backtrace from a field of the panic's line, or else from the lines that follow it. */
 function backtraceIn([first = "", ...later]: readonly string[]): string[] {
@@ -223,5 +223,5 @@ function backtraceIn([first = "", ...later]: readonly string[]): string[] {
     const place = /^\s+at (.*)/.exec(lines[i + 1] ?? "")?.[1];
     return name === undefined || FOREIGN_FRAME.test(name) ? [] : cut(place ? `${name} at ${place}` : name);
   });
-  return frames.slice(0, MOST_FRAMES);
+  return frames.slice(0, MAX_FRAMES);
 }

@@ -11,7 +11,7 @@ import { changed, chaosOf, walletsOfWorkloads } from "../generate/document.ts";
 import { literal, withDurations } from "../generate/source-text.ts";
 
 /** A page has the whole scenario further down, so a step may cut a long value. */
-const MOST_CHARACTERS = 100;
+const MAX_CHARACTERS = 100;
 
 const LAYOUTS: Readonly<Record<Layout, string>> = {
   star: "",
@@ -40,7 +40,7 @@ export function optionsText(options: JsonObject): string {
 }
 
 export function valueText(value: Json): string {
-  return wholeWords(typeof value === "string" ? value : literal(value), MOST_CHARACTERS);
+  return wholeWords(typeof value === "string" ? value : literal(value), MAX_CHARACTERS);
 }
 
 function ofConsensus({ consensus: { k, slotMs, f, tieBreak } }: WrittenDocument): string[] {

@@ -23,7 +23,7 @@ export type Move =
 type Sent = EventOf<"operation.sent">;
 type Asked = EventOf<"request.answered">;
 
-const MOST_REQUESTS = 24;
+const MAX_REQUESTS = 24;
 const LONGEST_PATH = 4_000;
 const LONGEST_BODY = 2 ** 19;
 /** The last step waits for this many blocks, because a transaction may cause harm only when a node builds a block. */
@@ -41,7 +41,7 @@ export function movesOf(events: readonly RunEvent[], until: number, culprit: Ask
   if (!sent) return [];
   const all = [...sent, ...asked].sort((a, b) => timeOf(a) - timeOf(b));
   const forms = [all, ...(culprit && sent.length === 0 ? [[culprit]] : [])]
-    .filter(({ length }) => length <= MOST_REQUESTS)
+    .filter(({ length }) => length <= MAX_REQUESTS)
     .map((few) => (sent.length > 0 ? withWaits(few, events) : few.map((one) => requestOf(one, events))));
   return forms.find((moves) => moves.every(isQuotable)) ?? [];
 }

@@ -32,7 +32,7 @@ const MOMENTS: Readonly<Record<NonNullable<FaultOptions["when"]>, string>> = {
 };
 
 /** A longer list of actions becomes one step, because it would bury the faults. */
-const MOST_TOLD = 12;
+const MAX_TOLD = 12;
 
 interface Step {
   readonly atMs: number;
@@ -76,7 +76,7 @@ function stepsOfWorkload(workload: WrittenPiece): Step[] {
   const { about, list } = searched(workload);
   const actions = listedActions(workload.options);
   if (!actions || !list) return [{ atMs: 0, text: about + trafficText(workload) }];
-  if (actions.length > MOST_TOLD) {
+  if (actions.length > MAX_TOLD) {
     const lastMs = actions.findLast(({ atMs }) => atMs !== undefined)?.atMs;
     const period = lastMs ? `during the first ${formatDuration(1_000 * Math.ceil(lastMs / 1_000))}, ` : "";
     return [

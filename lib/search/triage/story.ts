@@ -58,8 +58,8 @@ interface Happening extends Moment {
 export const NOTICE_MS = 30_000;
 /** The run notices an exit, or the result of a reorganisation, within this time. */
 const SOON_MS = 5_000;
-const MOST_OF_A_KIND = 4;
-const MOST_MOMENTS = 24;
+const MAX_OF_A_KIND = 4;
+const MAX_MOMENTS = 24;
 
 export function storyOf(
   { role, node, atMs, isPeriodic }: Trouble,
@@ -87,7 +87,7 @@ export function storyOf(
   );
   return {
     triggers: triggers.filter((one, i) => triggers.findLastIndex(({ name }) => name === one.name) === i),
-    timeline: happenings.flatMap(({ t, text }) => (text === "" ? [] : { t, text })).slice(-MOST_MOMENTS),
+    timeline: happenings.flatMap(({ t, text }) => (text === "" ? [] : { t, text })).slice(-MAX_MOMENTS),
     isAfterRestart: starts.length > 0,
     restartedAt: own && own.start > 1 ? own.t : undefined,
     revived: revival(node === undefined ? starts.at(-1) : own, past),
@@ -188,7 +188,7 @@ function reorganisations(node: string | undefined, atMs: number, { nodes, end }:
   const isRare = (depth: number) => all.filter(([, other]) => other >= depth).length * SOON_MS <= end / 4;
   return all
     .filter(([t, depth]) => t <= atMs && atMs - t <= (depth > 1 ? 2 * NOTICE_MS : SOON_MS))
-    .slice(-MOST_OF_A_KIND)
+    .slice(-MAX_OF_A_KIND)
     .map(([t, depth]) => ({
       t,
       text: `${node} switches to another branch, and rolls back ${counted(depth, "block")}`,
@@ -206,8 +206,8 @@ function traffic(role: Trouble["role"], violation: Finding | undefined, past: re
   const own = blocks.flatMap(({ txs }) => txs).filter((tx) => ids.has(tx));
   const inBlock = blocks.find(({ block }) => ids.has(block))?.txs ?? [];
   const named = new Set([...own, ...made.flatMap(({ tx }) => (ids.has(tx) ? tx : [])), ...inBlock]);
-  const last = role === "crash" && named.size === 0 ? made.slice(-MOST_OF_A_KIND).map(({ tx }) => tx) : [];
-  const told = new Set([...[...named].slice(0, MOST_OF_A_KIND), ...last]);
+  const last = role === "crash" && named.size === 0 ? made.slice(-MAX_OF_A_KIND).map(({ tx }) => tx) : [];
+  const told = new Set([...[...named].slice(0, MAX_OF_A_KIND), ...last]);
   const abandoned = new Set(history.blocks.flatMap(({ id, isCanonical }) => (isCanonical ? [] : id)));
   return past.flatMap((event): Happening[] => {
     const { t } = event;

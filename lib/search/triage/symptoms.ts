@@ -7,7 +7,8 @@ import { NOTICE_MS } from "./story.ts";
 
 /** The failures of one bug in one run. */
 export interface Bundle {
-  readonly lead: Failure;
+  /** The most direct one, which names the bug. */
+  readonly main: Failure;
   readonly symptoms: Failure[];
 }
 
@@ -29,17 +30,17 @@ function isLogged({ expectation: kind }: Failure): boolean {
 
 const isAcceptance = ({ trace }: Failure) => trace?.rule === "wrong-accepted";
 
-/** Returns true if a single run shows that a failure has the same cause as the more direct failure `lead`. */
-export function beginsWith(failure: Failure, lead: Failure): boolean {
-  const [own, other] = [failure.trace, lead.trace];
+/** Returns true if a single run shows that a failure has the same cause as the more direct failure `main`. */
+export function beginsWith(failure: Failure, main: Failure): boolean {
+  const [own, other] = [failure.trace, main.trace];
   if (own?.atMs === undefined || other?.atMs === undefined || own.role === "crash") return false;
   // A way to make money must not hide on the page of a lesser bug.
-  if (harmOf([failure], [], true) === "money" && harmOf([lead], [], true) !== "money") return false;
+  if (harmOf([failure], [], true) === "money" && harmOf([main], [], true) !== "money") return false;
   // A block can take a wrong transaction only after a node has accepted it.
   if (isAcceptance(failure) && other.rule === "wrong-included") return own.flaw === other.flaw;
   const apartMs = Math.abs(own.atMs - other.atMs);
   // The nodes may differ here, because one node can log an error that delays another.
-  if (isLogged(lead) && other.role === "proof" && own.role === "symptom") return apartMs <= NOTICE_MS;
+  if (isLogged(main) && other.role === "proof" && own.role === "symptom") return apartMs <= NOTICE_MS;
   if (other.role === "crash") return (own.node ?? other.node) === other.node && apartMs <= EXIT_MS;
   if (own.node === undefined || own.node !== other.node) return false;
   // Requests wait for an ended service until the node restarts.
@@ -53,12 +54,12 @@ export function beginsWith(failure: Failure, lead: Failure): boolean {
 
 /**
  * Returns true if both failures are broken rules, and only their timing ties them together. A bug that follows every
- * restart would hide all other bugs of restarts, so such a tie holds only until a run shows `lead` without the failure.
+ * restart would hide all other bugs of restarts, so such a tie holds only until a run shows `main` without the failure.
  */
-export function isLooselyTied(failure: Failure, lead: Failure): boolean {
+export function isLooselyTied(failure: Failure, main: Failure): boolean {
   const isRule = (one: Failure) => distanceOf(one) === 2;
-  const apartMs = Math.abs((failure.trace?.atMs ?? 0) - (lead.trace?.atMs ?? 0));
-  return isRule(failure) && isRule(lead) && apartMs > ONE_ANSWER_MS;
+  const apartMs = Math.abs((failure.trace?.atMs ?? 0) - (main.trace?.atMs ?? 0));
+  return isRule(failure) && isRule(main) && apartMs > ONE_ANSWER_MS;
 }
 
 /**
@@ -72,28 +73,28 @@ export function bundlesOf(
 ): readonly Bundle[] {
   const own = mainFailures(failures);
   const rankOf = (one: Failure) => 2 * distanceOf(one) + Number(isAcceptance(one));
-  const leads = own.toSorted((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || rankOf(a) - rankOf(b));
+  const ranked = own.toSorted((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || rankOf(a) - rankOf(b));
   const bundles: Bundle[] = [];
-  for (const failure of leads) {
-    const home = bundles.find(({ lead }) => belongs(failure, lead));
+  for (const failure of ranked) {
+    const home = bundles.find(({ main }) => belongs(failure, main));
     if (home) home.symptoms.push(failure);
-    else bundles.push({ lead: failure, symptoms: [] });
+    else bundles.push({ main: failure, symptoms: [] });
   }
   const hasKnownCrash = failures.some(({ trace }) => trace?.known);
   for (const failure of failures.filter((one) => !own.includes(one) && !one.trace?.known)) {
     const node = failure.trace?.node;
     const explains = ({ trace }: Failure) => trace?.role !== "proof" && (node ?? trace?.node) === trace?.node;
     const home =
-      bundles.find(({ lead }) => bugOf(lead) === bugOf(failure)) ??
-      bundles.find(({ lead, symptoms }) => !hasKnownCrash && [lead, ...symptoms].some(explains));
+      bundles.find(({ main }) => bugOf(main) === bugOf(failure)) ??
+      bundles.find(({ main, symptoms }) => !hasKnownCrash && [main, ...symptoms].some(explains));
     home?.symptoms.push(failure);
   }
-  return bundles.sort((a, b) => own.indexOf(a.lead) - own.indexOf(b.lead));
+  return bundles.sort((a, b) => own.indexOf(a.main) - own.indexOf(b.main));
 }
 
 /** Returns the bug that has disturbed a run. A broken rule counts only if it has a symptom, or has ended the run. */
 export function troubleAmong(bundles: readonly Bundle[], hasEndedEarly: boolean): Failure | undefined {
-  const isHarmful = ({ lead, symptoms }: Bundle) => [lead, ...symptoms].some(({ trace }) => trace?.role !== "proof");
-  const [latest] = bundles.toSorted((a, b) => (b.lead.trace?.atMs ?? 0) - (a.lead.trace?.atMs ?? 0));
-  return (bundles.find(isHarmful) ?? (hasEndedEarly ? latest : undefined))?.lead;
+  const isHarmful = ({ main, symptoms }: Bundle) => [main, ...symptoms].some(({ trace }) => trace?.role !== "proof");
+  const [latest] = bundles.toSorted((a, b) => (b.main.trace?.atMs ?? 0) - (a.main.trace?.atMs ?? 0));
+  return (bundles.find(isHarmful) ?? (hasEndedEarly ? latest : undefined))?.main;
 }

@@ -33,7 +33,7 @@ const GRACE_CPU_SECONDS = 10;
 const LOOK_MS = 500;
 const KILLED = "and was killed; look for an endless loop in the scenario's code";
 /** A run that is lost this often is probably the cause, for example by its memory. */
-const MOST_LOSSES = 3;
+const MAX_LOSSES = 3;
 
 const ENDED: Trial = { verdict: "interrupted", why: "the search has ended", failures: [] };
 
@@ -98,7 +98,7 @@ export class Workers implements AsyncDisposable {
       if ("refused" in reply) throw new RefusedPlan(reply.refused, reply.problems);
       const { trial, isLost } = reply;
       unfetched ??= reply.unfetched;
-      if (!isLost || losses === MOST_LOSSES) {
+      if (!isLost || losses === MAX_LOSSES) {
         // A run in real time may not fail twice, and the budget may end first.
         const counted = trial.verdict === "failed" ? trial : (unfetched ?? trial);
         if (counted.verdict !== "interrupted") this.runs++;

@@ -22,7 +22,7 @@ const DRIVE_BLOCKS = 40;
  * for many slots and dominate a simulation's CPU time.
  */
 const POWERS = { real: [16, 16, 17, 17, 18, 18, 19, 20, null, null], simulated: [16, 16, 16, 17, 17, 18, 19] };
-const LEAST_SLOW_POWER = 19;
+const MIN_SLOW_POWER = 19;
 /** The workload's wallets can't begin more operations than this in a block. */
 const MAX_RATE = 3;
 
@@ -149,7 +149,7 @@ export const largeMessages: Theme = {
   lacks: lacking(),
   add(document, draw) {
     const power = draw.random.pick(draw.isSimulated ? POWERS.simulated : POWERS.real);
-    const isSlow = power === null || power >= LEAST_SLOW_POWER;
+    const isSlow = power === null || power >= MIN_SLOW_POWER;
     const options = { rate: isSlow ? 0.25 : 0.5, ...(power !== null && { maxBytes: 2 ** power + 2 ** 10 }) };
     const busy = withKinds(
       isSlow ? withPatience(document, draw) : document,

@@ -35,7 +35,7 @@ test("a wrong transaction that is accepted and then included is one bug, but ano
     wrong("wrong-included", "no-notes", "validator-1", 8_000),
   ]);
   assert.deepEqual(
-    bundles.map(({ lead, symptoms }) => [lead, ...symptoms].map(bugOf)),
+    bundles.map(({ main, symptoms }) => [main, ...symptoms].map(bugOf)),
     [["wrong-accepted no-keys"], ["wrong-included no-notes", "wrong-accepted no-notes"]],
   );
 });
