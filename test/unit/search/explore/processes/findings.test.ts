@@ -210,6 +210,17 @@ test("a .fail mark covers no other panic of the same line", async (t) => {
   assert.ok(second.isNew(failing("2", both)), "not even in the same run");
 });
 
+test("two panics of one line share a finding, which has the symptoms of both", async (t) => {
+  const crash = (node: string, rest: string) => failure("panic", { role: "crash", node, rest, atMs: 5_000 });
+  const after = (node: string, check: string) => failure(check, { node, atMs: 6_000 });
+  const trial = failing("1", [crash("a", "Balance"), crash("b", "Proof"), after("a", "ledger"), after("b", "growth")]);
+  const bundles = (await searches(t)).begin().bundlesOf(trial);
+  assert.deepEqual(
+    bundles.map(({ main, symptoms }) => [main, ...symptoms].map(({ expectation }) => expectation)),
+    [["panic", "ledger", "growth"]],
+  );
+});
+
 test("a rule that breaks soon after another is a finding of its own once the other has broken without it", async (t) => {
   const [lead, alongside, follower] = [
     afterRestart("ledger", 6_000),
