@@ -120,7 +120,7 @@ function gapFinding(gap: LeadingGap, events: readonly RunEvent[], window: Window
   const isAfterRestart = restart !== undefined && restart.t < slotStart(window, (fromSlot + toSlot) / 2);
   const atMs = isAfterRestart ? restart.t : slotStart(window, fromSlot);
   const isWiped = foldWipes(events).some(
-    (wipe) => wipe.node === node && !wipe.isRestore && wipe.from <= atMs && atMs <= wipe.to,
+    (wipe) => wipe.node === node && wipe.isEmpty && wipe.from <= atMs && atMs <= wipe.to,
   );
   const after = isAfterRestart ? (isWiped ? "wipe" : "restart") : ledAt === undefined ? "start" : "nothing";
   const since = {

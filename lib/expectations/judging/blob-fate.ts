@@ -41,7 +41,10 @@ export function explainRead(blob: BlobLife, wipes: readonly Wipe[]): string {
   const bad = (read?.holders ?? []).filter(({ outcome }) => outcome !== "good");
   const details = [...Map.groupBy(bad, ({ node, outcome }) => `${outcome} on ${node}`)].map(([where, held]) => {
     const wipe = wipes.find(({ node, to }) => node === held[0]?.node && dispersed && to > dispersed.t);
-    const why = wipe && held[0]?.outcome === "missing" ? `, whose disk was wiped ${atTime(wipe.from)}` : "";
+    const why =
+      wipe && held[0]?.outcome === "missing"
+        ? `, whose disk was ${wipe.isEmpty ? "wiped" : "set back"} ${atTime(wipe.from)}`
+        : "";
     return `; share ${names(held.map(({ share }) => String(share)))} ${where}${why}`;
   });
   if (read?.ok)

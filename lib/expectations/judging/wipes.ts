@@ -1,11 +1,13 @@
 import type { RunEvent } from "../../model/events/events.ts";
 import type { Span } from "../../model/evidence/span.ts";
-import { faultHas } from "../../workloads/faults/kinds.ts";
+import { faultHas, kindNamed } from "../../workloads/faults/kinds.ts";
 
 /** A wipe of one node's disk. It lasts from the start of the fault until the node restarts, which may never happen. */
 export interface Wipe extends Span {
   /** Set if the node got a saved state in place of its own. */
   readonly isRestore?: true;
+  /** True if nothing is left on the disk. A power cut takes only the newest writes. */
+  readonly isEmpty?: boolean;
   readonly node: string;
 }
 
@@ -19,6 +21,7 @@ export function foldWipes(events: readonly RunEvent[]): readonly Wipe[] {
     event.type === "fault.started" && faultHas(event.kind, "erasesState")
       ? (event.targets ?? []).map((node) => ({
           node,
+          isEmpty: kindNamed(event.kind)?.effect === "wiped",
           from: event.t,
           to: ended.get(event.fault) ?? Number.POSITIVE_INFINITY,
         }))
