@@ -11,8 +11,8 @@ import type { RunContext } from "../../model/run-context.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { KnownFaults, knownFaultsFor } from "../judging/known-faults.ts";
 import { countOf, errorFinding, type FaultsAt, type Group, panicFinding } from "./findings.ts";
+import { missedTransactions, ownTransactions } from "./lacked-transactions.ts";
 import { foldCalmTimes, ranOn } from "./moments.ts";
-import { ownTransactions } from "./own-transactions.ts";
 
 /**
  * The most groups of a run, and the most different panics of a node, that are recorded. New ones and those of known bugs
@@ -73,6 +73,7 @@ class Errors {
   #isCalm: ((t: number) => boolean) | undefined;
   /** The times at which each node logged a failed write. */
   readonly #failedWrites = new Map<string, number[]>();
+  #missedTx: ReturnType<typeof missedTransactions> | undefined;
   #hasTx: ReturnType<typeof ownTransactions> | undefined;
   #logs = 0;
   #lines = 0;
@@ -150,7 +151,9 @@ class Errors {
     if (!first?.isError) return;
     this.#errors++;
     const { nodeKind, plan, recorded: events = [] } = this.#ctx;
-    const usual = nodeKind.usualErrors?.find(({ pattern }) => pattern.test(first.message));
+    const lacked = this.#lackedTx(line, node, t);
+    const listed = nodeKind.usualErrors?.find(({ pattern }) => pattern.test(first.message));
+    const usual = lacked === "missed" ? { name: "missed transaction" } : listed;
     if (usual) {
       this.#isCalm ??= foldCalmTimes({ events, plan });
       if (this.#isCalm(t)) addToGroup(this.#calmGroups, first, { node, t }, usual.name);
@@ -158,7 +161,7 @@ class Errors {
     }
     const endsService = nodeKind.serviceEnded?.test(first.message) === true && ranOn(events, node, t);
     if (endsService) this.#ofEndedService.add(first);
-    const lacksOwnTx = this.#lacksOwnTx(line, node, t);
+    const lacksOwnTx = lacked === "own";
     if (lacksOwnTx) this.#ofOwnTx.add(first);
     const alone = () => this.#recorded({ first, firstAt: t, pieces: [], counts: new Map([[node, 1]]) });
     const fits = this.#fits(() => errorFinding(alone(), this.#active));
@@ -171,12 +174,15 @@ class Errors {
     return calm ? { calmCounts: Object.fromEntries(calm.counts) } : {};
   }
 
-  #lacksOwnTx(line: string, node: string, t: number): boolean {
-    const { nodeKind, plan, recorded = [] } = this.#ctx;
+  /** Tells why a node lacks the transaction that a line names. Undefined for another line, or if nothing explains it. */
+  #lackedTx(line: string, node: string, t: number): "own" | "missed" | undefined {
+    const { nodeKind, plan, recorded: events = [] } = this.#ctx;
     const said = nodeKind.protocol?.readLine?.(line);
-    if (said?.type !== "lacks") return false;
-    this.#hasTx ??= ownTransactions(recorded, plan.consensus.slotMs);
-    return this.#hasTx(node, said.txPrefix, t);
+    if (said?.type !== "lacks") return undefined;
+    this.#hasTx ??= ownTransactions(events, plan.consensus.slotMs);
+    if (this.#hasTx(node, said.txPrefix, t)) return "own";
+    this.#missedTx ??= missedTransactions({ events, plan });
+    return this.#missedTx(node, said.txPrefix) ? "missed" : undefined;
   }
 
   #recorded({ first, firstAt, lastAt, counts }: LineGroup): Group {

@@ -86,12 +86,13 @@ test("an option makes unusual groups fail, unless they are known bugs", () => {
   assert.deepEqual([outcome, violations?.length, known?.[0]?.id], ["failed", 1, "full"]);
 });
 
+const lacks = (second: number, bytes: string) =>
+  line(
+    second,
+    `Failed to reconstruct block from proposal: UnresolvedReference { index: 0, prefix: TxHashPrefix([${bytes}]) }`,
+  );
+
 test("a block that can't be rebuilt is the known bug only if the node's own chain has the missing transaction", () => {
-  const lacks = (second: number, bytes: string) =>
-    line(
-      second,
-      `Failed to reconstruct block from proposal: UnresolvedReference { index: 0, prefix: TxHashPrefix([${bytes}]) }`,
-    );
   const before = (recording: Recording) => recording.block(1, { slot: 0, on: ["validator-0"], txs: ["fb0985aa"] });
   const logs = [[lacks(20, "251, 9, 133"), lacks(21, "251, 9, 134")], [lacks(20, "251, 9, 133")]];
   const { known, warnings = [] } = judge(logs, { before, knownFaults: LOGOS_KNOWN_FAULTS });
@@ -102,6 +103,22 @@ test("a block that can't be rebuilt is the known bug only if the node's own chai
   assert.deepEqual(
     warnings.map(({ count }) => count),
     [2],
+  );
+});
+
+test("a node may lack a transaction that was sent while its link was cut, but no other node or transaction", () => {
+  const cut = { from: "validator-2", to: "validator-0", loss: 1, delayMs: 0, jitterMs: 0 };
+  const before = (recording: Recording) =>
+    recording
+      .at(2_000, "tx.accepted", { tx: "01aa", node: "validator-2" })
+      .at(5_000, "links.set", { conditions: [cut] })
+      .at(6_000, "tx.accepted", { tx: "02aa", node: "validator-2" })
+      .at(9_000, "links.set", { conditions: [] })
+      .at(15_000, "tx.accepted", { tx: "03aa", node: "validator-2" });
+  const warns = (...logs: string[][]) => Boolean(judge(logs, { before }).warnings?.length);
+  assert.deepEqual(
+    [...["1", "2", "3", "4"].map((tx) => warns([lacks(20, tx)])), warns([], [], [lacks(20, "2")])],
+    [true, false, true, true, true],
   );
 });
 
