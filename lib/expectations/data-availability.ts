@@ -90,6 +90,7 @@ export const dataAvailability: BuiltInExpectation<typeof schema> = {
       "sampledOutOfReach",
       "survivorSets",
     ],
+    figureBrokenBy: { "blobs-not-included": "includedPercent", "blobs-not-read": "readPercent" },
     margins: marginsOf([
       ["includedPercent", "at least", "minIncludedPercent", "lost-blobs"],
       ["readPercent", "at least", "minReadPercent", "lost-blobs"],

@@ -111,6 +111,7 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
       "invalidIncluded",
       "invalidNotRefused",
     ],
+    figureBrokenBy: { "transactions-not-included": "includedPercent", "transactions-refused": "refusedPercent" },
     margins: marginsOf([
       ["includedPercent", "at least", "minIncludedPercent", "lost-transactions"],
       ["refusedPercent", "at most", "maxRefusedPercent", "refusals"],

@@ -171,6 +171,8 @@ interface Results<Options> {
   figures?(options: Options): readonly string[];
   /** Pairs the figures of a judgement with their limits. Absent if the expectation has no numeric limits. */
   margins?(judgement: Judgement): readonly Margin[];
+  /** The figure whose limit each kind of violation breaks, so that the page of one broken limit doesn't describe another. */
+  readonly figureBrokenBy?: Readonly<Record<string, string>>;
   /** Further topics in which to look for the culprits of a failure, besides the topics of its margins. */
   readonly topics?: readonly Topic[];
   /**

@@ -288,7 +288,10 @@ export class FailureFile {
 function demandsOf({ expectation }: Failure, { plan, forecast }: ResolvedPlan): readonly string[] {
   return knownExpectations(plan, { expectations: BUILT_IN_EXPECTATIONS })
     .filter(({ piece }) => piece.name === expectation)
-    .flatMap(({ kind, options }) => kind.planning?.describe?.(options, plan, forecast) ?? kind.rule);
+    .flatMap(({ kind, options }) =>
+      // The number of blocks that a run needs follows from its actual length, so the plan's would contradict it.
+      kind.planning?.pacePromise ? kind.rule : (kind.planning?.describe?.(options, plan, forecast) ?? kind.rule),
+    );
 }
 
 function lenderOf({ plan: { document, customs, marks }, path, name }: LoadedScenario, folder: string): Lender {

@@ -33,6 +33,8 @@ export interface Remains {
 const UNUSUAL = 3;
 /** A warning is near the start of the trouble if it is logged at most this long before or after it. */
 const NEAR_MS = 20_000;
+/** A node that logs a warning this often in its trouble is probably stuck in a loop. */
+const LOOP_LINES = 20;
 /** A panic that lies further back than this didn't end the node. */
 const DYING_MS = 30_000;
 /** A bug's name uses only this many characters of a message, because the rest often has values that vary. */
@@ -141,8 +143,6 @@ function tracesOf(
     );
   }
   const [first] = violations;
-  const isSymptom = hasTrait("seesSymptoms")(judged) && (first?.lateSinceMs !== undefined || !first);
-  if (isSymptom) return [symptomTrace(bug, judged, first, remains, warningsOf)];
   const variantOf = (violation?: Finding) => named(violation, failure, judged, remains.events).variant;
   const proof = (variant: string | undefined, node?: string, atMs?: number): Trace => ({
     ...(variant === undefined ? { bug } : { bug: variant, variant }),
@@ -150,11 +150,14 @@ function tracesOf(
     node,
     atMs,
   });
-  if (first) {
-    return [...Map.groupBy(violations, variantOf)].map(([variant, [one = first]]) =>
-      proof(variant, one.node, one.atMs),
-    );
+  const proofsOf = (some: readonly Finding[]) =>
+    [...Map.groupBy(some, variantOf)].map(([variant, [one]]) => proof(variant, one?.node, one?.atMs));
+  if (hasTrait("seesSymptoms")(judged) && (first?.lateSinceMs !== undefined || !first)) {
+    // Lateness must not hide a broken rule that the same check has seen.
+    const broken = violations.filter((one) => one.lateSinceMs === undefined && variantOf(one) !== undefined);
+    return [symptomTrace(bug, judged, first, remains, warningsOf), ...proofsOf(broken)];
   }
+  if (first) return proofsOf(violations);
   // Some checks report no structured violations, so take the node from the diagnosis of causes.
   const culprits = talliesOf(judged, () => remains.history)
     .filter(({ broken }) => !broken || labelOf(broken.limit.subject, judged).name === failure.finding)
@@ -314,9 +317,10 @@ function unusualWarnings({ complaints, usualErrors, events, history }: Remains):
   };
 }
 
-/** Returns the oldest warning that is logged near the start of the trouble, or else the last one before it. */
+/** Returns the oldest warning near the start of the trouble, or else one that keeps coming, or the last one before it. */
 function tellingWarning(warnings: Warnings, since: number): string | undefined {
   const all = [...warnings];
   const near = all.find(([, times]) => times.some((t) => Math.abs(t - since) <= NEAR_MS));
-  return (near ?? all.findLast(([, [first = 0]]) => first < since))?.[0];
+  const looping = all.find(([, times]) => times.filter((t) => t > since).length >= LOOP_LINES);
+  return (near ?? looping ?? all.findLast(([, [first = 0]]) => first < since))?.[0];
 }

@@ -207,10 +207,13 @@ export function violationsOf(
   finding: string,
   recorded: Pick<Evidence, "plan" | "events">,
 ): readonly Finding[] {
-  const kindsOf = BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.kindsOfFinding;
-  return unexplained(judged, recorded).filter(
-    (one) => kindsOf?.({ ...judged, violations: [one] }, recorded).includes(finding) ?? true,
-  );
+  const { kindsOfFinding, figureBrokenBy = {} } = BUILT_IN_EXPECTATIONS.get(judged.kind)?.results ?? {};
+  const all = unexplained(judged, recorded);
+  if (kindsOfFinding)
+    return all.filter((one) => kindsOfFinding({ ...judged, violations: [one] }, recorded).includes(finding));
+  const limit = brokenLimits(judged).find(({ name }) => name === finding);
+  const ofLimit = all.filter(({ kind }) => limit && (figureBrokenBy[kind] ?? limit.figure) === limit.figure);
+  return ofLimit.length > 0 ? ofLimit : all;
 }
 
 function findingsOf(judged: JudgedExpectation, recorded: Pick<Evidence, "plan" | "events">): readonly string[] {

@@ -38,6 +38,8 @@ export function beginsWith(failure: Failure, main: Failure): boolean {
   if (harmOf([failure], [], true) === "money" && harmOf([main], [], true) !== "money") return false;
   // A block can take a wrong transaction only after a node has accepted it.
   if (isAcceptance(failure) && other.rule === "wrong-included") return own.flaw === other.flaw;
+  // The chain lacks the blocks of a node that has stopped leading.
+  if (own.rule === "too-few-blocks" && other.rule === "stopped-leading") return true;
   const apartMs = Math.abs(own.atMs - other.atMs);
   // The nodes may differ here, because one node can log an error that delays another.
   if (isLogged(main) && other.role === "proof" && own.role === "symptom") return apartMs <= NOTICE_MS;

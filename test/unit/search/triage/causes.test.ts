@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history.ts";
+import { liveness } from "../../../../lib/expectations/liveness.ts";
 import { nameViolation, quoted } from "../../../../lib/expectations/titles.ts";
 import { scenario } from "../../../../lib/index.ts";
 import type { RunEvent } from "../../../../lib/model/events/events.ts";
+import { LOGOS_USUAL_ERRORS } from "../../../../lib/nodes/logos/usual-errors.ts";
 import type { JudgedExpectation } from "../../../../lib/runner/record/judged.ts";
 import { CoverageTotals, coverageOf } from "../../../../lib/search/generate/coverage.ts";
 import { traced } from "../../../../lib/search/triage/causes.ts";
@@ -17,7 +19,7 @@ import {
   withFormerName,
 } from "../../../../lib/search/triage/failure.ts";
 import { isAccepted, nameOf, observationsOf } from "../../../../lib/search/triage/observations.ts";
-import { Recording } from "../../../support/recording.ts";
+import { optionsOf, Recording } from "../../../support/recording.ts";
 import { simulate } from "../../../support/simulate.ts";
 import { plannerOf } from "../support.ts";
 
@@ -312,4 +314,53 @@ test("the error of a workload is the same bug in every folder", () => {
 test("the title of a refusal keeps the digits of a word", () => {
   const fields = { status: 500, said: '{"message": "no sha256 for block 0xff at 17"}', route: "GET /blocks" };
   assert.match(nameViolation({ kind: "status-5xx", fields })?.title ?? "", /"no sha256 for block … at …"/);
+});
+
+test("a gap between blocks has its own time and text, although the chain also has too few blocks", () => {
+  const run = new Recording(plan).boot().opened(1, 0);
+  for (let height = 1; height <= 40; height++) run.block(height);
+  const evidence = run.closed(300, 40).evidence();
+  const expectations = [judged("liveness", liveness.judge(evidence, optionsOf(liveness, {})))];
+  const remains = { ...evidence, expectations, history: foldHistory(evidence), complaints: [], usualErrors: [] };
+  const failures = traced(failuresOf({ verdict: "failed", expectations }, evidence), remains);
+  assert.deepEqual(
+    failures.map(({ finding, trace }) => [finding, trace?.rule]),
+    [
+      ["longest gap between blocks", "gap-too-long"],
+      ["blocks", "too-few-blocks"],
+    ],
+  );
+});
+
+test("a warning that a late node keeps logging names its bug, and a failed request for a tip doesn't", () => {
+  const warning = (t: number, text: string) => ({ node, t, text: `2026-01-01T00:00:00Z WARN chain::ibd: ${text}` });
+  const complaints = [
+    warning(11_000, 'failed to fetch tip from PeerId("12D3"): channel closed'),
+    warning(70_000, "a passing trouble"),
+    ...Array.from({ length: 30 }, (_, i) => warning(80_000 + 500 * i, "cancelling the download")),
+  ];
+  const violations = [{ kind: "late", text: "", node, lateSinceMs: 10_000, atMs: 99_000, fields: {} }];
+  const remains = { plan, events: [], expectations: [judged("convergence", { violations })], complaints };
+  const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
+  const failures = failuresOf({ verdict: "failed", ...remains }, remains);
+  const [late] = traced(failures, { ...remains, history, usualErrors: LOGOS_USUAL_ERRORS });
+  assert.equal(late?.trace?.warning, "cancelling the download");
+});
+
+test("late transactions don't hide an invalid one that the same check has seen", () => {
+  const violations = [
+    { kind: "transactions-dropped", text: "late", lateSinceMs: 1_000, atMs: 9_000, fields: {} },
+    { kind: "invalid-transaction-accepted", text: "forged", fields: {} },
+  ];
+  const remains = { plan, events: [], expectations: [judged("transaction-inclusion", { violations })] };
+  const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
+  const failures = failuresOf({ verdict: "failed", ...remains }, remains);
+  const main = mainFailures(traced(failures, { ...remains, history, complaints: [], usualErrors: [] }));
+  assert.deepEqual(
+    main.map(({ trace }) => [trace?.bug, trace?.symptom]),
+    [
+      ["transaction-inclusion", "late"],
+      ["transaction-inclusion: invalid", "forged"],
+    ],
+  );
 });

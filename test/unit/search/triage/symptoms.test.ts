@@ -39,3 +39,10 @@ test("a wrong transaction that is accepted and then included is one bug, but ano
     [["wrong-accepted no-keys"], ["wrong-included no-notes", "wrong-accepted no-notes"]],
   );
 });
+
+test("a slow chain is a symptom of a node that has stopped leading, but an earlier gap isn't", () => {
+  const idle = failure("leadership", { bug: "idle", role: "proof", rule: "stopped-leading", node: "a", atMs: 90_000 });
+  const bugs = (rule: string) =>
+    bundlesOf([idle, failure("liveness", { bug: "slow", role: "symptom", rule, atMs: 0 })]).length;
+  assert.deepEqual(["too-few-blocks", "gap-too-long"].map(bugs), [1, 2]);
+});
