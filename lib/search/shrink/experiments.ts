@@ -1,6 +1,7 @@
 /** Each run that shrinking makes is an experiment. Together they show what a failure needs. */
 
 import { canonicalJson } from "../../core/canonical-json.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
 import { listedActions } from "../../model/actions.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { WrittenDocument, WrittenPiece } from "../../plan/written.ts";
@@ -26,8 +27,11 @@ export interface Need {
   readonly runs: number;
 }
 
+/** The parts of a scenario by their kind. It may have thousands. */
+type Parts = ReadonlyMap<string, readonly Part[]>;
+
 interface Experiment {
-  readonly parts: readonly Part[];
+  readonly parts: Parts;
   readonly durationMs: number;
   /** The failure as this run showed it. */
   readonly shown: Failure | undefined;
@@ -66,9 +70,7 @@ export class Experiments {
 
   /** Returns the parts of the smallest scenario without which no run has shown the failure. */
   needs(smallest: WrittenDocument): readonly Need[] {
-    const parts = partsOf(smallest);
-    return [...this.#controls(smallest)].map(([part, { length: runs }]) => {
-      const left = parts.filter((one) => isEqual(one, part)).length - 1;
+    return this.#controls(smallest).map(({ part, left, runs }) => {
       const without = part.type === "fault" ? `without the ${part.name}` : `without ${part.name}`;
       const fewer = left === 0 ? without : `with only ${counted(left, part.name)}`;
       const step = `without ${left === 0 ? "the step" : "one of the steps like"} "${part.words}"`;
@@ -84,35 +86,39 @@ export class Experiments {
     const stopping: string[] = faultsOf(smallest).flatMap((fault) =>
       kindOf(fault).takesDown === "stopped" ? fault.kind : [],
     );
-    const isNeeded = [...this.#controls(smallest).keys()].some(({ name }) => stopping.includes(name));
+    const isNeeded = this.#controls(smallest).some(({ part }) => stopping.includes(part.name));
     return isNeeded && all.every(({ trace }) => trace?.story?.isAfterRestart);
   }
 
-  /** Returns the runs that had all of the smallest scenario except one part, if none of them failed. */
-  #controls(smallest: WrittenDocument): Map<Part, readonly Experiment[]> {
-    const parts = partsOf(smallest);
+  /** Counts the runs that had all of the smallest scenario except one part, if none of them failed. */
+  #controls(smallest: WrittenDocument): { readonly part: Part; readonly left: number; readonly runs: number }[] {
+    const wanted = partsOf(smallest);
     const longEnough = this.#all.filter(({ durationMs }) => durationMs >= (smallest.durationMs ?? 0));
-    const kinds = parts.filter((part, i) => parts.findIndex((one) => isEqual(one, part)) === i);
-    return new Map(
-      kinds.flatMap((part) => {
-        const runs = longEnough.filter((run) => {
-          const [first, second] = lacking(parts, run.parts);
-          return first && !second && isEqual(first, part);
-        });
-        return runs.length > 0 && !runs.some(({ shown }) => shown) ? [[part, runs] as const] : [];
-      }),
-    );
+    const byLacked = Map.groupBy(longEnough, ({ parts }) => {
+      const lacked = [...wanted].flatMap(([kind, same]) => same.slice(parts.get(kind)?.length).map(() => kind));
+      return lacked.length === 1 ? lacked[0] : undefined;
+    });
+    return [...wanted].flatMap(([kind, [part, ...others]]) => {
+      const runs = byLacked.get(kind);
+      return part && runs?.every(({ shown }) => !shown) ? { part, left: others.length, runs: runs.length } : [];
+    });
   }
 }
 
+/** The index of findings asks for the parts of each scenario whenever it is written. */
+const partsByDocument = new WeakMap<WrittenDocument, Parts>();
+
 /** Shrinking moves times and renames nodes, so a part is known only by its kind. */
-function partsOf(document: WrittenDocument): Part[] {
+function partsOf(document: WrittenDocument): Parts {
   const { workloads, topology } = document;
-  return [
-    ...faultsOf(document).map(({ kind }): Part => ({ type: "fault", name: kind })),
-    ...workloads.filter((one) => !isChaos(one)).flatMap(trafficOf),
-    ...Array.from({ length: topology.validators + topology.executors }, (): Part => ({ type: "node", name: "node" })),
-  ];
+  return getOrMake(partsByDocument, document, () => {
+    const all = [
+      ...faultsOf(document).map(({ kind }): Part => ({ type: "fault", name: kind })),
+      ...workloads.filter((one) => !isChaos(one)).flatMap(trafficOf),
+      ...Array.from({ length: topology.validators + topology.executors }, (): Part => ({ type: "node", name: "node" })),
+    ];
+    return Map.groupBy(all, ({ type, name }) => `${type} ${name}`);
+  });
 }
 
 function trafficOf(workload: WrittenPiece): Part[] {
@@ -125,18 +131,5 @@ function trafficOf(workload: WrittenPiece): Part[] {
       name: canonicalJson(Object.fromEntries(kind)),
       words: searched(workload).list?.inWords(action),
     };
-  });
-}
-
-function isEqual(a: Part, b: Part): boolean {
-  return a.type === b.type && a.name === b.name;
-}
-
-/** Returns those of the wanted parts that a run didn't have. */
-function lacking(wanted: readonly Part[], had: readonly Part[]): Part[] {
-  const left = [...had];
-  return wanted.filter((part) => {
-    const at = left.findIndex((one) => isEqual(one, part));
-    return at < 0 || left.splice(at, 1).length === 0;
   });
 }

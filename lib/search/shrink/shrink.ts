@@ -37,10 +37,13 @@ const REPEATED_RATE = 0.95;
 const BLOCKS_AROUND_DRIVE = 15;
 
 /** Most cuts have fewer candidates than there are workers. Together they keep all busy. */
-const ALL_CUTS: Cut = (...now) => [
-  ...fewerKinds(...now),
-  ...CHEAPEST_FIRST.flatMap((cut, i) => [...cut(...now)].map(([change, one]): Candidate => [`${i} ${change}`, one])),
-];
+const ALL_CUTS: Cut = function* (...now) {
+  yield* fewerKinds(...now);
+  for (const [i, cut] of CHEAPEST_FIRST.entries())
+    for (const [change, one] of cut(...now)) yield [`${i} ${change}`, one];
+};
+/** A long list of actions has so many candidates that making them all would take minutes. */
+const MAX_LOOKED_THROUGH = 200;
 
 /** A candidate is accepted after this many failures, unless it first passes `passes` times in a row. */
 interface Proof {
@@ -231,7 +234,7 @@ export class Shrinker {
     const changes = [...this.#promising];
     this.#promising = new Set();
     const document = changes.reduce((now, wanted) => {
-      const [, next] = [...cut(now, planner.resolve(now), failure)].find(([change]) => change === wanted) ?? [];
+      const next = withChange(cut(now, planner.resolve(now), failure), wanted);
       return next && this.#accept(next) ? next : now;
     }, this.#best);
     return changes.length > 1 ? [[JSON.stringify(changes), document]] : [];
@@ -310,4 +313,13 @@ function failsOnceMore(before: Tally, passes: number): StoppingRule {
 function* chained<T>(first: Iterable<T>, second: Iterable<T>): Generator<T> {
   yield* first;
   yield* second;
+}
+
+function withChange(candidates: Iterable<Candidate>, wanted: string): WrittenDocument | undefined {
+  let left = MAX_LOOKED_THROUGH;
+  for (const [change, document] of candidates) {
+    if (change === wanted) return document;
+    if (--left === 0) break;
+  }
+  return undefined;
 }

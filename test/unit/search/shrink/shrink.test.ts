@@ -4,8 +4,10 @@ import { setImmediate } from "node:timers/promises";
 import { randomStream } from "../../../../lib/core/random.ts";
 import { scenario } from "../../../../lib/index.ts";
 import type { WrittenDocument } from "../../../../lib/plan/written.ts";
+import { withActions } from "../../../../lib/search/generate/actions.ts";
 import { faultsOf } from "../../../../lib/search/generate/document.ts";
 import { CUTS } from "../../../../lib/search/shrink/cuts.ts";
+import { Experiments } from "../../../../lib/search/shrink/experiments.ts";
 import { guesses } from "../../../../lib/search/shrink/guesses.ts";
 import { Shrinker } from "../../../../lib/search/shrink/shrink.ts";
 import { stepsInWords } from "../../../../lib/search/triage/steps-in-words.ts";
@@ -343,4 +345,36 @@ test("nodes keep their few notes while a scenario shrinks, and lose that setting
     changed.slice(-1),
   );
   assert.ok(changed.some(({ count }) => count === 0));
+});
+
+test("thousands of actions don't hold up the start of shrinking, or the list of what a failure needs (slow)", async () => {
+  const written = scenario("long")
+    .topologyWith((t) => t.validators(3))
+    .oddRequestsWith((requests) => requests.send("GET /cryptarchia/info"))
+    .withRunDuration("10m")
+    .build();
+  const listOf = (more: (i: number) => object) =>
+    Array.from({ length: 4_000 }, (_, i) => ({
+      workload: "odd-requests",
+      action: { route: "GET /cryptarchia/info", ...more(i) },
+    }));
+  const long = withActions(
+    written.document,
+    listOf((i) => ({ atMs: 100 * (i + 1) })),
+  );
+  const ended = new AbortController();
+  const run = () => {
+    ended.abort();
+    return PASSED;
+  };
+  const options = { failure, planner: plannerOf(written), isExact: false, jobs: 1, signal: ended.signal, run };
+  const before = process.cpuUsage();
+  await new Shrinker(long, shrinkingWith({ ...options, onSmaller: () => undefined })).shrink();
+  const distinct = listOf((i) => ({ field: `key${i}`, oddity: "0" }));
+  const experiments = new Experiments(failure);
+  const document = withActions(written.document, distinct.slice(1));
+  experiments.add({ ...PASSED, run: { document, coverage: {} } } as Trial);
+  assert.equal(experiments.needs(withActions(written.document, distinct)).length, 1);
+  // Work for each pair of actions takes minutes. CPU time doesn't depend on the machine's load.
+  assert.ok(process.cpuUsage(before).user < 20e6);
 });
