@@ -168,8 +168,10 @@ export class Guide {
     const isEarly = number <= FIRST_DRAWS[space.isSimulated ? "simulated" : "real"];
     const isOpening = this.mixes ? this.mixes.isOpening || (space.isSimulated && isEarly) : isEarly;
     const suspects = random.float() < SHARES.avoiding ? this.#triggers.suspects : [];
-    // An opening trial of a theme must have that theme's faults.
-    const avoid = this.mixes?.isOpening ? suspects.filter(({ type }) => type !== "fault") : suspects;
+    // An opening trial of a theme must have that theme's faults and workloads.
+    const avoid = this.mixes?.isOpening
+      ? suspects.filter(({ type }) => type === "operation" || type === "route")
+      : suspects;
     const { avoided } = this.counts;
     for (const part of avoid.map(partText)) avoided.set(part, (avoided.get(part) ?? 0) + 1);
     const variation = !isOpening && random.float() < SHARES.varying && this.#variation(number, random, avoid);

@@ -6,6 +6,7 @@ import { coverageOf } from "../../../../../lib/search/generate/coverage.ts";
 import { faultsOf, fixedFault, withFaults } from "../../../../../lib/search/generate/document.ts";
 import { families } from "../../../../../lib/search/generate/families.ts";
 import { badTime, restarts } from "../../../../../lib/search/generate/themes/basic.ts";
+import { withWorkload } from "../../../../../lib/search/generate/themes/theme.ts";
 import { scenarioOf } from "../../../../../lib/search/runs/measure.ts";
 import { Table } from "../../../../../lib/search/runs/table.ts";
 import { TableFile } from "../../../../../lib/search/runs/table-file.ts";
@@ -115,4 +116,19 @@ test("a search leaves out kept trials that had other settings, or that need the 
     guides.map(({ corpus }) => corpus.trials.length),
     [2, 1, 0],
   );
+});
+
+test("the opening trials keep their traffic, although trials with that workload have ended early", async (t) => {
+  const options = await optionsFor(t);
+  const carried = { themes: [{ ...restarts, openings: [0, 1, 2, 3, 4, 5] }], leftOut: {} };
+  const guide = guideAfter({ ...options, carried, space: { ...options.space, isSimulated: false } });
+  const { run, ...cut } = outcomeOf(3);
+  const document = withWorkload(written.document, "transactions", {});
+  for (const number of [1, 2]) guide.add({ ...cut, ...(run && { run: { ...run, document } }) }, number);
+  const avoidedAfter = async (...trials: number[]) => {
+    await guide.jobsOf(trials);
+    return [...guide.counts.avoided.keys()];
+  };
+  assert.deepEqual(await avoidedAfter(3, 4, 5, 6, 7, 8), []);
+  assert.deepEqual(await avoidedAfter(9, 10, 11, 12), ["workload transactions"]);
 });
