@@ -172,7 +172,7 @@ function logs({ node, knownFaults = [], clues, logLines = [], atMs, role }: Trac
   const parts = lists.flatMap(([words, lines]) => (lines.length > 0 ? [words, block(lines.join("\n"))] : []));
   const isPlain = clues && clues.own.length + clues.missing.length + clues.others.length === 0 && role !== "crash";
   const known = [
-    "The run also met these known bugs, which may explain some of those lines:",
+    "The run also met these known bugs. They may explain some of those lines, which the check then doesn't count:",
     block(knownFaults.join("\n")),
   ];
   if (knownFaults.length > 0 && parts.length > 0) parts.push(...known);
@@ -207,12 +207,16 @@ function linkedFindings({ linked }: FindingFacts): string[] {
   return ["## Linked findings", "The same run shows these too. They may have the same cause.", items.join("\n")];
 }
 
+/** GitHub takes 65,536 characters in an issue. */
+const MAX_SOURCE_CHARACTERS = 40_000;
+
 function repeating({ requests, file, snapshot, source, command }: FindingFacts): string[] {
+  const fits = source.length <= MAX_SOURCE_CHARACTERS;
   return [
     "## To repeat it",
-    `Save this scenario as ${code(file)}.`,
+    fits ? `Save this scenario as ${code(file)}.` : `The scenario is too long for this page, so attach ${code(file)}.`,
     ...(snapshot === undefined ? [] : [`It starts from the snapshot in ${code(snapshot)}, so attach that folder.`]),
-    block(source, "ts"),
+    ...(fits ? [block(source, "ts")] : []),
     block(command, "sh"),
     ...(requests.length === 0
       ? []

@@ -6,6 +6,8 @@ import type { Failure } from "./failure.ts";
 import { PEER_ABSENCE, type Trigger } from "./story.ts";
 
 const MAX_TRIGGERS = 2;
+/** A longer title keeps only its last trigger. */
+const MAX_CHARACTERS = 120;
 const MAX_KINDS_OF_TRAFFIC = 2;
 
 /**
@@ -24,7 +26,8 @@ export function titleOf(
   // A symptom may name its own route or flaw.
   const others = causes.filter(({ name, subject = name }) => !symptom.includes(subject));
   if (others.length === 0) return symptom.charAt(0).toUpperCase() + symptom.slice(1);
-  return `After ${names(others.map(({ name }) => name))}, ${symptom}`;
+  const after = (some: readonly Trigger[]) => `After ${names(some.map(({ name }) => name))}, ${symptom}`;
+  return after(after(others).length > MAX_CHARACTERS ? others.slice(-1) : others);
 }
 
 function causesAmong(triggers: readonly Trigger[], isShrunk: boolean): readonly Trigger[] {

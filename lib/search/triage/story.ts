@@ -126,7 +126,12 @@ function ofFault({ kind, target, targets, inForce, harm }: FaultHistory, node: s
   const ofPeer: Trigger = { name: name ? `${name} at another node` : PEER_ABSENCE, of: "peer" };
   const begun: Happening = { t: inForce.from, text: `fault: ${kind} of ${target}`, trigger: isOwn ? own : ofPeer };
   const ends = name !== undefined && harm.until <= until && harm.until > inForce.from;
-  return [begun, ...(ends ? [{ t: harm.until, text: `the ${kind} of ${target} ends` }] : [])];
+  return [
+    begun,
+    ...(ends
+      ? [{ t: harm.until, text: `the ${kind} of ${target} ends; it counts as a fault until the nodes have recovered` }]
+      : []),
+  ];
 }
 
 type Start = EventOf<"node.started">;
@@ -148,7 +153,7 @@ function ofStart(
   const had =
     height === undefined
       ? ""
-      : `; it had reported height ${height}${final == null ? "" : `, final up to ${final}`} (the newest blocks may be unstored)`;
+      : `; it had reported height ${height}${final == null ? "" : `, final up to ${final}`} (checks start from an older report, because new blocks may be unstored)`;
   const [name, does] =
     start === 1
       ? ["a late start", "starts for the first time"]
@@ -243,7 +248,7 @@ function ofRequest({ node, route, field, oddity, sentAt, status, said }: EventOf
   const what = `${route} (${field === "" ? oddity : `${field}: ${oddity}`})`;
   return {
     t: sentAt,
-    text: `${node} gets ${what}; its answer: ${status ?? "none"} ${said}`.trim(),
+    text: `${node} gets ${what}; ${status === null ? "no answer:" : `its answer: ${status}`} ${said}`.trim(),
     trigger: { name: `a request to ${route}`, of: "node", subject: route },
   };
 }

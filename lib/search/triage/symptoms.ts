@@ -30,6 +30,15 @@ function isLogged({ expectation: kind }: Failure): boolean {
 
 const isAcceptance = ({ trace }: Failure) => trace?.rule === "wrong-accepted";
 
+const isUnanswered = ({ trace }: Failure) => trace?.rule === "no-answer";
+
+/** Requests wait until the node restarts for a service that has ended, or has never begun to lead. */
+function waitsForService(failure: Failure, { trace: other }: Failure): boolean {
+  const { story, atMs = 0 } = failure.trace ?? {};
+  if (!isUnanswered(failure) || !(other?.endsService || other?.rule === "stopped-leading")) return false;
+  return story?.restartedAt === other.story?.restartedAt && atMs >= (other.atMs ?? 0);
+}
+
 /** Returns true if a single run shows that a failure has the same cause as the more direct failure `main`. */
 export function beginsWith(failure: Failure, main: Failure): boolean {
   const [own, other] = [failure.trace, main.trace];
@@ -45,9 +54,7 @@ export function beginsWith(failure: Failure, main: Failure): boolean {
   if (isLogged(main) && other.role === "proof" && own.role === "symptom") return apartMs <= NOTICE_MS;
   if (other.role === "crash") return (own.node ?? other.node) === other.node && apartMs <= EXIT_MS;
   if (own.node === undefined || own.node !== other.node) return false;
-  // Requests wait for an ended service until the node restarts.
-  const isSameStart = own.story?.restartedAt === other.story?.restartedAt;
-  if (other.endsService && own.rule === "no-answer" && isSameStart && own.atMs >= other.atMs) return true;
+  if (waitsForService(failure, main)) return true;
   // Require a common trigger, because two unrelated bugs can both show at the start of a run.
   const hits = (one: typeof own) =>
     one.story?.triggers.filter(({ of, isCommon }) => of === "node" && !isCommon).map(({ name }) => name) ?? [];
@@ -61,7 +68,7 @@ export function beginsWith(failure: Failure, main: Failure): boolean {
 export function isLooselyTied(failure: Failure, main: Failure): boolean {
   const isRule = (one: Failure) => distanceOf(one) === 2;
   const apartMs = Math.abs((failure.trace?.atMs ?? 0) - (main.trace?.atMs ?? 0));
-  return isRule(failure) && isRule(main) && apartMs > ONE_ANSWER_MS;
+  return isRule(failure) && isRule(main) && apartMs > ONE_ANSWER_MS && !waitsForService(failure, main);
 }
 
 /**
@@ -74,7 +81,7 @@ export function bundlesOf(
   isOwn: (failure: Failure) => boolean = () => false,
 ): readonly Bundle[] {
   const own = mainFailures(failures);
-  const rankOf = (one: Failure) => 2 * distanceOf(one) + Number(isAcceptance(one));
+  const rankOf = (one: Failure) => 2 * distanceOf(one) + Number(isAcceptance(one) || isUnanswered(one));
   const ranked = own.toSorted((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || rankOf(a) - rankOf(b));
   const bundles: Bundle[] = [];
   for (const failure of ranked) {

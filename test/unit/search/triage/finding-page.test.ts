@@ -229,3 +229,8 @@ test("a page warns that traffic alone may cause a fork or a standstill, until a 
     [true, true, false],
   );
 });
+
+test("a page leaves out a scenario that is too long for an issue tracker", () => {
+  const page = pageOf({ source: "// a request\n".repeat(7_000) });
+  assert.ok(page.length < 65_536 && page.includes("so attach"));
+});

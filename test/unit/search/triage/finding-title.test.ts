@@ -233,3 +233,18 @@ test("the title of a long chain of errors has its first part and its cause", () 
     'a node logs the error "Failed to reconstruct block from proposal: UnresolvedReference"',
   );
 });
+
+test("a long title keeps only its last trigger", () => {
+  const triggers = ["a partition", "a restart"].map((name): Trigger => ({ name, of: "node" }));
+  const startOf = (summary: string) =>
+    titleOf(
+      { expectation: "", finding: "", summary, trace: { bug: "", role: "proof", title: summary } },
+      triggers,
+      written.document,
+      true,
+    ).split(",")[0];
+  assert.deepEqual(["it stops", "it stops ".repeat(12)].map(startOf), [
+    "After a partition and a restart",
+    "After a restart",
+  ]);
+});

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bugOf, type Failure, type Trace } from "../../../../lib/search/triage/failure.ts";
-import { bundlesOf, troubleAmong } from "../../../../lib/search/triage/symptoms.ts";
+import { bundlesOf, isLooselyTied, troubleAmong } from "../../../../lib/search/triage/symptoms.ts";
 
 function failure(expectation: string, trace: Trace): Failure {
   return { expectation, finding: "", summary: "", trace };
@@ -45,4 +45,12 @@ test("a slow chain is a symptom of a node that has stopped leading, but an earli
   const bugs = (rule: string) =>
     bundlesOf([idle, failure("liveness", { bug: "slow", role: "symptom", rule, atMs: 0 })]).length;
   assert.deepEqual(["too-few-blocks", "gap-too-long"].map(bugs), [1, 2]);
+});
+
+test("the unanswered requests of a node that has stopped leading are its symptoms, but not those of another node", () => {
+  const idle = failure("leadership", { bug: "idle", role: "proof", rule: "stopped-leading", node: "a", atMs: 9_000 });
+  const hang = (node: string) =>
+    failure("odd-requests", { bug: "hang", role: "proof", rule: "no-answer", node, atMs: 90_000 });
+  const bugs = (node: string) => bundlesOf([hang(node), idle]).map(({ main }) => bugOf(main));
+  assert.deepEqual([bugs("a"), bugs("b"), isLooselyTied(hang("a"), idle)], [["idle"], ["hang", "idle"], false]);
 });
