@@ -37,7 +37,7 @@ export interface Judgement {
   readonly notJudged?: true | undefined;
   /** For a check with several rules: how many cases each has judged. */
   readonly cases?: Readonly<Record<string, number>> | undefined;
-  /** The broken rules that made it fail, as values, at most 20. Each needs a `kind`, a `text` and `fields`, which may be `{}`. */
+  /** The broken rules that made it fail, as values: at most 20, unless a built-in check has seen more bugs. Each needs a `kind`, a `text` and `fields`, which may be `{}`. */
   readonly violations?: readonly Finding[] | undefined;
   /** Things that the reader should see although they fail nothing. */
   readonly warnings?: readonly Finding[] | undefined;

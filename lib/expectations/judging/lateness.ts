@@ -2,6 +2,7 @@ import { Excuses, type Lateness } from "../../model/evidence/judgement/excuses.t
 import type { Span } from "../../model/evidence/span.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Finding, Judgement } from "../../model/verdict.ts";
+import { nameViolation } from "../titles.ts";
 import { MAX_FINDINGS } from "./findings.ts";
 
 /** Says that something was late during a period. @param lateByMs the time that was missing, if it is known */
@@ -19,7 +20,18 @@ export function violated({ events }: Evidence, all: readonly Finding[]): Pick<Ju
   if (all.length === 0) return {};
   const excuses = new Excuses(events);
   const { own = [], explained = [] } = Object.groupBy(all, (one) => (excuses.explains(one) ? "explained" : "own"));
-  return { violations: [...own, ...explained].slice(0, MAX_FINDINGS) };
+  return { violations: withEachBug([...own, ...explained]) };
+}
+
+const MAX_BUGS = 100;
+
+/** Shortens a list, but keeps the first violation of each bug. Otherwise a frequent bug would hide a rare one. */
+function withEachBug(all: readonly Finding[]): readonly Finding[] {
+  if (all.length <= MAX_FINDINGS) return all;
+  const byBug = Map.groupBy(all, (one) => JSON.stringify([one.kind, nameViolation(one)]));
+  const firsts = [...byBug.values()].flatMap((alike) => alike.slice(0, 1)).slice(0, MAX_BUGS);
+  const kept = new Set([...new Set([...firsts, ...all])].slice(0, Math.max(MAX_FINDINGS, firsts.length)));
+  return all.filter((one) => kept.has(one));
 }
 
 /** A limit on a count of late things. */

@@ -19,7 +19,7 @@ import { foldCalmTimes, ranOn } from "./moments.ts";
  * each have this much room.
  */
 const MOST_GROUPS = 100;
-const MOST_PANICS = 5;
+const MOST_PANICS = { all: 100, ofOnePlace: 5 };
 /** Most lines are no errors, and this test is much cheaper than reading them. */
 const MAY_MATTER = /ERROR|FATAL|panic|^\{/;
 /** The words in which systems and databases report a write to a full disk. */
@@ -204,7 +204,8 @@ class Errors {
     const fits = this.#fits(() => panicFinding(panic, this.#active));
     const panics = getOrMake(this.#panics, `${panic.node} ${fits}`, () => new Map<string, Panicked>());
     const key = `${panic.location} ${fingerprint(panic.message)}`;
-    if (!panics.has(key) && panics.size >= MOST_PANICS) return;
+    const ofPlace = () => [...panics.values()].filter(({ location }) => location === panic.location).length;
+    if (!panics.has(key) && (panics.size >= MOST_PANICS.all || ofPlace() >= MOST_PANICS.ofOnePlace)) return;
     const noted = getOrMake(panics, key, (): Panicked => ({ ...panic, count: 0 }));
     noted.count++;
     if (panic.at !== undefined) noted.lastAt = panic.at;

@@ -4,6 +4,7 @@ import { counted, names, wholeWords } from "../../model/evidence/text.ts";
 import type { ExploreResult } from "../explore/results.ts";
 import { gapsOf } from "../explore/verdict.ts";
 import type { Side } from "../runs/entries.ts";
+import { bugOf } from "../triage/failure.ts";
 import { harmOf, isPrivate, mayBecomeAttack } from "../triage/harm.ts";
 import { findingNamed, hasManyCauses, isAccepted, isFault, nameOf, shownIn } from "../triage/observations.ts";
 import { FIELD_SEPARATOR, routeIn } from "./answers.ts";
@@ -109,7 +110,8 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
 
 function findingOf({ observation }: Suspect, { failures }: ExploreResult) {
   const alike = failures.filter(({ bug }) => observation.failure && findingNamed(bug).subject === observation.subject);
-  return alike.find(({ trace }) => trace?.rest === observation.rest) ?? alike[0];
+  const own = alike.find(({ bug }) => observation.failure && bug === bugOf(observation.failure));
+  return own ?? alike.find(({ trace }) => trace?.rest === observation.rest) ?? alike[0];
 }
 
 /** Returns true if this failure is a symptom on the page of a new finding, so that it needs no entry of its own. */

@@ -7,6 +7,7 @@ import type { Logged } from "../../expectations/diagnosis/warnings.ts";
 import { type Named, nameFailure, nameViolation, panicTitle, quoted, refusalIn } from "../../expectations/titles.ts";
 import type { EventOf, RunEvent } from "../../model/events/events.ts";
 import { findWindow } from "../../model/evidence/folds/window.ts";
+import { GRACES } from "../../model/evidence/graces.ts";
 import { complaintIn } from "../../model/evidence/log-groups.ts";
 import { fingerprint, wholeWords } from "../../model/evidence/text.ts";
 import type { UsualError } from "../../model/node/node-program.ts";
@@ -39,7 +40,9 @@ const LOOP_LINES = 20;
 const DYING_MS = 30_000;
 /** A bug's name uses only this many characters of a message, because the rest often has values that vary. */
 const NAME_CHARACTERS = 42;
-const REST_WORDS = 8;
+const REST_WORDS = { first: 8, last: 3 };
+/** A panic ends a process with an exit code or an abort, and not with one of these. */
+const OTHER_SIGNALS = ["SIGSEGV", "SIGBUS", "SIGFPE", "SIGKILL"];
 const MAX_SIGNS = 20;
 const MAX_DETAILS = 5;
 
@@ -218,13 +221,14 @@ function panicTrace(node: string | undefined, atMs: number | undefined, location
   const place = location === undefined ? "" : ` in ${location}`;
   const start = wholeWords(fingerprint(message), NAME_CHARACTERS);
   const inName = plainWords(start);
-  const rest = plainWords(message)
-    .filter((word) => !inName.includes(word))
-    .slice(0, REST_WORDS)
-    .join(" ");
+  const further = plainWords(message).filter((word) => !inName.includes(word));
+  // A chain of errors ends with its cause. A message that was cut off ends wherever the length of its ids has it end.
+  const last = message.endsWith("...") ? [] : further.slice(REST_WORDS.first).slice(-REST_WORDS.last);
+  const rest = [...further.slice(0, REST_WORDS.first), ...last].join(" ");
   return {
     bug: `panic${place}: ${start}`,
     ...(rest !== "" && { rest }),
+    location,
     title: panicTitle({ location: location ?? null, message }),
     symptom: `${node ?? "a node"} panicked${place}: ${message}`,
     role: "crash",
@@ -252,8 +256,14 @@ function exitTrace(bug: string, exit: EventOf<"node.ended">, { events, expectati
   const isNew = ({ message }: Panic) =>
     !logs?.known || logs.violations?.some((one) => one.node === node && one.fields["message"] === message);
   const panic = fatal.find(isNew) ?? fatal[0];
-  if (!panic) return { bug, role: "crash", node, atMs };
-  return { ...panicTrace(node, atMs, panic.location, panic.message), ...(!isNew(panic) && { known: true }) };
+  // A node's other threads can crash while a panic ends it.
+  const isAtOnce = fatal.some(({ at = -Infinity, lastAt = at }) => atMs - lastAt < GRACES.exit.ms);
+  if (!panic || (OTHER_SIGNALS.includes(exit.signal ?? "") && !isAtOnce)) return { bug, role: "crash", node, atMs };
+  return {
+    ...panicTrace(node, atMs, panic.location, panic.message),
+    isFatal: true,
+    ...(!isNew(panic) && { known: true }),
+  };
 }
 
 function symptomTrace(

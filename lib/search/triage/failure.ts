@@ -37,6 +37,9 @@ export interface Trace {
   readonly rest?: string | undefined;
   /** A proof is a broken rule. A symptom, such as a late node, can follow from a crash or from another symptom. */
   readonly role: "crash" | "proof" | "symptom";
+  /** The place of a panic, and whether its node has ended. */
+  readonly location?: string | undefined;
+  readonly isFatal?: true;
   /** Set for the exit that a known panic caused. */
   readonly known?: true;
   /** The node at fault, and when its trouble began. */
@@ -125,12 +128,15 @@ export function mainFailures(failures: readonly Failure[]): readonly Failure[] {
   const kept = [...ofNodes, open.find(comesFirst), ...forks];
   const main = failures.filter((one) => (symptom.includes(one) ? kept.includes(one) : !one.trace?.known));
   const isAlike = (a: Failure, b: Failure) => bugOf(a) === bugOf(b) && a.trace?.rest === b.trace?.rest;
-  return main.filter((one, i) => main.findIndex((other) => isAlike(one, other)) === i);
+  const fatalFirst = [...main.filter(({ trace }) => trace?.isFatal), ...main];
+  return main.filter((one) => fatalFirst.find((other) => isAlike(one, other)) === one);
 }
 
 /** Rust has these messages for a panic on any line, so only the line tells two such bugs apart. */
 export const GENERIC_PANIC =
   /::unwrap\(|index out of bounds|range \w+ index|: attempt to |entered unreachable|assertion .left|explicit panic|not (yet )?implemented/;
+
+const PORTABLE_PARTS = 3;
 
 /** Removes line numbers, library versions and leading folders from a bug's name, because they differ between builds. */
 export function portable(bug: string): string {
@@ -139,9 +145,20 @@ export function portable(bug: string): string {
       .replace(/(:\d+)+$/, "")
       .replace(/-\d[^/]*/g, "")
       .split("/")
-      .slice(-3)
+      .slice(-PORTABLE_PARTS)
       .join("/"),
   );
+}
+
+/** Returns the folders of a place that `portable` removes, although they are the same in every checkout. */
+export function leadingFolders(location: string): string {
+  // Rust names a workspace's files from its root. In any other path, only a library's own folder stays the same.
+  const own = /^\w/.test(location) ? location : (/[^/]+-\d+\.\d+[^/]*\/src\/.*/.exec(location)?.[0] ?? "");
+  return own
+    .replace(/-\d[^/]*/g, "")
+    .split("/")
+    .slice(0, -PORTABLE_PARTS)
+    .join("/");
 }
 
 /** Returns the identity of a failure, in words. */

@@ -3,7 +3,7 @@
 import { wholeWords } from "../../model/evidence/text.ts";
 import type { Fact } from "../observed.ts";
 import { hasEndedEarly, type Symptom, type Trial } from "../trial.ts";
-import { APART, bugOf, type Failure, GENERIC_PANIC, mainFailures, portable } from "./failure.ts";
+import { APART, bugOf, type Failure, GENERIC_PANIC, leadingFolders, mainFailures, portable } from "./failure.ts";
 import type { Lead } from "./lead.ts";
 
 export interface Observation {
@@ -21,8 +21,11 @@ const TAKEN = "taken";
 const SUBJECT_CHARACTERS = 120;
 
 /** Returns the name that the table stores for an observation, and that `--accept` takes. */
-export function nameOf({ topic, subject, rest }: Pick<Observation, "topic" | "subject" | "rest">): string {
-  return `${topic} ${wholeWords(subject, SUBJECT_CHARACTERS)}${rest ? ` ${rest}` : ""}`;
+export function nameOf({ topic, subject, rest, failure }: Omit<Observation, "value">): string {
+  const { location = "", isFatal } = failure?.trace ?? {};
+  const folders = leadingFolders(location);
+  const details = `${folders && ` [in ${folders}]`}${isFatal ? " [fatal]" : ""}`;
+  return `${topic} ${wholeWords(subject, SUBJECT_CHARACTERS)}${rest ? ` ${rest}` : ""}${details}`;
 }
 
 /** Returns true if an observation fails a comparison when only the new build shows it. */
@@ -51,7 +54,9 @@ export function isAccepted(written: string, accept: readonly string[]): boolean 
   const name = currentName(written);
   // The name of a broken rule covers all ways to break it, as it did before those had names.
   const covers = (one: string) =>
-    name === one || (/^finding (?!panic$)[\w-]+( \(.*\))?$/.test(one) && name.startsWith(`${one}: `));
+    name === one ||
+    (one.startsWith("finding panic") && name.startsWith(`${one} [`)) ||
+    (/^finding (?!panic$)[\w-]+( \(.*\))?$/.test(one) && name.startsWith(`${one}: `));
   return accept
     .map(currentName)
     .some((one) => (/[*…]$/.test(one) ? name.startsWith(one.replace(/\*$/, "")) : covers(one)));
@@ -122,7 +127,7 @@ function lacksPlaceOf(observation: Observation, trial: Trial, first: Trial): boo
   if (!observation.failure || !GENERIC_PANIC.test(observation.subject)) return false;
   const placesIn = ({ failures }: Trial) =>
     new Set(failures.filter((one) => nameOf(findingOf(one)) === nameOf(observation)).map(bugOf));
-  return placesIn(trial).size < placesIn(first).size;
+  return !placesIn(trial).has(bugOf(observation.failure)) && placesIn(trial).size < placesIn(first).size;
 }
 
 /** @param first the run that showed the observation first */

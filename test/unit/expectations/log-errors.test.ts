@@ -228,6 +228,11 @@ test("many known panics don't hide a new one", () => {
   assert.match(judge([[...old, panicAt(50, "new")]], { knownFaults }).summary, /panicked at 50s in a.rs:1:2: new$/);
 });
 
+test("the panics of other places don't use up the room for a further one", () => {
+  const log = Array.from({ length: 31 }, (_, i) => panic(i).replace("lib.rs", `${word(i)}.rs`));
+  assert.equal(judge([log]).violations?.length, 31);
+});
+
 test("many known groups of errors don't hide a new one", () => {
   const old = Array.from({ length: 10_050 }, (_, i) => line(5, `old ${word(i)}`));
   const knownFaults = known("log-error", { template: { pattern: "^old" } });
