@@ -28,7 +28,9 @@ const MAX_BUGS = 100;
 /** Shortens a list, but keeps the first violation of each bug. Otherwise a frequent bug would hide a rare one. */
 function withEachBug(all: readonly Finding[]): readonly Finding[] {
   if (all.length <= MAX_FINDINGS) return all;
-  const byBug = Map.groupBy(all, (one) => JSON.stringify([one.kind, nameViolation(one)]));
+  const byBug = Map.groupBy(all, (one) =>
+    JSON.stringify([one.kind, nameViolation(one), one.kind === "panic" && one.fields["message"]]),
+  );
   const firsts = [...byBug.values()].flatMap((alike) => alike.slice(0, 1)).slice(0, MAX_BUGS);
   const kept = new Set([...new Set([...firsts, ...all])].slice(0, Math.max(MAX_FINDINGS, firsts.length)));
   return all.filter((one) => kept.has(one));

@@ -2,7 +2,9 @@
 import type { RunEvent } from "../../model/events/events.ts";
 import { branchOf, foldChain } from "../../model/evidence/folds/chain.ts";
 import { viewAt } from "../../model/evidence/folds/leading.ts";
+import { connectedGroups } from "../../model/evidence/folds/peering.ts";
 import { Timeline } from "../../model/evidence/folds/timeline.ts";
+import type { Span } from "../../model/evidence/span.ts";
 import type { Evidence } from "../../model/expectation.ts";
 
 /** A rival block has the slot of one of this many newest blocks. */
@@ -35,13 +37,11 @@ export function missedTransactions(evidence: Pick<Evidence, "events" | "plan">) 
   return (node: string, txPrefix: string): boolean => {
     const first = accepted.find(({ tx }) => tx.startsWith(txPrefix));
     if (!first || first.node === node) return false;
-    const cuts = timeline
-      .of("links")
-      .filter(({ conditions }) =>
-        conditions.some(({ from, to, loss }) => loss === 1 && (from === node || to === node)),
-      );
-    return [...cuts, ...timeline.plannedAbsencesOf(node).filter(({ cause }) => cause !== "clock")].some(
-      ({ from, to }) => from <= first.t && first.t <= to,
-    );
+    const isThen = ({ from, to }: Span) => from <= first.t && first.t <= to;
+    if (timeline.plannedAbsencesOf(node).some((one) => one.cause !== "clock" && isThen(one))) return true;
+    const { conditions = [] } = timeline.of("links").find(isThen) ?? {};
+    const cut = new Set(conditions.flatMap(({ from, to, loss }) => (loss === 1 ? `${from}>${to}` : [])));
+    const groups = connectedGroups(evidence.plan.topology.nodes, cut).map((group) => group.map(({ name }) => name));
+    return cut.size > 0 && !groups.some((names) => names.includes(node) && names.includes(first.node));
   };
 }

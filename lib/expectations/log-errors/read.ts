@@ -203,7 +203,9 @@ class Errors {
   #notePanic(panic: Panicked): void {
     const fits = this.#fits(() => panicFinding(panic, this.#active));
     const panics = getOrMake(this.#panics, `${panic.node} ${fits}`, () => new Map<string, Panicked>());
-    const key = `${panic.location} ${fingerprint(panic.message)}`;
+    // A fingerprint has only the start of a message, but a chain of errors ends with its cause.
+    const end = panic.message.endsWith("...") ? "" : fingerprint(panic.message.split(" ").slice(-3).join(" "));
+    const key = `${panic.location} ${fingerprint(panic.message)} ${end}`;
     const ofPlace = () => [...panics.values()].filter(({ location }) => location === panic.location).length;
     if (!panics.has(key) && (panics.size >= MOST_PANICS.all || ofPlace() >= MOST_PANICS.ofOnePlace)) return;
     const noted = getOrMake(panics, key, (): Panicked => ({ ...panic, count: 0 }));

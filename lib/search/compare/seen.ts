@@ -12,7 +12,7 @@ import {
   isFault,
   nameOf,
   type Observation,
-  observationsOf,
+  recallable,
   Shown,
 } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
@@ -53,8 +53,7 @@ export class Seen {
       return;
     }
     this.by[side].add(trial);
-    for (const one of side === "old" ? observationsOf(trial) : [])
-      if (isFault(one) && !hasManyCauses(one)) this.oldFaults.add(nameOf(one));
+    for (const one of side === "old" ? recallable(trial) : []) if (!hasManyCauses(one)) this.oldFaults.add(nameOf(one));
   }
 
   has(side: Side, observation: Observation): boolean {

@@ -128,16 +128,24 @@ function findingOf(path: string, { failures }: Trial, { saved, memory, session }
   const name = relative(saved, path);
   const stored = memory?.findingIn(name);
   const formerNames = stored?.knowsVariants ? [] : [stored?.bug, stored?.alias];
+  const mainFirst = [...mainFailures(failures), ...failures];
   const same =
     failures.find((failure) => withFormerName(failure).some((one) => bugOf(one) === stored?.bug)) ??
     failures.find((failure) => failure.trace?.variant !== undefined && formerNames.includes(identityOf(failure))) ??
-    // Earlier versions named a symptom after its check if they found no node at fault.
-    failures.find((failure) => failure.trace?.role === "symptom" && identityOf(failure) === stored?.bug) ??
+    mainFirst.find((failure) => stored && wasSymptomNamed(stored.bug, failure)) ??
     failures.find((failure) => stored && hasMoved(stored, session.hide(failure)));
   if (!memory || !stored || !same || bugOf(same) === stored.bug) return stored;
   session.note(`the bug of ${session.shown(path)}, ${stored.bug}, is now called ${bugOf(same)}`);
   memory.addFinding(name, bugOf(same), !memory.awaitsShrinking(name));
   return memory.findingIn(name);
+}
+
+/** Earlier versions named a symptom after its check if they found no node at fault, or else after another warning. */
+function wasSymptomNamed(stored: string, failure: Failure): boolean {
+  const { role, formerBug } = failure.trace ?? {};
+  if (role !== "symptom") return false;
+  const [, what] = /^(.*) after "failed to fetch tip/.exec(stored) ?? [];
+  return [identityOf(failure), formerBug].includes(stored) || (what !== undefined && bugOf(failure).startsWith(what));
 }
 
 /** Returns true if a finding and a failure are one panic, before and after an edit of the node's source. */

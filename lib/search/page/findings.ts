@@ -36,7 +36,14 @@ export function findingsOf({ failures, comparison }: JoinedSearch) {
     const [first] = same.toSorted((a, b) => a.seconds - b.seconds);
     if (!best || !first) return [];
     const own = nameOf(findingNamed(bug, best.rest));
-    const entry = entries.find(({ name }) => name === own) ?? entries.find(({ name }) => isAccepted(name, [own]));
+    const alike = entries.filter(({ name }) => isAccepted(name, [own]));
+    // A panic can be old while it is harmless, or in another crate, and yet new here.
+    const linking = alike.filter(({ path }) => same.some(({ page, file }) => path === (page ?? file)));
+    const entry =
+      linking.find(({ state }) => state !== "in both") ??
+      linking[0] ??
+      alike.find(({ name }) => name === own) ??
+      alike[0];
     // Only shrinking shows whether a stranger can cause a failure, and one shard may have had no time for it.
     const harm = WORST_FIRST.find((one) => same.some((other) => other.harm === one));
     return {

@@ -5,7 +5,7 @@ import { getOrMake } from "../../core/get-or-make.ts";
 import { BUILD } from "../../host/runtime/build-stamp.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { bugOf, mainFailures } from "../triage/failure.ts";
-import { isFault, nameOf, observationsOf } from "../triage/observations.ts";
+import { nameOf, recallable } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
 import type { Job } from "../workers/protocol.ts";
 import type { Entry, LeadEntry, Purpose, Row, Side } from "./entries.ts";
@@ -165,7 +165,7 @@ export class Table {
       themes: [...(run?.coverage.themes ?? [])],
       faults: [...new Set(run?.coverage.faults)],
       bugs: [...new Set(mainFailures(failures).map(bugOf))],
-      seen: [...new Set(observationsOf(trial).filter(isFault).map(nameOf))],
+      seen: [...new Set(recallable(trial).map(nameOf))],
       ...(signals.length > 0 && { signals }),
     };
   }

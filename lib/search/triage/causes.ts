@@ -257,7 +257,7 @@ function exitTrace(bug: string, exit: EventOf<"node.ended">, { events, expectati
     !logs?.known || logs.violations?.some((one) => one.node === node && one.fields["message"] === message);
   const panic = fatal.find(isNew) ?? fatal[0];
   // A node's other threads can crash while a panic ends it.
-  const isAtOnce = fatal.some(({ at = -Infinity, lastAt = at }) => atMs - lastAt < GRACES.exit.ms);
+  const isAtOnce = fatal.some(({ at = atMs, lastAt = at }) => atMs - lastAt < GRACES.exit.ms);
   if (!panic || (OTHER_SIGNALS.includes(exit.signal ?? "") && !isAtOnce)) return { bug, role: "crash", node, atMs };
   return {
     ...panicTrace(node, atMs, panic.location, panic.message),
@@ -281,14 +281,18 @@ function symptomTrace(
   const fork = history.nodes.find(({ name }) => name === node)?.fork;
   const atMs = fork?.t ?? ofNode?.firstAt ?? violation?.lateSinceMs ?? history.end;
   const warnings = warningsOf(node);
-  const warning = tellingWarning(warnings, atMs);
+  const { near, looping, earlier } = tellingWarnings(warnings, atMs);
+  const warning = near ?? looping ?? earlier;
   const fault = history.faults.findLast(
     ({ targets, inForce }) => inForce && inForce.from <= atMs && targets.includes(node),
   );
   const what = fork || (ofNode && ASTRAY.includes(ofNode.cause)) ? "a node goes astray" : bug;
-  const after = warning === undefined ? fault && AFTER[fault.harm.effect] : `"${warning}"`;
+  const nameWith = (logged: string | undefined) => {
+    const after = logged === undefined ? fault && AFTER[fault.harm.effect] : `"${logged}"`;
+    return after ? `${what} after ${after}` : what;
+  };
   const signs = [...new Set([warning ?? [], ...warnings.keys()].flat())].slice(0, MAX_SIGNS);
-  return { bug: after ? `${what} after ${after}` : what, role: "symptom", node, atMs, warning, signs };
+  return { bug: nameWith(warning), formerBug: nameWith(near ?? earlier), role: "symptom", node, atMs, warning, signs };
 }
 
 const AFTER: Readonly<Partial<Record<History["faults"][number]["harm"]["effect"], string>>> = {
@@ -327,10 +331,12 @@ function unusualWarnings({ complaints, usualErrors, events, history }: Remains):
   };
 }
 
-/** Returns the oldest warning near the start of the trouble, or else one that keeps coming, or the last one before it. */
-function tellingWarning(warnings: Warnings, since: number): string | undefined {
+/** Returns the oldest warning near the start of the trouble, one that keeps coming in it, and the last one before it. */
+function tellingWarnings(warnings: Warnings, since: number) {
   const all = [...warnings];
-  const near = all.find(([, times]) => times.some((t) => Math.abs(t - since) <= NEAR_MS));
-  const looping = all.find(([, times]) => times.filter((t) => t > since).length >= LOOP_LINES);
-  return (near ?? looping ?? all.findLast(([, [first = 0]]) => first < since))?.[0];
+  return {
+    near: all.find(([, times]) => times.some((t) => Math.abs(t - since) <= NEAR_MS))?.[0],
+    looping: all.find(([, times]) => times.filter((t) => t > since).length >= LOOP_LINES)?.[0],
+    earlier: all.findLast(([, [first = 0]]) => first < since)?.[0],
+  };
 }

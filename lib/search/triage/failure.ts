@@ -31,6 +31,8 @@ export interface Failure {
 export interface Trace {
   /** Names the bug. Failures with the same name are one finding, even if they fail different expectations. */
   readonly bug: string;
+  /** The name under which earlier versions stored a symptom. */
+  readonly formerBug?: string;
   /** The failure in one sentence that is the same in every run. */
   readonly title?: string | undefined;
   /** The next words of a panic whose name is cut short. They tell it from others where line numbers can't. */

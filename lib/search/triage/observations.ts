@@ -88,6 +88,12 @@ export function observationsOf({ failures, leads = [], run }: Trial): readonly O
   ];
 }
 
+/** Returns the bugs and leads of a run, as later comparisons may recall them. A fatal panic counts as a harmless one too. */
+export function recallable(trial: Trial): readonly Observation[] {
+  const crashes = trial.failures.filter(({ trace }) => trace?.role === "crash" && !trace.known);
+  return [...observationsOf(trial).filter(isFault), ...crashes.map(findingOf)];
+}
+
 /** The values that runs have shown, by the name of their observation. */
 export class Shown {
   readonly #values = new Map<string, Set<string>>();

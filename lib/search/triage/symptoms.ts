@@ -35,7 +35,9 @@ const isUnanswered = ({ trace }: Failure) => trace?.rule === "no-answer";
 /** Requests wait until the node restarts for a service that has ended, or has never begun to lead. */
 function waitsForService(failure: Failure, { trace: other }: Failure): boolean {
   const { story, atMs = 0 } = failure.trace ?? {};
-  if (!isUnanswered(failure) || !(other?.endsService || other?.rule === "stopped-leading")) return false;
+  if (!other || !isUnanswered(failure)) return false;
+  const hasNeverLed = other.rule === "stopped-leading" && other.atMs === other.story?.restartedAt;
+  if (!other.endsService && !hasNeverLed) return false;
   return story?.restartedAt === other.story?.restartedAt && atMs >= (other.atMs ?? 0);
 }
 

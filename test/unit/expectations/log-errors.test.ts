@@ -107,12 +107,13 @@ test("a block that can't be rebuilt is the known bug only if the node's own chai
 });
 
 test("a node may lack a transaction that was sent while its link was cut, but no other node or transaction", () => {
-  const cut = { from: "validator-2", to: "validator-0", loss: 1, delayMs: 0, jitterMs: 0 };
+  const cuts = [0, 1].map((to) => ({ from: "validator-2", to: `validator-${to}`, loss: 1, delayMs: 0, jitterMs: 0 }));
   const before = (recording: Recording) =>
     recording
       .at(2_000, "tx.accepted", { tx: "01aa", node: "validator-2" })
-      .at(5_000, "links.set", { conditions: [cut] })
+      .at(5_000, "links.set", { conditions: cuts })
       .at(6_000, "tx.accepted", { tx: "02aa", node: "validator-2" })
+      .at(7_000, "tx.accepted", { tx: "04aa", node: "validator-1" })
       .at(9_000, "links.set", { conditions: [] })
       .at(15_000, "tx.accepted", { tx: "03aa", node: "validator-2" });
   const warns = (...logs: string[][]) => Boolean(judge(logs, { before }).warnings?.length);
@@ -231,6 +232,13 @@ test("many known panics don't hide a new one", () => {
 test("the panics of other places don't use up the room for a further one", () => {
   const log = Array.from({ length: 31 }, (_, i) => panic(i).replace("lib.rs", `${word(i)}.rs`));
   assert.equal(judge([log]).violations?.length, 31);
+});
+
+test("two panics of one line stay apart if only the ends of their long messages differ", () => {
+  const log = ["channel closed", "negative balance"].map((cause) =>
+    panicAt(5, `${"it has failed: ".repeat(9)}${cause}`),
+  );
+  assert.equal(judge([log]).violations?.length, 2);
 });
 
 test("many known groups of errors don't hide a new one", () => {

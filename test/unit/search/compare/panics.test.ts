@@ -4,7 +4,7 @@ import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history
 import type { JudgedExpectation } from "../../../../lib/runner/record/judged.ts";
 import { traced } from "../../../../lib/search/triage/causes.ts";
 import { bugOf, failuresOf } from "../../../../lib/search/triage/failure.ts";
-import { isAccepted, nameOf, observationsOf, showing } from "../../../../lib/search/triage/observations.ts";
+import { isAccepted, nameOf, observationsOf, recallable, showing } from "../../../../lib/search/triage/observations.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 import { planOf, Recording } from "../../../support/recording.ts";
 
@@ -43,6 +43,7 @@ test("a panic that the old build survives doesn't excuse an exit of the new one"
   const names = newIn(fatal, harmless).map(nameOf);
   assert.deepEqual(names, ["finding panic in a.rs: queue is closed [fatal]"]);
   assert.deepEqual([newIn(harmless, fatal), newIn(fatal, fatal)], [[], []]);
+  assert.ok(recallable(fatal).map(nameOf).includes("finding panic in a.rs: queue is closed"));
   assert.ok(isAccepted(names.join(), ["finding panic in a.rs: queue is closed"]), "the released name covers it");
 });
 

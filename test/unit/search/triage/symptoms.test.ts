@@ -47,10 +47,13 @@ test("a slow chain is a symptom of a node that has stopped leading, but an earli
   assert.deepEqual(["too-few-blocks", "gap-too-long"].map(bugs), [1, 2]);
 });
 
-test("the unanswered requests of a node that has stopped leading are its symptoms, but not those of another node", () => {
-  const idle = failure("leadership", { bug: "idle", role: "proof", rule: "stopped-leading", node: "a", atMs: 9_000 });
-  const hang = (node: string) =>
-    failure("odd-requests", { bug: "hang", role: "proof", rule: "no-answer", node, atMs: 90_000 });
-  const bugs = (node: string) => bundlesOf([hang(node), idle]).map(({ main }) => bugOf(main));
-  assert.deepEqual([bugs("a"), bugs("b"), isLooselyTied(hang("a"), idle)], [["idle"], ["hang", "idle"], false]);
+test("unanswered requests are symptoms of a node that hasn't led since its restart, but not of one that stops later", () => {
+  const story = { triggers: [], timeline: [], isAfterRestart: true, restartedAt: 9_000 };
+  const broken = (rule: string, node: string, atMs: number) =>
+    failure(rule, { bug: rule, role: "proof", rule, node, atMs, story });
+  const [idle, hang] = [broken("stopped-leading", "a", 9_000), broken("no-answer", "a", 90_000)];
+  const bugs = (...all: Failure[]) => bundlesOf(all).length;
+  assert.deepEqual([bugs(hang, idle), isLooselyTied(hang, idle)], [1, false]);
+  assert.equal(bugs(broken("no-answer", "b", 90_000), idle), 2);
+  assert.equal(bugs(hang, broken("stopped-leading", "a", 30_000)), 2);
 });

@@ -419,6 +419,20 @@ test("a saved bug is renamed after the node's error message only if an earlier v
   assert.deepEqual(bugs(), ["closed"]);
 });
 
+test("a saved symptom follows its new name if its warning is usual now, or if it has gained one", async (t) => {
+  const { saved, ...search } = await secondSearch(t);
+  const stuck = failing("old", [failure("keep-up", { bug: 'late after "loop"', formerBug: "late", role: "symptom" })]);
+  const nameAfter = (bug: string) => {
+    search.memory.addFinding("ledger.scenario.ts", bug, true);
+    return savedRun(join(saved, "ledger.scenario.ts"), stuck, { ...search, saved }).bugs[0];
+  };
+  assert.deepEqual(["late", 'late after "failed to fetch tip from #"', 'late after "other"'].map(nameAfter), [
+    'late after "loop"',
+    'late after "loop"',
+    'late after "other"',
+  ]);
+});
+
 test("a scenario file that was written again runs in its new form, although a worker has loaded the old one", async (t) => {
   const { session, setting, saved } = await openSearch(t, written);
   const file = new FailureFile(join(saved, "a.scenario.ts"), failure("ledger"), setting, session);
