@@ -2,7 +2,16 @@
 import type { Purpose, Side } from "../runs/entries.ts";
 import type { Scenario, Table } from "../runs/table.ts";
 import { bugOf } from "../triage/failure.ts";
-import { hasManyCauses, isFault, isLocal, nameOf, type Observation, showing, shownIn } from "../triage/observations.ts";
+import {
+  findingOf,
+  hasManyCauses,
+  isFault,
+  isLocal,
+  nameOf,
+  type Observation,
+  showing,
+  shownIn,
+} from "../triage/observations.ts";
 import { type Trial, tallyOf } from "../trial.ts";
 import { type Counts, isBeyondChance, MAX_CHANCE } from "./chance.ts";
 
@@ -145,7 +154,10 @@ export class Suspect {
       const { scenario, first } = sighting;
       const symptom = showing(observation, first);
       const repeats = table.resultsOf(scenario, side).filter((trial) => trial !== first);
-      const [own, other] = [tallyOf(repeats, symptom), tallyOf(table.resultsOf(scenario, otherSide), symptom)];
+      // Of two generic panics in a file, the one that the other build has in the same line isn't the new one.
+      const onOtherSide = (trial: Trial) =>
+        trial.failures.some((one) => keyOf(side, findingOf(one)) === keyOf(side, observation)) || symptom(trial);
+      const [own, other] = [tallyOf(repeats, symptom), tallyOf(table.resultsOf(scenario, otherSide), onOtherSide)];
       // Unless a value is noise, each repeat has given one that the old build lacks.
       const hits = isLocal(observation) ? own.runs : own.failed;
       const counts = { repeats: own.runs, hits, controls: other.runs - other.failed };

@@ -133,7 +133,7 @@ function lacksPlaceOf(observation: Observation, trial: Trial, first: Trial): boo
   if (!observation.failure || !GENERIC_PANIC.test(observation.subject)) return false;
   const placesIn = ({ failures }: Trial) =>
     new Set(failures.filter((one) => nameOf(findingOf(one)) === nameOf(observation)).map(bugOf));
-  return !placesIn(trial).has(bugOf(observation.failure)) && placesIn(trial).size < placesIn(first).size;
+  return placesIn(trial).size < placesIn(first).size;
 }
 
 /** @param first the run that showed the observation first */

@@ -3,14 +3,13 @@ import { test } from "node:test";
 import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history.ts";
 import type { JudgedExpectation } from "../../../../lib/runner/record/judged.ts";
 import { traced } from "../../../../lib/search/triage/causes.ts";
-import { bugOf, failuresOf } from "../../../../lib/search/triage/failure.ts";
+import { failuresOf } from "../../../../lib/search/triage/failure.ts";
 import { isAccepted, nameOf, observationsOf, recallable, showing } from "../../../../lib/search/triage/observations.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 import { planOf, Recording } from "../../../support/recording.ts";
 
 const plan = planOf({ validators: 1, executors: 0 });
 const node = "validator-0";
-const UNWRAP = "called `Option::unwrap()` on a `None` value";
 
 /** Returns a run whose node panics with this message in each place, and then ends by the signal, if there is one. */
 function panicking(locations: readonly string[], message = "queue is closed", signal?: string): Trial {
@@ -66,12 +65,4 @@ test("the cause at the end of a long message tells two panics apart", () => {
     "failed to apply the block to the state of the ledger while this node was following its peers towards their newest tip";
   const ending = (cause: string) => panicking(["a.rs:7"], `${start}: ${cause}`);
   assert.equal(newIn(ending("balance went negative"), ending("channel closed")).length, 1);
-});
-
-test("of two generic panics in one file, only the one in a further line is new", () => {
-  const found = newIn(panicking(["a.rs:7", "a.rs:300"], UNWRAP), panicking(["a.rs:7"], UNWRAP));
-  assert.deepEqual(
-    found.map(({ failure }) => failure && /a\.rs:\d+/.exec(bugOf(failure))?.[0]),
-    ["a.rs:300"],
-  );
 });

@@ -266,7 +266,7 @@ test("a generic panic may move to another line, but one of the old build doesn't
       (side) => (side === "new" ? at(...lines) : at(7)),
       () => at(...lines),
     ).state;
-  assert.deepEqual([stateOfFirst(9), stateOfFirst(90, 7)], ["in both", "new"]);
+  assert.deepEqual([stateOfFirst(9), stateOfFirst(90, 7), stateOfFirst(7, 90)], ["in both", "new", "in both"]);
   const { state } = decided(
     (side) => at(side === "new" ? 9 : 7),
     () => at(9, 90),
