@@ -15,7 +15,7 @@ import { objectPath, proxyPath } from "../../lib/deployers/kubernetes/client/res
 import { POD_PORTS } from "../../lib/deployers/kubernetes/objects.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
 import { CLUSTER_ENV } from "../../test/cluster/cluster.ts";
-import { helm, kubectl, ON_K8S, threeNodes } from "../../test/needs/k8s/cluster-world.ts";
+import { helm, kubectl, ON_K8S, threeNodes } from "../../test/needs/k8s/cluster-fixture.ts";
 import { EXECUTABLE } from "../../test/support/program.ts";
 
 const NODES = 5;

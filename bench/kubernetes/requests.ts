@@ -5,7 +5,7 @@ import { globSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { CLUSTER_ENV, TEST_CLUSTER } from "../../test/cluster/cluster.ts";
-import { ON_K8S, threeNodes } from "../../test/needs/k8s/cluster-world.ts";
+import { ON_K8S, threeNodes } from "../../test/needs/k8s/cluster-fixture.ts";
 import { EXECUTABLE, latestRun, readEvents } from "../../test/support/program.ts";
 
 const NODES = 30;

@@ -1,6 +1,6 @@
 import type { ProjectDefaults } from "../scenario/loader/project/config.ts";
 import type { Arguments } from "./arguments.ts";
-import type { World } from "./world.ts";
+import type { CliContext } from "./context.ts";
 
 export interface OptionSpec {
   /** The flag as help shows it: `--seed <text>`, `-f, --follow`. Angle brackets mean that it takes a value. */
@@ -42,12 +42,12 @@ export interface CommandDetail {
    */
   fromProject?(args: Arguments): readonly ProjectKey[];
   /** Called instead of `run` if the arguments or the project file are refused. It must not throw. */
-  onRefused?(args: Arguments, world: World): void;
+  onRefused?(args: Arguments, context: CliContext): void;
   /**
    * Resolves with the exit code; undefined means 0. Throws a CodedError on failure.
    * @param commands every command of the program
    */
-  run(args: Arguments, world: World, commands: readonly ListedCommand[]): Promise<number | void>;
+  run(args: Arguments, context: CliContext, commands: readonly ListedCommand[]): Promise<number | void>;
 }
 
 export interface Command extends CommandSummary, CommandDetail {}

@@ -6,8 +6,8 @@ import { readSystemFile } from "../host/machine/system-file.ts";
 import { exitIfStuck } from "../host/runtime/stuck-watch.ts";
 import { renderError } from "../report/error-text.ts";
 import { uncaughtError } from "../runner/own-error-text.ts";
+import type { CliContext } from "./context.ts";
 import { type EndSignal, SIGNAL_EXIT } from "./exit-codes.ts";
-import type { World } from "./world.ts";
 
 /**
  * Signals within this time count as one. A Ctrl-C reaches the program from its terminal and again from the shell, npm
@@ -38,8 +38,8 @@ export function heedNohup(): void {
 }
 
 /** Like {@link listenForSignals}, but a signal also ends a program that is stuck. Its guardians then remove its runs. */
-export function listenForInterrupts(world: World, onFirst?: (signal: EndSignal) => void): Interrupts {
-  const interrupts = listenForSignals(world, onFirst);
+export function listenForInterrupts(context: CliContext, onFirst?: (signal: EndSignal) => void): Interrupts {
+  const interrupts = listenForSignals(context, onFirst);
   const stuck = new CodedError(
     "NR-CLI-STUCK",
     "nomos-run was stuck and could not stop cleanly, so it exits without a verdict",
@@ -48,7 +48,7 @@ export function listenForInterrupts(world: World, onFirst?: (signal: EndSignal) 
     },
   );
   // Show the cursor again, because the live panel hides it.
-  const lastWords = (world.errors.isTerminal ? "\u001b[?25h\n" : "") + renderError(stuck, { debug: false });
+  const lastWords = (context.errors.isTerminal ? "\u001b[?25h\n" : "") + renderError(stuck, { debug: false });
   const endWatch = exitIfStuck(
     handledSignals().map((name) => [name, SIGNAL_EXIT[name]]),
     lastWords,
@@ -67,7 +67,7 @@ function handledSignals(): readonly EndSignal[] {
 }
 
 /** Calls `onFirst` as soon as the first signal arrives, so that the caller can acknowledge it. */
-export function listenForSignals(world: World, onFirst?: (signal: EndSignal) => void): Interrupts {
+export function listenForSignals(context: CliContext, onFirst?: (signal: EndSignal) => void): Interrupts {
   const first = new AbortController();
   const second = new AbortController();
   let received: EndSignal | null = null;
@@ -87,10 +87,10 @@ export function listenForSignals(world: World, onFirst?: (signal: EndSignal) => 
   };
   const listeners = handledSignals().map((name) => [name, () => onSignal(name)] as const);
   for (const [name, listener] of listeners) process.on(name, listener);
-  const removeUncaughtHandler = world.onUncaught((error) => {
+  const removeUncaughtHandler = context.onUncaught((error) => {
     // A failed step rejects all steps beside it. Once it has its line, it is recorded, and decides the verdict.
     if (error instanceof CodedError && error.code.startsWith("NR-STEP-") && error.at !== undefined) return;
-    if (first.signal.aborted) world.errors.write(renderError(uncaughtError(error), { debug: true }));
+    if (first.signal.aborted) context.errors.write(renderError(uncaughtError(error), { debug: true }));
     first.abort(uncaughtError(error));
   });
   return {

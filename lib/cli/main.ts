@@ -12,24 +12,24 @@ import { scenarioError } from "../runner/own-error-text.ts";
 import type { Arguments } from "./arguments.ts";
 import { type Command, loadCommand } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
+import { type CliContext, processContext } from "./context.ts";
 import { bisectExit, EXIT, errorExit } from "./exit-codes.ts";
 import { printCommandHelp, printHelp } from "./help.ts";
 import { heedNohup } from "./interrupts.ts";
 import { logToErrors } from "./output.ts";
-import { loadingWorld, withProject } from "./project/find.ts";
+import { loadingContext, withProject } from "./project/find.ts";
 import { readArguments, soundArguments } from "./read-arguments.ts";
 import { VERSION_LINE } from "./version.ts";
-import { processWorld, type World } from "./world.ts";
 
 /** Paths in error messages are truncated to this many characters. */
 const MOST_SHOWN = 100;
 
 /** Runs a command line and reports errors. Resolves with the exit code. */
-export async function main(argv: readonly string[], round?: World["round"]): Promise<number> {
+export async function main(argv: readonly string[], round?: CliContext["round"]): Promise<number> {
   const exit = (code: number) => (argv[0] === "bisect" ? bisectExit(code) : code);
   try {
     heedNohup();
-    return exit(await inWorld(argv, { ...processWorld(), round }));
+    return exit(await inContext(argv, { ...processContext(), round }));
   } catch (thrown) {
     // Deno throws here if it lacks permission to access the terminal and the environment.
     const refused = thrown instanceof CodedError ? thrown : permissionError(thrown);
@@ -40,19 +40,19 @@ export async function main(argv: readonly string[], round?: World["round"]): Pro
 }
 
 /** Runs a command line with these outputs, variables and working folder. Resolves with the exit code. */
-export async function inWorld(argv: readonly string[], world: World): Promise<number> {
-  const code = await outcome(argv, world);
-  const { lost } = world.output;
+export async function inContext(argv: readonly string[], context: CliContext): Promise<number> {
+  const code = await outcome(argv, context);
+  const { lost } = context.output;
   // Output lost to a closed terminal is not an error: the run folder has everything.
-  if (!lost || (world.output.isTerminal && systemCode(lost) === "EIO")) return code;
-  world.errors.write(renderError(writeError("standard output", lost, "file"), { debug: false }));
-  await world.errors.drained();
+  if (!lost || (context.output.isTerminal && systemCode(lost) === "EIO")) return code;
+  context.errors.write(renderError(writeError("standard output", lost, "file"), { debug: false }));
+  await context.errors.drained();
   return code === EXIT.passed ? EXIT.error : code;
 }
 
-async function outcome(argv: readonly string[], world: World): Promise<number> {
+async function outcome(argv: readonly string[], context: CliContext): Promise<number> {
   // Otherwise a scenario that calls process.exit during a run would choose the exit code.
-  const ended = world.onExit(
+  const ended = context.onExit(
     () =>
       new CodedError("NR-HOST-SCENARIO-EXIT", "the scenario's code, or a package that it uses, ended the program", {
         hint: "Don't call process.exit in workloads, expectations or tasks; throw an error instead.",
@@ -62,7 +62,7 @@ async function outcome(argv: readonly string[], world: World): Promise<number> {
   const caught = new Set<unknown>();
   const stopWatching = debug ? watchErrors((error) => caught.add(error)) : undefined;
   try {
-    const code = await dispatch(argv, world);
+    const code = await dispatch(argv, context);
     // Node reports uncaught errors one turn later.
     await setImmediate();
     return code;
@@ -71,13 +71,13 @@ async function outcome(argv: readonly string[], world: World): Promise<number> {
       thrown instanceof CodedError
         ? thrown
         : (permissionError(thrown) ?? longNameError(thrown) ?? scenarioError(thrown) ?? thrown);
-    world.errors.write(renderError(error, { debug }));
+    context.errors.write(renderError(error, { debug }));
     return errorExit(error);
   } finally {
     stopWatching?.();
     // Printed last, because they would tear the live panel apart.
-    for (const error of caught) world.errors.write(renderOrigin(error));
-    await Promise.all([world.output.drained(), world.errors.drained()]);
+    for (const error of caught) context.errors.write(renderOrigin(error));
+    await Promise.all([context.output.drained(), context.errors.drained()]);
     ended();
   }
 }
@@ -95,61 +95,61 @@ function longNameError(thrown: unknown): CodedError | undefined {
   });
 }
 
-async function dispatch(argv: readonly string[], world: World): Promise<number> {
+async function dispatch(argv: readonly string[], context: CliContext): Promise<number> {
   const [word = ""] = argv;
   if (word === "--version") {
-    world.output.write(VERSION_LINE);
+    context.output.write(VERSION_LINE);
     return EXIT.passed;
   }
   if (word === "--help" || word === "-h" || word === "help") {
     const about = await commandNamed(argv[1]);
-    if (about) printCommandHelp(about, world.output);
-    else printHelp(COMMANDS, world.output);
+    if (about) printCommandHelp(about, context.output);
+    else printHelp(COMMANDS, context.output);
     return EXIT.passed;
   }
   if (word === "") {
     // Not a success: a script that passes an empty variable must not conclude that its test passed.
-    printHelp(COMMANDS, world.output);
+    printHelp(COMMANDS, context.output);
     return EXIT.refused;
   }
   requireNode();
-  const { command, rest } = await choose(argv, world.folder);
-  const args = await argumentsOf(command, rest, world);
+  const { command, rest } = await choose(argv, context.folder);
+  const args = await argumentsOf(command, rest, context);
   if (args.has("help")) {
-    printCommandHelp(command, world.output);
+    printCommandHelp(command, context.output);
     return EXIT.passed;
   }
   // Imported on demand, so that other commands start quickly.
   using _level = args.has("quiet") || args.has("verbose") ? (await import("./notes.ts")).useLevel(args) : null;
   using _logs = args.has("json") || args.trailing ? logToErrors() : null;
-  const configured = await configure(command, args, world).catch((thrown: unknown) => {
-    command.onRefused?.(args, world);
+  const configured = await configure(command, args, context).catch((thrown: unknown) => {
+    command.onRefused?.(args, context);
     throw thrown;
   });
   try {
-    return (await command.run(configured.args, loadingWorld(args, world), COMMANDS)) ?? EXIT.passed;
+    return (await command.run(configured.args, loadingContext(args, context), COMMANDS)) ?? EXIT.passed;
   } catch (thrown) {
     throw configured.placed(thrown);
   }
 }
 
-async function configure(command: Command, args: Arguments, world: World): ReturnType<typeof withProject> {
-  const configured = await withProject(command, args, world);
+async function configure(command: Command, args: Arguments, context: CliContext): ReturnType<typeof withProject> {
+  const configured = await withProject(command, args, context);
   // Imported on demand, so that other commands start quickly.
   if (configured.args.has("node-env"))
-    (await import("./planning/node-env-flag.ts")).adoptNodeSecrets(configured.args, world);
+    (await import("./planning/node-env-flag.ts")).adoptNodeSecrets(configured.args, context);
   return configured;
 }
 
 /** Reads the arguments. If they are refused, the command learns of those that make sense, with the project's defaults. */
-async function argumentsOf(command: Command, argv: readonly string[], world: World): Promise<Arguments> {
+async function argumentsOf(command: Command, argv: readonly string[], context: CliContext): Promise<Arguments> {
   try {
     return readArguments(command, argv);
   } catch (thrown) {
     const args = soundArguments(command, argv);
     if (command.onRefused && !args.has("help")) {
-      const configured = await withProject(command, args, world).catch(() => ({ args }));
-      command.onRefused(configured.args, world);
+      const configured = await withProject(command, args, context).catch(() => ({ args }));
+      command.onRefused(configured.args, context);
     }
     throw thrown;
   }

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { processContext } from "../../lib/cli/context.ts";
 import { jobFolder } from "../../lib/cli/search/cluster/job-folder.ts";
-import { processWorld } from "../../lib/cli/world.ts";
 import { LOGOS_NODE } from "../support/logos-node.ts";
 import { nomosRun, scratch } from "../support/program.ts";
 
@@ -49,7 +49,7 @@ test("a Job gets the saved findings with their imports, in the places that they 
   }
   const folder = join(top, "project");
   const places = { loaded: null, saved: join(top, "found"), out: join(folder, "out") };
-  const sent = jobFolder(places, { ...processWorld(), folder });
+  const sent = jobFolder(places, { ...processContext(), folder });
   assert.deepEqual(sent.layout, { folder: "files/project", saved: "../found", out: "out" });
   assert.deepEqual(sent.files.map(({ path }) => path).sort(), [
     "files/.keep",

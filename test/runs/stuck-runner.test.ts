@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { describe, test } from "node:test";
+import { markedProcesses } from "../support/chain-fixture.ts";
 import { eventually } from "../support/eventually.ts";
 import { latestRun, scratch, start } from "../support/program.ts";
-import { markedProcesses } from "../support/world.ts";
 
 const BEGUN = 'writeFileSync("stuck", "")';
 const CASES = [

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { markedProcesses } from "../support/chain-fixture.ts";
 import { chaosFor } from "../support/chaos.ts";
 import { denoAlone, UNDER_DENO } from "../support/deno.ts";
 import { latestRun, nomosRun, readEvents, readReport } from "../support/program.ts";
 import { undisturbed } from "../support/undisturbed.ts";
-import { markedProcesses } from "../support/world.ts";
 
 test("the chaos scenario passes under Deno, recovers from its restarts and leaves nothing behind", (t) =>
   undisturbed(t, async (cwd) => {

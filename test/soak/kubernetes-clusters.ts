@@ -10,7 +10,6 @@ import test, { after, before, type TestContext } from "node:test";
 import { proxyPath } from "../../lib/deployers/kubernetes/client/resources.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
 import { CLUSTER_ENV, clusterScript, loadImage } from "../cluster/cluster.ts";
-import { announceMachine, assignIds, limitContainers } from "../needs/k8s/cluster-rules.ts";
 import {
   assertGone,
   clusterEntry,
@@ -24,7 +23,8 @@ import {
   threeNodes,
   tokenWithRights,
   withKubeconfig,
-} from "../needs/k8s/cluster-world.ts";
+} from "../needs/k8s/cluster-fixture.ts";
+import { announceMachine, assignIds, limitContainers } from "../needs/k8s/cluster-rules.ts";
 import { AUTH, PASSWORD, registryForCluster } from "../needs/k8s/registry.ts";
 import { eventually } from "../support/eventually.ts";
 import { awaitEvent, latestRun, readEvents, readReport, scenario, scratch, start } from "../support/program.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { withCluster } from "../cluster/cluster.ts";
-import { FAST, ON_K8S, passes } from "../needs/k8s/cluster-world.ts";
+import { FAST, ON_K8S, passes } from "../needs/k8s/cluster-fixture.ts";
 import { scenario } from "../support/program.ts";
 import { undisturbed } from "../support/undisturbed.ts";
 

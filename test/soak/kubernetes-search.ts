@@ -13,7 +13,7 @@ import {
   objectsIn,
   tokenWithRights,
   withKubeconfig,
-} from "../needs/k8s/cluster-world.ts";
+} from "../needs/k8s/cluster-fixture.ts";
 import { eventually } from "../support/eventually.ts";
 import { latestRun, nomosRun, scratch, start } from "../support/program.ts";
 import { writeBuggy } from "../support/search.ts";

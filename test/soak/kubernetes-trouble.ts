@@ -26,7 +26,7 @@ import {
   threeNodes,
   tokenWithRights,
   withKubeconfig,
-} from "../needs/k8s/cluster-world.ts";
+} from "../needs/k8s/cluster-fixture.ts";
 import { awaitEvent, latestRun, readEvents, readReport, scratch } from "../support/program.ts";
 
 const MACHINE = "machine-9";

@@ -7,12 +7,12 @@ import { attempt } from "../../lib/host/files/attempt.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
 import { findTool } from "../../lib/host/programs/find-tool.ts";
 import { CLUSTER_ENV, loadImage, withCluster } from "../cluster/cluster.ts";
-import { thingsInEngine } from "../needs/compose/run/engine-world.ts";
-import { assertGone } from "../needs/k8s/cluster-world.ts";
+import { thingsInEngine } from "../needs/compose/run/engine-fixture.ts";
+import { assertGone } from "../needs/k8s/cluster-fixture.ts";
+import { markedProcesses } from "../support/chain-fixture.ts";
 import { eventually } from "../support/eventually.ts";
 import { latestRun, nomosRun, readEvents, scenario, scratch, start } from "../support/program.ts";
 import { undisturbed } from "../support/undisturbed.ts";
-import { markedProcesses } from "../support/world.ts";
 
 const BACKEND = process.env["NOMOS_RUN_TEST_BACKEND"] ?? "local";
 const KILLS = Number(process.env["NOMOS_RUN_TEST_KILLS"] ?? 10);

@@ -11,7 +11,7 @@ import { buildImage } from "../../lib/host/docker/images/image.ts";
 import { writeImageArchive } from "../../lib/host/docker/images/write-archive.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
 import { CLUSTER_ENV, loadImage, withCluster } from "../cluster/cluster.ts";
-import { NO_DOCKER } from "../needs/k8s/cluster-world.ts";
+import { NO_DOCKER } from "../needs/k8s/cluster-fixture.ts";
 import { assertNamed, BUILDS, type Build, writeBuild } from "../support/planted-builds.ts";
 import { latestRun, nomosRun, readEvents, scratch } from "../support/program.ts";
 import { standInProgram, standInRecipe } from "../support/stand-in-image.ts";

@@ -1,6 +1,6 @@
-import { inWorld } from "../../lib/cli/main.ts";
+import type { CliContext } from "../../lib/cli/context.ts";
+import { inContext } from "../../lib/cli/main.ts";
 import type { Output } from "../../lib/cli/output.ts";
-import type { World } from "../../lib/cli/world.ts";
 
 /** Exit code and output of a command. */
 export interface Answer {
@@ -31,7 +31,7 @@ export async function ask(
     lost: null,
     drained: async () => undefined,
   });
-  const world: World = {
+  const context: CliContext = {
     output: output("stdout"),
     errors: output("stderr"),
     env: { ...options.env },
@@ -47,6 +47,6 @@ export async function ask(
       return () => void process.off("exit", fail);
     },
   };
-  const code = await inWorld(args, world);
+  const code = await inContext(args, context);
   return { code, ...printed };
 }

@@ -18,6 +18,7 @@ import { sourcesOf } from "../../scenario/loader/kept-sources.ts";
 import { checkSameNetwork, readUpRun, type UpRun } from "../../suites/recorded/up-run.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, without } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { loadPlan } from "../planning/load-plans.ts";
 import { checkNoFinality, suggestNoFinality, withoutFinality } from "../planning/no-finality.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
@@ -26,7 +27,6 @@ import { builtIn } from "../registry.ts";
 import { decidingWords } from "../running/again.ts";
 import { runAll } from "../running/run-all.ts";
 import { RUN_OPTIONS, type RunSettings, runSettings } from "../running/run-flags.ts";
-import type { World } from "../world.ts";
 
 /** Runs a scenario's workloads and expectations against nodes that it didn't start. */
 export const attachCommand: CommandDetail = {
@@ -69,12 +69,12 @@ export const attachCommand: CommandDetail = {
     ["attach load.scenario.ts --run latest --allow-writes", "send the scenario's traffic to it"],
     ["attach watch.scenario.ts --node validator-0=http://10.0.0.5:8080", "attach to a node on another machine"],
   ],
-  async run(args, world) {
-    const settings = planSettings(args, world);
-    const how = runSettings(args, world);
-    const { up, targets } = await networkOf(args, how, world);
+  async run(args, context) {
+    const settings = planSettings(args, context);
+    const how = runSettings(args, context);
+    const { up, targets } = await networkOf(args, how, context);
     const keysFile = args.value("keys");
-    const keys = keysFile === undefined ? [] : readKeys(resolvePath(world.folder, keysFile));
+    const keys = keysFile === undefined ? [] : readKeys(resolvePath(context.folder, keysFile));
     const parts = builtIn();
     const allowWrites = args.has("allow-writes");
     const hasProcesses = runsIn(up?.lock.plan.deployer, "processes");
@@ -91,7 +91,7 @@ export const attachCommand: CommandDetail = {
     const skipsFinality = args.has("no-finality");
     const expectations = skipsFinality ? withoutFinality(parts.registry.expectations) : parts.registry.expectations;
     const registry = { ...parts.registry, deployers, expectations };
-    const loaded = await loadPlan(args.positionals[0] ?? "", world);
+    const loaded = await loadPlan(args.positionals[0] ?? "", context);
     const { scenario, plan: written, digest } = loaded;
     const sets = [...fittedChain(up, written), ...(settings.sets ?? [])];
     const resolved = resolve(written, { ...settings, ...givenBy(up), sets, deployer: ATTACHED }, registry);
@@ -132,9 +132,9 @@ export const attachCommand: CommandDetail = {
       scenario,
       secrets,
       again,
-      sources: sourcesOf(loaded, world.env, secrets),
+      sources: sourcesOf(loaded, context.env, secrets),
     };
-    return runAll([run], how, { ...parts, registry, deployers }, world);
+    return runAll([run], how, { ...parts, registry, deployers }, context);
   },
 };
 
@@ -145,7 +145,7 @@ export const attachCommand: CommandDetail = {
 async function networkOf(
   args: Arguments,
   { out }: RunSettings,
-  world: World,
+  context: CliContext,
 ): Promise<{ up: UpRun | null; targets: Targets }> {
   const written = args.value("run");
   const nodes = args.values("node");
@@ -165,7 +165,7 @@ async function networkOf(
       "The run that deployed the network determines this setting. Omit the flag.",
     );
   }
-  const up = await readUpRun(findNetworkFolder(out, written, world.folder), world.env);
+  const up = await readUpRun(findNetworkFolder(out, written, context.folder), context.env);
   return { up, targets: { nodes: up.binding.nodes, withoutTesting: [] } };
 }
 

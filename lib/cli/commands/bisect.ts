@@ -49,7 +49,7 @@ export const bisectCommand: CommandDetail = {
     ["bisect bug.scenario.ts --node-bin target/release/node", "exit with 0 if good, 1 if bad, and 125 if undecided"],
     ["bisect bug.scenario.ts --rate 20%", "call a commit good only after 14 passes"],
   ],
-  async run(args, world) {
+  async run(args, context) {
     const rate = readShare(args, "rate", 100) ?? 0.5;
     const needed = runsToRuleOut(rate, readShare(args, "confidence", 99.999));
     const jobs = Math.min(availableParallelism(), readCount(args, "jobs") ?? 1);
@@ -62,11 +62,11 @@ export const bisectCommand: CommandDetail = {
     const isBad = (trial: Trial) => trial.marked?.state === "passed unexpectedly" || failureIn(trial) !== undefined;
 
     // A wrong flag or variable must stop git, so it is refused here and not in a worker.
-    await openSetting({ flags, original: null }, world);
+    await openSetting({ flags, original: null }, context);
     const file = args.positionals[0] ?? "";
     // The fast clock may hide a failure that was found in real time, and every commit would then look good.
-    const usual = clockInHeading(resolve(world.folder, file)) === "real" ? "real" : "fast if possible";
-    await using session = new Session({ flags, original: null, clock: readClock(args) ?? usual }, args, world);
+    const usual = clockInHeading(resolve(context.folder, file)) === "real" ? "real" : "fast if possible";
+    await using session = new Session({ flags, original: null, clock: readClock(args) ?? usual }, args, context);
     const trials = await repeat(
       { type: "file", file, bisect: { expectation: wanted } },
       { needed, jobs, isBad },
@@ -79,7 +79,7 @@ export const bisectCommand: CommandDetail = {
     const mistake = trials.find((trial) => trial.mistake)?.mistake;
     if (mistake !== undefined) {
       session.finish("STOP  this error would occur at every commit\n");
-      world.errors.write(mistake);
+      context.errors.write(mistake);
       return BISECT_STOP;
     }
     if (failure) {
@@ -89,7 +89,7 @@ export const bisectCommand: CommandDetail = {
           ["finding", failure.summary],
           ["evidence", folder, "whole"],
         ],
-        world.output,
+        context.output,
       );
       session.finish(
         `BAD  run ${trials.indexOf(bad) + 1} failed ${printable(identityOf(failure))}${clock}\n${details}`,
@@ -120,7 +120,7 @@ export const bisectCommand: CommandDetail = {
     }
     const last = rowsText(
       others.slice(-1).map(({ verdict, why }) => [verdict, why]),
-      world.output,
+      context.output,
     );
     session.finish(
       `SKIP  ${passed} of ${counted(trials.length, "run")} passed${clock}, but a good commit needs ${needed}\n${last}`,

@@ -26,11 +26,11 @@ export const bundleCommand: CommandDetail = {
     ["bundle chaos.scenario.ts --asset data/", "also pack a folder that it reads"],
     ["run chaos.scenario.tgz", "run the archive on any machine"],
   ],
-  async run(args, world) {
-    const { output, folder, env } = world;
+  async run(args, context) {
+    const { output, folder, env } = context;
     const [written = ""] = args.positionals;
     // A scenario that can't be loaded must fail here, not on the recipient's machine.
-    const { path, files, pointers } = await loadPlan(written, world);
+    const { path, files, pointers } = await loadPlan(written, context);
     const assets = args.values("asset").map((asset) => spelledPath(resolve(folder, asset)));
     const absent = assets.find((asset) => !existsSync(asset));
     if (absent !== undefined) {

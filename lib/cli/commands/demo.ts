@@ -12,6 +12,7 @@ import type { Parts } from "../../runner/start.ts";
 import { scenario } from "../../scenario/builder/scenario.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, without } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
 import { nodeBinaryOf } from "../planning/program-flags.ts";
 import { NODE_KEYS, PROJECT_OPTIONS } from "../project/find.ts";
@@ -19,7 +20,6 @@ import { builtIn } from "../registry.ts";
 import { decidingWords } from "../running/again.ts";
 import { runAll } from "../running/run-all.ts";
 import { RUN_OPTIONS, runSettings } from "../running/run-flags.ts";
-import type { World } from "../world.ts";
 
 const DEFAULT_RUN_MS = 60_000;
 const DEFAULT_NODES = 1;
@@ -47,12 +47,15 @@ export const demoCommand: CommandDetail = {
     ["demo -t 120 --bundle nomos-binaries.tar.gz local", "run real nodes from a bundle"],
     ["demo -v 3 -e 2 --profile fast", "run five nodes, on a quicker chain"],
   ],
-  async run(args, world) {
-    const how = runSettings(args, world);
+  async run(args, context) {
+    const how = runSettings(args, context);
     const bundle = args.value("bundle");
-    const withBundle: World["env"] = { ...world.env, ...(bundle !== undefined && { NOMOS_BINARIES_TAR: bundle }) };
+    const withBundle: CliContext["env"] = {
+      ...context.env,
+      ...(bundle !== undefined && { NOMOS_BINARIES_TAR: bundle }),
+    };
     const image = imageToLoad(args, withBundle);
-    const env: World["env"] = { ...withBundle, ...(image !== null && { NOMOS_TESTNET_IMAGE: image }) };
+    const env: CliContext["env"] = { ...withBundle, ...(image !== null && { NOMOS_TESTNET_IMAGE: image }) };
     const parts = builtIn(nodeBinaryOf(args), env);
     const { registry } = parts;
     const given = planSettings(withDurationUnit(args), { env });
@@ -80,12 +83,12 @@ export const demoCommand: CommandDetail = {
     if (bundle !== undefined) resolved.sources.override("nodeKind", "--bundle");
     await withNamedProgram(resolved, nodeKind);
     const again = ["demo", ...args.positionals, ...decidingWords(args, demoCommand.options, resolved.plan.seed)];
-    return runAll([{ resolved, scenarioDigest: null, again }], how, parts, world);
+    return runAll([{ resolved, scenarioDigest: null, again }], how, parts, context);
   },
 };
 
 /** Returns the image to build from a bundle and to load into a local cluster; null if the demo needs none. */
-function imageToLoad(args: Arguments, env: World["env"]): string | null {
+function imageToLoad(args: Arguments, env: CliContext["env"]): string | null {
   const { binariesTar, testnetImage, deployer } = readEnvironment(env).values;
   const needsImage = runsIn(args.positionals[0] ?? deployer, "pods") && binariesTar !== undefined;
   return needsImage && testnetImage === undefined && !args.has("node-bin") ? TESTNET_IMAGE : null;

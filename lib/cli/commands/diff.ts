@@ -9,12 +9,12 @@ import { samplesOf } from "../../suites/baseline.ts";
 import { joinFolders } from "../../suites/joined-folders.ts";
 import { detailsOf, detailsText } from "../../suites/recorded/run-differences.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notes, notesTo } from "../notes.ts";
 import { OUT_OPTION } from "../recorded/run-places.ts";
 import { findSide, readTolerances } from "../running/baseline-flags.ts";
 import { TOLERANCE_OPTION } from "../running/batch.ts";
-import type { World } from "../world.ts";
 
 /** Compares two recorded runs, or two folders of runs. */
 export const diffCommand: CommandDetail = {
@@ -24,11 +24,11 @@ export const diffCommand: CommandDetail = {
     ["diff main branch --tolerance 10%", "compare two folders of runs; exits with 1 after a regression"],
     ["diff ./main/run ./branch/run --json", "compare two copied run folders, as JSON"],
   ],
-  async run(args, world) {
-    const { output } = world;
+  async run(args, context) {
+    const { output } = context;
     const tolerances = readTolerances(args);
     const [first = "", second = ""] = args.positionals;
-    const [before, after] = [findSide(first, args, world), findSide(second, args, world)];
+    const [before, after] = [findSide(first, args, context), findSide(second, args, context)];
     const details =
       before.isRun && after.isRun ? detailsOf(before.folders[0] ?? "", after.folders[0] ?? "") : undefined;
     const [old, judged] = [samplesOf(before, notes.warn), samplesOf(after, notes.warn)];
@@ -36,7 +36,7 @@ export const diffCommand: CommandDetail = {
     const ofJudged = tolerances && outcomeOf(comparisons);
     // A run may have broken off because of the very change that is being measured.
     const broken = ofJudged === "passed" ? after.folders.length - judged.length : 0;
-    const lacking = ofJudged === "passed" && broken === 0 && !after.isRun ? lackingIn(second, first, world) : [];
+    const lacking = ofJudged === "passed" && broken === 0 && !after.isRun ? lackingIn(second, first, context) : [];
     const outcome = broken > 0 || lacking.length > 0 ? "inconclusive" : ofJudged;
     if (args.has("json")) {
       const { reports: _, ...documents } = details ?? {};
@@ -54,8 +54,8 @@ export const diffCommand: CommandDetail = {
 };
 
 /** Names the shards and runs that the records in a folder promise, but that aren't there. They may hold a regression. */
-function lackingIn(written: string, baseline: string, world: World): readonly string[] {
-  const joined = (folder: string) => joinFolders([resolve(world.folder, folder)]);
+function lackingIn(written: string, baseline: string, context: CliContext): readonly string[] {
+  const joined = (folder: string) => joinFolders([resolve(context.folder, folder)]);
   // One shard can be compared with the same shard of the baseline.
   let spared: readonly string[] = [];
   codedErrorOf(() => (spared = joined(baseline).absent));
@@ -66,6 +66,6 @@ function lackingIn(written: string, baseline: string, world: World): readonly st
     lacking = [...absent.filter((shard) => !spared.includes(shard)), ...(runs > 0 ? [counted(runs, "run")] : [])];
   });
   // Unlike `summary`, a comparison takes the runs of several commands.
-  if (refused) notesTo(world.errors).warn(printable(`${written} may lack runs: ${refused.message}`));
+  if (refused) notesTo(context.errors).warn(printable(`${written} may lack runs: ${refused.message}`));
   return lacking;
 }

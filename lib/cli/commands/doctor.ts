@@ -31,14 +31,14 @@ export const doctorCommand: CommandDetail = {
     ["doctor k8s --json", "the same for Kubernetes, with a trial pod, as JSON"],
     ["doctor --node-bin ./logos-blockchain-node", "boot a few nodes, and show where this build differs"],
   ],
-  async run(args, world) {
-    readEnvironment(world.env); // Invalid variables are refused first.
+  async run(args, context) {
+    readEnvironment(context.env); // Invalid variables are refused first.
     const node = args.value("node-bin");
     if (node !== undefined) {
       if (args.positionals.length > 0) throw argumentError("--node-bin checks no backend", "Leave out one of the two.");
       // Imported on demand, because the code for real nodes is slow to load.
       const { examineNode } = await import("../node-doctor/node-doctor.ts");
-      return await examineNode(node, outFolder(args, world), args.has("json"), world, readClock(args));
+      return await examineNode(node, outFolder(args, context), args.has("json"), context, readClock(args));
     }
     const asked = doctorName(args.positionals[0]);
     if (!(BACKENDS as readonly string[]).includes(asked)) {
@@ -47,14 +47,14 @@ export const doctorCommand: CommandDetail = {
         `${didYouMean(asked, BACKENDS)}The backends are ${BACKENDS.join(", ")}.`,
       );
     }
-    const out = outFolder(args, world);
-    const place = { env: world.env, folder: world.folder, out, clock: systemClock };
-    const onTrial = (line: string) => notesTo(world.errors).info(printable(line));
+    const out = outFolder(args, context);
+    const place = { env: context.env, folder: context.folder, out, clock: systemClock };
+    const onTrial = (line: string) => notesTo(context.errors).info(printable(line));
     const only = args.positionals.length > 0 ? asked : undefined;
     const diagnoses = await diagnose(asked === "kubernetes" ? { ...place, onTrial } : place, only);
     const canRun = diagnoses.find(({ of }) => of === asked)?.canRun ?? false;
-    if (args.has("json")) world.output.write(`${JSON.stringify({ asked, canRun, diagnoses }, null, 2)}\n`);
-    else world.output.write(diagnoses.map((each) => text(each, world.output)).join("\n"));
+    if (args.has("json")) context.output.write(`${JSON.stringify({ asked, canRun, diagnoses }, null, 2)}\n`);
+    else context.output.write(diagnoses.map((each) => text(each, context.output)).join("\n"));
     return canRun ? EXIT.passed : EXIT.error;
   },
 };

@@ -6,10 +6,10 @@ import { listRuns, type RunOnMachine } from "../../host/processes/runs.ts";
 import { nearest } from "../../plan/nearest.ts";
 import { takeDown } from "../../runner/teardown/take-down.ts";
 import type { CommandDetail } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notes, warnOfUnreachable } from "../notes.ts";
 import { findNetworkFolder, OUT_OPTION, outFolder } from "../recorded/run-places.ts";
-import type { World } from "../world.ts";
 
 /** Minimum length of an id prefix: the date that ids start with. */
 const SHORTEST_ID = 8;
@@ -21,8 +21,8 @@ export const downCommand: CommandDetail = {
     ["down latest", "take down the newest network"],
     ["down 20261123-143501-k3xq", "take down a run's network, from any folder"],
   ],
-  async run(args, world) {
-    const { runId, folder, run } = find(args.positionals[0] ?? "", outFolder(args, world), world);
+  async run(args, context) {
+    const { runId, folder, run } = find(args.positionals[0] ?? "", outFolder(args, context), context);
     if (run?.state === "running") {
       throw runAliveError(
         `run ${runId} has not ended: its runner is pid ${run.runner?.pid}`,
@@ -30,7 +30,7 @@ export const downCommand: CommandDetail = {
       );
     }
     if (run && !run.guardian) notes.warn(`the guardian of ${runId} is gone; removing its nodes anyway`);
-    const takenDown = await takeDown(runId, folder, world.env);
+    const takenDown = await takeDown(runId, folder, context.env);
     warnOfUnreachable(takenDown);
     const { removal, report, unreachable } = takenDown;
     const left = leftOf(removal);
@@ -39,11 +39,11 @@ export const downCommand: CommandDetail = {
       ? `; ${report.inventory.removed} of ${report.inventory.created} resources that it created are gone`
       : "";
     const what = removalText(removal);
-    world.output.write(`${runId}: ${what ?? "nothing was up"}${made}\n`);
+    context.output.write(`${runId}: ${what ?? "nothing was up"}${made}\n`);
     // The user may mean the network that this run was attached to.
     const beside = what === null && folder !== null ? keptBeside(folder) : [];
     for (const other of beside)
-      world.output.write(`${other} is still up; take it down with: nomos-run down ${other}\n`);
+      context.output.write(`${other} is still up; take it down with: nomos-run down ${other}\n`);
     const wasSearched = !unreachable || what !== null;
     const isComplete =
       wasSearched && left.length === 0 && (!report || report.inventory.created === report.inventory.removed);
@@ -59,14 +59,14 @@ interface Found {
 }
 
 /** Finds a run by its processes on this machine, wherever its folder is, or by its folder. */
-function find(written: string, out: string, world: World): Found {
+function find(written: string, out: string, context: CliContext): Found {
   const runs = listRuns();
   const onMachine = runs.filter(({ runId }) => written.length >= SHORTEST_ID && runId.startsWith(written));
   const run = onMachine.length === 1 ? onMachine[0] : undefined;
   const guardianFolder = run && folderOf(run);
   if (run && guardianFolder !== undefined) return { runId: run.runId, folder: guardianFolder, run };
   try {
-    const folder = findNetworkFolder(out, run?.runId ?? written, world.folder);
+    const folder = findNetworkFolder(out, run?.runId ?? written, context.folder);
     const runId = basename(folder);
     return { runId, folder, run: runs.find((each) => each.runId === runId) };
   } catch (thrown) {

@@ -4,7 +4,7 @@ import { ORIGINAL_VARIABLES, type OriginalVariable, twinOf } from "../../plan/or
 import { printableJson } from "../../report/printable.ts";
 import { tableText } from "../../report/screen.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
-import type { World } from "../world.ts";
+import type { CliContext } from "../context.ts";
 
 export const envCommand: CommandDetail = {
   options: [
@@ -15,8 +15,8 @@ export const envCommand: CommandDetail = {
     ["env", "show the values in use, and variables that are set but have no effect"],
     ["env --all", "show what happened to each variable of the Rust framework"],
   ],
-  async run(args, world) {
-    const { env, output } = world;
+  async run(args, context) {
+    const { env, output } = context;
     const read = [
       ...ENVIRONMENT.map((variable) => readRow(variable, env)),
       ...OTHER_VARIABLES.map((other) => otherRow(other, env)),
@@ -41,7 +41,7 @@ interface ReadRow {
   readonly meaning: string;
 }
 
-function readRow(variable: Variable, env: World["env"]): ReadRow {
+function readRow(variable: Variable, env: CliContext["env"]): ReadRow {
   const { name, meaning } = variable;
   const found = valueInForce(variable, env);
   if (found === null) return { name, value: null, from: "default", meaning };
@@ -51,12 +51,12 @@ function readRow(variable: Variable, env: World["env"]): ReadRow {
   return { name, value, from: "problem" in found ? `refused: ${wrong}` : found.from, meaning };
 }
 
-function otherRow({ name, meaning, isSecret }: (typeof OTHER_VARIABLES)[number], env: World["env"]): ReadRow {
+function otherRow({ name, meaning, isSecret }: (typeof OTHER_VARIABLES)[number], env: CliContext["env"]): ReadRow {
   const value = isSecret && env[name] ? "***" : (env[name] ?? "");
   return value === "" ? { name, value: null, from: "default", meaning } : { name, value, from: name, meaning };
 }
 
-function unreadRows({ name, fate, advice }: OriginalVariable, env: World["env"]) {
+function unreadRows({ name, fate, advice }: OriginalVariable, env: CliContext["env"]) {
   const twin = twinOf(name);
   const row = (each: string) => ({ name: each, set: (env[each] ?? "") !== "", fate, advice });
   const own = row(name);

@@ -31,6 +31,7 @@ import { SHARED_SEED, sharedDigest } from "../../suites/shard.ts";
 import type { Arguments } from "../arguments.ts";
 import { isCi } from "../ci.ts";
 import { type CommandDetail, JSON_OPTION, without } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { verdictExit } from "../exit-codes.ts";
 import { notesTo } from "../notes.ts";
 import { hideOwnSecrets } from "../own-secrets.ts";
@@ -62,7 +63,6 @@ import { followHistory, GrowingPage } from "../search/page.ts";
 import { JOBS_OPTION, readBudget, readPace, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, needsOriginal, openSetting } from "../search/setting.ts";
 import { untilSignal } from "../until-signal.ts";
-import type { World } from "../world.ts";
 
 const FINDINGS = "nomos-findings";
 
@@ -113,90 +113,90 @@ export const exploreCommand: CommandDetail = {
     ["explore --backend k8s --in-cluster --jobs 20", "search in a cluster, with 20 networks at a time"],
   ],
   onRefused: forgetSuccess,
-  run: (args, world) =>
-    explore(args, world).catch((thrown: unknown) => {
-      forgetSuccess(args, world);
+  run: (args, context) =>
+    explore(args, context).catch((thrown: unknown) => {
+      forgetSuccess(args, context);
       throw thrown;
     }),
 };
 
 /** No earlier pass may stand in for a search that ends with an error. Earlier findings stay, so a typo loses none. */
-function forgetSuccess(args: Arguments, world: World): void {
+function forgetSuccess(args: Arguments, context: CliContext): void {
   unlessRefused(() => {
-    const out = outFolder(args, world);
+    const out = outFolder(args, context);
     removeOwnFile(join(out, SEARCH_PAGE), (text) => isSummaryPage(text) && text.includes("<title>passed: "));
     if (args.has("against")) forgetPassedComparison(out);
-    outdateShardResult(out, targetOf(args, world), readShard(args) ?? { index: 1, count: 1 });
+    outdateShardResult(out, targetOf(args, context), readShard(args) ?? { index: 1, count: 1 });
   });
 }
 
 /** Names a search's file in one way, however the command spells it. */
-function targetOf({ positionals: [file] }: Arguments, { folder }: World): string {
+function targetOf({ positionals: [file] }: Arguments, { folder }: CliContext): string {
   return file === undefined ? "" : relative(folder, absolute(folder, file));
 }
 
-async function explore(all: Arguments, world: World): Promise<number> {
+async function explore(all: Arguments, context: CliContext): Promise<number> {
   const client = all.has("in-cluster") ? await import("../search/cluster/client.ts") : null;
-  const args = client?.trialArguments(all, world) ?? all;
+  const args = client?.trialArguments(all, context) ?? all;
   const [askedMs, shrinkMs] = [readBudget(args, "budget"), readBudget(args, "shrink-budget")];
   const trials = readCount(args, "trials") ?? Infinity;
   const shard = readShard(args) ?? { index: 1, count: 1 };
-  const saved = savedFolder(args, world);
+  const saved = savedFolder(args, context);
   const [file] = args.positionals;
-  const old = readOldBuild(args, world);
-  const given = planSettings(args, world);
+  const old = readOldBuild(args, context);
+  const given = planSettings(args, context);
   const parts = builtIn(nodeBinaryOf(args));
   const { registry } = parts;
-  const loaded = file === undefined ? null : await loadPlanFor(file, given, registry, world);
+  const loaded = file === undefined ? null : await loadPlanFor(file, given, registry, context);
   const { written, settings } = loaded ? { written: loaded.plan, settings: given } : calmNetwork(given, registry);
   const resolveWith = (more: readonly SetField[]) =>
     simulatedIfPossible(written, { ...settings, sets: [...(settings.sets ?? []), ...more] }, registry);
-  const proofs = new ProofPace(given.nodeBinary, registry, world);
+  const proofs = new ProofPace(given.nodeBinary, registry, context);
   const resolved = resolveWith(client ? [] : await proofs.slots(resolveWith));
   const { plan } = resolved;
   // A search in a cluster chooses its clock there.
-  const clock = client ? "real" : await searchClock(given.clock, resolved, parts, world);
+  const clock = client ? "real" : await searchClock(given.clock, resolved, parts, context);
   const common = {
     clock,
-    flags: flagsFor(plan, args, world),
+    flags: flagsFor(plan, args, context),
     original: loaded && needsOriginal(plan) ? loaded.scenario : null,
     judgesStart: !loaded,
     isCompared: old !== null,
   };
-  const setting = await openSetting(common, world);
+  const setting = await openSetting(common, context);
   const isSimulated = setting.isSimulated(plan);
   const document = documentOf(plan, setting.original?.plan.document, registry);
-  const canLook = !client && world.env[JOB_WORKERS] === undefined && canLookAt(plan, registry);
+  const canLook = !client && context.env[JOB_WORKERS] === undefined && canLookAt(plan, registry);
   const refusedSettings = canLook && !loaded ? await settingsRefusedBy(setting.planner.kindOf(resolved), plan) : [];
   const space = {
     ...spaceOf(document, resolved, written.document.explore ?? {}, isSimulated),
     refusedSettings,
     isOnFastClock: clock !== "real",
   };
-  const out = outFolder(args, world);
-  if (old) checkOldBuild(old, { plan, document, setting, isInCluster: client !== null }, world);
+  const out = outFolder(args, context);
+  if (old) checkOldBuild(old, { plan, document, setting, isInCluster: client !== null }, context);
   if (old) forgetComparison(out);
   const budgetMs = askedMs ?? (args.has("trials") ? Infinity : usualBudgetMs(isSimulated));
   if (client) {
     const { options } = exploreCommand;
-    return await client.exploreInCluster({ args: all, options, plan, loaded, registry, saved, out, budgetMs }, world);
+    return await client.exploreInCluster({ args: all, options, plan, loaded, registry, saved, out, budgetMs }, context);
   }
-  const job = world.env[JOB_WORKERS] === undefined ? null : await import("../search/cluster/runner.ts");
-  const pace = job ? await job.paceInJob(world) : readPace(args, plan, await proofs.proofMs(plan), clock);
+  const job = context.env[JOB_WORKERS] === undefined ? null : await import("../search/cluster/runner.ts");
+  const pace = job ? await job.paceInJob(context) : readPace(args, plan, await proofs.proofMs(plan), clock);
   const { jobs } = pace;
   const carried = loaded ? undefined : carriedThemes(space, setting.planner);
   const subject = `${plan.nodeKind} on ${plan.deployer}`;
   if (!loaded) checkWritable(saved);
   const memory = loaded
-    ? memoryIfPossible(saved, plan.name, world)
+    ? memoryIfPossible(saved, plan.name, context)
     : new Memory(saved, subject, await buildMark(resolved, parts));
   const earlierRuns = forgetShardResult(out, plan.name, shard);
   const look = canLook ? await import("../node-doctor/first-look.ts") : null;
-  const differences = (await look?.differencesOf({ plan, nodeBinary: given.nodeBinary }, world, clock)) ?? {};
+  const differences = (await look?.differencesOf({ plan, nodeBinary: given.nodeBinary }, context, clock)) ?? {};
 
-  await using session = new Session(common, args, world, pace);
+  await using session = new Session(common, args, context, pace);
   // The workers of a Kubernetes Job write line counts to their own disks, where this process can't read them.
-  const tools = { env: world.env, signal: session.interrupts.second };
+  const tools = { env: context.env, signal: session.interrupts.second };
   if (!job)
     session.workers.lines = new SearchLines(session, { name: plan.name, saved, out, shard: readShard(args) }, tools);
   const what = carried ? counted(carried.themes.length, "theme") : plan.name;
@@ -230,12 +230,12 @@ async function explore(all: Arguments, world: World): Promise<number> {
     session.note(`warning: ${problemLine(warning)}`);
   await comparison?.begin();
   const assumptions = comparison
-    ? await onlyOfNewBuild(differences, comparison, { document, setting }, world, clock)
+    ? await onlyOfNewBuild(differences, comparison, { document, setting }, context, clock)
     : {};
   const history = followHistory(search, plan);
   const soFar = () => ({ ...searchResult(search, assumptions, args), history: history() });
   // The client of a Job writes the page.
-  await using page = job ? null : new GrowingPage(search, soFar, world);
+  await using page = job ? null : new GrowingPage(search, soFar, context);
   using server = page && args.has("ui") ? await serveSearch(page) : null;
   if (server) session.note(`watch the search at ${server.url}`);
   session.panel = () => panelOf(search);
@@ -249,9 +249,9 @@ async function explore(all: Arguments, world: World): Promise<number> {
   const recorded = { ...result, history: history() };
   const shownPage = page && (await page.finish(recorded)) ? session.shown(page.path) : null;
   if (job) job.leaveResult(recorded);
-  else session.finish(searchOutput(result, args.has("json"), world.output, shownPage));
+  else session.finish(searchOutput(result, args.has("json"), context.output, shownPage));
   if (result.comparison && !job && !args.has("shard"))
-    publishComparison(comparisonPage(result.comparison, result), out, world);
+    publishComparison(comparisonPage(result.comparison, result), out, context);
   if (args.has("shard")) {
     const shared = simulatedIfPossible(written, { ...settings, drawnSeed: SHARED_SEED }, registry).plan;
     const against = result.comparison ? [result.comparison.builds] : [];
@@ -259,12 +259,12 @@ async function explore(all: Arguments, world: World): Promise<number> {
       out,
       {
         ...recorded,
-        target: targetOf(args, world),
+        target: targetOf(args, context),
         keptRuns: [...earlierRuns, ...session.workers.keptRuns],
         of: digestOf([
           loaded?.digest ?? "",
           String(trials),
-          sharedDigest(shared, world.folder, hideOwnSecrets),
+          sharedDigest(shared, context.folder, hideOwnSecrets),
           ...against,
         ]),
       },
@@ -272,15 +272,15 @@ async function explore(all: Arguments, world: World): Promise<number> {
     );
   }
   const exit = verdictExit(result.verdict, session.interrupts.signal);
-  if (server && !session.interrupted.aborted && !isCi(world.env)) {
+  if (server && !session.interrupted.aborted && !isCi(context.env)) {
     await session[Symbol.asyncDispose]();
-    await untilSignal(`the page is available at ${server.url} until Ctrl-C`, world);
+    await untilSignal(`the page is available at ${server.url} until Ctrl-C`, context);
   }
   return exit;
 }
 
 /** A search with a file can do without its memory, so it accepts a folder that has another coverage.json. */
-function memoryIfPossible(saved: string, name: string, { errors }: World): Memory | undefined {
+function memoryIfPossible(saved: string, name: string, { errors }: CliContext): Memory | undefined {
   if (!hasForeignCoverage(saved)) return new Memory(saved, name, "");
   notesTo(errors).warn(
     printable(
@@ -302,7 +302,7 @@ function simulatedIfPossible(written: WrittenPlan, settings: Settings, registry:
 }
 
 /** @throws CodedError NR-CLI-VALUE */
-function savedFolder(args: Arguments, { folder }: World): string {
+function savedFolder(args: Arguments, { folder }: CliContext): string {
   const [file] = args.positionals;
   const { path, name } = readTarget(file ?? "", folder);
   const beside = `${path.replace(/(\.scenario)?\.\w+$/, "")}${name ? `.${name}` : ""}.failures`;

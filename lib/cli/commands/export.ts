@@ -37,7 +37,7 @@ export const exportCommand: CommandDetail = {
     ["export latest --json", "print all tables"],
     ["export chaos.scenario.ts --helm chart", "write a chart that boots the scenario's network"],
   ],
-  async run(args, world) {
+  async run(args, context) {
     const [run = "", wanted] = args.positionals;
     const [format, other] = (["csv", "json", "helm", "k8s", "compose"] as const).filter(args.has);
     if (format === undefined || other !== undefined) {
@@ -62,25 +62,25 @@ export const exportCommand: CommandDetail = {
         ].find((flag) => args.has(flag.slice(2)))
       : wanted;
     if (conflict !== undefined) throw optionError(`--${format} can't be used with ${conflict}`, "Leave it out.");
-    if (!isTable) return await (await import("../planning/export-network.ts")).exportNetwork(format, args, world);
+    if (!isTable) return await (await import("../planning/export-network.ts")).exportNetwork(format, args, context);
     if (wanted !== undefined && !Object.hasOwn(TABLES, wanted)) {
       throw argumentError(`there is no table ${JSON.stringify(wanted)}`, nearestOrAll(wanted, Object.keys(TABLES)));
     }
-    const folder = findRunFolder(run, args, world);
+    const folder = findRunFolder(run, args, context);
     const { lock, report, events, runId } = readRunSoFar(folder);
     const state = isUnfinished(report) ? { verdict: report.verdict, why: report.why } : undefined;
-    if (state) notesTo(world.errors).warn(printable(`the tables are incomplete: ${state.why}`));
+    if (state) notesTo(context.errors).warn(printable(`the tables are incomplete: ${state.why}`));
     const history = foldHistory(evidenceOf(lock.plan, events, builtIn().registry));
     const tables = Object.entries(TABLES)
       .filter(([name]) => name === (wanted ?? name))
       .map(([name, make]) => [name, make(history, events)] as const);
     if (args.has("json")) {
       const records = Object.fromEntries(tables.map(([name, table]) => [name, recordsOf(table)]));
-      return world.output.write(`${printableJson({ v: 1, runId, ...state, ...records })}\n`);
+      return context.output.write(`${printableJson({ v: 1, runId, ...state, ...records })}\n`);
     }
     const files = new Map(tables.map(([name, table]) => [`${name}.csv`, csvOf(table)]));
-    if (wanted !== undefined) return world.output.write([...files.values()].join(""));
+    if (wanted !== undefined) return context.output.write([...files.values()].join(""));
     writeExports(folder, files);
-    for (const name of files.keys()) world.output.write(`${printable(join(folder, name))}\n`);
+    for (const name of files.keys()) context.output.write(`${printable(join(folder, name))}\n`);
   },
 };

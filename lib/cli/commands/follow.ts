@@ -15,6 +15,7 @@ import { countsAs, markedEnd } from "../../scenario/suite/outcome.ts";
 import { readPlannedRun } from "../../suites/recorded/recorded-run.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, without } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { verdictExit } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notes } from "../notes.ts";
@@ -22,7 +23,6 @@ import { findRunFolder, outFolder } from "../recorded/run-places.ts";
 import { followJob } from "../running/follow-job.ts";
 import { openReporting } from "../running/reporting.ts";
 import { RUN_OPTIONS, readReporters } from "../running/run-flags.ts";
-import type { World } from "../world.ts";
 
 /** Takes over an `--in-cluster` run or search whose client has gone. */
 export const followCommand: CommandDetail = {
@@ -31,16 +31,16 @@ export const followCommand: CommandDetail = {
     ["follow latest", "wait for the newest run's verdict, and fetch its folder"],
     ["follow 20261123-143501-k3xq", "the same on any machine; nomos-run ps lists the ids"],
   ],
-  async run(args, world) {
-    const reporters = readReporters(args.values("reporter"), world);
-    const { job, folder } = await findJob(args.positionals[0] ?? "", args, world);
+  async run(args, context) {
+    const reporters = readReporters(args.values("reporter"), context);
+    const { job, folder } = await findJob(args.positionals[0] ?? "", args, context);
     const { runId } = job.place;
     if (await job.hasWorkers()) {
       const { followSearch } = await import("../search/cluster/client.ts");
-      return await followSearch(job, folder, args.values("reporter").includes("json"), world);
+      return await followSearch(job, folder, args.values("reporter").includes("json"), context);
     }
-    const reporting = openReporting(reporters, world);
-    const interrupts = listenForInterrupts(world);
+    const reporting = openReporting(reporters, context);
+    const interrupts = listenForInterrupts(context);
     let reporter: Reporter | undefined;
     const onEvent = async (event: RunEvent) => {
       if (!reporter) {
@@ -48,12 +48,12 @@ export const followCommand: CommandDetail = {
         const { plan } = readPlannedRun(folder).lock;
         // The Job's own command names a file in its pod.
         const command = `nomos-run replay ${runId}`;
-        reporter = reporting.open({ runId, folder, plan, command, cwd: world.folder, verbose: args.has("verbose") });
+        reporter = reporting.open({ runId, folder, plan, command, cwd: context.folder, verbose: args.has("verbose") });
       }
       reporter.event(event);
     };
     try {
-      const report = await followJob(job, { folder, world, interrupts, interruptsOn: [], onEvent });
+      const report = await followJob(job, { folder, context, interrupts, interruptsOn: [], onEvent });
       reporter?.end({ ...report, name: report.title ?? report.name });
       reporting.progress([]);
       return verdictExit(countsAs({ ...report, marked: markedEnd(report) }), interrupts.signal);
@@ -69,13 +69,17 @@ export const followCommand: CommandDetail = {
   },
 };
 
-async function findJob(written: string, args: Arguments, world: World): Promise<{ job: RunningJob; folder: string }> {
-  const folder = await folderOf(written, args, world);
+async function findJob(
+  written: string,
+  args: Arguments,
+  context: CliContext,
+): Promise<{ job: RunningJob; folder: string }> {
+  const folder = await folderOf(written, args, context);
   const runId = basename(folder);
   const place = readPlace(folder);
   const show = `Show it with: nomos-run report ${runId}`;
   if (!place?.startsJob) throw unknownRunError(`run ${runId} wasn't started with --in-cluster`, show);
-  const job = await RunningJob.find(await connectToPlace(place, world.env, systemClock), place);
+  const job = await RunningJob.find(await connectToPlace(place, context.env, systemClock), place);
   if (job) return { job, folder };
   if (existsSync(join(folder, "run.json"))) throw unknownRunError(`run ${runId} has been fetched already`, show);
   const hint = "Somebody has fetched or removed it, or the time of kubernetes.runner.keepMs has passed.";
@@ -83,16 +87,16 @@ async function findJob(written: string, args: Arguments, world: World): Promise<
 }
 
 /** Returns the run's folder. Creates one for a run that another machine has started. */
-async function folderOf(written: string, args: Arguments, world: World): Promise<string> {
+async function folderOf(written: string, args: Arguments, context: CliContext): Promise<string> {
   try {
-    return findRunFolder(written, args, world);
+    return findRunFolder(written, args, context);
   } catch (thrown) {
     if (systemCode(thrown) !== "NR-CLI-RUN-UNKNOWN" || !readRunId(written)) throw thrown;
   }
-  const { env } = world;
+  const { env } = context;
   const run = (await clusterRuns(env, systemClock)).find(({ place }) => place.startsJob && place.runId === written);
   if (!run) throw unknownRunError(`the cluster has no Job of run ${written}`, "nomos-run ps lists its runs.");
-  const { path } = await createRunFolder({ root: outFolder(args, world), nextId: () => written });
+  const { path } = await createRunFolder({ root: outFolder(args, context), nextId: () => written });
   await writePlace(path, placeRecord(run.place, await KubeApi.connect(env, systemClock), env));
   return path;
 }

@@ -21,10 +21,10 @@ export const listCommand: CommandDetail = {
     ["list", "show the verdict, scenario and seed of each run"],
     ["list --json", "the same as JSON"],
   ],
-  async run(args, world) {
-    const { output } = world;
-    const root = outFolder(args, world);
-    warnOfStrayRuns(root, world);
+  async run(args, context) {
+    const { output } = context;
+    const root = outFolder(args, context);
+    warnOfStrayRuns(root, context);
     const runs = readRuns(join(root, "runs"));
     if (args.has("json")) return output.write(`${printableJson(runs, 2)}\n`);
     if (runs.length === 0) return output.write(`there are no runs in ${root}\n`);

@@ -6,9 +6,9 @@ import { byTime, LogReader, logNames } from "../../host/run-folder/node-logs.ts"
 import { nearestOrAll } from "../../plan/nearest.ts";
 import { printableOutput } from "../../report/printable.ts";
 import type { CommandDetail } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
-import type { World } from "../world.ts";
 
 /** Polling interval for `--follow`. */
 const FOLLOW_MS = 200;
@@ -25,10 +25,10 @@ export const logsCommand: CommandDetail = {
     ["logs latest validator-1", "show the log of one node"],
     ["logs latest -f", "follow the logs as they grow"],
   ],
-  async run(args, world) {
-    const { output } = world;
+  async run(args, context) {
+    const { output } = context;
     const [written = "", node] = args.positionals;
-    const runFolder = findRunFolder(written, args, world);
+    const runFolder = findRunFolder(written, args, context);
     const names = logNames(runFolder);
     if (names.length === 0) {
       throw new CodedError("NR-CLI-NODE-UNKNOWN", `no node has a log in ${runFolder}`, {
@@ -58,16 +58,16 @@ export const logsCommand: CommandDetail = {
       output.write(batch);
       await output.drained();
     };
-    if (args.has("follow")) await follow(runFolder, () => print(false), world);
+    if (args.has("follow")) await follow(runFolder, () => print(false), context);
     await print(true);
   },
 };
 
 /** Keeps reading until the run has no processes left, the reader of the output is gone, or the user interrupts. */
-async function follow(runFolder: string, printNew: () => Promise<void>, world: World): Promise<void> {
+async function follow(runFolder: string, printNew: () => Promise<void>, context: CliContext): Promise<void> {
   const runId = runFolder.split("/").at(-1);
-  const interrupts = listenForInterrupts(world);
-  const stop = AbortSignal.any([interrupts.first, world.output.closed]);
+  const interrupts = listenForInterrupts(context);
+  const stop = AbortSignal.any([interrupts.first, context.output.closed]);
   try {
     while (!stop.aborted && listRuns().some((run) => run.runId === runId)) {
       await printNew();

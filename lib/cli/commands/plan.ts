@@ -26,18 +26,18 @@ export const planCommand: CommandDetail = {
     ["plan chaos.scenario.ts --duration 30s", "check whether 30 seconds are enough"],
     ["plan chaos.scenario.ts --json", "show every field and its path, for --set"],
   ],
-  async run(args, world) {
-    const settings = planSettings(args, world);
+  async run(args, context) {
+    const settings = planSettings(args, context);
     const { registry } = builtIn(nodeBinaryOf(args));
-    const { plan } = await loadPlanFor(args.positionals[0] ?? "", settings, registry, world);
-    const planned = withinMemory(resolve(plan, settings, registry), registry, () => memoryLimit(world.env));
-    await warnOfIdleVariables(world.env, [planned.plan]);
+    const { plan } = await loadPlanFor(args.positionals[0] ?? "", settings, registry, context);
+    const planned = withinMemory(resolve(plan, settings, registry), registry, () => memoryLimit(context.env));
+    await warnOfIdleVariables(context.env, [planned.plan]);
     const kind = registry.nodeKinds.get(planned.plan.nodeKind);
     const { found, ...resolved } = kind ? await withNamedProgram(planned, kind) : { ...planned, found: undefined };
-    const shown = withoutSecretsIn(resolved, new Secrets(world.env));
+    const shown = withoutSecretsIn(resolved, new Secrets(context.env));
     const text = args.has("json")
       ? printableJson(planDocument(shown, registry, found), 2)
       : describePlan(shown, registry, found).trimEnd().split("\n").map(printableOutput).join("\n");
-    world.output.writeNow(`${text}\n`);
+    context.output.writeNow(`${text}\n`);
   },
 };

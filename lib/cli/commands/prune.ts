@@ -34,10 +34,10 @@ export const pruneCommand: CommandDetail = {
     ["prune --older-than 7d --passed", "delete the runs that passed more than a week ago"],
     ["prune --keep 0 --dry-run", "list what deleting all runs would remove"],
   ],
-  async run(args, world) {
-    const { output } = world;
+  async run(args, context) {
+    const { output } = context;
     const { keep, olderThanMs } = readRule(args);
-    const out = folderToPrune(args, world);
+    const out = folderToPrune(args, context);
     const isDry = args.has("dry-run");
     const runs = runFolders(join(out, "runs"));
     const alive = new Set(listRuns().map(({ runId }) => runId));

@@ -48,9 +48,9 @@ export const recheckCommand: CommandDetail = {
     ["recheck latest --set expectations.liveness.falseAlarm=0.001", "judge it with a stricter limit"],
     ["recheck ./copied/run --json", "judge a copied run folder, and print JSON"],
   ],
-  async run(args, world) {
+  async run(args, context) {
     const sets = args.values("set").map((written) => readSet(written));
-    const folder = findRunFolder(args.positionals[0] ?? "", args, world);
+    const folder = findRunFolder(args.positionals[0] ?? "", args, context);
     keepYoungGenerationSmall();
     const { lock, report, events } = readRecordedRun(folder);
     const { registry } = builtIn();
@@ -60,12 +60,12 @@ export const recheckCommand: CommandDetail = {
     const plan = withOtherLimits(withLaterOptions(retired.plan, registry), sets, registry);
     const subject = customExpectations(lock.plan);
     const place = args.value("scenario");
-    const own = subject ? await recordedScenario({ folder, lock, subject, place, allowsChanges: true }, world) : null;
+    const own = subject ? await recordedScenario({ folder, lock, subject, place, allowsChanges: true }, context) : null;
     const customs = own?.customs ?? { workloads: new Map(), expectations: new Map() };
     const otherCode = own?.isChanged
       ? { file: own.scenario, expectations: [...customs.expectations.keys()] }
       : undefined;
-    const secrets = new Secrets(world.env);
+    const secrets = new Secrets(context.env);
     const evidence = needsSecrets(plan, events)
       ? secrets.reveal({ plan, events }, "judging this run")
       : { plan, events };
@@ -85,8 +85,8 @@ export const recheckCommand: CommandDetail = {
       ],
       notJudged: report.build === BUILD ? [] : lackingChecks(plan, registry),
     };
-    const view = viewOf({ folder, cwd: world.folder, verbose: args.has("verbose") }, world.output);
-    world.output.write(
+    const view = viewOf({ folder, cwd: context.folder, verbose: args.has("verbose") }, context.output);
+    context.output.write(
       args.has("json") ? `${printableJson({ v: 1, ...result }, 2)}\n` : recheckText(result, events, view),
     );
     return verdictExit(countsAs(result), null);

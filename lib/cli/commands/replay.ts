@@ -32,18 +32,18 @@ export const replayCommand: CommandDetail = {
     ["replay ./copied/run", "repeat a run that someone else recorded"],
   ],
   onRefused: forgetNamedReports,
-  async run(args, world) {
-    forgetNamedReports(args, world);
-    const settings = runSettings(args, world);
-    const folder = findRunFolder(args.positionals[0] ?? "", args, world);
+  async run(args, context) {
+    forgetNamedReports(args, context);
+    const settings = runSettings(args, context);
+    const folder = findRunFolder(args.positionals[0] ?? "", args, context);
     const { lock, report } = readPlannedRun(folder);
     const { environment } = lock;
     const parts = builtIn();
     const { registry, deployers } = parts;
-    const plan = withNodeEnv(withLaterOptions(revealedPlan(lock, world), registry), nodeEnvOf(args));
+    const plan = withNodeEnv(withLaterOptions(revealedPlan(lock, context), registry), nodeEnvOf(args));
     const subject = customPieces(lock.plan);
     const own = subject
-      ? await recordedScenario({ folder, lock, subject, place: args.value("scenario") }, world)
+      ? await recordedScenario({ folder, lock, subject, place: args.value("scenario") }, context)
       : null;
     const customs: Customs = own?.customs ?? { workloads: new Map(), expectations: new Map(), tasks: new Map() };
     const nodeKind = withCustomNodeKind(registry, customs).nodeKinds.get(plan.nodeKind);
@@ -74,7 +74,7 @@ export const replayCommand: CommandDetail = {
     const scenario = own?.scenario ?? environment.scenario;
     const again = ["replay", folder, ...args.values("node-env").flatMap((one) => flagWords("node-env", one))];
     const run = { resolved, scenarioDigest, scenario, sources: own?.sources, again };
-    return runAll([run], settings, parts, world);
+    return runAll([run], settings, parts, context);
   },
 };
 

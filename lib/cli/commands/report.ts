@@ -14,10 +14,10 @@ import type { RunRecord } from "../../runner/start.ts";
 import { readRunSoFar } from "../../suites/recorded/recorded-run.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { notes } from "../notes.ts";
 import { findRunFolder, OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
-import type { World } from "../world.ts";
 
 /** Writes the HTML report of a recorded run, or a comparison of two. After a search, `latest` is that search's page. */
 export const reportCommand: CommandDetail = {
@@ -30,31 +30,31 @@ export const reportCommand: CommandDetail = {
     ["report latest --open", "open the page of the last search, or regenerate report.html and open it"],
     ["report ./main/run latest", "compare two runs; writes comparison.html into the second one's folder"],
   ],
-  async run(args, world) {
+  async run(args, context) {
     const isLatest = args.positionals.join() === "latest" && !args.has("to");
-    const path = (isLatest && latestSearchPage(outFolder(args, world))) || (await writeReport(args, world));
-    world.output.write(`${printable(path)}\n`);
-    if (args.has("open")) await open(path, world);
+    const path = (isLatest && latestSearchPage(outFolder(args, context))) || (await writeReport(args, context));
+    context.output.write(`${printable(path)}\n`);
+    if (args.has("open")) await open(path, context);
   },
 };
 
-async function writeReport(args: Arguments, world: World): Promise<string> {
+async function writeReport(args: Arguments, context: CliContext): Promise<string> {
   const to = args.value("to");
-  if (to !== undefined && existsSync(resolve(world.folder, to))) {
+  if (to !== undefined && existsSync(resolve(context.folder, to))) {
     throw valueError(`--to ${to} already exists`, "Name a new file.");
   }
   keepYoungGenerationSmall();
-  const { hide } = new Secrets(world.env);
+  const { hide } = new Secrets(context.env);
   const records = args.positionals.map((run): RunRecord => {
-    const folder = findRunFolder(run, args, world);
+    const folder = findRunFolder(run, args, context);
     const { lock, report, events } = readRunSoFar(folder);
     return { folder, plan: lock.plan, command: lock.environment.command, events, report, hide };
   });
-  if (to !== undefined) await orWriteError(makeFolder(dirname(resolve(world.folder, to))), to, "file");
-  return await writePage(records, builtIn().registry, to && resolve(world.folder, to));
+  if (to !== undefined) await orWriteError(makeFolder(dirname(resolve(context.folder, to))), to, "file");
+  return await writePage(records, builtIn().registry, to && resolve(context.folder, to));
 }
 
-async function open(path: string, { env }: World): Promise<void> {
+async function open(path: string, { env }: CliContext): Promise<void> {
   const program = env["BROWSER"] || (process.platform === "darwin" ? "open" : "xdg-open");
   const browser = spawn(program, [path], { detached: true, stdio: "ignore" });
   await once(browser, "spawn").catch(() =>

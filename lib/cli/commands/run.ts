@@ -6,6 +6,7 @@ import { forgetShardRecord } from "../../suites/shard-record.ts";
 import { givenTimes } from "../../suites/times.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { notes, notesTo } from "../notes.ts";
 import { hideOwnSecrets, ownSecrets } from "../own-secrets.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
@@ -13,7 +14,7 @@ import { PLAN_OPTIONS } from "../planning/plan-flags.ts";
 import { type Invocation, prepareRuns } from "../planning/prepare-runs.ts";
 import { namedBinaries, nodeBinaryOf } from "../planning/program-flags.ts";
 import { SELECT_OPTIONS } from "../planning/select-tests.ts";
-import { loadingWorld, PROJECT_OPTIONS, withProject } from "../project/find.ts";
+import { loadingContext, PROJECT_OPTIONS, withProject } from "../project/find.ts";
 import { readArguments, readFlag } from "../read-arguments.ts";
 import { outFolder, warnOfStrayRuns } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
@@ -23,7 +24,6 @@ import { forgetNamedReports } from "../running/reporting.ts";
 import { runAll } from "../running/run-all.ts";
 import { LOOP_OPTIONS, RUN_OPTIONS, runSettings } from "../running/run-flags.ts";
 import { readShard } from "../running/shard-flags.ts";
-import type { World } from "../world.ts";
 
 export const runCommand: CommandDetail = {
   options: [
@@ -49,34 +49,34 @@ export const runCommand: CommandDetail = {
     ["run scenarios --shard 2/4", "make the second quarter of a folder's runs"],
     ["run load.scenario.ts --repeat 5 --baseline main", "exit with 1 if it is slower than the runs in main"],
   ],
-  onRefused: (args, world) => args.has("list") || args.has("phrases") || forgetEarlier(args, world),
-  async run(args, world) {
-    const { round } = world;
-    if (args.has("watch") && !round) return (await import("../running/watch/watch.ts")).watch(args, world);
-    if (args.has("phrases")) return await (await import("../planning/list-tests.ts")).listPhrases(args, world);
-    if (args.has("list")) return await list(args, world);
+  onRefused: (args, context) => args.has("list") || args.has("phrases") || forgetEarlier(args, context),
+  async run(args, context) {
+    const { round } = context;
+    if (args.has("watch") && !round) return (await import("../running/watch/watch.ts")).watch(args, context);
+    if (args.has("phrases")) return await (await import("../planning/list-tests.ts")).listPhrases(args, context);
+    if (args.has("list")) return await list(args, context);
     // With --jobs, the parent keeps the record of the command.
-    const isChild = world.env[IS_CHILD] !== undefined;
-    if (args.positionals.length > 0) forgetEarlier(args, world);
+    const isChild = context.env[IS_CHILD] !== undefined;
+    if (args.positionals.length > 0) forgetEarlier(args, context);
     const part = readShard(args);
-    const how = runSettings(args, world);
+    const how = runSettings(args, context);
     const batch = readBatch(args);
     const earlier = args.has("times")
-      ? givenTimes(args.values("times"), world.folder, notesTo(world.errors).warn, hideOwnSecrets)
+      ? givenTimes(args.values("times"), context.folder, notesTo(context.errors).warn, hideOwnSecrets)
       : undefined;
     const { calls, home } = args.has("last-failed")
-      ? await failedCalls(args, how.out, world)
-      : { calls: [{ args, fields: [] }], home: world };
+      ? await failedCalls(args, how.out, context)
+      : { calls: [{ args, fields: [] }], home: context };
     const [first] = calls;
     if (!first) return notes.info("all runs of the previous command passed, so there is nothing to repeat");
     checkFiles(first.args);
-    forgetNamedReports(args, world);
-    round?.begin(args.positionals, namedBinaries(args, world));
+    forgetNamedReports(args, context);
+    round?.begin(args.positionals, namedBinaries(args, context));
     const parts = builtIn(nodeBinaryOf(first.args));
-    const baseline = await baselineOf(comparingArguments(args, calls), world);
+    const baseline = await baselineOf(comparingArguments(args, calls), context);
     // With one run on each side, another seed would add noise that nothing can measure.
     const drawnSeed = (batch.times === 1 ? baseline?.seed : undefined) ?? round?.seed;
-    const tests = await prepareRuns(calls, { ...batch, drawnSeed, registry: parts.registry, world: home });
+    const tests = await prepareRuns(calls, { ...batch, drawnSeed, registry: parts.registry, context: home });
     const { prepared, leftOut } = tests;
     baseline?.check(
       prepared.map(({ resolved }) => resolved.plan.name),
@@ -85,7 +85,7 @@ export const runCommand: CommandDetail = {
     // Each skipped test is reported once, by the first shard.
     const skipped = (part?.index ?? 1) === 1 ? tests.skipped : [];
     const { runs, shard } = part
-      ? takeShard(prepared, batch.times, part, world.folder, hideOwnSecrets, earlier)
+      ? takeShard(prepared, batch.times, part, context.folder, hideOwnSecrets, earlier)
       : { runs: prepared, shard: undefined };
     if (round && runs.length === 0) {
       round.ended([], []);
@@ -96,7 +96,7 @@ export const runCommand: CommandDetail = {
       runs,
       { ...how, inCluster: how.inCluster || first.args.has("in-cluster") },
       parts,
-      loadingWorld(first.args, home),
+      loadingContext(first.args, home),
       isChild ? undefined : { ...batch, shard, baseline, leftOut, skipped, earlier },
     );
   },
@@ -105,11 +105,11 @@ export const runCommand: CommandDetail = {
 const AS_COMMAND = { ...runCommand, name: "run", parameters: "<file>", summary: "" };
 
 /** Takes back the results of an earlier command, which would stand in for this one if it is refused. */
-function forgetEarlier(args: Arguments, world: World): void {
-  forgetNamedReports(args, world);
-  const out = unlessRefused(() => outFolder(args, world));
+function forgetEarlier(args: Arguments, context: CliContext): void {
+  forgetNamedReports(args, context);
+  const out = unlessRefused(() => outFolder(args, context));
   if (out === undefined || args.has("last-failed")) return;
-  if (world.env[IS_CHILD] === undefined) forgetLastSuccess(out);
+  if (context.env[IS_CHILD] === undefined) forgetLastSuccess(out);
   const part = unlessRefused(() => readShard(args));
   if (part) forgetShardRecord(out, part);
 }
@@ -118,13 +118,13 @@ function checkFiles({ positionals }: Arguments): void {
   if (positionals.length === 0) throw argumentError("<...files> is missing", "Usage: nomos-run run <...files>");
 }
 
-async function list(args: Arguments, world: World): Promise<void> {
+async function list(args: Arguments, context: CliContext): Promise<void> {
   const other = ["last-failed", "shard"].find(args.has);
   if (other)
     throw optionError(`--list can't be used with --${other}`, "Only a command that runs tests knows these runs.");
   checkFiles(args);
   const { listTests } = await import("../planning/list-tests.ts");
-  await listTests(args, builtIn(nodeBinaryOf(args)).registry, world);
+  await listTests(args, builtIn(nodeBinaryOf(args)).registry, context);
 }
 
 /** `--last-failed` compares its runs as the previous command did, unless it has its own baseline. */
@@ -135,8 +135,8 @@ function comparingArguments(args: Arguments, calls: readonly Invocation[]): Argu
   return readArguments(AS_COMMAND, ["-", ...words, ...args.values("tolerance").map((one) => `--tolerance=${one}`)]);
 }
 
-async function baselineOf(args: Arguments, world: World): Promise<Baseline | undefined> {
-  if (args.has("baseline")) return (await import("../running/baseline-flags.ts")).readBaseline(args, world);
+async function baselineOf(args: Arguments, context: CliContext): Promise<Baseline | undefined> {
+  if (args.has("baseline")) return (await import("../running/baseline-flags.ts")).readBaseline(args, context);
   if (!args.has("tolerance")) return undefined;
   throw optionError("--tolerance needs --baseline", "Name the runs to compare with: --baseline RUN.");
 }
@@ -145,8 +145,8 @@ async function baselineOf(args: Arguments, world: World): Promise<Baseline | und
 async function failedCalls(
   args: Arguments,
   out: string,
-  world: World,
-): Promise<{ calls: readonly Invocation[]; home: World }> {
+  context: CliContext,
+): Promise<{ calls: readonly Invocation[]; home: CliContext }> {
   const planFlags = [...PLAN_OPTIONS, ...SELECT_OPTIONS].map((option) => readFlag(option).long);
   const flag = ["matrix", "repeat", "until-failure", "shard", "preset", ...planFlags].find(args.has);
   const other = flag === undefined ? args.positionals[0] : `--${flag}`;
@@ -156,15 +156,15 @@ async function failedCalls(
       "--last-failed reuses the files, flags and seeds of the previous command.",
     );
   }
-  warnOfStrayRuns(out, world);
+  warnOfStrayRuns(out, context);
   const owed = ownSecrets().reveal(readLastFailed(out), "the previous command");
-  const home = enterFolderOf(owed, args, world);
+  const home = enterFolderOf(owed, args, context);
   const calls = new Map<string, Invocation>();
   for (const { again, origin, ...rest } of owed) {
     const [, target = "", ...flags] = again;
     // The preset's variables are in no flag.
     const { args: own } = await withProject(AS_COMMAND, readArguments(AS_COMMAND, again.slice(1)), home);
-    for (const now of origin ? await targetsNow(target, origin, loadingWorld(own, home)) : [target]) {
+    for (const now of origin ? await targetsNow(target, origin, loadingContext(own, home)) : [target]) {
       const fields = rest.fields.map(
         ([name, value]) => [name, name === "file" && now !== target ? now : value] as const,
       );

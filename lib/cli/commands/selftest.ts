@@ -10,6 +10,7 @@ import { passedText } from "../../runner/stages/judge.ts";
 import type { Parts } from "../../runner/start.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { EXIT, SIGNAL_EXIT } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notes } from "../notes.ts";
@@ -18,7 +19,6 @@ import { builtIn } from "../registry.ts";
 import { interruptNotice, startInterruptible } from "../running/run-all.ts";
 import type { SelftestCase } from "../selftest/case.ts";
 import { SELFTEST_CASES, selftestPlan } from "../selftest/cases.ts";
-import type { World } from "../world.ts";
 
 const DEFAULT_SEED = "selftest";
 
@@ -43,15 +43,15 @@ export const selftestCommand: CommandDetail = {
     ["selftest", "run all cases in virtual time (under two minutes); exits with 0 if all end as expected"],
     ["selftest equivocate serve-old-tip --backend local", "run two cases on real processes"],
   ],
-  async run(args, world) {
+  async run(args, context) {
     const cases = chosen(args.positionals);
     if (args.has("list")) {
-      return world.output.write(
+      return context.output.write(
         tableText(cases.map(({ name, caught, what }) => [name, caught?.expectation ?? "-", what])),
       );
     }
     const parts = builtIn();
-    const settings = settingsOf(args, parts, world);
+    const settings = settingsOf(args, parts, context);
     // Resolve all plans before the first one runs.
     const runs = cases.map((tested) => ({
       tested,
@@ -61,21 +61,21 @@ export const selftestCommand: CommandDetail = {
         parts.registry,
       ),
     }));
-    const out = outFolder(args, world);
+    const out = outFolder(args, context);
     const shared = { parts, scenarioDigest: null, out, keep: "never", onStart: () => () => undefined } as const;
     const json = args.has("json");
-    const interrupts = listenForInterrupts(world, (signal) => notes.warn(interruptNotice(signal)));
+    const interrupts = listenForInterrupts(context, (signal) => notes.warn(interruptNotice(signal)));
     const outcomes: SelftestOutcome[] = [];
     const started = systemClock.now();
     try {
       for (const { tested, resolved } of runs) {
         if (interrupts.first.aborted) break;
-        if (!json && world.output.isTerminal) world.output.write(`...  ${tested.name}\r`);
+        if (!json && context.output.isTerminal) context.output.write(`...  ${tested.name}\r`);
         const { report } = await startInterruptible({ ...shared, resolved }, interrupts);
         const outcome = outcomeOf(tested, await report);
         if (interrupts.first.aborted) break;
         outcomes.push(outcome);
-        if (!json) world.output.write(line(outcome));
+        if (!json) context.output.write(line(outcome));
       }
     } finally {
       interrupts.release();
@@ -84,8 +84,8 @@ export const selftestCommand: CommandDetail = {
     const seconds = Math.round((systemClock.now() - started) / 100) / 10;
     const good = outcomes.filter(({ ok }) => ok).length;
     const passed = good === outcomes.length;
-    if (json) world.output.write(`${JSON.stringify({ v: 1, passed, seconds, cases: outcomes }, null, 2)}\n`);
-    else world.output.write(`${good} of ${outcomes.length} cases ended as expected, in ${seconds} s\n`);
+    if (json) context.output.write(`${JSON.stringify({ v: 1, passed, seconds, cases: outcomes }, null, 2)}\n`);
+    else context.output.write(`${good} of ${outcomes.length} cases ended as expected, in ${seconds} s\n`);
     return passed ? EXIT.passed : EXIT.failed;
   },
 };
@@ -105,7 +105,7 @@ function chosen(names: readonly string[]): readonly SelftestCase[] {
 }
 
 /** @throws RefusedPlan, CodedError NR-CLI-VALUE */
-function settingsOf(args: Arguments, parts: Parts, world: World): Settings {
+function settingsOf(args: Arguments, parts: Parts, context: CliContext): Settings {
   const name = args.value("backend") ?? "sim";
   const deployer = parts.deployers.get(name);
   if (!deployer) {
@@ -122,7 +122,7 @@ function settingsOf(args: Arguments, parts: Parts, world: World): Settings {
     drawnSeed: args.value("seed") ?? DEFAULT_SEED,
     profile: profile ?? (deployer.simulate ? "default" : "fast"),
     deployer: name,
-    environment: readEnvironment(world.env),
+    environment: readEnvironment(context.env),
   };
 }
 

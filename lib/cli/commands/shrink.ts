@@ -21,6 +21,7 @@ import { testedBuild, tracedFailures } from "../../search/workers/remains.ts";
 import { type RecordedRun, readRecordedRun } from "../../suites/recorded/recorded-run.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { EXIT, verdictExit } from "../exit-codes.ts";
 import { NODE_ENV_OPTION, nodeEnvOf } from "../planning/node-env-flag.ts";
 import { CLOCK_OPTION, readClock } from "../planning/plan-flags.ts";
@@ -33,7 +34,6 @@ import { builtIn } from "../registry.ts";
 import { searchClock } from "../search/clock.ts";
 import { JOBS_OPTION, readBudget, readPace, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, isUnnamed, NO_CUSTOMS, needsOriginal, openSetting } from "../search/setting.ts";
-import type { World } from "../world.ts";
 
 /** Writes the smallest scenario that fails as a recorded run did. */
 export const shrinkCommand: CommandDetail = {
@@ -54,9 +54,9 @@ export const shrinkCommand: CommandDetail = {
     ["shrink latest", "write the smallest scenario that fails as the newest run did"],
     ["shrink ./copied/run --budget 4h --to bug.scenario.ts", "shrink a run from CI, for up to four hours"],
   ],
-  async run(args, world) {
+  async run(args, context) {
     const askedMs = readBudget(args, "budget");
-    const folder = findRunFolder(args.positionals[0] ?? "", args, world);
+    const folder = findRunFolder(args.positionals[0] ?? "", args, context);
     const recorded = readRecordedRun(folder);
     const { lock, events } = recorded;
     const { registry } = builtIn();
@@ -69,16 +69,16 @@ export const shrinkCommand: CommandDetail = {
         { hint },
       );
     }
-    const plan = withNodeEnv(withLaterOptions(revealedPlan(lock, world), registry), nodeEnvOf(args));
-    const path = savedPath(args, plan.name, world);
+    const plan = withNodeEnv(withLaterOptions(revealedPlan(lock, context), registry), nodeEnvOf(args));
+    const path = savedPath(args, plan.name, context);
     const wanted = { folder, lock, subject: "parts of the plan are", place: args.value("scenario") };
     // A run of `demo` has settings for its pods, but no file.
     const hasFile =
       lock.environment.scenario !== undefined || [...plan.workloads, ...plan.expectations].some(({ custom }) => custom);
-    const original = hasFile && needsOriginal(plan) ? (await recordedScenario(wanted, world)).scenario : null;
+    const original = hasFile && needsOriginal(plan) ? (await recordedScenario(wanted, context)).scenario : null;
     const nodeBinary = nodeBinaryOf(args) ?? recordedProgram(recorded);
-    const common = { flags: flagsFor(plan, args, world, nodeBinary), original };
-    const setting = await openSetting(common, world);
+    const common = { flags: flagsFor(plan, args, context, nodeBinary), original };
+    const setting = await openSetting(common, context);
     const nodeKind = withCustomNodeKind(registry, setting.original?.plan.customs ?? NO_CUSTOMS).nodeKinds.get(
       plan.nodeKind,
     );
@@ -86,12 +86,12 @@ export const shrinkCommand: CommandDetail = {
     const failure = chosenAmong(withTraces.length > 0 ? withTraces : failures, args.value("expectation"));
     const listed = withRecordedActions(documentOf(plan, setting.original?.plan.document, registry), events);
     const document = withPlannedRestart(withFaults(listed, fixedSchedule(plan, events)), failure, setting.planner);
-    const clock = await searchClock(readClock(args), setting.planner.resolve(document), setting.parts, world);
-    const pace = readPace(args, plan, await new ProofPace(nodeBinary, registry, world).proofMs(plan), clock);
+    const clock = await searchClock(readClock(args), setting.planner.resolve(document), setting.parts, context);
+    const pace = readPace(args, plan, await new ProofPace(nodeBinary, registry, context).proofMs(plan), clock);
     const isSimulated = setting.isSimulated(plan);
     const budgetMs = askedMs ?? usualBudgetMs(isSimulated);
 
-    await using session = new Session({ ...common, clock }, args, world, pace);
+    await using session = new Session({ ...common, clock }, args, context, pace);
     const file = new FailureFile(path, failure, setting, session);
     file.evidence = evidenceIn(withTraces, failure, session.shown(folder));
     session.note(`shrinking ${identityOf(failure)} into ${file.shown}, for up to ${duration(budgetMs)}`);
@@ -150,7 +150,7 @@ function recordedProgram({ lock: { plan }, report: { nodeKind, nodeProgram } }: 
 }
 
 /** @throws CodedError NR-CLI-VALUE */
-function savedPath(args: Arguments, name: string, { folder }: World): string {
+function savedPath(args: Arguments, name: string, { folder }: CliContext): string {
   const written = args.value("to");
   if (written === undefined) return freePath(folder, `${name}-shrunk`);
   const path = resolve(folder, written);
@@ -171,7 +171,7 @@ const UNSHRUNK: Readonly<Record<Shrunk["end"], string>> = {
 function resultText(
   { failure, command, page }: FailureFile,
   shrunk: Shrunk,
-  { workers, seconds, world }: Session,
+  { workers, seconds, context }: Session,
 ): string {
   const rows: Row[] = [
     ["finding", shrunk.shownBy?.summary ?? failure.summary],
@@ -182,5 +182,5 @@ function resultText(
   ];
   const did = shrunk.rateBefore.failed > 0 ? "Shrank" : UNSHRUNK[shrunk.end];
   const title = `${did} ${identityOf(failure)} in ${counted(workers.runs, "run")} and ${duration(1_000 * seconds)}`;
-  return `\n${printable(title)}\n${rowsText(rows, world.output)}`;
+  return `\n${printable(title)}\n${rowsText(rows, context.output)}`;
 }

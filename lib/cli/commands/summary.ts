@@ -21,6 +21,7 @@ import { SUMMARY_FILE } from "../../suites/last-call.ts";
 import { readRunDocuments } from "../../suites/recorded/recorded-run.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { verdictExit } from "../exit-codes.ts";
 import { notesTo } from "../notes.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
@@ -28,7 +29,6 @@ import { forgetNamedReports, forgetReports, openReporting, type Reporting } from
 import { readReporters } from "../running/run-flags.ts";
 import { publishComparison } from "../search/against.ts";
 import { pageText } from "../search/page.ts";
-import type { World } from "../world.ts";
 
 /** Joins the results of shards, or of any folders with runs. */
 export const summaryCommand: CommandDetail = {
@@ -46,14 +46,14 @@ export const summaryCommand: CommandDetail = {
     ["summary shard-1 shard-2 --reporter junit=all.xml", "also write one JUnit file for all runs"],
   ],
   onRefused: forgetNamedReports,
-  async run(args, world) {
-    const { output } = world;
-    const written = args.positionals.length > 0 ? args.positionals : [outFolder(args, world)];
-    const folders = written.map((folder) => resolve(world.folder, folder));
-    const requests = buildServerReporters(args, world);
+  async run(args, context) {
+    const { output } = context;
+    const written = args.positionals.length > 0 ? args.positionals : [outFolder(args, context)];
+    const folders = written.map((folder) => resolve(context.folder, folder));
+    const requests = buildServerReporters(args, context);
     const first = must(folders[0], "a folder");
     // A run folder is evidence, so nothing is added to it.
-    const pageFolder = folders.length === 1 && !isRunFolder(first) ? first : world.folder;
+    const pageFolder = folders.length === 1 && !isRunFolder(first) ? first : context.folder;
     const page = args.has("no-report") ? null : join(pageFolder, SUMMARY_FILE);
     // If the folders are refused, no earlier success may stand in for them.
     forgetReports(requests);
@@ -67,21 +67,21 @@ export const summaryCommand: CommandDetail = {
     const searches = [];
     for (const [i, search] of joinSearches(searched, output, pageFolder).entries()) {
       const file = i === 0 ? SEARCH_PAGE : `search-${i + 1}.html`;
-      const isWritten = page && (await writePage(join(pageFolder, file), pageText(search.totals, pageFolder), world));
+      const isWritten = page && (await writePage(join(pageFolder, file), pageText(search.totals, pageFolder), context));
       searches.push({ ...search, link: isWritten ? file : undefined });
     }
 
     const [comparison] = searches.flatMap((search) => ("page" in search ? [search.page] : []));
-    const reporting = openReporting(requests, world);
+    const reporting = openReporting(requests, context);
     const ended = listed.map((run) => reported(run, reporting));
     const planned = ended.length + countRuns(work.unfinished);
-    const leftOut = work.leftOut.map(({ path, why }) => ({ path: shortPath(path, world.folder), why }));
+    const leftOut = work.leftOut.map(({ path, why }) => ({ path: shortPath(path, context.folder), why }));
     const result = commandResult({ ...work, ended, planned, searches, leftOut });
     reporting.finish(result);
     reporting.close();
 
-    const hasPage = page !== null && (await writePage(page, summaryHtml(result, pageFolder), world));
-    if (comparison) publishComparison(comparison, pageFolder, world);
+    const hasPage = page !== null && (await writePage(page, summaryHtml(result, pageFolder), context));
+    if (comparison) publishComparison(comparison, pageFolder, context);
     if (!reporting.isDocument) {
       if (hasPage) output.write(`summary: ${printable(page)}\n`);
       for (const { link } of searches) if (link) output.write(`search: ${printable(join(pageFolder, link))}\n`);
@@ -95,7 +95,7 @@ export const summaryCommand: CommandDetail = {
 };
 
 /** Returns false after a warning if the page can't be written, because that changes no verdict. */
-async function writePage(path: string, html: string, { errors }: World): Promise<boolean> {
+async function writePage(path: string, html: string, { errors }: CliContext): Promise<boolean> {
   try {
     await writeFileAtomically(replaceable(path, isSummaryPage), html);
     return true;
@@ -105,11 +105,11 @@ async function writePage(path: string, html: string, { errors }: World): Promise
   }
 }
 
-function buildServerReporters(args: Arguments, world: World) {
+function buildServerReporters(args: Arguments, context: CliContext) {
   const names = REPORTERS.filter((name) => REPORTER_TRAITS[name].isForBuildServers);
   const other = args.values("reporter").find((text) => !names.some((name) => name === text.split("=")[0]));
   if (other !== undefined) throw optionError(`summary has no reporter ${other}`, `Use ${names.join(" or ")}.`);
-  return readReporters(args.values("reporter"), world).filter(({ name }) => names.includes(name));
+  return readReporters(args.values("reporter"), context).filter(({ name }) => names.includes(name));
 }
 
 /** Tells the reporters about a recorded run, and returns its line of the summary. */

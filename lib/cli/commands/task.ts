@@ -21,13 +21,13 @@ import { runTasks, taskOutlooks } from "../../tasks/run-tasks.ts";
 import type { TaskRunner } from "../../tasks/task-context.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, QUIET_OPTION } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { EXIT, SIGNAL_EXIT } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notes } from "../notes.ts";
 import { SCENARIO_API } from "../scenario-api.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
 import { taskVariables } from "../setup/task-variables.ts";
-import type { World } from "../world.ts";
 
 /** Runs a task and the tasks that it needs. */
 export const taskCommand: CommandDetail = {
@@ -53,14 +53,14 @@ export const taskCommand: CommandDetail = {
     ["task build-image --bundle --base=debian:12", "give options as flags; a flag without a value means yes"],
     ["task fixtures --file chaos.scenario.ts", "run a task from the scenario file or from nomos.tasks.ts beside it"],
   ],
-  async run(args, world) {
-    const loading = { api: SCENARIO_API, cacheFolder: cacheFolder(world.env), clock: systemClock };
-    const known = await knownTasks(args.value("file"), world.folder, loading);
+  async run(args, context) {
+    const loading = { api: SCENARIO_API, cacheFolder: cacheFolder(context.env), clock: systemClock };
+    const known = await knownTasks(args.value("file"), context.folder, loading);
     const [name, ...written] = args.positionals;
     const [other] = args.others;
     if (other && (args.has("list") || name === undefined)) throw other.unknown([]);
-    if (args.has("list") && args.has("json")) return world.output.write(`${printableJson(taskListJson(known), 2)}\n`);
-    if (args.has("list")) return writeTaskList(known, world.folder, world.output);
+    if (args.has("list") && args.has("json")) return context.output.write(`${printableJson(taskListJson(known), 2)}\n`);
+    if (args.has("list")) return writeTaskList(known, context.folder, context.output);
     if (name === undefined) {
       throw argumentError(
         "the name of the task is missing",
@@ -70,17 +70,17 @@ export const taskCommand: CommandDetail = {
     const tasks = new Map([...known].map(([key, { task }]) => [key, task]));
     const task = findTask(name, tasks);
     const request = { task, options: withoutSecrets(task, readAssignments(written, optionsFromFlags(task, args))) };
-    const place = { folder: world.folder, env: world.env, variables: taskVariables(readEnvironment(world.env)) };
+    const place = { folder: context.folder, env: context.env, variables: taskVariables(readEnvironment(context.env)) };
     if (args.has("print-config")) {
-      return world.output.write(`${printableJson(taskConfiguration({ ...request, asked: true }, place), 2)}\n`);
+      return context.output.write(`${printableJson(taskConfiguration({ ...request, asked: true }, place), 2)}\n`);
     }
     const json = args.has("json");
-    const progress = progressFor(task, args, world);
-    const interrupts = listenForInterrupts(world, (signal) => {
+    const progress = progressFor(task, args, context);
+    const interrupts = listenForInterrupts(context, (signal) => {
       if (!json) notes.warn(`${signal}: stopping the task; a second signal exits immediately`);
     });
     const uncaught = new AbortController();
-    const stopCatching = world.onUncaught((error) =>
+    const stopCatching = context.onUncaught((error) =>
       uncaught.abort(commandError(error, "a command") ?? uncaughtError(error)),
     );
     const runner: TaskRunner = {
@@ -96,7 +96,7 @@ export const taskCommand: CommandDetail = {
       if (args.has("dry-run")) {
         const outlooks = await taskOutlooks([request], runner);
         const text = json ? `${printableJson(outlooks.map(outlookJson), 2)}\n` : outlooks.map(outlookText).join("");
-        return world.output.write(text);
+        return context.output.write(text);
       }
       await Promise.race([runTasks([request], runner), cutShort(runner.runId, interrupts.second)]);
       return EXIT.passed;
@@ -111,7 +111,7 @@ export const taskCommand: CommandDetail = {
   },
 };
 
-function progressFor({ prints }: Task, args: Arguments, { output, errors }: World): TaskProgress | null {
+function progressFor({ prints }: Task, args: Arguments, { output, errors }: CliContext): TaskProgress | null {
   const verbose = args.has("verbose");
   if (args.has("dry-run")) return null;
   if (args.has("json")) return taskProgressAsJson(output, systemClock);

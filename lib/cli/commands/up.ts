@@ -48,12 +48,12 @@ export const upCommand: CommandDetail = {
     ["down latest", "take it down again"],
     ["up net.scenario.ts -- cargo test", "run a command against the network, judge the nodes, and take them down"],
   ],
-  async run(args, world) {
+  async run(args, context) {
     const request = readCommand(args);
-    const settings = planSettings(args, world);
-    const out = outFolder(args, world);
+    const settings = planSettings(args, context);
+    const out = outFolder(args, context);
     const parts = builtIn(nodeBinaryOf(args));
-    const { scenario, plan: written, digest } = await loadPlan(args.positionals[0] ?? "", world);
+    const { scenario, plan: written, digest } = await loadPlan(args.positionals[0] ?? "", context);
     // The whole plan must be valid, although only its network is deployed: users attach the same scenario to it next.
     const whole = resolve(written, settings, parts.registry);
     const kind = must(
@@ -74,21 +74,21 @@ export const upCommand: CommandDetail = {
     let place: RunPlace | undefined;
     const describe = (up: readonly Node[]): NetworkDocument =>
       describeNetwork(resolved.plan, kind, must(place, "the run's folder"), up);
-    const command = request && new UserCommand({ ...request, world, describe });
+    const command = request && new UserCommand({ ...request, context, describe });
     const resolved = command?.driving(network, whole.plan, kind, parts.registry) ?? network;
-    const { errors } = world;
+    const { errors } = context;
     // The live panel would draw over the command's output.
     const format = isQuiet() ? "quiet" : errors.isTerminal && !command ? "tty" : "plain";
     const onStart: StartOptions["onStart"] = (started) => {
       place = started;
-      const header = { ...started, plan: resolved.plan, cwd: world.folder, verbose: args.has("verbose") };
+      const header = { ...started, plan: resolved.plan, cwd: context.folder, verbose: args.has("verbose") };
       reporter = createReporter(format, header, errors, systemClock);
       return reporter.event;
     };
     const act = (run: Run) => bootToStay(run, (up) => (nodes = up));
     const stay = command ? ({ keep: "never" } as const) : ({ keep: "on-success", act } as const);
     const options = { parts, resolved, scenarioDigest: digest, scenario, out, onStart, ...stay };
-    const interrupts = listenForInterrupts(world, (signal) => notes.warn(interruptNotice(signal)));
+    const interrupts = listenForInterrupts(context, (signal) => notes.warn(interruptNotice(signal)));
     try {
       const run = await startInterruptible(options, interrupts);
       const report = await run.report;
@@ -99,7 +99,9 @@ export const upCommand: CommandDetail = {
       }
       reporter?.abandon();
       const document = { ...describe(nodes), down: `nomos-run down ${run.runId}` };
-      world.output.write(args.has("json") ? `${JSON.stringify(document, null, 2)}\n` : text(document, world.folder));
+      context.output.write(
+        args.has("json") ? `${JSON.stringify(document, null, 2)}\n` : text(document, context.folder),
+      );
       return verdictExit(report.verdict, null);
     } finally {
       interrupts.release();

@@ -30,10 +30,10 @@ export const whyCommand: CommandDetail = {
     ["why latest reads.readMs", "show the extreme samples of your own metric, with the faults at their times"],
     ["why latest chaos 2", "trace a fault; transactions 78, slot 31 and height 20 work too"],
   ],
-  async run(args, world) {
-    const { output } = world;
+  async run(args, context) {
+    const { output } = context;
     const [run = "", ...words] = args.positionals;
-    const folder = findRunFolder(run, args, world);
+    const folder = findRunFolder(run, args, context);
     const { lock, report, events, runId } = readRunSoFar(folder);
     const history = foldHistory(evidenceOf(lock.plan, events, builtIn().registry));
     const { verdict, why } = report;
@@ -61,7 +61,7 @@ export const whyCommand: CommandDetail = {
         head + reasonsText(reasons, output.columns()),
       );
     }
-    if (isUnfinished(report)) notesTo(world.errors).warn(printable(why));
+    if (isUnfinished(report)) notesTo(context.errors).warn(printable(why));
     const lives = lookUp(words.join(" "), history);
     if (lives.length === 0) throw notFound(words.join(" "), history);
     print({ lives }, lives.map((life) => lifeText(life, output.columns())).join("\n"));

@@ -22,11 +22,11 @@ import { printable } from "../../report/printable.ts";
 import { every } from "../../report/screen.ts";
 import { onSite } from "../../runner/doctor-site.ts";
 import type { SearchClock } from "../../search/workers/protocol.ts";
+import type { CliContext } from "../context.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
 import { onSomeClock } from "../search/clock.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
-import type { World } from "../world.ts";
 
 const PROGRESS_MS = 2_000;
 
@@ -36,7 +36,7 @@ export interface Subject {
   readonly nodeBinary: string | undefined;
 }
 
-async function firstBuild({ plan, nodeBinary }: Subject, { env }: World) {
+async function firstBuild({ plan, nodeBinary }: Subject, { env }: CliContext) {
   try {
     return (await findBuilds({ plan, runId: "" }, env, usualPlace(plan, env, nodeBinary)))[0];
   } catch (thrown) {
@@ -48,13 +48,13 @@ async function firstBuild({ plan, nodeBinary }: Subject, { env }: World) {
 
 async function look<T>(
   program: LogosProgram,
-  world: World,
+  context: CliContext,
   status: () => string,
   work: (site: Site) => Promise<T>,
   clock: SearchClock = "real",
 ): Promise<T> {
-  const stop = every(systemClock, PROGRESS_MS, () => notesTo(world.errors).info(printable(status())));
-  const interrupts = listenForInterrupts(world);
+  const stop = every(systemClock, PROGRESS_MS, () => notesTo(context.errors).info(printable(status())));
+  const interrupts = listenForInterrupts(context);
   try {
     return await onSomeClock(clock, (name) => onSite(program, newRunId(wallNow()), interrupts.first, work, name));
   } finally {
@@ -66,9 +66,9 @@ async function look<T>(
 }
 
 /** Starts one node, and returns the time of its wallet's proof in ms. */
-export async function proofTimeOf(subject: Subject, world: World): Promise<number | undefined> {
-  const build = await firstBuild(subject, world);
-  return build && (await look(build, world, () => `timing a proof of ${labelOf(build)}`, timeOfProof));
+export async function proofTimeOf(subject: Subject, context: CliContext): Promise<number | undefined> {
+  const build = await firstBuild(subject, context);
+  return build && (await look(build, context, () => `timing a proof of ${labelOf(build)}`, timeOfProof));
 }
 
 /**
@@ -77,13 +77,13 @@ export async function proofTimeOf(subject: Subject, world: World): Promise<numbe
  */
 export async function differencesOf(
   subject: Subject,
-  world: World,
+  context: CliContext,
   clock: SearchClock,
 ): Promise<Readonly<Record<string, string>>> {
-  const build = await firstBuild(subject, world);
+  const build = await firstBuild(subject, context);
   // The checks need the genesis that nomos-run writes.
   if (!build || build.sample.genesisId === null) return {};
-  const cache = cacheFolder(world.env);
+  const cache = cacheFolder(context.env);
   const name = digestOf([BUILD, build.fullVersion, build.sample.deployment, await programDigest(build.path)]);
   const file = cache && join(cache, "builds", name);
   if (file && existsSync(file)) return {};
@@ -104,7 +104,7 @@ export async function differencesOf(
     [tried, hopeless] = [0, new AbortController()];
     return tryAll({ ...site, signal: AbortSignal.any([site.signal, hopeless.signal]) }, note);
   };
-  const { assumptions } = await look(build, world, status, check, clock);
+  const { assumptions } = await look(build, context, status, check, clock);
   hopeless.signal.throwIfAborted();
   // Skip the assumptions about operations. Each trial probes those itself, and recognises known bugs among them.
   const differing = assumptions

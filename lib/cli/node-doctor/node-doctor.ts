@@ -17,12 +17,12 @@ import { paintFor, wrap } from "../../report/screen.ts";
 import { hasCode } from "../../runner/coded.ts";
 import { onSite } from "../../runner/doctor-site.ts";
 import type { SearchClock } from "../../search/workers/protocol.ts";
+import type { CliContext } from "../context.ts";
 import { EXIT, SIGNAL_EXIT } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
 import type { Output } from "../output.ts";
 import { onSomeClock } from "../search/clock.ts";
-import type { World } from "../world.ts";
 
 const PROGRESS_MS = 2_000;
 
@@ -31,11 +31,11 @@ export async function examineNode(
   path: string,
   out: string,
   asJson: boolean,
-  world: World,
+  context: CliContext,
   clock: SearchClock = "fast if possible",
 ): Promise<number> {
-  const { nodeVersion } = readEnvironment(world.env).values;
-  const program = await findProgram({ path, image: undefined, version: nodeVersion }, world.env).catch(
+  const { nodeVersion } = readEnvironment(context.env).values;
+  const program = await findProgram({ path, image: undefined, version: nodeVersion }, context.env).catch(
     (thrown: unknown) => {
       // That is a finding too, and a user should be able to report it.
       if (nodeVersion === undefined && hasCode(thrown, "NR-NODE-VERSION")) return { refusal: errorText(thrown) };
@@ -43,7 +43,7 @@ export async function examineNode(
     },
   );
   await orWriteError(makeFolder(out), out);
-  const notes = notesTo(world.errors);
+  const notes = notesTo(context.errors);
   const { fullVersion = null, treatedAs } = "refusal" in program ? {} : program;
   const version = printable(fullVersion === null ? PROGRAM : `${PROGRAM} ${fullVersion}`);
   let progress = `starting nodes of ${version}`;
@@ -55,7 +55,7 @@ export async function examineNode(
     let count = 0;
     return tryAll(site, (total) => void (progress = `${++count} of ${total} assumptions tried`));
   };
-  const interrupts = listenForInterrupts(world);
+  const interrupts = listenForInterrupts(context);
   try {
     const runId = newRunId(wallNow());
     if (!("refusal" in program)) void report();
@@ -72,8 +72,8 @@ export async function examineNode(
     await writeFileAtomically(file, `${JSON.stringify({ ...result, exchanges }, null, 2)}\n`);
     const build = treatedAs ? `${version}, an untried version that takes the files of ${treatedAs}` : version;
     const title = used === "fast" ? `${build}, on the fast clock` : build;
-    world.output.write(
-      asJson ? `${JSON.stringify({ ...result, file }, null, 2)}\n` : text(title, assumptions, file, world.output),
+    context.output.write(
+      asJson ? `${JSON.stringify({ ...result, file }, null, 2)}\n` : text(title, assumptions, file, context.output),
     );
     return assumptions.every(({ outcome }) => outcome === "holds") ? EXIT.passed : EXIT.error;
   } catch (thrown) {

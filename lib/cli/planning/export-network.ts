@@ -12,51 +12,51 @@ import { printable } from "../../report/printable.ts";
 import { networkOnly } from "../../runner/network-only.ts";
 import { readPlannedRun } from "../../suites/recorded/recorded-run.ts";
 import type { Arguments } from "../arguments.ts";
+import type { CliContext } from "../context.ts";
 import { notes } from "../notes.ts";
 import { revealedPlan } from "../recorded/revealed-plan.ts";
 import { findRunFolder, namesScenario } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
-import type { World } from "../world.ts";
 import { loadPlanFor } from "./load-plans.ts";
 import { planSettings } from "./plan-flags.ts";
 import { nodeBinaryOf } from "./program-flags.ts";
 
 /** Writes the network of a scenario or a recorded run as files for another tool. */
-export async function exportNetwork(format: keyof typeof FORMATS, args: Arguments, world: World): Promise<void> {
+export async function exportNetwork(format: keyof typeof FORMATS, args: Arguments, context: CliContext): Promise<void> {
   const { deployer, command } = FORMATS[format];
-  const { env } = world;
-  const folder = resolvePath(world.folder, args.value(format) ?? "");
+  const { env } = context;
+  const folder = resolvePath(context.folder, args.value(format) ?? "");
   if (existsSync(folder) && (!statSync(folder).isDirectory() || readdirSync(folder).length > 0)) {
     throw valueError(
       `${folder} already exists, and is not an empty folder`,
       "Delete it, or choose a different folder.",
     );
   }
-  const { plan, registry } = await plannedNetwork(deployer, args, world);
+  const { plan, registry } = await plannedNetwork(deployer, args, context);
   await writeNetwork(plan, registry, { format, folder, env });
   // The nodes can't start without the secrets of their patches and variables, so these files must have them.
   const secrets = hiddenVariables(new Secrets(env).hide([plan.topology, plan.nodeEnv]));
   if (secrets.length > 0)
     notes.warn(`the exported files have the secrets of ${secrets.join(", ")}: don't publish them`);
   const done = `exported ${plan.name} with seed ${plan.seed}; start it with: ${command(quoteWord(folder))}`;
-  world.output.write(`${printable(done)}\n`);
+  context.output.write(`${printable(done)}\n`);
 }
 
-async function plannedNetwork(deployer: string, args: Arguments, world: World) {
+async function plannedNetwork(deployer: string, args: Arguments, context: CliContext) {
   const [written = ""] = args.positionals;
   const { registry } = builtIn(nodeBinaryOf(args));
-  const environment = readEnvironment(world.env);
+  const environment = readEnvironment(context.env);
   if (namesScenario(written)) {
-    const settings = { ...planSettings(args, world), deployer };
-    const loaded = await loadPlanFor(written, settings, registry, world);
+    const settings = { ...planSettings(args, context), deployer };
+    const loaded = await loadPlanFor(written, settings, registry, context);
     const { plan, customs } = networkOnly(resolve(loaded.plan, settings, registry));
     return { plan, registry: withCustomNodeKind(registry, customs) };
   }
-  const { plan } = readPlannedRun(findRunFolder(written, args, world)).lock;
+  const { plan } = readPlannedRun(findRunFolder(written, args, context)).lock;
   const flag = ["seed", "profile", "node-kind", "node-env", "set"].find(args.has);
   const hint = "Export the scenario file instead.";
   if (flag) throw optionError(`--${flag} can't change a recorded run`, hint);
   if (plan.customNodeKind) throw optionError(`the node kind ${plan.nodeKind} exists only in its scenario file`, hint);
   const kubernetes = kubernetesSettings(plan.kubernetes, environment);
-  return { plan: revealedPlan(networkOnly({ plan: { ...plan, deployer, kubernetes } }), world), registry };
+  return { plan: revealedPlan(networkOnly({ plan: { ...plan, deployer, kubernetes } }), context), registry };
 }

@@ -1,12 +1,12 @@
 import type { Plan } from "../../model/plan.ts";
 import { idleVariables } from "../../plan/idle-variables.ts";
-import type { World } from "../world.ts";
+import type { CliContext } from "../context.ts";
 
 /** Marks the child processes of `--jobs`. */
 export const IS_CHILD = "NOMOS_RUN_CHILD";
 
 /** Prints a warning for each variable that has no effect on these plans. */
-export async function warnOfIdleVariables(env: World["env"], plans: readonly Plan[]): Promise<void> {
+export async function warnOfIdleVariables(env: CliContext["env"], plans: readonly Plan[]): Promise<void> {
   const texts = idleVariables(env, plans);
   if (texts.length === 0) return;
   // Imported on demand: most commands have nothing to warn of, and these load slow modules.

@@ -6,17 +6,17 @@ import { paintFor } from "../../report/screen.ts";
 import { Skips } from "../../scenario/suite/skips.ts";
 import { placeOf } from "../../scenario/suite/test.ts";
 import type { Arguments } from "../arguments.ts";
+import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
 import { ownSecrets } from "../own-secrets.ts";
-import type { World } from "../world.ts";
 import { phrasesAt } from "./load-plans.ts";
 import { planSettings } from "./plan-flags.ts";
 import { selectTests } from "./select-tests.ts";
 
 /** Prints the phrases that the features of the first file or folder can use, by default those of this folder. */
-export async function listPhrases(args: Arguments, world: World): Promise<void> {
-  const { output } = world;
-  const subjects = await phrasesAt(args.positionals[0] ?? ".", world);
+export async function listPhrases(args: Arguments, context: CliContext): Promise<void> {
+  const { output } = context;
+  const subjects = await phrasesAt(args.positionals[0] ?? ".", context);
   if (args.values("reporter").includes("json")) return output.write(`${printableJson(subjects, 2)}\n`);
   const paint = paintFor(output);
   const lines = Object.entries(subjects).flatMap(([subject, phrases]) => [
@@ -27,10 +27,10 @@ export async function listPhrases(args: Arguments, world: World): Promise<void> 
 }
 
 /** Prints the tests that a command selects, with those that it would skip. It plans nothing. */
-export async function listTests(args: Arguments, registry: Registry, world: World): Promise<void> {
-  const { output, errors } = world;
-  const skips = new Skips(planSettings(args, world), registry);
-  const selected = await selectTests(args, world, ({ path, why }) =>
+export async function listTests(args: Arguments, registry: Registry, context: CliContext): Promise<void> {
+  const { output, errors } = context;
+  const skips = new Skips(planSettings(args, context), registry);
+  const selected = await selectTests(args, context, ({ path, why }) =>
     notesTo(errors).warn(printable(`${path} isn't listed, because ${why}`)),
   );
   const tests = ownSecrets().hide(

@@ -21,10 +21,10 @@ import {
   readTarget,
   whyForeign,
 } from "../../scenario/loader/loader.ts";
+import type { CliContext } from "../context.ts";
 import { forgetOwnSecrets } from "../own-secrets.ts";
 import { SCENARIO_API } from "../scenario-api.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
-import type { World } from "../world.ts";
 import { adoptScenarioSecrets } from "./node-env-flag.ts";
 
 export interface LoadedPlan extends LoadedScenario {
@@ -33,33 +33,37 @@ export interface LoadedPlan extends LoadedScenario {
 }
 
 /** Loads the plan that `FILE` or `FILE#name` names. @throws CodedError NR-HOST-SCENARIO-*, or the plan's own errors */
-export async function loadPlan(written: string, world: World): Promise<LoadedPlan> {
-  return adopted(await guarded(written, world, loadScenario), world);
+export async function loadPlan(written: string, context: CliContext): Promise<LoadedPlan> {
+  return adopted(await guarded(written, context, loadScenario), context);
 }
 
 /** Returns the exports of the file at an absolute path. @throws as `loadPlan` */
-export async function loadExports(path: string, world: World): Promise<Readonly<Record<string, unknown>>> {
-  return await guarded(path, world, loadModule);
+export async function loadExports(path: string, context: CliContext): Promise<Readonly<Record<string, unknown>>> {
+  return await guarded(path, context, loadModule);
 }
 
-function adopted(loaded: LoadedScenario, world: World): LoadedPlan {
+function adopted(loaded: LoadedScenario, context: CliContext): LoadedPlan {
   const { path, name, plan } = loaded;
-  adoptScenarioSecrets(plan.document.nodeEnv ?? {}, world);
+  adoptScenarioSecrets(plan.document.nodeEnv ?? {}, context);
   return Object.assign(loaded, { scenario: name === "default" ? path : `${path}#${name}` });
 }
 
-async function guarded<T>(written: string, world: World, loadWith: (options: LoadOptions) => Promise<T>): Promise<T> {
+async function guarded<T>(
+  written: string,
+  context: CliContext,
+  loadWith: (options: LoadOptions) => Promise<T>,
+): Promise<T> {
   // Otherwise a file that calls process.exit(0) while it loads would count as passed.
-  const removeExitHandler = world.onExit(() => endedBy(written));
+  const removeExitHandler = context.onExit(() => endedBy(written));
   const uncaught = Promise.withResolvers<never>();
-  const removeUncaughtHandler = world.onUncaught((error) => uncaught.reject(uncaughtIn(written, error)));
+  const removeUncaughtHandler = context.onUncaught((error) => uncaught.reject(uncaughtIn(written, error)));
   try {
     const options = {
-      written: await unpacked(written, world),
-      folder: world.folder,
-      namedProject: world.namedProject,
+      written: await unpacked(written, context),
+      folder: context.folder,
+      namedProject: context.namedProject,
       api: SCENARIO_API,
-      cacheFolder: cacheFolder(world.env),
+      cacheFolder: cacheFolder(context.env),
       clock: systemClock,
     };
     // Node reports uncaught errors one turn later.
@@ -80,12 +84,12 @@ async function guarded<T>(written: string, world: World, loadWith: (options: Loa
 export const ARCHIVE = /\.(tgz|tar|tar\.gz)(\.\d+)?$/i;
 
 /** Unpacks a `FILE.scenario.tgz` and returns the path of its scenario; returns anything else unchanged. */
-async function unpacked(written: string, world: World): Promise<string> {
-  const { path, name } = readTarget(written, world.folder);
+async function unpacked(written: string, context: CliContext): Promise<string> {
+  const { path, name } = readTarget(written, context.folder);
   if (!ARCHIVE.test(path) || !statSync(path, { throwIfNoEntry: false })?.isFile()) return written;
   // Imported only when needed: few scenarios are packed.
   const { openBundle } = await import("../../scenario/loader/bundle.ts");
-  return `${await openBundle(path, cacheFolder(world.env))}${name === undefined ? "" : `#${name}`}`;
+  return `${await openBundle(path, cacheFolder(context.env))}${name === undefined ? "" : `#${name}`}`;
 }
 
 function endedBy(written: string): CodedError {
@@ -111,10 +115,10 @@ export async function loadPlanFor(
   written: string,
   settings: Settings,
   registry: Registry,
-  world: World,
+  context: CliContext,
 ): Promise<LoadedPlan> {
   try {
-    return await loadPlan(written, world);
+    return await loadPlan(written, context);
   } catch (thrown) {
     throw thrown instanceof RefusedPlan ? refusedForAll(thrown, settings, registry) : thrown;
   }
@@ -131,8 +135,8 @@ interface Target {
 export type Leave = (one: LeftOut) => void;
 
 /** Returns the scenario files of a folder. Anything else stays as it is, and loading it says what is wrong with it. */
-export function targetsOf(written: string, world: World, leave: Leave): readonly Target[] {
-  const { path, name } = readTarget(written, world.folder);
+export function targetsOf(written: string, context: CliContext, leave: Leave): readonly Target[] {
+  const { path, name } = readTarget(written, context.folder);
   const isFolder = name === undefined && attempt(() => statSync(path))?.isDirectory();
   const { files, leftOut } = isFolder ? folderContent(path) : { files: [], leftOut: [] };
   for (const one of leftOut) leave({ path: join(written, one.path), why: one.why });
@@ -142,13 +146,16 @@ export function targetsOf(written: string, world: World, leave: Leave): readonly
 }
 
 /** Returns the phrases that the features of a file or a folder can use, by subject. */
-export async function phrasesAt(written: string, world: World): Promise<Readonly<Record<string, readonly string[]>>> {
-  return await guarded(written, world, loadPhrases);
+export async function phrasesAt(
+  written: string,
+  context: CliContext,
+): Promise<Readonly<Record<string, readonly string[]>>> {
+  return await guarded(written, context, loadPhrases);
 }
 
 /** Returns true if a file of a folder belongs to another tool, and tells `leave` why. */
-export async function isLeftOut({ written, isInFolder }: Target, world: World, leave: Leave): Promise<boolean> {
-  const why = isInFolder && formatOf(written)?.whyForeign ? await guarded(written, world, whyForeign) : null;
+export async function isLeftOut({ written, isInFolder }: Target, context: CliContext, leave: Leave): Promise<boolean> {
+  const why = isInFolder && formatOf(written)?.whyForeign ? await guarded(written, context, whyForeign) : null;
   if (why !== null) leave({ path: written, why });
   return why !== null;
 }
@@ -157,10 +164,10 @@ export async function isLeftOut({ written, isInFolder }: Target, world: World, l
 export async function loadTarget(
   written: string,
   takesAll: boolean,
-  world: World,
+  context: CliContext,
   leave: Leave,
 ): Promise<readonly LoadedPlan[]> {
-  const { loaded, leftOut } = await guarded(written, world, (options) => loadScenarios(options, takesAll));
+  const { loaded, leftOut } = await guarded(written, context, (options) => loadScenarios(options, takesAll));
   for (const { name, why } of leftOut) leave({ path: `${written}#${name}`, why });
-  return loaded.map((one) => adopted(one, world));
+  return loaded.map((one) => adopted(one, context));
 }

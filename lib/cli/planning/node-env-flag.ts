@@ -4,8 +4,8 @@ import type { NodeEnv } from "../../model/plan.ts";
 import { readNodeEnv } from "../../plan/topology/node-env.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { forgetOwnSecrets } from "../own-secrets.ts";
-import type { World } from "../world.ts";
 
 export const NODE_ENV_OPTION: OptionSpec = {
   flags: "--node-env <NAME=value>",
@@ -24,7 +24,7 @@ export function nodeEnvOf(args: Arguments): NodeEnv {
  * Adds the secrets of `--node-env` to the command's own environment, because all output hides those that it finds there.
  * @throws CodedError NR-CLI-VALUE
  */
-export function adoptNodeSecrets(args: Arguments, { env }: Pick<World, "env">): void {
+export function adoptNodeSecrets(args: Arguments, { env }: Pick<CliContext, "env">): void {
   for (const [name, value] of Object.entries(secretVariables(nodeEnvOf(args)))) {
     if (env[name] && env[name] !== value) {
       const hint = `A run stores only the name of a secret's variable, so both values must match. Unset ${name}, or give it the same value.`;
@@ -39,7 +39,7 @@ export function adoptNodeSecrets(args: Arguments, { env }: Pick<World, "env">): 
  * Adds the secrets of a scenario's `nodeEnv` to the command's environment. A name that is already taken gets a number
  * as a suffix, because scenarios may use different secrets.
  */
-export function adoptScenarioSecrets(nodeEnv: NodeEnv, { env }: Pick<World, "env">): void {
+export function adoptScenarioSecrets(nodeEnv: NodeEnv, { env }: Pick<CliContext, "env">): void {
   for (const [name, value] of Object.entries(secretVariables(nodeEnv))) {
     let free = name;
     for (let number = 2; env[free] && env[free] !== value; number++) free = `${name}_${number}`;

@@ -6,7 +6,7 @@ import { readEnvironment } from "../../plan/environment.ts";
 import type { SetField, Settings } from "../../plan/inputs.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
-import type { World } from "../world.ts";
+import type { CliContext } from "../context.ts";
 import { NODE_ENV_OPTION, nodeEnvOf } from "./node-env-flag.ts";
 import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf, PROGRAM_OPTIONS } from "./program-flags.ts";
 
@@ -48,7 +48,7 @@ export const PLAN_OPTIONS: readonly OptionSpec[] = [
   ...KNOWN_FAULT_OPTIONS,
 ];
 
-export function planSettings(args: Arguments, { env }: Pick<World, "env">): Settings {
+export function planSettings(args: Arguments, { env }: Pick<CliContext, "env">): Settings {
   const environment = readEnvironment(env);
   const nodeBinary = nodeBinaryOf(args);
   return {

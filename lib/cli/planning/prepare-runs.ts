@@ -15,12 +15,12 @@ import type { Skipped } from "../../scenario/suite/test.ts";
 import type { OwedRun } from "../../suites/last-call.ts";
 import type { PreparedRun } from "../../suites/prepared-run.ts";
 import type { Arguments } from "../arguments.ts";
+import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
-import { loadingWorld, PROJECT_OPTIONS } from "../project/find.ts";
+import { loadingContext, PROJECT_OPTIONS } from "../project/find.ts";
 import { projectFolder } from "../project/place.ts";
 import { decidingWords, flagWords } from "../running/again.ts";
 import type { Batch } from "../running/batch.ts";
-import type { World } from "../world.ts";
 import { IS_CHILD } from "./idle-variables.ts";
 import { PLAN_OPTIONS, planSettings } from "./plan-flags.ts";
 import { ProofPace, withSlotsListed } from "./proof-pace.ts";
@@ -37,7 +37,7 @@ interface Circumstances extends Pick<Batch, "cells" | "jobs"> {
   /** Replaces the random seed. */
   readonly drawnSeed: string | undefined;
   readonly registry: Registry;
-  readonly world: World;
+  readonly context: CliContext;
 }
 
 interface Prepared {
@@ -50,7 +50,7 @@ interface Prepared {
 export async function prepareRuns(calls: readonly Invocation[], circumstances: Circumstances): Promise<Prepared> {
   const all = await allOrRefused(calls, (call) => prepareCall(call, circumstances));
   const [prepared, skipped] = [all.flatMap((one) => one.prepared), all.flatMap((one) => one.skipped)];
-  if (prepared.length > 0 || circumstances.world.round?.isPartial)
+  if (prepared.length > 0 || circumstances.context.round?.isPartial)
     return { prepared, skipped, leftOut: all.flatMap((one) => one.leftOut) };
   const reasons = few(skipped.map(({ title, reason }) => `${title} (${reason})`));
   const hint = "Give the tests what they need. A test that is only marked with skip runs if you name it: FILE:LINE.";
@@ -58,16 +58,16 @@ export async function prepareRuns(calls: readonly Invocation[], circumstances: C
 }
 
 async function prepareCall(call: Invocation, circumstances: Circumstances): Promise<Prepared> {
-  const { drawnSeed, registry, world } = circumstances;
-  const notes = notesTo(world.errors);
-  const settings = { ...planSettings(call.args, world), ...(drawnSeed !== undefined && { drawnSeed }) };
+  const { drawnSeed, registry, context } = circumstances;
+  const notes = notesTo(context.errors);
+  const settings = { ...planSettings(call.args, context), ...(drawnSeed !== undefined && { drawnSeed }) };
   const leftOut: LeftOut[] = [];
-  const selected = await selectTests(call.args, loadingWorld(call.args, world), (one) => {
+  const selected = await selectTests(call.args, loadingContext(call.args, context), (one) => {
     leftOut.push(one);
     notes.warn(printable(`${one.path} isn't run, because ${one.why}`));
   });
   const skips = new Skips(settings, registry);
-  const pace = new ProofPace(settings.nodeBinary, registry, world);
+  const pace = new ProofPace(settings.nodeBinary, registry, context);
   const skipped: Skipped[] = [];
   const fileAndTitle = ({ test }: Selected) => JSON.stringify([test.file, test.title]);
   const byFileAndTitle = Map.groupBy(selected, fileAndTitle);
@@ -85,7 +85,7 @@ async function prepareCall(call: Invocation, circumstances: Circumstances): Prom
       const hint = "Choose other nodes with --node-bin, or another backend with --backend.";
       throw noTestsError(`${quoteWord(test.id)} can't run: ${obstacle.reason}`, hint);
     }
-    if (world.env[IS_CHILD] === undefined)
+    if (context.env[IS_CHILD] === undefined)
       notes.info(printable(`${test.title} runs because you named it; a suite skips it: ${obstacle.reason}`));
     return await runsOf(one, `${test.file}#${name}`, own, settings, circumstances, pace);
   });
@@ -106,11 +106,11 @@ async function runsOf(
   target: string,
   { args, fields, title, rounds, twins }: Invocation,
   settings: Settings,
-  { cells, jobs, registry, world }: Circumstances,
+  { cells, jobs, registry, context }: Circumstances,
   pace: ProofPace,
 ) {
-  const common = { scenario: loaded.scenario, scenarioDigest: loaded.digest, sources: sourcesOf(loaded, world.env) };
-  const folder = relative(projectFolder(args, world.folder), world.folder);
+  const common = { scenario: loaded.scenario, scenarioDigest: loaded.digest, sources: sourcesOf(loaded, context.env) };
+  const folder = relative(projectFolder(args, context.folder), context.folder);
   const origin = { file: test.file, name: loaded.name, title: test.title, digest: loaded.digest, folder, twins };
   return await allOrRefused(cells, async (cell) => {
     const varied = cell.filter(({ path }) => path !== "seed");

@@ -5,7 +5,7 @@ import type { FilledProgram } from "../../plan/inputs.ts";
 import { SOURCE_FLAGS } from "../../plan/topology/programs.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
-import type { World } from "../world.ts";
+import type { CliContext } from "../context.ts";
 
 /** Flags that say which programs the nodes run. */
 export const PROGRAM_OPTIONS: readonly OptionSpec[] = [
@@ -38,7 +38,7 @@ export function nodeBinaryOf(args: Arguments): string | undefined {
 }
 
 /** Returns the nodes' binaries that flags and variables name. */
-export function namedBinaries(args: Arguments, { env }: World): readonly string[] {
+export function namedBinaries(args: Arguments, { env }: CliContext): readonly string[] {
   const { nodeBinary, validatorBinary, executorBinary } = readEnvironment(env).values;
   const named = filledProgramsOf(args).flatMap(({ source }) => (source.type === "file" ? source.name : []));
   const flag = nodeBinaryOf(args);

@@ -9,8 +9,8 @@ import { runsIn } from "../../model/traits.ts";
 import type { SetField } from "../../plan/inputs.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import { RefusedPlan } from "../../plan/written.ts";
+import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
-import type { World } from "../world.ts";
 import { IS_CHILD } from "./idle-variables.ts";
 
 const SLOT = "consensus.slotMs";
@@ -34,23 +34,23 @@ export function withSlotsListed(resolved: ResolvedPlan, usual: Plan): ResolvedPl
 export class ProofPace {
   readonly #nodeBinary: string | undefined;
   readonly #registry: Registry;
-  readonly #world: World;
+  readonly #context: CliContext;
   readonly #times = new Map<string, Promise<number | undefined>>();
   #hasTold = false;
 
-  constructor(nodeBinary: string | undefined, registry: Registry, world: World) {
+  constructor(nodeBinary: string | undefined, registry: Registry, context: CliContext) {
     this.#nodeBinary = nodeBinary;
     this.#registry = registry;
-    this.#world = world;
+    this.#context = context;
   }
 
   /** Returns the time of a wallet's proof in ms. Undefined if it can't be timed before the run. */
   async proofMs(plan: Plan): Promise<number | undefined> {
     // A child process gets the result as a flag from its parent, which has already timed the proof.
-    if (this.#world.env[IS_CHILD] !== undefined || !canLookAt(plan, this.#registry)) return undefined;
+    if (this.#context.env[IS_CHILD] !== undefined || !canLookAt(plan, this.#registry)) return undefined;
     // Imported on demand, because the code for real nodes is slow to load.
     const { proofTimeOf } = await import("../node-doctor/first-look.ts");
-    const time = () => proofTimeOf({ plan, nodeBinary: this.#nodeBinary }, this.#world);
+    const time = () => proofTimeOf({ plan, nodeBinary: this.#nodeBinary }, this.#context);
     return await getOrMake(this.#times, JSON.stringify([plan.programs, plan.nodeSource]), time);
   }
 
@@ -71,7 +71,7 @@ export class ProofPace {
       throw thrown;
     }
     const text = `a proof takes ${duration(proofMs)} here, so the profile "fast" has slots of ${duration(slotMs)}`;
-    if (!this.#hasTold) notesTo(this.#world.errors).info(text);
+    if (!this.#hasTold) notesTo(this.#context.errors).info(text);
     this.#hasTold = true;
     return sets;
   }

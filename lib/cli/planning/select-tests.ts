@@ -12,8 +12,8 @@ import { filterOf, isAtLine, tagsIn } from "../../scenario/suite/select.ts";
 import { type Candidate, candidateOf } from "../../scenario/suite/test.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
-import type { World } from "../world.ts";
 import { isLeftOut, type Leave, type LoadedPlan, loadTarget, targetsOf } from "./load-plans.ts";
 
 export const SELECT_OPTIONS: readonly OptionSpec[] = [
@@ -45,15 +45,15 @@ export function noTestsError(message: string, hint: string): CodedError {
 }
 
 /** Returns the selected tests, file by file, each from top to bottom. @throws CodedError */
-export async function selectTests(args: Arguments, world: World, leave: Leave): Promise<readonly Selected[]> {
+export async function selectTests(args: Arguments, context: CliContext, leave: Leave): Promise<readonly Selected[]> {
   const tags = args.values("tag");
   const matches = filterOf({ grep: args.values("grep"), grepInvert: args.values("grep-invert"), tags });
   const isFiltered = FILTERS.some(args.has);
   const named: Selected[] = [];
-  for (const written of args.positionals) named.push(...(await testsOf(written, isFiltered, world, leave)));
+  for (const written of args.positionals) named.push(...(await testsOf(written, isFiltered, context, leave)));
   const found = eachOnce(named);
   // The other files of the watch may have the tests and the tags.
-  if (world.round?.isPartial) return found.filter(matches);
+  if (context.round?.isPartial) return found.filter(matches);
   if (found.length === 0) {
     throw noTestsError(
       "there is no test, because every file was left out",
@@ -69,21 +69,21 @@ export async function selectTests(args: Arguments, world: World, leave: Leave): 
     const hint = `${typos.join("")}Without the filters, --list shows all titles and tags.`;
     throw noTestsError(`no test matches ${flags.join(" ")}, out of ${counted(found.length, "test")}`, hint);
   }
-  for (const typo of typos) notesTo(world.errors).warn(printable(typo.trim()));
+  for (const typo of typos) notesTo(context.errors).warn(printable(typo.trim()));
   return selected;
 }
 
-async function testsOf(given: string, isFiltered: boolean, world: World, leave: Leave): Promise<Selected[]> {
-  const { written, lines } = withoutLine(given, world.folder);
-  if (lines.length > 0 && world.round?.leavesOut(written)) return [];
-  const { file, name } = readTarget(written, world.folder);
+async function testsOf(given: string, isFiltered: boolean, context: CliContext, leave: Leave): Promise<Selected[]> {
+  const { written, lines } = withoutLine(given, context.folder);
+  if (lines.length > 0 && context.round?.leavesOut(written)) return [];
+  const { file, name } = readTarget(written, context.folder);
   const tests: Selected[] = [];
-  for (const target of targetsOf(written, world, leave)) {
-    if (world.round?.leavesOut(target.written)) continue;
-    using _reading = world.round?.loading(target.written);
-    if (await isLeftOut(target, world, leave)) continue;
+  for (const target of targetsOf(written, context, leave)) {
+    if (context.round?.leavesOut(target.written)) continue;
+    using _reading = context.round?.loading(target.written);
+    if (await isLeftOut(target, context, leave)) continue;
     const takesAll = target.isInFolder || isFiltered || lines.length > 0;
-    const plans = await loadTarget(target.written, takesAll, world, leave);
+    const plans = await loadTarget(target.written, takesAll, context, leave);
     const paths = plans.slice(0, 1).flatMap(({ path }) => [path, realpathSync(path)]);
     const own = plans.map((loaded) => ({
       ...candidateOf(loaded.plan, target.isInFolder ? target.written : file, loaded.name, paths),

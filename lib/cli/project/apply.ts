@@ -13,11 +13,11 @@ import { presetsHint } from "../../scenario/loader/project/check.ts";
 import type { FormerDefaults, ProjectDefaults } from "../../scenario/loader/project/config.ts";
 import type { Arguments } from "../arguments.ts";
 import type { ProjectKey } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
 import { forgetOwnSecrets } from "../own-secrets.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 import { readReporters } from "../running/run-flags.ts";
-import type { World } from "../world.ts";
 import type { Project } from "./load.ts";
 
 type Key = Exclude<keyof ProjectDefaults, keyof FormerDefaults | "tests" | "env"> | "out";
@@ -92,7 +92,7 @@ export function applyProject(
   project: Project,
   flags: readonly string[],
   args: Arguments,
-  world: World,
+  context: CliContext,
   taken?: readonly ProjectKey[],
 ): Configured {
   // `--last-failed` applies the project again for each run, with the preset that the run had.
@@ -102,17 +102,19 @@ export function applyProject(
     { values: project.config, keys: [] },
     ...(preset === undefined ? [] : [{ values: project.config.presets?.[preset] ?? {}, keys: ["presets", preset] }]),
   ];
-  const near = (path: string) => nearPath(resolve(dirname(project.path), path), world.folder);
-  const isSuite = args.positionals.every((path) => attempt(() => statSync(resolve(world.folder, path)))?.isDirectory());
+  const near = (path: string) => nearPath(resolve(dirname(project.path), path), context.folder);
+  const isSuite = args.positionals.every((path) =>
+    attempt(() => statSync(resolve(context.folder, path)))?.isDirectory(),
+  );
   const applies = ({ key, flag }: Default) =>
     flags.includes(flag) &&
     (isWhole || key === "out" || (flags.includes("config") ? ENTRIES[key].about === "command" : key === "retireBug")) &&
     // The reporters of a suite write its results, which `up` must not replace.
     (key !== "reporter" || flags.includes("last-failed")) &&
     // The parent of a job has decided these, and no flag could take `keepOnFailure` back.
-    (world.env[IS_CHILD] === undefined || ENTRIES[key].about !== "command") &&
+    (context.env[IS_CHILD] === undefined || ENTRIES[key].about !== "command") &&
     (isSuite || ENTRIES[key].about !== "choice");
-  const offered = defaultsOf(layers, project, near).filter((one) => applies(one) && !isBeaten(one, args, world.env));
+  const offered = defaultsOf(layers, project, near).filter((one) => applies(one) && !isBeaten(one, args, context.env));
   const isTaken = ({ key, flag, name }: Default) =>
     !taken ||
     key === "out" ||
@@ -123,23 +125,23 @@ export function applyProject(
   const defaults = offered.filter((one) => isTaken(one) && (hasCheckout || one.key !== "nodeTemplate"));
   const left = offered.filter((one) => !isTaken(one) && ENTRIES[one.key].about === "plan").map(({ key }) => key);
   if (taken?.length && left.length > 0)
-    notesTo(world.errors).warn(
+    notesTo(context.errors).warn(
       `this command ignores these settings of the project file: ${[...new Set(left)].join(", ")}`,
     );
-  for (const one of defaults.filter(({ key }) => key === "reporter")) checkReporter(one, world);
+  for (const one of defaults.filter(({ key }) => key === "reporter")) checkReporter(one, context);
 
   const places = new Map(
     defaults.flatMap(({ flag, value, at }) => [[`--${flag}`, at] as const, [`--${flag} ${value}`, at]]),
   );
   // Each round of a watch reads the file again, and an inherited value would beat it.
-  const variables = (!args.has("watch") || world.round ? layers : [])
+  const variables = (!args.has("watch") || context.round ? layers : [])
     .toReversed()
     .flatMap(({ values, keys }) => Object.entries(values.env ?? {}).map(([name, value]) => ({ name, value, keys })))
     // All commands must agree on the folder of results.
     .filter(({ name }) => isWhole || taken || name === "NOMOS_RUN_OUT");
   for (const { name, value, keys } of variables) {
-    if (value === undefined || isSet(name, world.env)) continue;
-    Object.assign(world.env, { [name]: value });
+    if (value === undefined || isSet(name, context.env)) continue;
+    Object.assign(context.env, { [name]: value });
     places.set(name, project.placeOf([...keys, "env", name]));
   }
   forgetOwnSecrets();
@@ -220,7 +222,7 @@ function defaultsOf(layers: readonly Layer[], project: Project, near: (path: str
   return all;
 }
 
-function isBeaten({ key, flag, name, value }: Default, args: Arguments, env: World["env"]): boolean {
+function isBeaten({ key, flag, name, value }: Default, args: Arguments, env: CliContext["env"]): boolean {
   const isGiven = (variable: string | undefined) =>
     ENVIRONMENT.some((one) => one.key === variable && valueInForce(one, env) !== null);
   const nameOf = (written: string) => /^([^=/]+)=/.exec(written)?.[1];
@@ -241,14 +243,14 @@ function isBeaten({ key, flag, name, value }: Default, args: Arguments, env: Wor
 }
 
 /** A variable also counts as set under its alias. */
-function isSet(name: string, env: World["env"]): boolean {
+function isSet(name: string, env: CliContext["env"]): boolean {
   const aliases = ENVIRONMENT.find(({ names }) => names.includes(name))?.names ?? [];
   return [name, twinOf(name) ?? name, ...aliases].some((one) => env[one] !== undefined);
 }
 
-function checkReporter({ value, at }: Default, world: World): void {
+function checkReporter({ value, at }: Default, context: CliContext): void {
   try {
-    readReporters([value], world);
+    readReporters([value], context);
   } catch (thrown) {
     if (!(thrown instanceof CodedError)) throw thrown;
     const message = `reporter can't be ${JSON.stringify(value)}`;

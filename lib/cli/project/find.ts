@@ -6,8 +6,8 @@ import { attempt } from "../../host/files/attempt.ts";
 import { PROJECT_FILE } from "../../scenario/loader/project/config.ts";
 import type { Arguments } from "../arguments.ts";
 import type { Command, OptionSpec } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { flagsOf } from "../read-arguments.ts";
-import type { World } from "../world.ts";
 import type { Configured } from "./apply.ts";
 import { nearestProject } from "./place.ts";
 
@@ -24,7 +24,7 @@ export const NODE_KEYS = ["nodeKind", "nodeBin", "nodeSource", "nodeTemplate", "
 export const SCENARIO_KEYS = ["programs", "set"] as const;
 
 /** Adds the project file's defaults to the arguments, and its variables to the environment. @throws CodedError */
-export async function withProject(command: Command, args: Arguments, world: World): Promise<Configured> {
+export async function withProject(command: Command, args: Arguments, context: CliContext): Promise<Configured> {
   const flags = flagsOf(command).map(({ long }) => long);
   const isWanted =
     flags.includes("config") ||
@@ -32,20 +32,20 @@ export async function withProject(command: Command, args: Arguments, world: Worl
     flags.includes("retire-bug") ||
     (flags.includes("out") && !args.has("out"));
   // A search in a Kubernetes Job gets the project's values as flags, so it reads no project file.
-  const path = isWanted && world.env[JOB_WORKERS] === undefined ? projectFile(args, world) : undefined;
+  const path = isWanted && context.env[JOB_WORKERS] === undefined ? projectFile(args, context) : undefined;
   if (path === undefined) return { args, placed: (thrown) => thrown };
   // Imported on demand, because the loader is slow to load.
   const [{ loadProject }, { applyProject }] = await Promise.all([import("./load.ts"), import("./apply.ts")]);
-  return applyProject(await loadProject(path, world), flags, args, world, command.fromProject?.(args));
+  return applyProject(await loadProject(path, context), flags, args, context, command.fromProject?.(args));
 }
 
-/** Returns the world in which a command with these arguments loads its files. */
-export function loadingWorld(args: Arguments, world: World): World {
+/** Returns the context in which a command with these arguments loads its files. */
+export function loadingContext(args: Arguments, context: CliContext): CliContext {
   const given = args.value("config");
-  return given === undefined ? world : { ...world, namedProject: resolve(world.folder, given) };
+  return given === undefined ? context : { ...context, namedProject: resolve(context.folder, given) };
 }
 
-function projectFile(args: Arguments, { folder }: World): string | undefined {
+function projectFile(args: Arguments, { folder }: CliContext): string | undefined {
   const given = args.value("config");
   if (args.has("no-config")) {
     const other = ["config", "preset"].find(args.has);

@@ -11,9 +11,9 @@ import { type KeptSources, sourcesOf } from "../../scenario/loader/kept-sources.
 import { readTarget } from "../../scenario/loader/loader.ts";
 import { pointerOf } from "../../scenario/loader/project/pointer.ts";
 import type { OptionSpec } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
 import { type LoadedPlan, loadPlan } from "../planning/load-plans.ts";
-import type { World } from "../world.ts";
 
 /** The flag for commands that reload a run's custom workloads, expectations and tasks. */
 export const SCENARIO_OPTION: OptionSpec = {
@@ -47,7 +47,7 @@ interface Wanted {
  * else from the copy in the run folder.
  * @throws CodedError NR-EVIDENCE-SCENARIO
  */
-export async function recordedScenario(wanted: Wanted, world: World): Promise<RecordedScenario> {
+export async function recordedScenario(wanted: Wanted, context: CliContext): Promise<RecordedScenario> {
   const { folder, lock, place } = wanted;
   const { plan, environment } = lock;
   if (plan.workloads.some((piece) => isSteps(piece) && "command" in piece.options)) {
@@ -55,19 +55,19 @@ export async function recordedScenario(wanted: Wanted, world: World): Promise<Re
       hint: `Run nomos-run up with the command again, and add --seed ${plan.seed}.`,
     });
   }
-  const loaded = await loadOriginal(wanted, world)
+  const loaded = await loadOriginal(wanted, context)
     .catch(async (thrown: unknown) => {
       const copy = environment.sources && join(folder, environment.sources);
       if (place !== undefined || !copy || !existsSync(readTarget(copy, folder).path)) throw thrown;
       const why = existsSync(pointerOf(readTarget(copy, folder).path))
         ? "the feature took its phrases from --config"
         : "the scenario file is missing or has changed";
-      notesTo(world.errors).info(printable(`${why}, so its saved copy is used: ${copy}`));
-      return await loadPlan(copy, world);
+      notesTo(context.errors).info(printable(`${why}, so its saved copy is used: ${copy}`));
+      return await loadPlan(copy, context);
     })
     .catch((thrown: unknown) => {
       // A file that reads a secret may fail without it, and the missing variable is then the better message.
-      new Secrets(world.env).reveal(plan, "the run's scenario file");
+      new Secrets(context.env).reveal(plan, "the run's scenario file");
       throw thrown;
     });
   const { customs } = loaded.plan;
@@ -84,12 +84,12 @@ export async function recordedScenario(wanted: Wanted, world: World): Promise<Re
     );
   }
   const isChanged = loaded.digest !== environment.scenarioDigest;
-  return { scenario: loaded.scenario, customs, sources: sourcesOf(loaded, world.env), isChanged };
+  return { scenario: loaded.scenario, customs, sources: sourcesOf(loaded, context.env), isChanged };
 }
 
 async function loadOriginal(
   { folder, lock, subject, place, allowsChanges }: Wanted,
-  world: World,
+  context: CliContext,
 ): Promise<LoadedPlan> {
   const { scenario, scenarioDigest } = lock.environment;
   const file = place ?? scenario;
@@ -99,13 +99,13 @@ async function loadOriginal(
   if (file === undefined || (scenarioDigest === null && !mayDiffer)) {
     throw refused("the run doesn't name that file", "Name the file with --scenario FILE.");
   }
-  const loaded = await loadPlan(file, world).catch((cause: unknown) => {
+  const loaded = await loadPlan(file, context).catch((cause: unknown) => {
     if (!(cause instanceof CodedError) || cause.code !== "NR-HOST-SCENARIO-FILE") throw cause;
     throw refused(cause.message, "Name the original file with --scenario FILE.", cause);
   });
   if (mayDiffer) return loaded;
   if (loaded.digest === scenarioDigest) {
-    const { files, late } = sourcesOf(loaded, world.env);
+    const { files, late } = sourcesOf(loaded, context.env);
     const changed = late.find(
       (path) => existsSync(join(folder, path)) && readRegular(join(folder, path)) !== files.get(path),
     );

@@ -12,9 +12,9 @@ import { nearestOrAll } from "../../plan/nearest.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
 import { projectFolder } from "../project/place.ts";
-import type { World } from "../world.ts";
 
 /** Default folder for runs, relative to the project's folder. */
 const DEFAULT_OUT = ".nomos-run";
@@ -26,7 +26,7 @@ export const OUT_OPTION: OptionSpec = {
 };
 
 /** Returns the absolute path of the folder for runs. @throws RefusedPlan if NOMOS_RUN_OUT and its alias conflict */
-export function outFolder(args: Arguments, { env, folder }: World): string {
+export function outFolder(args: Arguments, { env, folder }: CliContext): string {
   const given = args.value("out");
   if (given !== undefined) return resolve(folder, given);
   const variable = ENVIRONMENT.find(({ key }) => key === "out");
@@ -45,18 +45,18 @@ function strayOut(out: string, folder: string): string | undefined {
 }
 
 /** Returns the folder to delete runs from. A folder that has its own runs never loses the project's instead. */
-export function folderToPrune(args: Arguments, world: World): string {
-  const out = outFolder(args, world);
-  const stray = strayOut(out, world.folder);
-  if (stray === undefined || args.has("out") || world.env["NOMOS_RUN_OUT"]) {
-    warnOfStrayRuns(out, world);
+export function folderToPrune(args: Arguments, context: CliContext): string {
+  const out = outFolder(args, context);
+  const stray = strayOut(out, context.folder);
+  if (stray === undefined || args.has("out") || context.env["NOMOS_RUN_OUT"]) {
+    warnOfStrayRuns(out, context);
     return out;
   }
-  notesTo(world.errors).warn("only this folder's own runs are pruned; for the project's, run prune in its folder");
+  notesTo(context.errors).warn("only this folder's own runs are pruned; for the project's, run prune in its folder");
   return stray;
 }
 
-export function warnOfStrayRuns(out: string, { folder, errors }: World): void {
+export function warnOfStrayRuns(out: string, { folder, errors }: CliContext): void {
   if (strayOut(out, folder) === undefined) return;
   notesTo(errors).warn(`this folder has its own runs, apart from the project's; to use them, add --out ${DEFAULT_OUT}`);
 }
@@ -71,8 +71,8 @@ export function namesScenario(written: string): boolean {
  * files, or of a folder or archive that has one run somewhere in it.
  * @throws CodedError NR-CLI-RUN-UNKNOWN when none or several match; NR-HOST-ARCHIVE
  */
-export function findRunFolder(written: string, args: Arguments, world: World): string {
-  return findIn(outFolder(args, world), written, world.folder);
+export function findRunFolder(written: string, args: Arguments, context: CliContext): string {
+  return findIn(outFolder(args, context), written, context.folder);
 }
 
 function findIn(root: string, written: string, folder: string): string {

@@ -4,8 +4,8 @@ import { quoteWord } from "../../host/programs/command-words.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { readFlag } from "../read-arguments.ts";
-import type { World } from "../world.ts";
 import { RUN_OPTIONS } from "./run-flags.ts";
 
 /** Formats a flag as arguments. A value that begins with a dash must be joined to it with an equals sign. */
@@ -24,7 +24,7 @@ export function decidingWords(args: Arguments, options: readonly OptionSpec[], s
 }
 
 /** Returns a complete shell command, including the variables that affect what a run does. */
-export function commandLine(words: readonly string[], env: World["env"]): string {
+export function commandLine(words: readonly string[], env: CliContext["env"]): string {
   const { seed: _seed, out: _out, keep: _keep, ...from } = readEnvironment(env).from;
   const { hide } = new Secrets(env);
   const quoted = (word = "") => withVariables(withoutUrlPasswords(hide(word)));

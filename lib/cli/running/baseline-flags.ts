@@ -8,9 +8,9 @@ import type { Baseline } from "../../suites/baseline.ts";
 import { baselineOf, type Side, type StoredSample, samplesOf } from "../../suites/baseline.ts";
 import { madeAt, storedIn } from "../../suites/recorded/stored-runs.ts";
 import type { Arguments } from "../arguments.ts";
+import type { CliContext } from "../context.ts";
 import { notes } from "../notes.ts";
 import { findRunFolder, outFolder } from "../recorded/run-places.ts";
-import type { World } from "../world.ts";
 
 const FIGURES: readonly KeyFigure["id"][] = ["blocks", "throughput", "p50", "p95", "p99", "recovery", "steps"];
 
@@ -42,20 +42,20 @@ export function readTolerances(args: Arguments): Tolerances | undefined {
  * Finds the run, or the folder of runs, that an argument names.
  * @throws CodedError NR-CLI-RUN-UNKNOWN
  */
-export function findSide(written: string, args: Arguments, world: World): Side {
-  const path = resolve(world.folder, written);
-  const isId = written === "" || written === "latest" || existsSync(join(outFolder(args, world), "runs", written));
+export function findSide(written: string, args: Arguments, context: CliContext): Side {
+  const path = resolve(context.folder, written);
+  const isId = written === "" || written === "latest" || existsSync(join(outFolder(args, context), "runs", written));
   const runs = isId && !/[./]/.test(written) ? [] : storedIn(path).runs.filter((run) => run !== path);
-  if (runs.length === 0) return { folders: [findRunFolder(written, args, world)], isRun: true };
+  if (runs.length === 0) return { folders: [findRunFolder(written, args, context)], isRun: true };
   return { folders: runs.toSorted((a, b) => madeAt(a) - madeAt(b)), isRun: false };
 }
 
 /** Reads the baseline before any run starts, so `latest` is the run before this command. @throws CodedError */
-export function readBaseline(args: Arguments, world: World): Baseline {
+export function readBaseline(args: Arguments, context: CliContext): Baseline {
   const tolerances = readTolerances(args) ?? forAll(DEFAULT_TOLERANCE);
   const samples: StoredSample[] = [];
   for (const written of args.values("baseline")) {
-    const found = samplesOf(findSide(written, args, world), notes.warn);
+    const found = samplesOf(findSide(written, args, context), notes.warn);
     if (found.length === 0) {
       throw valueError(
         `--baseline ${written} has no run that was judged`,

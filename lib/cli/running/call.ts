@@ -1,8 +1,8 @@
 import type { Outlet, Reporter } from "../../report/reporter.ts";
 import type { Parts } from "../../runner/start.ts";
 import type { CallRecord } from "../../suites/call-record.ts";
+import type { CliContext } from "../context.ts";
 import type { Interrupts } from "../interrupts.ts";
-import type { World } from "../world.ts";
 import type { Reporting } from "./reporting.ts";
 import type { RunSettings } from "./run-flags.ts";
 
@@ -10,7 +10,7 @@ import type { RunSettings } from "./run-flags.ts";
 export interface Call {
   readonly settings: RunSettings;
   readonly parts: Parts;
-  readonly world: World;
+  readonly context: CliContext;
   readonly interrupts: Interrupts;
   readonly reporting: Reporting;
   readonly outlets: readonly Outlet[];

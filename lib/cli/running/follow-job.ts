@@ -11,13 +11,13 @@ import type { RunEvent } from "../../model/events/events.ts";
 import { printable, printableOutput } from "../../report/printable.ts";
 import type { RunReport } from "../../runner/record/run-report.ts";
 import { readRunDocuments } from "../../suites/recorded/recorded-run.ts";
+import type { CliContext } from "../context.ts";
 import type { Interrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
-import type { World } from "../world.ts";
 
 /** The client of a Job. */
 export interface JobClient {
-  readonly world: World;
+  readonly context: CliContext;
   readonly interrupts: Interrupts;
   /** The signals that interrupt the run. Any other ends only this client. */
   readonly interruptsOn: readonly Interrupts["signal"][];
@@ -74,7 +74,7 @@ export async function receiveJob(job: RunningJob, client: JobClient, receiver: R
 }
 
 async function receive(job: RunningJob, client: JobClient, receiver: Receiver): Promise<ProgramExit> {
-  const { interrupts, interruptsOn, world } = client;
+  const { interrupts, interruptsOn, context } = client;
   const leave = new AbortController();
   const signal = AbortSignal.any([leave.signal, interrupts.second]);
   const onSignal = () => {
@@ -83,7 +83,7 @@ async function receive(job: RunningJob, client: JobClient, receiver: Receiver): 
   };
   if (interrupts.first.aborted) onSignal();
   interrupts.first.addEventListener("abort", onSignal);
-  const notes = notesTo(world.errors);
+  const notes = notesTo(context.errors);
   const away = (problem: string | null) =>
     problem === null
       ? notes.info("the connection to the Job is back")
@@ -98,7 +98,7 @@ async function receive(job: RunningJob, client: JobClient, receiver: Receiver): 
 }
 
 /** Passes on each event once and in order. The pod keeps only its latest output, so older events come from their file. */
-function lineReader(job: RunningJob, { folder, world, onEvent }: Follower) {
+function lineReader(job: RunningJob, { folder, context, onEvent }: Follower) {
   let next = 0;
   const pass = async (event: RunEvent | null) => {
     if (!event || event.seq < next) return;
@@ -112,7 +112,7 @@ function lineReader(job: RunningJob, { folder, world, onEvent }: Follower) {
       for (const older of eventLines(join(folder, "events.ndjson"))) await pass(eventOf(older));
     }
     if (event) await pass(event);
-    else if (!line.startsWith('{"type":"result"')) world.errors.write(`${printableOutput(line)}\n`);
+    else if (!line.startsWith('{"type":"result"')) context.errors.write(`${printableOutput(line)}\n`);
   };
 }
 

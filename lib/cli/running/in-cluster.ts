@@ -21,10 +21,10 @@ import { endGuardian, startGuardianIn } from "../../runner/teardown/part-from-gu
 import { packScenario } from "../../scenario/loader/bundle.ts";
 import { readTarget } from "../../scenario/loader/loader.ts";
 import type { Outcome, PreparedRun } from "../../suites/prepared-run.ts";
+import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
 import { ARCHIVE, loadPlan } from "../planning/load-plans.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
-import type { World } from "../world.ts";
 import type { Call } from "./call.ts";
 import { checkRemoved, followJob } from "./follow-job.ts";
 import type { RunSettings } from "./run-flags.ts";
@@ -51,7 +51,7 @@ export function checkInCluster(
   runs: readonly PreparedRun[],
   { keep, ui }: RunSettings,
   jobs: number | "auto",
-  { env }: World,
+  { env }: CliContext,
 ): void {
   const flag = keep !== "never" ? "--keep" : ui ? "--ui" : jobs !== "auto" && jobs > 1 ? "--jobs" : null;
   if (flag) throw optionError(`--in-cluster can't be used with ${flag}`, "Omit one of the two flags.");
@@ -65,7 +65,7 @@ export function checkInCluster(
 }
 
 /** Refuses nodes that need this machine. @throws CodedError NR-CLI-OPTION */
-export function checkNodes({ nodeKind, nodeSource, nodeFiles, programs = [] }: Plan, env: World["env"]): void {
+export function checkNodes({ nodeKind, nodeSource, nodeFiles, programs = [] }: Plan, env: CliContext["env"]): void {
   if (nodeKindHas(nodeKind, "needsProver")) {
     const message = "--in-cluster can't run nomos nodes, which need this machine's prover";
     throw optionError(message, "Leave out --in-cluster.");
@@ -91,15 +91,15 @@ export function checkNodes({ nodeKind, nodeSource, nodeFiles, programs = [] }: P
  */
 export async function runInCluster(
   { resolved: { plan }, again }: PreparedRun,
-  { settings, interrupts, world }: Call,
+  { settings, interrupts, context }: Call,
   onStart: StartOptions["onStart"],
 ): Promise<Outcome> {
-  checkSettings(world.env);
+  checkSettings(context.env);
   const [, target = "", ...words] = again;
   // The Job has no project file. The other flags and its variables already have all values from there.
   const isOfProject = (word = "") => ["--config", "--preset", "--setup"].includes(word);
   const flags = words.filter((word, i) => !isOfProject(word.split("=")[0]) && !isOfProject(words[i - 1]));
-  const { content, name } = await packed(target, world);
+  const { content, name } = await packed(target, context);
   const { runId, path: folder } = await createRunFolder({ root: settings.out, nextId: () => newRunId(wallNow()) });
   let listener: ReturnType<typeof onStart> | undefined;
   const onEvent = (event: RunEvent) => {
@@ -111,8 +111,8 @@ export async function runInCluster(
     files: [{ path: BUNDLE, content }],
     deadlineMs: HOUR_MS + 2 * plan.durationMs,
   };
-  const job = await launchJob({ runId, folder, plan }, runner, { interrupts, world });
-  const report = await followJob(job, { folder, world, interrupts, interruptsOn: INTERRUPTING, onEvent });
+  const job = await launchJob({ runId, folder, plan }, runner, { interrupts, context });
+  const report = await followJob(job, { folder, context, interrupts, interruptsOn: INTERRUPTING, onEvent });
   return { report, folder };
 }
 
@@ -120,7 +120,7 @@ export async function runInCluster(
 export async function launchJob(
   run: Pick<TenancyOptions, "runId" | "folder" | "plan">,
   launch: Omit<RunnerJob, "env" | "onTakeOver">,
-  { interrupts, world: { env, errors } }: Pick<Call, "interrupts" | "world">,
+  { interrupts, context: { env, errors } }: Pick<Call, "interrupts" | "context">,
 ): Promise<RunningJob> {
   const guardian = await startGuardianIn(run.folder, run.runId);
   // The Job records the run's events; the ones emitted here are only printed.
@@ -163,7 +163,7 @@ async function startJob(options: TenancyOptions, runner: RunnerJob, interrupt: A
   }
 }
 
-function jobVariables(env: World["env"]): Record<string, string> {
+function jobVariables(env: CliContext["env"]): Record<string, string> {
   const { from } = readEnvironment(env);
   const passed = ENVIRONMENT.filter(({ key }) => from[key] !== undefined && !LOCAL_ONLY.includes(key));
   return Object.fromEntries(passed.map(({ key, name }) => [name, env[from[key] ?? name] ?? ""]));
@@ -172,11 +172,11 @@ function jobVariables(env: World["env"]): Record<string, string> {
 /**
  * Packs a scenario unless it is already an archive. Returns the archive, and the name that the Job uses for the plan.
  */
-async function packed(target: string, world: World): Promise<{ content: Uint8Array; name: string }> {
-  const written = readTarget(target, world.folder);
+async function packed(target: string, context: CliContext): Promise<{ content: Uint8Array; name: string }> {
+  const written = readTarget(target, context.folder);
   const name = written.name === undefined ? BUNDLE : `${BUNDLE}#${written.name}`;
   if (ARCHIVE.test(written.path)) return { content: await readFile(written.path), name };
-  const { path, files, pointers } = await loadPlan(target, world);
+  const { path, files, pointers } = await loadPlan(target, context);
   const scratch = await mkdtemp(join(tmpdir(), "nomos-run-job-"));
   try {
     await packScenario({
@@ -185,7 +185,7 @@ async function packed(target: string, world: World): Promise<{ content: Uint8Arr
       pointers,
       assets: [],
       out: join(scratch, BUNDLE),
-      cacheFolder: cacheFolder(world.env),
+      cacheFolder: cacheFolder(context.env),
     });
     return { content: await readFile(join(scratch, BUNDLE)), name };
   } finally {
@@ -194,7 +194,7 @@ async function packed(target: string, world: World): Promise<{ content: Uint8Arr
 }
 
 /** Returns the secret variables whose values are in these arguments. */
-function secretsAmong(args: readonly string[], env: World["env"]): Readonly<Record<string, string>> {
+function secretsAmong(args: readonly string[], env: CliContext["env"]): Readonly<Record<string, string>> {
   const used = hiddenVariables(new Secrets(env).hide(args));
   return Object.fromEntries(used.map((name) => [name, env[name] ?? ""]));
 }

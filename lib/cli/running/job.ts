@@ -28,15 +28,15 @@ interface JobFiles {
  */
 export async function runAsJob(
   words: readonly string[],
-  { settings, interrupts, world }: Call,
+  { settings, interrupts, context }: Call,
 ): Promise<Outcome & Pick<JobFiles, "imported">> {
   const { out, keep, page } = settings;
   const flags = ["--out", out, "--reporter", "json", ...KEEP_FLAGS[keep], ...(page ? [] : ["--no-report"])];
   const { command, args } = selfCommand([...words, ...flags, ...(settings.debug ? ["--debug"] : [])]);
   // The child gets a separate session, so it receives only the signals that this process forwards.
   const job = spawn(command, args, {
-    cwd: world.folder,
-    env: { ...world.env, [IS_CHILD]: "1" },
+    cwd: context.folder,
+    env: { ...context.env, [IS_CHILD]: "1" },
     detached: true,
     stdio: ["ignore", "pipe", "inherit"],
   });
@@ -63,7 +63,7 @@ export async function runAsJob(
 }
 
 /** In a child process, sends the parent the run's folder name and imported files, which the report lacks. */
-export function tellParent(folder: string, { env, output }: Call["world"]): void {
+export function tellParent(folder: string, { env, output }: Call["context"]): void {
   if (env[IS_CHILD] === undefined) return;
   const files: JobFiles = { name: basename(folder), imported: importedBy(ROOTS) };
   output.write(`${JSON.stringify({ type: "job", ...files })}\n`);

@@ -7,21 +7,21 @@ import { hasLastingName, mostAlike } from "../../scenario/suite/identity.ts";
 import { candidateOf } from "../../scenario/suite/test.ts";
 import type { Origin, OwedRun } from "../../suites/last-call.ts";
 import type { Arguments } from "../arguments.ts";
+import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
 import { loadTarget } from "../planning/load-plans.ts";
 import { noTestsError } from "../planning/select-tests.ts";
 import { projectFolder } from "../project/place.ts";
-import type { World } from "../world.ts";
 
 /** Changes to the previous command's folder, because relative paths in its flags and tests start there. */
-export function enterFolderOf([first]: readonly OwedRun[], args: Arguments, world: World): World {
-  if (!first?.origin || first.again.includes("--no-config")) return world;
-  const folder = resolve(projectFolder(args, world.folder), first.origin.folder);
-  if (folder === world.folder) return world;
+export function enterFolderOf([first]: readonly OwedRun[], args: Arguments, context: CliContext): CliContext {
+  if (!first?.origin || first.again.includes("--no-config")) return context;
+  const folder = resolve(projectFolder(args, context.folder), first.origin.folder);
+  if (folder === context.folder) return context;
   if (attempt(() => process.chdir(folder)) === null)
     throw noTestsError(`the previous command ran in ${folder}, which is gone`, "Name the tests to run.");
-  notesTo(world.errors).info(printable(`running in ${folder}, as the previous command did`));
-  return { ...world, folder };
+  notesTo(context.errors).info(printable(`running in ${folder}, as the previous command did`));
+  return { ...context, folder };
 }
 
 /**
@@ -29,9 +29,9 @@ export function enterFolderOf([first]: readonly OwedRun[], args: Arguments, worl
  * @param target the argument that selected it then
  * @throws CodedError NR-CLI-NO-TESTS if it is gone
  */
-export async function targetsNow(target: string, origin: Origin, world: World): Promise<readonly string[]> {
+export async function targetsNow(target: string, origin: Origin, context: CliContext): Promise<readonly string[]> {
   const { file } = origin;
-  const load = (written: string) => loadTarget(written, true, world, () => undefined);
+  const load = (written: string) => loadTarget(written, true, context, () => undefined);
   // Listing a file fails if its default export isn't a plan. Its other tests can still be loaded by name.
   const loaded = await load(file).catch(() => load(target));
   const tests = loaded.map(({ plan, name }) => ({ file, name, title: candidateOf(plan, file, name, []).test.title }));

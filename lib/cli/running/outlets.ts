@@ -4,9 +4,9 @@ import { systemClock } from "../../host/machine/system-clock.ts";
 import type { Binding } from "../../model/backend/binding.ts";
 import { httpUrl, readEnvironment } from "../../plan/environment.ts";
 import { type Outlet, type RunHeader, SILENT } from "../../report/reporter.ts";
+import type { CliContext } from "../context.ts";
 import { notes, notesTo } from "../notes.ts";
 import type { Output } from "../output.ts";
-import type { World } from "../world.ts";
 import type { RunSettings } from "./run-flags.ts";
 
 const TRACES_PROTOCOL = "OTEL_EXPORTER_OTLP_TRACES_PROTOCOL";
@@ -18,7 +18,7 @@ const TRACES_PROTOCOL = "OTEL_EXPORTER_OTLP_TRACES_PROTOCOL";
  */
 export async function openOutlets(
   { metrics }: RunSettings,
-  { env, errors }: World,
+  { env, errors }: CliContext,
   output: Output,
 ): Promise<readonly Outlet[]> {
   const { tracesUrl, printEndpoints } = readEnvironment(env).values;
@@ -34,7 +34,7 @@ export async function openOutlets(
 }
 
 /** Opens the outlet for traces, unless OpenTelemetry's variables turn them off or a setting is wrong. */
-async function openTraces(url: string, env: World["env"]): Promise<Outlet[]> {
+async function openTraces(url: string, env: CliContext["env"]): Promise<Outlet[]> {
   const read = (name: string) => env[name]?.trim().toLowerCase() ?? "";
   if (read("OTEL_SDK_DISABLED") === "true" || read("OTEL_TRACES_EXPORTER") === "none") return [];
   if (httpUrl(url) === undefined) {

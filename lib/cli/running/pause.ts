@@ -16,22 +16,22 @@ import { openCommands } from "../../runner/command-file.ts";
 import type { PausedNetwork } from "../../runner/paused-network.ts";
 import { isCommand } from "../../workloads/steps/by-hand.ts";
 import type { CommandFile } from "../../workloads/steps/tools.ts";
-import type { World } from "../world.ts";
+import type { CliContext } from "../context.ts";
 
 const FILE = "commands.txt";
 const READ_MS = 50;
 /** A forgotten pause ends after this long without a command. */
 const IDLE_MS = 3_600_000;
 
-export async function holdPause(paused: PausedNetwork, reporter: Reporter | null, world: World): Promise<void> {
+export async function holdPause(paused: PausedNetwork, reporter: Reporter | null, context: CliContext): Promise<void> {
   const { outside, signal } = paused;
-  const screen = world.errors;
+  const screen = context.errors;
   const say = (text: string) => screen.write(`${printable(text)}\n`);
   const release = reporter?.hold?.();
   try {
     const file = await outside(() => openCommands(join(paused.folder, FILE)));
     using _typing = copyInput(file.path);
-    screen.write(introduction(paused, file, world));
+    screen.write(introduction(paused, file, context));
     for (let line = 1; ; line++) {
       if (process.stdin.isTTY) screen.write("> ");
       const text = await outside(() => lineOf(file, line, signal));
@@ -56,7 +56,7 @@ export async function holdPause(paused: PausedNetwork, reporter: Reporter | null
   }
 }
 
-function introduction(paused: PausedNetwork, file: CommandFile, { errors: screen, folder }: World): string {
+function introduction(paused: PausedNetwork, file: CommandFile, { errors: screen, folder }: CliContext): string {
   const { failure, source, nodes, isSimulated } = paused;
   const shown = (path: string) => (path.startsWith(`${folder}/`) ? relative(folder, path) : path);
   const addresses = new Map(isSimulated ? [] : keptAddresses(paused.folder, {}).map(([name, url]) => [name, url]));

@@ -16,8 +16,8 @@ import { createListReporter } from "../../report/suite/list.ts";
 import { checkTarget, isOwnTarget, isReplaced, openTarget, ownOutput } from "../../report/target.ts";
 import type { Arguments } from "../arguments.ts";
 import { isCi } from "../ci.ts";
+import type { CliContext } from "../context.ts";
 import { isQuiet, notesTo } from "../notes.ts";
-import type { World } from "../world.ts";
 import type { ReporterRequest } from "./run-flags.ts";
 import { readReporters } from "./run-flags.ts";
 
@@ -36,17 +36,17 @@ const FILE_COLUMNS = 120;
  * Opens the outputs of the reporters.
  * @throws CodedError NR-CLI-VALUE if a file exists that is not an earlier report, NR-HOST-WRITE if one can't be created
  */
-export function openReporting(asked: readonly ReporterRequest[], world: World): Reporting {
+export function openReporting(asked: readonly ReporterRequest[], context: CliContext): Reporting {
   const requests = withNamedOutput(asked);
   for (const { name, file } of requests) {
     if (file === null) continue;
-    const shown = `--reporter ${name}=${relativeTo(world.folder, file)}`;
+    const shown = `--reporter ${name}=${relativeTo(context.folder, file)}`;
     checkTarget(file, name, shown);
     if (isOwnTarget(file) && requests.filter((other) => other.file === file).length > 1) {
       throw valueError(`${shown}: another reporter has the same file`, "Give each reporter a file of its own.");
     }
   }
-  const channels = requests.map((request) => openChannel(request, world));
+  const channels = requests.map((request) => openChannel(request, context));
   const comesLast = requests.map(({ name }) => REPORTER_TRAITS[name].endsCommand);
   const listLast = [...channels.filter((_, i) => !comesLast[i]), ...channels.filter((_, i) => comesLast[i])];
   return {
@@ -78,8 +78,8 @@ export function forgetReports(requests: readonly ReporterRequest[]): void {
 }
 
 /** Empties the reports that these arguments name. One wrong reporter doesn't save the files of the others. */
-export function forgetNamedReports(args: Arguments, world: World): void {
-  forgetReports(args.values("reporter").flatMap((text) => unlessRefused(() => readReporters([text], world)) ?? []));
+export function forgetNamedReports(args: Arguments, context: CliContext): void {
+  forgetReports(args.values("reporter").flatMap((text) => unlessRefused(() => readReporters([text], context)) ?? []));
 }
 
 /** Treats `json=/dev/stdout` as `json`, so that no other reporter writes to standard output. */
@@ -107,7 +107,7 @@ interface Destination extends Pick<ReturnType<typeof openTarget>, "append" | "re
 
 type Channel = Omit<CallReporter, "close"> & Partial<Pick<CallReporter, "close">>;
 
-const CHANNELS: Readonly<Record<ReporterName, (to: Destination, world: World) => Channel>> = {
+const CHANNELS: Readonly<Record<ReporterName, (to: Destination, context: CliContext) => Channel>> = {
   list({ screen, isTerminal }, { env }) {
     const isLive = isTerminal && !isQuiet() && !isCi(env) && !isDumb(env);
     return createListReporter({ screen, isLive, clock: systemClock, now: wallNow });
@@ -116,18 +116,18 @@ const CHANNELS: Readonly<Record<ReporterName, (to: Destination, world: World) =>
   tty: ({ screen }, { env }) => runChannel(isQuiet() ? "quiet" : isDumb(env) ? "plain" : "tty", screen),
   plain: ({ screen }, { output }) => runChannel(isQuiet() && screen === output ? "quiet" : "plain", screen),
   json: ({ screen }) => jsonChannel(runChannel("json", screen).open, (text) => screen.write(text)),
-  junit: ({ replace }, world) => forBuildServer(createJunitReporter(replace, wallNow), world),
-  github({ append }, world) {
-    const summary = openJobSummary(world.env["GITHUB_STEP_SUMMARY"], notesTo(world.errors).warn);
-    return forBuildServer(createGithubReporter(append, summary), world);
+  junit: ({ replace }, context) => forBuildServer(createJunitReporter(replace, wallNow), context),
+  github({ append }, context) {
+    const summary = openJobSummary(context.env["GITHUB_STEP_SUMMARY"], notesTo(context.errors).warn);
+    return forBuildServer(createGithubReporter(append, summary), context);
   },
 };
 
-function openChannel({ name, file }: ReporterRequest, world: World): CallReporter {
-  const { append, replace, close } = openTarget(file, world);
-  const screen = file === null ? world.output : { write: append, columns: () => FILE_COLUMNS, color: false };
-  const isTerminal = file === null && world.output.isTerminal;
-  const channel = CHANNELS[name]({ append, replace, screen, isTerminal }, world);
+function openChannel({ name, file }: ReporterRequest, context: CliContext): CallReporter {
+  const { append, replace, close } = openTarget(file, context);
+  const screen = file === null ? context.output : { write: append, columns: () => FILE_COLUMNS, color: false };
+  const isTerminal = file === null && context.output.isTerminal;
+  const channel = CHANNELS[name]({ append, replace, screen, isTerminal }, context);
   return {
     ...channel,
     close() {
@@ -142,8 +142,8 @@ function runChannel(name: RunReporterName, screen: Screen): Channel {
   return { open, progress: () => undefined, finish: () => undefined };
 }
 
-function forBuildServer(channel: Channel, world: World): Channel {
-  return { ...channel, open: (header) => channel.open(withRelativeSites(header, world)) };
+function forBuildServer(channel: Channel, context: CliContext): Channel {
+  return { ...channel, open: (header) => channel.open(withRelativeSites(header, context)) };
 }
 
 /** Programs take the last line for the end of the command, so it must not be a result that says something else. */
@@ -184,7 +184,7 @@ function jsonChannel(open: CallReporter["open"], write: (text: string) => void):
 }
 
 /** Makes source paths relative to the checkout, as build servers need them. */
-function withRelativeSites(header: RunHeader, { env, folder }: World): RunHeader {
+function withRelativeSites(header: RunHeader, { env, folder }: CliContext): RunHeader {
   const root = env["GITHUB_WORKSPACE"] || folder;
   const pathOf = (file: string) => (file.startsWith("/") ? relative(root, file) : file);
   return {

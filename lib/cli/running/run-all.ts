@@ -29,6 +29,7 @@ import { Schedule, titleOf } from "../../suites/schedule.ts";
 import type { ChosenShard } from "../../suites/shard.ts";
 import { longestFirst, ownTimes, TimeRecord, type Times } from "../../suites/times.ts";
 import { isCi } from "../ci.ts";
+import type { CliContext } from "../context.ts";
 import { type EndSignal, verdictExit } from "../exit-codes.ts";
 import { type Interrupts, listenForInterrupts } from "../interrupts.ts";
 import { notes, notesTo } from "../notes.ts";
@@ -36,7 +37,6 @@ import { logToErrors } from "../output.ts";
 import { hideOwnSecrets, ownSecrets } from "../own-secrets.ts";
 import { IS_CHILD, warnOfIdleVariables } from "../planning/idle-variables.ts";
 import { untilSignal } from "../until-signal.ts";
-import type { World } from "../world.ts";
 import { commandLine } from "./again.ts";
 import type { Batch } from "./batch.ts";
 import type { Call } from "./call.ts";
@@ -72,17 +72,17 @@ export async function runAll(
   prepared: readonly PreparedRun[],
   settings: RunSettings,
   parts: Parts,
-  world: World,
+  context: CliContext,
   batch?: Rounds,
 ): Promise<number> {
   checkKeeping(prepared, settings, parts);
-  checkPause(settings, world);
+  checkPause(settings, context);
   await warnOfIdleVariables(
-    world.env,
+    context.env,
     prepared.map(({ resolved }) => resolved.plan),
   );
   const rounds = batch ?? ONCE;
-  if (settings.inCluster) (await import("./in-cluster.ts")).checkInCluster(prepared, settings, rounds.jobs, world);
+  if (settings.inCluster) (await import("./in-cluster.ts")).checkInCluster(prepared, settings, rounds.jobs, context);
   const ordered =
     rounds.jobs === "auto"
       ? longestFirst(prepared, rounds.earlier ?? ownTimes(settings.out, hideOwnSecrets))
@@ -90,12 +90,12 @@ export async function runAll(
   const schedule = new Schedule(ordered, rounds.times, hideOwnSecrets);
   const { planned } = schedule;
   const { jobs, capacity } = jobsFor(rounds.jobs, prepared, planned, settings);
-  await askPrometheus(prepared, settings, world);
+  await askPrometheus(prepared, settings, context);
   const isSuite = planned + (rounds.skipped?.length ?? 0) > 1 && !settings.verbose;
   const reporters = settings.reporters.map((one) =>
     one.isDefault && isSuite ? { ...one, name: "list" as const } : one,
   );
-  const reporting = openReporting(reporters, world);
+  const reporting = openReporting(reporters, context);
   reporting.progress(schedule.unfinished());
   const record = batch
     ? openCallRecord(settings, schedule, {
@@ -105,26 +105,27 @@ export async function runAll(
         skipped: batch.skipped ?? [],
         baseline: batch.baseline,
         shard: batch.shard,
-        leavesOut: world.round?.leavesOut,
+        leavesOut: context.round?.leavesOut,
       })
     : null;
   using _logs = reporting.isDocument ? logToErrors() : null;
   // With --jobs, each child process sends its traces itself.
-  const others = jobs > 1 ? [] : await openOutlets(settings, world, reporting.isDocument ? world.errors : world.output);
-  const server = settings.ui ? await serve(parts, world) : null;
+  const others =
+    jobs > 1 ? [] : await openOutlets(settings, context, reporting.isDocument ? context.errors : context.output);
+  const server = settings.ui ? await serve(parts, context) : null;
   const outlets = server ? [...others, server] : others;
-  const interrupts = listenForInterrupts(world, (signal) => {
+  const interrupts = listenForInterrupts(context, (signal) => {
     if (settings.inCluster && signal === "SIGHUP") return;
     const text = interruptNotice(signal);
     if (call.watched && !reporting.isDocument) call.watched.note(text);
     else notes.warn(text);
   });
-  const call: Call = { settings, parts, world, interrupts, reporting, outlets, record, watched: null };
+  const call: Call = { settings, parts, context, interrupts, reporting, outlets, record, watched: null };
   const { failure, runOf, ...work } = await runRounds(schedule, { ...rounds, jobs, capacity }, call).finally(
     interrupts.release,
   );
   const { ended } = work;
-  world.round?.ended(prepared, schedule.notPassed());
+  context.round?.ended(prepared, schedule.notPassed());
   const isInterrupted = commandResult(work).verdict === "interrupted";
   const comparisons = (isInterrupted ? undefined : rounds.baseline?.compare(ended)) ?? [];
   for (const one of rounds.baseline?.fallenShort(ended, comparisons) ?? [])
@@ -138,26 +139,26 @@ export async function runAll(
     if (!failure) throw thrown;
     notes.warn(errorText(thrown));
   }
-  if (page && !reporting.isDocument && !reporting.isList) world.output.write(`\nsummary: ${printable(page)}\n`);
-  const screen = reporting.isDocument ? world.errors : world.output;
+  if (page && !reporting.isDocument && !reporting.isList) context.output.write(`\nsummary: ${printable(page)}\n`);
+  const screen = reporting.isDocument ? context.errors : context.output;
   const text = resultText(result, screen, { lists: planned > 1 && ended.length > 0 && !reporting.isDocument });
   if (text !== "" && !reporting.isList) screen.write(text);
   const counted = [...ended, ...work.repeated]
     .map(({ folder }) => folder)
     .filter((one) => existsSync(join(one, COUNTS_FOLDER)));
-  if (counted.length > 0 && world.env[IS_CHILD] === undefined && !interrupts.second.aborted)
-    await (await import("./line-counts.ts")).reportLines(counted, settings.out, screen, world);
+  if (counted.length > 0 && context.env[IS_CHILD] === undefined && !interrupts.second.aborted)
+    await (await import("./line-counts.ts")).reportLines(counted, settings.out, screen, context);
   // An error has its own exit code, but a failure is worse.
   if (failure && result.verdict !== "failed") throw failure.reason;
-  if (failure) world.errors.write(renderError(failure.reason, { debug: settings.debug }));
+  if (failure) context.errors.write(renderError(failure.reason, { debug: settings.debug }));
   server?.finish();
-  if (server && !failure && !interrupts.first.aborted && !isCi(world.env))
-    await untilSignal(`the report is available at ${server.url} until Ctrl-C`, world);
+  if (server && !failure && !interrupts.first.aborted && !isCi(context.env))
+    await untilSignal(`the report is available at ${server.url} until Ctrl-C`, context);
   for (const outlet of outlets) await outlet.close();
   return verdictExit(result.verdict, interrupts.signal);
 }
 
-async function serve({ registry }: Parts, { errors }: World): Promise<PageServer> {
+async function serve({ registry }: Parts, { errors }: CliContext): Promise<PageServer> {
   const { servePage } = await import("../../report/page/server.ts");
   const server = await servePage(registry, systemClock);
   notesTo(errors).info(`watch the run at ${server.url}`);
@@ -175,7 +176,7 @@ async function runRounds(
     readonly runOf: ReadonlyMap<Ended, PreparedRun>;
   }
 > {
-  const { interrupts, record, reporting, world } = call;
+  const { interrupts, record, reporting, context } = call;
   const started: Promise<Ended>[] = [];
   const runOf = new Map<Ended, PreparedRun>();
   const taken = new TimeRecord(hideOwnSecrets);
@@ -221,7 +222,7 @@ async function runRounds(
     taken.save(call.settings.out, notes.warn, rounds.shard && rounds.earlier?.given);
   const errors = workers.filter((worker) => worker.status === "rejected");
   const failure = interrupts.signal ? undefined : errors.shift();
-  for (const { reason } of errors) world.errors.write(renderError(reason, { debug: false }));
+  for (const { reason } of errors) context.errors.write(renderError(reason, { debug: false }));
   const isOnPurpose = (rounds.untilFailure || failures >= maxFailures) && !failure && !interrupts.first.aborted;
   const stoppedBy = interrupts.signal ? "signal" : isOnPurpose ? "verdict" : undefined;
   const error = failure && {
@@ -243,8 +244,8 @@ async function runRounds(
 
 /** Opens the reporters of a run, and labels its name with the settings that distinguish it from the other runs. */
 function reporterOf(run: PreparedRun, place: RunPlace, begunAt: number, call: Call): Reporter {
-  const { reporting, outlets, settings, world } = call;
-  world.round?.started(run, place.program?.program);
+  const { reporting, outlets, settings, context } = call;
+  context.round?.started(run, place.program?.program);
   const { resolved } = run;
   const { sources } = resolved;
   const { plan, fields = [] } = ownSecrets().hide({ plan: resolved.plan, fields: run.fields });
@@ -260,7 +261,7 @@ function reporterOf(run: PreparedRun, place: RunPlace, begunAt: number, call: Ca
     begunAt,
     command: commandOf(run, call),
   };
-  const shown = { forecast: resolved.forecast, cwd: world.folder, verbose: settings.verbose };
+  const shown = { forecast: resolved.forecast, cwd: context.folder, verbose: settings.verbose };
   const reporter = together([reporting, ...outlets].map((each) => each.open({ ...header, ...shown })));
   return {
     ...reporter,
@@ -269,8 +270,8 @@ function reporterOf(run: PreparedRun, place: RunPlace, begunAt: number, call: Ca
 }
 
 /** Returns the command that repeats a run. The arguments in `again` lack --in-cluster, because the Job gets them too. */
-function commandOf({ again }: PreparedRun, { settings, world }: Call): string {
-  return commandLine(settings.inCluster ? [...again, "--in-cluster"] : again, world.env);
+function commandOf({ again }: PreparedRun, { settings, context }: Call): string {
+  return commandLine(settings.inCluster ? [...again, "--in-cluster"] : again, context.env);
 }
 
 function finished(run: PreparedRun, report: RunReport, folder: string, begunAt: number, call: Call): Ended {
@@ -292,7 +293,7 @@ function finished(run: PreparedRun, report: RunReport, folder: string, begunAt: 
 type Marking = (report: RunReport) => Parameters<Reporter["end"]>[0];
 
 async function runHere(run: PreparedRun, call: Call, marking: Marking): Promise<Ended> {
-  const { settings, parts, world } = call;
+  const { settings, parts, context } = call;
   const begunAt = wallNow();
   const onStart: StartOptions["onStart"] = (place) => {
     call.record?.save();
@@ -301,18 +302,19 @@ async function runHere(run: PreparedRun, call: Call, marking: Marking): Promise<
     return call.watched.event;
   };
   const here = async () => {
-    const keep = run.resolved.plan.kubernetes && readEnvironment(world.env).values.keepPods ? "always" : settings.keep;
-    const command = commandLine(run.again, world.env);
+    const keep =
+      run.resolved.plan.kubernetes && readEnvironment(context.env).values.keepPods ? "always" : settings.keep;
+    const command = commandLine(run.again, context.env);
     const pause = settings.pauses ? await import("./pause.ts") : undefined;
-    const onPause: StartOptions["onPause"] = pause && ((paused) => pause.holdPause(paused, call.watched, world));
-    const options = { ...run, ...settings, keep, parts, command, onStart, onPause, runId: world.env[JOB_RUN_ID] };
+    const onPause: StartOptions["onPause"] = pause && ((paused) => pause.holdPause(paused, call.watched, context));
+    const options = { ...run, ...settings, keep, parts, command, onStart, onPause, runId: context.env[JOB_RUN_ID] };
     const { report, folder } = await startInterruptible({ ...options, wantsCounts: () => true }, call.interrupts);
     return { report: await report, folder };
   };
   const there = async () => (await import("./in-cluster.ts")).runInCluster(run, call, onStart);
   try {
     const { folder, ...outcome } = await (settings.inCluster ? there() : here());
-    tellParent(folder, world);
+    tellParent(folder, context);
     const report = marking(outcome.report);
     must(call.watched, "the reporter of a run").end(report);
     return finished(run, report, folder, begunAt, call);
@@ -321,7 +323,7 @@ async function runHere(run: PreparedRun, call: Call, marking: Marking): Promise<
     throw thrown;
   } finally {
     call.watched = null;
-    world.round?.ran(run);
+    context.round?.ran(run);
   }
 }
 
@@ -330,12 +332,12 @@ async function runHere(run: PreparedRun, call: Call, marking: Marking): Promise<
  * doesn't interleave.
  */
 async function runConcurrently(run: PreparedRun, call: Call, marking: Marking): Promise<Ended> {
-  const { world, reporting } = call;
-  if (!reporting.isList) notes.info(`started: ${printable(commandLine(run.again, world.env))}`);
+  const { context, reporting } = call;
+  if (!reporting.isList) notes.info(`started: ${printable(commandLine(run.again, context.env))}`);
   const begunAt = wallNow();
   const end = reporting.begin?.(titleOf(run, hideOwnSecrets));
   const { folder, imported, ...outcome } = await runAsJob(run.again, call).finally(end);
-  world.round?.ran(run, imported);
+  context.round?.ran(run, imported);
   const report = marking(outcome.report);
   const reporter = reporterOf(run, { runId: report.runId, folder, program: report.nodeProgram }, begunAt, call);
   for (const line of eventLines(join(folder, "events.ndjson")))

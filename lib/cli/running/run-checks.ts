@@ -7,9 +7,9 @@ import type { Parts } from "../../runner/start.ts";
 import { Capacity, demandOf } from "../../suites/capacity.ts";
 import type { PreparedRun } from "../../suites/prepared-run.ts";
 import { isCi } from "../ci.ts";
+import type { CliContext } from "../context.ts";
 import { notes } from "../notes.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
-import type { World } from "../world.ts";
 import type { Batch } from "./batch.ts";
 import type { RunSettings } from "./run-flags.ts";
 
@@ -17,7 +17,7 @@ import type { RunSettings } from "./run-flags.ts";
 export async function askPrometheus(
   prepared: readonly PreparedRun[],
   { inCluster }: RunSettings,
-  { env }: World,
+  { env }: CliContext,
 ): Promise<void> {
   const plans = prepared.map(({ resolved }) => resolved).filter(({ plan }) => plan.observability?.metricsQueryUrl);
   // A runner in the cluster asks by itself, and the parent of a job has already asked.
@@ -75,7 +75,7 @@ export function checkKeeping(
 }
 
 /** Refuses a pause that nobody could end. @throws CodedError NR-CLI-OPTION */
-export function checkPause({ pauses, inCluster }: RunSettings, { env }: World): void {
+export function checkPause({ pauses, inCluster }: RunSettings, { env }: CliContext): void {
   if (!pauses || !(inCluster || isCi(env))) return;
   throw optionError(
     `--pause-on-failure waits for a person, so it can't be used ${inCluster ? "with --in-cluster" : "in CI"}`,

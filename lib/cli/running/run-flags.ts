@@ -7,8 +7,8 @@ import type { Keep } from "../../runner/run.ts";
 import type { Arguments } from "../arguments.ts";
 import { isCi } from "../ci.ts";
 import { type OptionSpec, QUIET_OPTION, VERBOSE_OPTION } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
-import type { World } from "../world.ts";
 
 /** Flags that control a run but don't change its plan. */
 export const RUN_OPTIONS: readonly OptionSpec[] = [
@@ -46,8 +46,8 @@ export interface RunSettings {
   readonly reporters: readonly ReporterRequest[];
 }
 
-export function runSettings(args: Arguments, world: World): RunSettings {
-  const environment = readEnvironment(world.env);
+export function runSettings(args: Arguments, context: CliContext): RunSettings {
+  const environment = readEnvironment(context.env);
   if (args.has("keep") && args.has("keep-on-failure")) {
     throw optionError(
       "--keep and --keep-on-failure can't be used together",
@@ -55,7 +55,7 @@ export function runSettings(args: Arguments, world: World): RunSettings {
     );
   }
   return {
-    out: outFolder(args, world),
+    out: outFolder(args, context),
     keep: keepOf(args, environment),
     pauses: args.has("pause-on-failure"),
     page: !args.has("no-report"),
@@ -64,7 +64,7 @@ export function runSettings(args: Arguments, world: World): RunSettings {
     debug: args.has("debug"),
     verbose: args.has("verbose"),
     metrics: readMetricsPort(args.value("metrics-port")),
-    reporters: readReporters(args.values("reporter"), world),
+    reporters: readReporters(args.values("reporter"), context),
   };
 }
 
@@ -82,8 +82,8 @@ function keepOf(args: Arguments, environment: Environment): Keep {
 }
 
 /** Returns the requested reporters. Adds the default one if none of them writes to standard output. */
-export function readReporters(written: readonly string[], world: World): readonly ReporterRequest[] {
-  const asked = written.map((text) => readReporter(text, world));
+export function readReporters(written: readonly string[], context: CliContext): readonly ReporterRequest[] {
+  const asked = written.map((text) => readReporter(text, context));
   const repeated = asked.find(({ file }, i) => file !== null && asked.findIndex((other) => other.file === file) < i);
   if (repeated) throw optionError(`two reporters write to ${repeated.file}`, "Give each reporter its own file.");
   const onOutput = asked.filter(({ file }) => file === null).map(({ name }) => name);
@@ -96,11 +96,11 @@ export function readReporters(written: readonly string[], world: World): readonl
     throw conflict(annotating, first, `Write the document to a file: --reporter ${first}=FILE.`);
   }
   // CI systems often provide a terminal, but their logs can't redraw the live panel.
-  const isWatched = world.output.isTerminal && !isCi(world.env);
+  const isWatched = context.output.isTerminal && !isCi(context.env);
   return first ? asked : [{ name: isWatched ? "tty" : "plain", file: null, isDefault: true }, ...asked];
 }
 
-function readReporter(text: string, { folder }: World): ReporterRequest {
+function readReporter(text: string, { folder }: CliContext): ReporterRequest {
   const equals = text.indexOf("=");
   const word = equals < 0 ? text : text.slice(0, equals);
   const name = REPORTERS.find((each) => each === word);

@@ -26,10 +26,10 @@ import { findingNamed, isAccepted, nameOf } from "../../search/triage/observatio
 import type { SearchClock } from "../../search/workers/protocol.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
 import { hideOwnSecrets } from "../own-secrets.ts";
 import { checkNodes } from "../running/in-cluster.ts";
-import type { World } from "../world.ts";
 import { isUnnamed, type OpenSetting, withPrograms } from "./setting.ts";
 
 export const AGAINST_OPTIONS: readonly OptionSpec[] = [
@@ -47,7 +47,7 @@ export type SearchResult = ExploreResult & { readonly comparison?: Outcome };
  * Reads the old build from `--against`; null without that flag.
  * @throws CodedError NR-CLI-VALUE
  */
-export function readOldBuild(args: Arguments, { folder, errors }: World): WrittenProgram | null {
+export function readOldBuild(args: Arguments, { folder, errors }: CliContext): WrittenProgram | null {
   const written = args.value("against");
   if (written === undefined && args.has("accept") && !args.projectKeys?.includes("accept"))
     notesTo(errors).warn("--accept has no effect without --against");
@@ -66,7 +66,7 @@ interface Searched {
 export function checkOldBuild(
   old: WrittenProgram,
   { plan, document, setting, isInCluster }: Searched & { readonly plan: Plan; readonly isInCluster: boolean },
-  { env }: World,
+  { env }: CliContext,
 ): void {
   if (plan.programs && !isUnnamed(plan))
     throw optionError(
@@ -97,13 +97,13 @@ export async function onlyOfNewBuild(
   differences: Readonly<Record<string, string>>,
   { builds: { old } }: Comparison,
   { document, setting }: Searched,
-  world: World,
+  context: CliContext,
   clock: SearchClock,
 ): Promise<Readonly<Record<string, string>>> {
   if (Object.keys(differences).length === 0 || old.source?.type === "image") return differences;
   const { differencesOf } = await import("../node-doctor/first-look.ts");
   const { plan } = withPrograms(setting, [old]).planner.resolve(document);
-  const before = await differencesOf({ plan, nodeBinary: undefined }, world, clock);
+  const before = await differencesOf({ plan, nodeBinary: undefined }, context, clock);
   const wayOf = (how = "") => fingerprint(portable(how));
   const own = Object.entries(differences).filter(([name, how]) => wayOf(before[name]) !== wayOf(how));
   return Object.fromEntries(own);
@@ -158,13 +158,13 @@ export function forgetPassedComparison(out: string): void {
 }
 
 /** Writes the page for a pull request. A failed write is only a warning, because it changes no verdict. */
-export function publishComparison(page: readonly string[], folder: string, world: World): void {
+export function publishComparison(page: readonly string[], folder: string, context: CliContext): void {
   const text = sealed(hideOwnSecrets(page));
-  openJobSummary(world.env["GITHUB_STEP_SUMMARY"], notesTo(world.errors).warn)?.append(text);
+  openJobSummary(context.env["GITHUB_STEP_SUMMARY"], notesTo(context.errors).warn)?.append(text);
   try {
     mkdirSync(folder, { recursive: true });
     writeFileAtomicallySync(replaceable(join(folder, PAGE), isUnedited), text);
   } catch (thrown) {
-    notesTo(world.errors).warn(printable(errorText(thrown)));
+    notesTo(context.errors).warn(printable(errorText(thrown)));
   }
 }

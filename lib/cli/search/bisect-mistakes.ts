@@ -6,7 +6,7 @@ import type { Plan } from "../../model/plan.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import { readTarget } from "../../scenario/loader/loader.ts";
-import type { World } from "../world.ts";
+import type { CliContext } from "../context.ts";
 
 /** @throws CodedError NR-CLI-VALUE if no failure of this plan can have the name */
 export function checkExpectation({ expectations, workloads }: Plan, wanted: string | undefined): void {
@@ -16,18 +16,18 @@ export function checkExpectation({ expectations, workloads }: Plan, wanted: stri
 }
 
 /** Returns true if an error of loading or planning a file would come on every commit. */
-export function isIncurable(thrown: unknown, file: string, world: World): boolean {
+export function isIncurable(thrown: unknown, file: string, context: CliContext): boolean {
   if (!(thrown instanceof CodedError)) return false;
   if (thrown.code.startsWith("NR-CLI-")) return true;
   const problems = thrown instanceof RefusedPlan ? thrown.problems : [thrown];
   // The nodes' program belongs to the commit, and the scenario's code may read the commit's files.
   const lasting = problems.filter(({ code }) => !code.startsWith("NR-NODE-") && code !== "NR-HOST-SCENARIO-THREW");
   const isOfCall = thrown instanceof RefusedPlan && thrown.problems.some(({ at = "" }) => /^--(?!node-)/.test(at));
-  return lasting.length > 0 && (isOfCall || !isInHistory(readTarget(file, world.folder).path, world));
+  return lasting.length > 0 && (isOfCall || !isInHistory(readTarget(file, context.folder).path, context));
 }
 
 /** Returns true if a commit of the repository that is being bisected has this file. */
-function isInHistory(path: string, { folder, env }: World): boolean {
+function isInHistory(path: string, { folder, env }: CliContext): boolean {
   const args = ["log", "--all", "--max-count=1", "--format=%h", "--", path];
   const { status, stdout } = spawnSync("git", args, { cwd: folder, env, encoding: "utf8", timeout: GIT_MS });
   return status === 0 && stdout.trim() !== "";

@@ -11,8 +11,8 @@ import { checkFastClock } from "../../runner/fast-time.ts";
 import { prepareEarly } from "../../runner/node-program.ts";
 import type { Parts } from "../../runner/start.ts";
 import type { SearchClock } from "../../search/workers/protocol.ts";
+import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
-import type { World } from "../world.ts";
 
 export function hasRealNodes({ nodeKind, customNodeKind }: Plan): boolean {
   return !customNodeKind && !nodeKindHas(nodeKind, "isEmbedded");
@@ -27,7 +27,7 @@ export async function searchClock(
   asked: ClockName | undefined,
   resolved: ResolvedPlan,
   { registry, deployers }: Parts,
-  { errors }: World,
+  { errors }: CliContext,
 ): Promise<SearchClock> {
   const { plan, customs } = resolved;
   if (asked === "real" || (!asked && !hasRealNodes(plan))) return "real";

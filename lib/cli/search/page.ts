@@ -19,10 +19,10 @@ import { type PageOptions, searchHtml } from "../../search/page/page.ts";
 import type { Row } from "../../search/runs/entries.ts";
 import { asJoined, type JoinedSearch } from "../../search/store/shard-results.ts";
 import { readRunSoFar } from "../../suites/recorded/recorded-run.ts";
+import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
 import { hideOwnSecrets } from "../own-secrets.ts";
 import { builtIn } from "../registry.ts";
-import type { World } from "../world.ts";
 import type { SearchResult } from "./against.ts";
 
 export type RecordedSearch = SearchResult & { readonly history?: History };
@@ -74,7 +74,7 @@ async function writeReports(search: JoinedSearch, warn?: (text: string) => void)
 }
 
 /** Writes the page of a search that has ended. It returns false after a warning if it can't, as that changes no verdict. */
-export async function publishPage(search: JoinedSearch, path: string, { errors }: World): Promise<boolean> {
+export async function publishPage(search: JoinedSearch, path: string, { errors }: CliContext): Promise<boolean> {
   try {
     await writeReports(search, notesTo(errors).warn);
     await writeFileAtomically(replaceable(path, isSummaryPage), pageText(search, dirname(path)));
@@ -95,16 +95,16 @@ const MAX_BUSY_SHARE = 0.02;
 export class GrowingPage implements AsyncDisposable {
   readonly path: string;
   readonly #soFar: () => RecordedSearch;
-  readonly #world: World;
+  readonly #context: CliContext;
   readonly #stop: () => void;
   #writing: Promise<void> | undefined;
   #nextAt = 0;
   #ended: JoinedSearch | undefined;
 
-  constructor({ options: { out, session } }: Exploration, soFar: () => RecordedSearch, world: World) {
+  constructor({ options: { out, session } }: Exploration, soFar: () => RecordedSearch, context: CliContext) {
     this.path = join(out, SEARCH_PAGE);
     this.#soFar = soFar;
-    this.#world = world;
+    this.#context = context;
     let kept = 0;
     const look = () => {
       // A run that is kept shows something new. It also becomes `latest`, which `report` compares with the page.
@@ -143,7 +143,7 @@ export class GrowingPage implements AsyncDisposable {
     this.#stop();
     await this.#writing;
     const search = this.#joined(result);
-    const isWritten = await publishPage(search, this.path, this.#world);
+    const isWritten = await publishPage(search, this.path, this.#context);
     this.#ended = search;
     return isWritten;
   }

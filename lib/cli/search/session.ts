@@ -19,13 +19,13 @@ import { Capacity, demandOf } from "../../suites/capacity.ts";
 import type { Arguments } from "../arguments.ts";
 import { isCi } from "../ci.ts";
 import type { OptionSpec } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { type Interrupts, listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
 import { hideOwnSecrets, ownSecrets } from "../own-secrets.ts";
 import { outFolder } from "../recorded/run-places.ts";
 import { commandLine } from "../running/again.ts";
 import { readJobCount } from "../running/batch.ts";
-import type { World } from "../world.ts";
 import { realTimeNote } from "./clock.ts";
 
 /** A log gets a sign of life after this time without a line. */
@@ -33,7 +33,7 @@ const QUIET_MS = 60_000;
 
 /** The workers, the signals and the progress of one command. */
 export class Session implements SearchSession, AsyncDisposable {
-  readonly world: World;
+  readonly context: CliContext;
   readonly workers: Workers;
   readonly admit: SearchSession["admit"];
   readonly interrupts: Interrupts;
@@ -51,24 +51,24 @@ export class Session implements SearchSession, AsyncDisposable {
   readonly isInJob: boolean;
   readonly #stopProgress: () => void;
 
-  constructor(setting: Setting, args: Arguments, world: World, pace?: Pace) {
-    this.world = world;
-    this.#isLive = world.errors.isTerminal && !isCi(world.env);
-    this.interrupts = listenForInterrupts(world, (signal) =>
+  constructor(setting: Setting, args: Arguments, context: CliContext, pace?: Pace) {
+    this.context = context;
+    this.#isLive = context.errors.isTerminal && !isCi(context.env);
+    this.interrupts = listenForInterrupts(context, (signal) =>
       this.note(`${signal}: ending the runs; what was found so far is kept`),
     );
     this.workers = new Workers(
       setting,
-      outFolder(args, world),
+      outFolder(args, context),
       this.interrupts.second,
-      pace?.launcher ?? localLauncher(world.folder, world.env),
+      pace?.launcher ?? localLauncher(context.folder, context.env),
     );
     this.admit = pace?.admit;
     this.workers.onLost = (why) => this.note(`a run is made again, because ${why}`);
     this.workers.onRealTime = (refusal) => this.note(realTimeNote(refusal));
     this.isInJob = pace?.launcher !== undefined;
     this.#stopProgress = this.#isLive
-      ? livePanel(world.errors, systemClock, () => ({ ...this.panel(), counts: this.#timed(this.status()) })).close
+      ? livePanel(context.errors, systemClock, () => ({ ...this.panel(), counts: this.#timed(this.status()) })).close
       : every(systemClock, 2_000, () => {
           if (systemClock.now() - this.#printedAt >= QUIET_MS) this.log(this.status());
         });
@@ -79,11 +79,11 @@ export class Session implements SearchSession, AsyncDisposable {
   }
 
   get folder(): string {
-    return this.world.folder;
+    return this.context.folder;
   }
 
   commandLine(words: readonly string[]): string {
-    return commandLine(words, this.world.env);
+    return commandLine(words, this.context.env);
   }
 
   reveal(stored: WrittenDocument): WrittenDocument | null {
@@ -109,13 +109,13 @@ export class Session implements SearchSession, AsyncDisposable {
   }
 
   note(text: string): void {
-    notesTo(this.world.errors).info(printable(text));
+    notesTo(this.context.errors).info(printable(text));
   }
 
   log(text: string): void {
     if (this.#isLive) return;
     this.#printedAt = systemClock.now();
-    this.world.errors.write(`${this.#timed(text)}\n`);
+    this.context.errors.write(`${this.#timed(text)}\n`);
   }
 
   #timed(text: string): string {
@@ -125,11 +125,11 @@ export class Session implements SearchSession, AsyncDisposable {
   /** Ends the progress, and prints the command's result. */
   finish(text: string): void {
     this.#stopProgress();
-    this.world.output.write(text);
+    this.context.output.write(text);
   }
 
   shown(path: string): string {
-    const near = relative(this.world.folder, path);
+    const near = relative(this.context.folder, path);
     // A Job has a copy of the user's folders, so only a relative path holds on both sides.
     if (this.isInJob) return near.replace(/^-/, "./-");
     return near.startsWith("..") || near.startsWith("-") ? path : near;

@@ -12,14 +12,14 @@ import { type Customs, type WrittenDocument, type WrittenProgram, writtenPlan } 
 import type { Planner } from "../../search/generate/planner.ts";
 import type { Setting } from "../../search/workers/protocol.ts";
 import type { Arguments } from "../arguments.ts";
+import type { CliContext } from "../context.ts";
 import { loadPlan, loadTarget } from "../planning/load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
 import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf } from "../planning/program-flags.ts";
-import { loadingWorld, PROJECT_OPTIONS } from "../project/find.ts";
+import { loadingContext, PROJECT_OPTIONS } from "../project/find.ts";
 import { readArguments } from "../read-arguments.ts";
 import { builtIn } from "../registry.ts";
 import { flagWords } from "../running/again.ts";
-import type { World } from "../world.ts";
 
 export const NO_CUSTOMS: Customs = { workloads: new Map(), expectations: new Map(), tasks: new Map() };
 const FLAGS_ONLY = {
@@ -46,16 +46,16 @@ const BORROWED = [
 export type OpenSetting = Awaited<ReturnType<typeof openSetting>>;
 
 /** Loads what the runs of a search need. The search and each of its workers do this once. */
-export async function openSetting(setting: Setting, world: World) {
+export async function openSetting(setting: Setting, context: CliContext) {
   const args = readArguments(FLAGS_ONLY, setting.flags);
-  const load = (file: string) => loadPlan(file, loadingWorld(args, world));
+  const load = (file: string) => loadPlan(file, loadingContext(args, context));
   const namedTestsIn = async (file: string) => {
-    const tests = await loadTarget(file, true, loadingWorld(args, world), () => undefined);
+    const tests = await loadTarget(file, true, loadingContext(args, context), () => undefined);
     return tests.map(({ name }) => name).filter((name) => name !== "default");
   };
   const original = setting.original === null ? null : await load(setting.original);
   const parts = builtIn(nodeBinaryOf(args));
-  const settings = planSettings(args, world);
+  const settings = planSettings(args, context);
   const customs = original?.plan.customs ?? NO_CUSTOMS;
   const planner = plannerOf(customs, settings, parts.registry);
   const isSimulated = ({ deployer }: Plan) => parts.deployers.get(deployer)?.simulate !== undefined;
@@ -93,7 +93,7 @@ export function withPrograms(setting: OpenSetting, programs: readonly WrittenPro
 export function flagsFor(
   plan: Plan,
   args: Arguments,
-  { env }: Pick<World, "env">,
+  { env }: Pick<CliContext, "env">,
   nodeBinary = nodeBinaryOf(args),
 ): string[] {
   const { values } = readEnvironment(env);

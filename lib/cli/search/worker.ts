@@ -48,10 +48,10 @@ import {
   testedPrograms,
   tracedFailures,
 } from "../../search/workers/remains.ts";
+import { type CliContext, processContext } from "../context.ts";
 import { listenForSignals } from "../interrupts.ts";
 import { type LoadedPlan } from "../planning/load-plans.ts";
 import { commandLine, flagWords } from "../running/again.ts";
-import { processWorld, type World } from "../world.ts";
 import { checkExpectation, isIncurable } from "./bisect-mistakes.ts";
 import { hasRealNodes } from "./clock.ts";
 import { type OpenSetting, openSetting, withPrograms } from "./setting.ts";
@@ -64,17 +64,17 @@ const TAKEN_AWAY: readonly string[] = ["NR-K8S-REMOVED", "NR-K8S-MACHINE"] satis
 /** Answers requests until it is told to end. Its input also ends if the search is killed. */
 export async function runWorker(): Promise<number> {
   dieAfterParent(ORPHAN_MS);
-  const world = processWorld();
+  const context = processContext();
   let setting: Promise<OpenSetting> | undefined;
   let cancel = new AbortController();
   let answered = Promise.resolve();
   const interrupt = () => cancel.abort(new CodedError("NR-CORE-INTERRUPTED", "the search no longer needs this run"));
   const answer = async (request: Request, cancelled: AbortSignal) => {
     // The search kills a stuck worker itself, so a trial needs no watchdog thread.
-    const interrupts = listenForSignals(world);
+    const interrupts = listenForSignals(context);
     const signal = AbortSignal.any([cancelled, interrupts.first]);
-    setting ??= openSetting(request.setting, world);
-    const reply = await setting.then((open) => runJob(request, open, signal, world)).catch(replyTo);
+    setting ??= openSetting(request.setting, context);
+    const reply = await setting.then((open) => runJob(request, open, signal, context)).catch(replyTo);
     interrupts.release();
     process.stdout.write(`${REPLY_MARK}${asLine(reply)}\n`);
   };
@@ -121,7 +121,7 @@ interface Prepared {
   readonly otherTests?: readonly string[] | undefined;
 }
 
-async function prepare(job: Job, setting: OpenSetting, world: World, clock: SearchClock): Promise<Prepared> {
+async function prepare(job: Job, setting: OpenSetting, context: CliContext, clock: SearchClock): Promise<Prepared> {
   const { flags, original, parts, planner, settings } = setting;
   if (job.type === "document") return { resolved: planner.resolve(job.document), loaded: original, ...job.asTrial };
   if (job.type === "draw") {
@@ -141,7 +141,7 @@ async function prepare(job: Job, setting: OpenSetting, world: World, clock: Sear
   const resolved = isVaried ? resolve(loaded.plan, { ...settings, seed }, parts.registry) : first;
   checkExpectation(resolved.plan, job.bisect?.expectation);
   const others = flags.filter((word) => !word.startsWith("--seed="));
-  const command = commandLine(["run", job.file, ...others, ...flagWords("seed", resolved.plan.seed)], world.env);
+  const command = commandLine(["run", job.file, ...others, ...flagWords("seed", resolved.plan.seed)], context.env);
   return { resolved, loaded, command, otherTests: job.saved && (await setting.namedTestsIn(job.file)) };
 }
 
@@ -158,15 +158,15 @@ async function runJob(
   { job, out, countsLines = false, setting: { judgesStart, isCompared, clock = "real" } }: Request,
   setting: OpenSetting,
   interrupt: AbortSignal,
-  world: World,
+  context: CliContext,
 ): Promise<Reply> {
   const { parts } = setting;
   const bisect = job.type === "file" ? job.bisect : undefined;
   let prepared: Prepared;
   try {
-    prepared = await prepare(job, job.programs ? withPrograms(setting, job.programs) : setting, world, clock);
+    prepared = await prepare(job, job.programs ? withPrograms(setting, job.programs) : setting, context, clock);
   } catch (thrown) {
-    if (job.type !== "file" || !bisect || !isIncurable(thrown, job.file, world)) throw thrown;
+    if (job.type !== "file" || !bisect || !isIncurable(thrown, job.file, context)) throw thrown;
     const mistake = renderError(thrown, { debug: false });
     return { trial: { verdict: "error", why: errorText(thrown), failures: [], mistake }, isSpent: true };
   }
@@ -190,7 +190,7 @@ async function runJob(
     endsAt: job.type === "draw" ? undefined : job.endsAt,
     page: job.type === "file",
     scenarioDigest: loaded?.digest ?? null,
-    ...(loaded && { scenario: loaded.scenario, sources: sourcesOf(loaded, world.env) }),
+    ...(loaded && { scenario: loaded.scenario, sources: sourcesOf(loaded, context.env) }),
     onStart: () => (event) => void events.push(event),
   });
   const report = await started.report;

@@ -26,8 +26,8 @@ import type { ResolvedPlan } from "../../plan/resolve.ts";
 import { printable } from "../../report/printable.ts";
 import { StepFailure } from "../../workloads/steps/failure.ts";
 import type { Steps } from "../../workloads/steps/steps.ts";
+import type { CliContext } from "../context.ts";
 import { notes } from "../notes.ts";
-import type { World } from "../world.ts";
 import type { NetworkDocument } from "./network.ts";
 
 /** The exit code of timeout(1). */
@@ -41,7 +41,7 @@ const STANDING = ["always", "with-wallets", "with-programs"];
 interface Request {
   readonly words: readonly string[];
   readonly timeoutMs: number;
-  readonly world: World;
+  readonly context: CliContext;
   describe(nodes: readonly Node[]): NetworkDocument;
 }
 
@@ -85,7 +85,7 @@ export class UserCommand {
 
   #program(): string {
     const [program = ""] = this.#request.words;
-    const path = findTool(program, this.#request.world.env);
+    const path = findTool(program, this.#request.context.env);
     if (path !== null) return path;
     throw argumentError(
       `the command ${JSON.stringify(program)} is ${program.includes("/") ? "no executable file" : "not on the PATH"}`,
@@ -103,16 +103,16 @@ export class UserCommand {
   }
 
   async #run(network: NetworkDocument, stopped: AbortSignal): Promise<void> {
-    const { words, timeoutMs, world } = this.#request;
+    const { words, timeoutMs, context } = this.#request;
     const file = join(network.folder, "network.json");
     await orWriteError(writeFile(file, `${JSON.stringify(network, null, 2)}\n`), file, "file");
     const runner = identify(process.pid);
     // With these marks, the guardian ends the command if this process is killed.
     const marks = markVariables({ runId: network.run, role: "runner", node: LABEL, ...(runner && { runner }) });
-    const env = { ...world.env, ...variablesOf(network), NOMOS_NETWORK_FILE: file, ...marks };
+    const env = { ...context.env, ...variablesOf(network), NOMOS_NETWORK_FILE: file, ...marks };
     const late = AbortSignal.timeout(timeoutMs);
     const signal = AbortSignal.any([stopped, late]);
-    const shell = openShell({ folder: world.folder, env, clock: systemClock, signal, killsLeftovers: true });
+    const shell = openShell({ folder: context.folder, env, clock: systemClock, signal, killsLeftovers: true });
     // The command has its own session, so the terminal's Ctrl-Z doesn't reach it.
     const suspend = () => {
       shell.send("SIGSTOP");

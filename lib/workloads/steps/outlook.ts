@@ -50,10 +50,10 @@ export class Outlook {
     if (!need) this.end();
     if (!this.note(seen) || !need) return null;
 
-    const world = await this.#world(need);
-    branches.setStuck(world !== null);
-    const steps = world === null || this.#tools.hasOwnWork() ? null : branches.standstill();
-    const state = `${need} ${world} ${steps}`;
+    const context = await this.#context(need);
+    branches.setStuck(context !== null);
+    const steps = context === null || this.#tools.hasOwnWork() ? null : branches.standstill();
+    const state = `${need} ${context} ${steps}`;
     if (steps === null) this.#steady = undefined;
     else if (this.#steady?.state !== state) this.#steady = { state, since: ctx.clock.now() };
     return this.#steady && now - this.#steady.since >= STEADY_MS ? REASONS[need] : null;
@@ -66,7 +66,7 @@ export class Outlook {
   }
 
   /** Returns null if anything but steps can meet the need. Otherwise the result stays the same while nothing happens. */
-  async #world(need: Need): Promise<string | null> {
+  async #context(need: Need): Promise<string | null> {
     const tools = this.#tools;
     const { cluster, plan, signal } = tools.ctx;
     if (!tools.ownsNodes) return null;

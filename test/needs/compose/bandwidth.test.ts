@@ -71,8 +71,8 @@ async function received(cluster: Cluster, to: string, from: string): Promise<num
 }
 
 test("limits a node's bandwidth to its peers, also after a restart", async (t) => {
-  await using world = await startOn(createComposeDeployer({ env: {}, openTransport }), plan);
-  const { cluster } = world;
+  await using fixture = await startOn(createComposeDeployer({ env: {}, openTransport }), plan);
+  const { cluster } = fixture;
   const [a = "", b = "", c = ""] = names;
   const signal = new AbortController().signal;
   const ctx = { cluster, plan, nodeKind: standInKind, signal } as unknown as RunContext;
@@ -121,8 +121,8 @@ test("limits a node's bandwidth to its peers, also after a restart", async (t) =
 });
 
 test("a bandwidth limit still applies after the node is wiped", async () => {
-  await using world = await startOn(createComposeDeployer({ env: {}, openTransport }), fullMesh(2));
-  const { cluster } = world;
+  await using fixture = await startOn(createComposeDeployer({ env: {}, openTransport }), fullMesh(2));
+  const { cluster } = fixture;
   const [a = "", b = ""] = names;
   const clear = { delayMs: 0, jitterMs: 0, loss: 0 };
   await cluster.control.kill(b);

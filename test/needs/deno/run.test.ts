@@ -4,6 +4,7 @@ import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { killGuardianFirst, killRunner } from "../../runs/paced/kill-series.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { denoAlone, UNDER_DENO } from "../../support/deno.ts";
 import {
   awaitEvent,
@@ -16,7 +17,6 @@ import {
   start,
 } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 /** Returns options that start the program under Deno in its own folder. */
 function lab(t: TestContext, cwd = scratch(t)) {

@@ -6,9 +6,9 @@ import { systemCode } from "../../../lib/core/errors.ts";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { foldMachineTrouble } from "../../../lib/model/evidence/folds/machine-trouble.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { latestRun, nomosRun, readEvents, readReport, scenario, scratch, start } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 const SHIPPED = scenario("custom-node-kind");
 

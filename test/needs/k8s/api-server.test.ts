@@ -6,7 +6,7 @@ import { foldMachineTrouble } from "../../../lib/model/evidence/folds/machine-tr
 import { clusterScript } from "../../cluster/cluster.ts";
 import { awaitEvent, latestRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { assertGone, CALM, INSIDE, kubectl, ON_K8S, passes, threeNodes, withKubeconfig } from "./cluster-world.ts";
+import { assertGone, CALM, INSIDE, kubectl, ON_K8S, passes, threeNodes, withKubeconfig } from "./cluster-fixture.ts";
 
 test("doesn't blame the nodes for an API server that hangs", INSIDE, async (t) => {
   const cwd = scratch(t);

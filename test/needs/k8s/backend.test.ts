@@ -17,7 +17,7 @@ import { conformance } from "../../unit/deployers/processes/conformance.ts";
 import { copiesStates } from "../../unit/deployers/processes/saved-states.ts";
 import { standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
 import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
-import { givenNamespace, kubectl } from "./cluster-world.ts";
+import { givenNamespace, kubectl } from "./cluster-fixture.ts";
 
 await loadImage(`program=${process.execPath}`);
 

@@ -7,7 +7,7 @@ import { objectPath } from "../../../lib/deployers/kubernetes/client/resources.t
 import { watchObjects } from "../../../lib/deployers/kubernetes/client/watch.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { CLUSTER_ENV, clusterScript } from "../../cluster/cluster.ts";
-import { givenNamespace } from "./cluster-world.ts";
+import { givenNamespace } from "./cluster-fixture.ts";
 
 /**
  * Creates a namespace whose pods a firewall hides from the API server. A NetworkPolicy can't do that on a cluster of

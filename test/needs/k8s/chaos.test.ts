@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { CALM, passes, threeNodes } from "./cluster-world.ts";
+import { CALM, passes, threeNodes } from "./cluster-fixture.ts";
 
 test("a wiped node resyncs on a new volume, and a late joiner starts in a new pod", (t) =>
   undisturbed(t, async (cwd) => {

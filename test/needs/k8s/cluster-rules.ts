@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { eventually } from "../../support/eventually.ts";
-import { kubectl } from "./cluster-world.ts";
+import { kubectl } from "./cluster-fixture.ts";
 
 export const create = (namespace: string, object: object) =>
   kubectl(`create --validate=false -n ${namespace} -f -`, JSON.stringify(object));

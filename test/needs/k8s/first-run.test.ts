@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { scratch } from "../../support/program.ts";
-import { announceMachine, assignIds } from "./cluster-rules.ts";
 import {
   FAST,
   givenNamespace,
@@ -11,7 +10,8 @@ import {
   threeNodes,
   tokenWithRights,
   withKubeconfig,
-} from "./cluster-world.ts";
+} from "./cluster-fixture.ts";
+import { announceMachine, assignIds } from "./cluster-rules.ts";
 
 describe("the first run on a cluster", { concurrency: 2 }, () => {
   it("waits beyond its grace period for a machine that an autoscaler has announced", async (t) => {

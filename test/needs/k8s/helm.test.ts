@@ -13,7 +13,7 @@ import {
   objectsIn,
   threeNodes,
   withKubeconfig,
-} from "./cluster-world.ts";
+} from "./cluster-fixture.ts";
 
 test("nomos-run up creates a Helm release that works with attach, logs, down and helm", async (t) => {
   const cwd = scratch(t);

@@ -5,12 +5,12 @@ import { describe, it } from "node:test";
 import { randomStream } from "../../../lib/core/random.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { CLUSTER_ENV } from "../../cluster/cluster.ts";
+import { markedProcesses, processesWith } from "../../support/chain-fixture.ts";
 import { eventually } from "../../support/eventually.ts";
 import { latestRun, readReport, scratch, start } from "../../support/program.ts";
 import { repeats } from "../../support/repeats.ts";
-import { markedProcesses, processesWith } from "../../support/world.ts";
+import { assertGone, givenNamespace, kubectl, ON_K8S, threeNodes, withKubeconfig } from "./cluster-fixture.ts";
 import { limitContainers } from "./cluster-rules.ts";
-import { assertGone, givenNamespace, kubectl, ON_K8S, threeNodes, withKubeconfig } from "./cluster-world.ts";
 
 /** Four kills try each mix of namespace and storage. */
 const KILLS = Number(process.env["NOMOS_RUN_TEST_KILLS"] ?? repeats({ usual: 4, thorough: 6 }));

@@ -19,7 +19,7 @@ import { readSystemFile } from "../../../lib/host/machine/system-file.ts";
 import { eventually } from "../../support/eventually.ts";
 import { latestRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
 import { followIdle } from "../../support/simulated-supervisor.ts";
-import { INSIDE, kubectl, ON_K8S, threeNodes } from "./cluster-world.ts";
+import { INSIDE, kubectl, ON_K8S, threeNodes } from "./cluster-fixture.ts";
 
 /** scripts/soak runs this test with 1,000. */
 const NODES = Number(process.env["NOMOS_RUN_TEST_PODS"] ?? 100);

@@ -9,7 +9,7 @@ import { loadImage } from "../../cluster/cluster.ts";
 import { latestRun, readReport, scenario, scratch } from "../../support/program.ts";
 import { quickLogosProgram, STAND_IN, standInProgram, standInRecipe } from "../../support/stand-in-image.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { INSIDE, kubectl, NO_DOCKER, ON_K8S, passes, threeNodes, withKubeconfig } from "./cluster-world.ts";
+import { INSIDE, kubectl, NO_DOCKER, ON_K8S, passes, threeNodes, withKubeconfig } from "./cluster-fixture.ts";
 
 async function loaded(folder: string, files: readonly RootFile[]): Promise<string> {
   const name = await writeImageArchive(join(folder, "image.tar"), await standInRecipe(files));

@@ -19,7 +19,7 @@ import {
   proxyToCluster,
   tokenWithRights,
   withKubeconfig,
-} from "./cluster-world.ts";
+} from "./cluster-fixture.ts";
 
 /** On a reused HTTP/1.1 connection, the API server cuts off about one large response in a hundred. */
 const READS = 1_000;

@@ -20,7 +20,7 @@ import { scenario, scratch } from "../../support/program.ts";
 import { takesLessThan } from "../../support/takes-less-than.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import { startOn } from "../../unit/deployers/processes/start-on.ts";
-import { CALM, givenNamespace, INSIDE, kubectl, ON_K8S, passes, refused, withKubeconfig } from "./cluster-world.ts";
+import { CALM, givenNamespace, INSIDE, kubectl, ON_K8S, passes, refused, withKubeconfig } from "./cluster-fixture.ts";
 
 async function enforce(t: TestContext, packets: "all" | "none"): Promise<void> {
   t.after(() => clusterScript("policies", "new"));

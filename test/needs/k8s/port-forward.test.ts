@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { undisturbed } from "../../support/undisturbed.ts";
 import { blockedNamespace } from "./blocked-namespace.ts";
-import { CALM, INSIDE, kubeconfigOf, passes, threeNodes, tokenWithRights } from "./cluster-world.ts";
+import { CALM, INSIDE, kubeconfigOf, passes, threeNodes, tokenWithRights } from "./cluster-fixture.ts";
 
 test(
   "a run with traffic and a restart uses port-forwards if the API server can't reach its pods",

@@ -19,7 +19,7 @@ import {
   refused,
   threeNodes,
   withKubeconfig,
-} from "./cluster-world.ts";
+} from "./cluster-fixture.ts";
 
 const quickly = (...args: Parameters<typeof refused>) => takesLessThan(5_000, () => refused(...args));
 

@@ -22,7 +22,7 @@ import {
   proxyToCluster,
   tokenWithRights,
   withKubeconfig,
-} from "./cluster-world.ts";
+} from "./cluster-fixture.ts";
 
 test("the demo needs no permissions beyond the ClusterRole that k8s-rbac prints (thorough)", async (t) => {
   const token = await tokenWithRights(t, await givenNamespace(t));

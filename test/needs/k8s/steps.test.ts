@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { scenario } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { ON_K8S, passes } from "./cluster-world.ts";
+import { ON_K8S, passes } from "./cluster-fixture.ts";
 
 test("steps start and connect pods, and pay through them", (t) =>
   undisturbed(t, async (cwd) => {

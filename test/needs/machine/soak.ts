@@ -12,8 +12,8 @@ import { argv, env, execPath } from "node:process";
 import { randomStream } from "../../../lib/core/random.ts";
 import { systemClock, wallNow } from "../../../lib/host/machine/system-clock.ts";
 import type { Verdict } from "../../../lib/model/verdict.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { awaitEvent, EXECUTABLE, latestRun, readReport, scenario } from "../../support/program.ts";
-import { markedProcesses } from "../../support/world.ts";
 import { type OwnClock, ownClock } from "./own-clock.ts";
 
 /**

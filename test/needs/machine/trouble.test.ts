@@ -5,8 +5,8 @@ import { appendFileSync, existsSync, mkdirSync, rmdirSync, writeFileSync } from 
 import { basename, join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { awaitEvent, EXECUTABLE, latestRun, readReport, scenario, scratch, start } from "../../support/program.ts";
-import { markedProcesses } from "../../support/world.ts";
 import { ownClock } from "./own-clock.ts";
 
 const fast = (name: string) => [scenario(name), "--profile", "fast", "--seed", "machine"];

@@ -5,8 +5,8 @@ import { join, resolve } from "node:path";
 import { it, type TestContext } from "node:test";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { nomosRun, readReport, scratch } from "../../support/program.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 const EXAMPLES = resolve(import.meta.dirname, "../../../examples");
 

@@ -5,9 +5,9 @@ import { describe, it, type TestContext } from "node:test";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { cleanRun } from "../../../lib/host/processes/runs.ts";
 import { ask } from "../../support/ask.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 interface Up {
   readonly run: string;

@@ -4,10 +4,10 @@ import { join, resolve } from "node:path";
 import { it } from "node:test";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { cleanRun } from "../../../lib/host/processes/runs.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { LOGOS_NODE } from "../../support/logos-node.ts";
 import { latestRun, nomosRun, readEvents, readReport } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 /** A single node makes no forks, so its blocks may come quickly and soon be final. */
 const env = { CONSENSUS_SECURITY_PARAM: "2", CONSENSUS_ACTIVE_SLOT_COEFF: "0.9" };

@@ -5,8 +5,8 @@ import test, { type TestContext } from "node:test";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import type { PlanLock } from "../../../lib/plan/lock.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { awaitEvent, latestRun, nomosRun, scenario, scratch, start } from "../../support/program.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 const planOf = (folder: string) => (JSON.parse(readFileSync(join(folder, "plan.lock.json"), "utf8")) as PlanLock).plan;
 

@@ -5,11 +5,11 @@ import { basename, join } from "node:path";
 import test from "node:test";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { eventually } from "../../support/eventually.ts";
 import { pause } from "../../support/pause.ts";
 import { awaitEvent, latestRun, readEvents, readReport, scenario, scratch, start } from "../../support/program.ts";
 import { timeOf } from "../../support/stopwatch.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 /** Signals within half a second count as one. */
 const NEXT_MOMENT_MS = 600;

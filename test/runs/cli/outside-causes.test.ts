@@ -3,8 +3,8 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { awaitEvent, latestRun, nomosRun, readReport, scenario, scratch, start } from "../../support/program.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 const FAST = ["--profile", "fast", "--seed", "judged-right"];
 

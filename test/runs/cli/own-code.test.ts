@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { awaitEvent, EXECUTABLE, latestRun, nomosRun, readReport, scratch, start } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 /** Writes a scenario of one node with quick finality, with extra builder calls and extra code above it. */
 function writeOwn(cwd: string, { calls = "", above = "" }): void {

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { copyFileSync, existsSync, readFileSync, readlinkSync, renameSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import test from "node:test";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { awaitEvent, EXECUTABLE, latestRun, readEvents, readReport, start } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 const SCENARIO = `import { existsSync } from "node:fs";
 import { scenario } from "nomos-run";

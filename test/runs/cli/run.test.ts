@@ -5,11 +5,11 @@ import { describe, it, type TestContext } from "node:test";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { sweepProcesses } from "../../../lib/host/processes/processes.ts";
 import type { RunReport } from "../../../lib/runner/record/run-report.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { pause } from "../../support/pause.ts";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
 import { assertMatchesSchemas } from "../../support/published-schemas.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 const FAST = ["--profile", "fast", "--seed", "cli"];
 

@@ -6,9 +6,9 @@ import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { findTool } from "../../../lib/host/programs/find-tool.ts";
 import { ask } from "../../support/ask.ts";
+import { processesWith } from "../../support/chain-fixture.ts";
 import { latestRun, readReport, scratch, start } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { processesWith } from "../../support/world.ts";
 
 const GUIDE = readFileSync(join(import.meta.dirname, "../../../docs/own-tests.md"), "utf8");
 const shown = (language: string) => GUIDE.split(`\`\`\`${language}\n`)[1]?.split("```")[0] ?? "";

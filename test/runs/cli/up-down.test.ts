@@ -5,8 +5,8 @@ import { describe, it, type TestContext } from "node:test";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { cleanRun } from "../../../lib/host/processes/runs.ts";
 import { ask } from "../../support/ask.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 /** The document that `up --json` prints. */
 interface Up {

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
+import { processesWith } from "../../support/chain-fixture.ts";
 import { nomosRun, scratch } from "../../support/program.ts";
-import { processesWith } from "../../support/world.ts";
 
 /** Returns a folder with the task `own`, which has this code. */
 function withTask(t: TestContext, code: string, options = "{}"): string {

@@ -3,9 +3,9 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { deploy, scenario } from "../../../lib/index.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 const plan = (validators = 3) =>
   scenario("by-hand")

@@ -8,9 +8,9 @@ import { it } from "node:test";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { deploy, run, scenario } from "../../../lib/index.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { readReport, scratch } from "../../support/program.ts";
 import { variants } from "../../support/repeats.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 const INDEX = join(import.meta.dirname, "../../../lib/index.ts");
 

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
+import { leftByRun } from "../../support/chain-fixture.ts";
 import { chaosFor } from "../../support/chaos.ts";
 import { latestRun, nomosRun, readEvents, readReport } from "../../support/program.ts";
 import { chainOf, recordedBlocks, storedBlocks } from "../../support/stores.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { leftByRun } from "../../support/world.ts";
 
 test("the chaos scenario passes, heals its restarts and leaves nothing", (t) =>
   undisturbed(t, async (cwd) => {

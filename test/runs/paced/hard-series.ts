@@ -5,9 +5,9 @@ import type { TestContext } from "node:test";
 import { type Random, randomStream } from "../../../lib/core/random.ts";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { pauseIfThere } from "../../support/pause.ts";
 import { latestRun, readReport, type Started, scenario, scratch, start } from "../../support/program.ts";
-import { markedProcesses } from "../../support/world.ts";
 import { cleanListed, deputiesOf, nothingLeft, runIdBelow } from "./kill-series.ts";
 
 /**

@@ -5,9 +5,9 @@ import type { TestContext } from "node:test";
 import { randomStream } from "../../../lib/core/random.ts";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { nomosRun, type StartOptions, scenario, scratch, start } from "../../support/program.ts";
 import { Stopwatch } from "../../support/stopwatch.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 /** Longest time before a run is killed: it covers the boot and the first seconds of the drive. */
 const LONGEST_LIFE_MS = 3_500;

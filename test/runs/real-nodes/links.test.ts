@@ -6,10 +6,10 @@ import { must } from "../../../lib/core/errors.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { processesOf, signalProcess } from "../../../lib/host/processes/processes.ts";
 import { cleanRun } from "../../../lib/host/processes/runs.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { eventually } from "../../support/eventually.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 const STAND_IN = resolve(import.meta.dirname, "../../stand-in/logos-blockchain-node");
 

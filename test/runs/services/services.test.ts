@@ -3,9 +3,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { foldServices } from "../../../lib/expectations/diagnosis/fold-services.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 async function run(t: TestContext, cwd: string, file: string) {
   const { stdout, stderr } = await nomosRun(t, [file, "--profile", "fast", "--set", "consensus.k=2"], { cwd });

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
+import type { CliContext } from "../../../lib/cli/context.ts";
 import { verdictExit } from "../../../lib/cli/exit-codes.ts";
 import type { Output } from "../../../lib/cli/output.ts";
 import { forgetReports, openReporting } from "../../../lib/cli/running/reporting.ts";
-import type { World } from "../../../lib/cli/world.ts";
 import { type Random, randomStream } from "../../../lib/core/random.ts";
 import { VERDICTS_WORST_FIRST, type Verdict } from "../../../lib/model/verdict.ts";
 import { commandResult, countRuns } from "../../../lib/report/command-result.ts";
@@ -17,7 +17,7 @@ import type { RunReport } from "../../../lib/runner/record/run-report.ts";
 import { scratch } from "../../support/program.ts";
 import { header, paper, report, story } from "../report/fixture.ts";
 
-function worldIn(folder: string, env: World["env"] = {}): World {
+function contextIn(folder: string, env: CliContext["env"] = {}): CliContext {
   const output: Output = {
     ...paper(),
     writeNow: () => undefined,
@@ -78,7 +78,7 @@ test("for any mix of verdicts, regressions, lost jobs and missing shards, all ou
     const [verdict = "passed"] = Object.keys(EXIT_CODES).filter((one) => deserved.includes(one)) as Verdict[];
     seen.add(verdict);
     writeFileSync(join(folder, "job.md"), "");
-    const reporting = openReporting(requests, worldIn(folder, { GITHUB_STEP_SUMMARY: join(folder, "job.md") }));
+    const reporting = openReporting(requests, contextIn(folder, { GITHUB_STEP_SUMMARY: join(folder, "job.md") }));
     const ended = runs.map(runWith).map((run) => {
       const reporter = reporting.open(header);
       for (const event of story.slice(0, 1)) reporter.event(event);
@@ -121,7 +121,7 @@ test("for any mix of verdicts, regressions, lost jobs and missing shards, all ou
 test("a report replaces an earlier one of its kind, and no other file", (t) => {
   const folder = scratch(t);
   const write = (name: (typeof REPORTERS)[number], file: string, seed: string) => {
-    const reporting = openReporting([{ name, file }], worldIn(folder));
+    const reporting = openReporting([{ name, file }], contextIn(folder));
     const reporter = reporting.open(header);
     for (const event of story.slice(0, 1)) reporter.event(event);
     reporter.end({ ...runWith("interrupted"), name: seed, seed });
@@ -149,5 +149,5 @@ test("a report replaces an earlier one of its kind, and no other file", (t) => {
   writeFileSync(join(folder, "run", "plan.lock.json"), "{}");
   assert.throws(() => write("json", evidence, "second-seed"), /the file already exists/);
   const twice = (["json", "junit"] as const).map((name) => ({ name, file: join(folder, "both") }));
-  assert.throws(() => openReporting(twice, worldIn(folder)), /another reporter has the same file/);
+  assert.throws(() => openReporting(twice, contextIn(folder)), /another reporter has the same file/);
 });

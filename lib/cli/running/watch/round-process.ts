@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { systemClock } from "../../../host/machine/system-clock.ts";
 import { selfCommand } from "../../../host/runtime/self.ts";
 import type { News, Order } from "../../../suites/watch-protocol.ts";
+import type { CliContext } from "../../context.ts";
 import { EXIT } from "../../exit-codes.ts";
-import type { World } from "../../world.ts";
 import type { RoundEnd } from "./board.ts";
 
 /** A round that hasn't ended this long after it was told to is killed. Its guardian then removes the nodes. */
@@ -20,7 +20,7 @@ export class RoundProcess {
   readonly #over = new AbortController();
   #isCut = false;
 
-  constructor({ folder, env, output }: World, hear: (news: News) => void) {
+  constructor({ folder, env, output }: CliContext, hear: (news: News) => void) {
     const { command, args } = selfCommand(["watch-round"]);
     // It shares the terminal, because it draws there, and a pause reads from it.
     const child = spawn(command, args, { cwd: folder, env, stdio: ["inherit", "inherit", "inherit", "ipc"] });

@@ -10,9 +10,9 @@ import { printable } from "../../../report/printable.ts";
 import { paintFor } from "../../../report/screen.ts";
 import { Changes, scenarioFilesIn } from "../../../scenario/loader/changes.ts";
 import type { Arguments } from "../../arguments.ts";
+import type { CliContext } from "../../context.ts";
 import { EXIT, SIGNAL_EXIT } from "../../exit-codes.ts";
 import { listenForInterrupts } from "../../interrupts.ts";
-import type { World } from "../../world.ts";
 import { Board, type RoundEnd } from "./board.ts";
 import { KEYS_HELP, type Key, listenForKeys } from "./keys.ts";
 import { RoundProcess } from "./round-process.ts";
@@ -42,12 +42,12 @@ const CONFLICTS = {
 type Wanted = readonly string[] | null;
 
 /** Resolves with the exit code of the worst file, once the user ends the watch. @throws CodedError NR-CLI-OPTION */
-export async function watch(args: Arguments, world: World): Promise<number> {
+export async function watch(args: Arguments, context: CliContext): Promise<number> {
   const [flag, hint] = Object.entries(CONFLICTS).find(([name]) => args.has(name)) ?? [];
   if (hint) throw optionError(`--watch can't be used with --${flag}`, hint);
-  const interrupts = listenForInterrupts(world);
+  const interrupts = listenForInterrupts(context);
   try {
-    const code = await new Watch(process.argv.slice(2), world, interrupts.first, interrupts.second).run();
+    const code = await new Watch(process.argv.slice(2), context, interrupts.first, interrupts.second).run();
     return code ?? SIGNAL_EXIT[interrupts.signal ?? "SIGINT"];
   } finally {
     interrupts.release();
@@ -59,23 +59,23 @@ class Watch {
   readonly #changes = new Changes();
   readonly #seed = randomBytes(6).toString("hex");
   readonly #argv: readonly string[];
-  readonly #world: World;
+  readonly #context: CliContext;
   readonly #stop: AbortSignal;
   readonly #forced: AbortSignal;
   #begunAt = 0;
   #searchAt = 0;
 
-  constructor(argv: readonly string[], world: World, stop: AbortSignal, forced: AbortSignal) {
+  constructor(argv: readonly string[], context: CliContext, stop: AbortSignal, forced: AbortSignal) {
     this.#argv = argv;
-    this.#world = world;
-    this.#stop = AbortSignal.any([stop, world.output.closed]);
+    this.#context = context;
+    this.#stop = AbortSignal.any([stop, context.output.closed]);
     this.#forced = forced;
   }
 
   /** Resolves with undefined if nothing has failed, but some file has no verdict. */
   async run(): Promise<number | undefined> {
     const board = this.#board;
-    const start = () => new RoundProcess(this.#world, (news) => board.hear(news));
+    const start = () => new RoundProcess(this.#context, (news) => board.hear(news));
     let child = start();
     try {
       for (let wanted: Wanted | undefined = null; wanted !== undefined; ) {
@@ -184,7 +184,7 @@ class Watch {
   }
 
   #named(paths: readonly string[]): string {
-    const { folder } = this.#world;
+    const { folder } = this.#context;
     const shown = paths
       .slice(0, MOST_NAMED)
       .map((path) => (path.startsWith(`${folder}/`) ? relative(folder, path) : path));
@@ -192,7 +192,7 @@ class Watch {
   }
 
   #say(text: string): void {
-    const { errors } = this.#world;
+    const { errors } = this.#context;
     errors.write(`\n${paintFor(errors)("bold", text)}\n`);
   }
 }

@@ -21,6 +21,7 @@ import { comparisonPage } from "../../../search/compare/text.ts";
 import { asJoined } from "../../../search/store/shard-results.ts";
 import type { Arguments } from "../../arguments.ts";
 import { type OptionSpec, without } from "../../command.ts";
+import type { CliContext } from "../../context.ts";
 import { EXIT, verdictExit } from "../../exit-codes.ts";
 import { listenForInterrupts } from "../../interrupts.ts";
 import { notesTo } from "../../notes.ts";
@@ -31,7 +32,6 @@ import { decidingWords, flagWords } from "../../running/again.ts";
 import { readJobCount } from "../../running/batch.ts";
 import { type JobClient, noVerdictError, receiveJob } from "../../running/follow-job.ts";
 import { checkNodes, INTERRUPTING, launchJob } from "../../running/in-cluster.ts";
-import type { World } from "../../world.ts";
 import { publishComparison, searchOutput } from "../against.ts";
 import { publishPage, type RecordedSearch } from "../page.ts";
 import { fetchEvidence, fetchFindings, fetchLayout, SEEN, write } from "./harvest.ts";
@@ -53,7 +53,7 @@ const RecordSchema = v.object({ ...LayoutSchema.entries, cwd: v.optional(v.strin
 const isOfPods = (set: string) => /^(plan\.)?kubernetes\./.test(set);
 
 /** Returns the flags that describe the trials. If trials have no pods, settings for pods are only the Job's. */
-export function trialArguments(args: Arguments, { env }: World): Arguments {
+export function trialArguments(args: Arguments, { env }: CliContext): Arguments {
   if ((args.value("backend") ?? readEnvironment(env).values.deployer) === POD_BACKEND) return args;
   return { ...args, values: (flag) => args.values(flag).filter((value) => flag !== "set" || !isOfPods(value)) };
 }
@@ -70,28 +70,28 @@ interface Search {
 }
 
 /** @returns the exit code @throws CodedError NR-CLI-OPTION, NR-K8S-*, NR-RUN-JOB, NR-RUN-DETACHED */
-export async function exploreInCluster(search: Search, world: World): Promise<number> {
+export async function exploreInCluster(search: Search, context: CliContext): Promise<number> {
   const { args, options, plan, saved, out, budgetMs } = search;
-  const workers = checkedWorkers(search, world);
-  const ofPods = plan.kubernetes ? plan : podPlan(search, world);
-  checkSettings(world.env);
-  const { layout, files, target, findings } = jobFolder(search, world);
+  const workers = checkedWorkers(search, context);
+  const ofPods = plan.kubernetes ? plan : podPlan(search, context);
+  checkSettings(context.env);
+  const { layout, files, target, findings } = jobFolder(search, context);
   const passed = without(options, "in-cluster", "jobs", "json", "to", "out", "preset", "config", "no-config");
   const words = [
     ...["explore", ...(target === null ? [] : [target])],
-    ...decidingWords(trialArguments(args, world), passed, plan.seed),
+    ...decidingWords(trialArguments(args, context), passed, plan.seed),
     ...[...flagWords("to", layout.saved), ...flagWords("out", layout.out)],
   ];
   // Shrinking may follow the budget.
   const deadlineMs = Math.min(budgetMs + DAY_MS, LONGEST_MS);
-  const interrupts = listenForInterrupts(world);
+  const interrupts = listenForInterrupts(context);
   try {
     const { runId, path: folder } = await createRunFolder({ root: out, nextId: () => newRunId(wallNow()) });
-    await write(join(folder, LAYOUT_FILE), JSON.stringify({ ...layout, cwd: world.folder, json: args.has("json") }));
+    await write(join(folder, LAYOUT_FILE), JSON.stringify({ ...layout, cwd: context.folder, json: args.has("json") }));
     for (const name of findings) await write(join(folder, SEEN, name), readFileSync(join(saved, name)));
     const launch = { args: words, files, folder: layout.folder, deadlineMs, workers };
-    const job = await launchJob({ runId, folder, plan: ofPods }, launch, { interrupts, world });
-    return await receiveSearch(job, folder, false, { world, interrupts, interruptsOn: INTERRUPTING });
+    const job = await launchJob({ runId, folder, plan: ofPods }, launch, { interrupts, context });
+    return await receiveSearch(job, folder, false, { context, interrupts, interruptsOn: INTERRUPTING });
   } catch (thrown) {
     if (interrupts.signal === null || thrown !== interrupts.first.reason) throw thrown;
     return verdictExit("interrupted", interrupts.signal);
@@ -101,7 +101,7 @@ export async function exploreInCluster(search: Search, world: World): Promise<nu
 }
 
 /** Refuses what needs this machine, and returns the number of workers. @throws CodedError NR-CLI-OPTION, NR-CLI-VALUE */
-function checkedWorkers({ args, plan }: Search, { env }: World): number {
+function checkedWorkers({ args, plan }: Search, { env }: CliContext): number {
   if (args.has("shard"))
     throw optionError("--in-cluster can't be used with --shard", "Leave out --shard: --jobs spreads the search.");
   if (args.has("ui"))
@@ -125,7 +125,7 @@ function checkedWorkers({ args, plan }: Search, { env }: World): number {
 }
 
 /** Workers that run nodes as their own processes find the program in their image. @throws CodedError NR-CLI-OPTION */
-function checkLocalNodes(args: Arguments, plan: Plan, env: World["env"]): void {
+function checkLocalNodes(args: Arguments, plan: Plan, env: CliContext["env"]): void {
   const { image, nodeBinary } = readEnvironment(env).values;
   const { nodeKind, nodeSource, nodeFiles, programs } = plan;
   const hint =
@@ -138,7 +138,7 @@ function checkLocalNodes(args: Arguments, plan: Plan, env: World["env"]): void {
 }
 
 /** Returns a plan with the settings of the Job's pods, for trials that have no pods. @throws RefusedPlan */
-function podPlan({ args, loaded, registry, plan }: Search, { env }: World): Plan {
+function podPlan({ args, loaded, registry, plan }: Search, { env }: CliContext): Plan {
   const bare = scenario("workers")
     .topologyWith((t) => t.validators(1))
     .build();
@@ -158,15 +158,20 @@ function podPlan({ args, loaded, registry, plan }: Search, { env }: World): Plan
 }
 
 /** Takes over a search whose client has gone. A signal ends only this client. @returns the exit code */
-export async function followSearch(job: RunningJob, folder: string, isJson: boolean, world: World): Promise<number> {
-  const interrupts = listenForInterrupts(world);
+export async function followSearch(
+  job: RunningJob,
+  folder: string,
+  isJson: boolean,
+  context: CliContext,
+): Promise<number> {
+  const interrupts = listenForInterrupts(context);
   try {
     if (!existsSync(join(folder, LAYOUT_FILE))) await fetchLayout(job.files, folder, interrupts.first);
-    return await receiveSearch(job, folder, isJson, { world, interrupts, interruptsOn: [] });
+    return await receiveSearch(job, folder, isJson, { context, interrupts, interruptsOn: [] });
   } catch (thrown) {
     if (interrupts.signal === null) throw thrown;
     const remove = `nomos-run clean ${job.place.runId} --force`;
-    notesTo(world.errors).info(`the search stays in the cluster; to remove it: ${remove}`);
+    notesTo(context.errors).info(`the search stays in the cluster; to remove it: ${remove}`);
     return verdictExit("interrupted", interrupts.signal);
   } finally {
     interrupts.release();
@@ -174,15 +179,15 @@ export async function followSearch(job: RunningJob, folder: string, isJson: bool
 }
 
 async function receiveSearch(job: RunningJob, folder: string, isJson: boolean, client: JobClient): Promise<number> {
-  const { world, interrupts } = client;
-  const notes = notesTo(world.errors);
+  const { context, interrupts } = client;
+  const notes = notesTo(context.errors);
   const layout = documentIn(join(folder, LAYOUT_FILE), RecordSchema);
   if (!layout) throw unknownRunError(`${join(folder, LAYOUT_FILE)} is damaged`, "Delete it, and follow the run again.");
   const out = dirname(dirname(folder));
   // A search that another machine has started can write only below this folder.
   const near = layout.cwd === undefined && /^(\.\.|\/)/.test(join(layout.saved)) ? "nomos-findings" : layout.saved;
-  const saved = absolute(layout.cwd ?? world.folder, near);
-  if ((layout.cwd ?? world.folder) !== world.folder || near !== layout.saved)
+  const saved = absolute(layout.cwd ?? context.folder, near);
+  if ((layout.cwd ?? context.folder) !== context.folder || near !== layout.saved)
     notes.info(`the findings go to ${printable(saved)}; their paths start in the folder where the search began`);
   const harvest = { files: job.files, layout, folder, saved, out, warn: (text: string) => notes.warn(printable(text)) };
   const resultPath = join(folder, RESULT_FILE);
@@ -190,7 +195,7 @@ async function receiveSearch(job: RunningJob, folder: string, isJson: boolean, c
   let runs: readonly string[] = [];
   const exit = await receiveJob(job, client, {
     async line(text, signal) {
-      world.errors.write(`${printableOutput(text)}\n`);
+      context.errors.write(`${printableOutput(text)}\n`);
       if (systemClock.now() - harvestedAt < HARVEST_MS) return;
       // These copies matter only if the runner's pod is lost. The last fetch reports what goes wrong.
       await fetchFindings(harvest, signal).catch(() => undefined);
@@ -209,11 +214,13 @@ async function receiveSearch(job: RunningJob, folder: string, isJson: boolean, c
   if (runs.includes(shown)) await pointLatest(out, shown);
   else dropLatest(out, []);
   if (result) {
-    if (result.comparison) publishComparison(comparisonPage(result.comparison, result), out, world);
+    if (result.comparison) publishComparison(comparisonPage(result.comparison, result), out, context);
     const { history: _, ...printed } = result;
     const page = join(out, SEARCH_PAGE);
-    const shownPage = (await publishPage(asJoined(result, out), page, world)) ? shortPath(page, world.folder) : null;
-    world.output.write(searchOutput(printed, isJson || layout.json === true, world.output, shownPage));
+    const shownPage = (await publishPage(asJoined(result, out), page, context))
+      ? shortPath(page, context.folder)
+      : null;
+    context.output.write(searchOutput(printed, isJson || layout.json === true, context.output, shownPage));
     return verdictExit(result.verdict, interrupts.signal);
   }
   if (interrupts.signal !== null) return verdictExit("interrupted", interrupts.signal);

@@ -14,9 +14,9 @@ import { folderContent } from "../../../scenario/loader/folder.ts";
 import { commonFolder } from "../../../scenario/loader/layout.ts";
 import { EARLIER_FILES } from "../../../search/runs/migration.ts";
 import { TABLE_FILE } from "../../../search/runs/table-file.ts";
+import type { CliContext } from "../../context.ts";
 import type { LoadedPlan } from "../../planning/load-plans.ts";
 import { cacheFolder } from "../../setup/cache-folder.ts";
-import type { World } from "../../world.ts";
 
 /** The names in the home folder of the Job: the copy of the user's folders, its layout, and the result of the search. */
 export const TREE = "files";
@@ -42,9 +42,9 @@ interface Places {
 }
 
 /** Collects the scenario, the findings of earlier searches, and all that they import. @throws CodedError NR-HOST-*, NR-CLI-VALUE */
-export function jobFolder({ loaded, ...given }: Places, world: World) {
-  const [folder, saved, out] = [real(world.folder), real(given.saved), real(given.out)];
-  const cache = cacheFolder(world.env);
+export function jobFolder({ loaded, ...given }: Places, context: CliContext) {
+  const [folder, saved, out] = [real(context.folder), real(given.saved), real(given.out)];
+  const cache = cacheFolder(context.env);
   const scenarios = existsSync(saved) ? folderContent(saved).files.map((file) => join(saved, file)) : [];
   const gone = scenarios.find((path) => !isFile(path));
   if (gone) throw valueError(`the saved scenario ${gone} is a link that leads nowhere`, "Mend the link, or remove it.");

@@ -12,18 +12,18 @@ import { writeFileAtomicallySync } from "../../../host/files/atomic-files.ts";
 import { systemClock } from "../../../host/machine/system-clock.ts";
 import { printable } from "../../../report/printable.ts";
 import { WORKER_ARGS, type WorkerProcess } from "../../../search/workers/launcher.ts";
+import type { CliContext } from "../../context.ts";
 import { notesTo } from "../../notes.ts";
-import type { World } from "../../world.ts";
 import type { RecordedSearch } from "../page.ts";
 import type { Pace } from "../session.ts";
 import { RESULT_FILE, TREE } from "./job-folder.ts";
 
 /** @throws CodedError NR-K8S-* */
-export async function paceInJob(world: World): Promise<Pace> {
-  const terms = JSON.parse(must(world.env[JOB_WORKERS], "the terms of the workers")) as WorkerTerms;
+export async function paceInJob(context: CliContext): Promise<Pace> {
+  const terms = JSON.parse(must(context.env[JOB_WORKERS], "the terms of the workers")) as WorkerTerms;
   const token = readFileSync(join(SECRET.folder, SECRET.token), "utf8");
-  const api = await KubeApi.connect(world.env, systemClock);
-  const pods = new WorkerPods(api, terms, token, (text) => notesTo(world.errors).info(printable(text)));
+  const api = await KubeApi.connect(context.env, systemClock);
+  const pods = new WorkerPods(api, terms, token, (text) => notesTo(context.errors).info(printable(text)));
   // The search hasn't written anything yet, so these are the files that its client has sent.
   const sources = readdirSync(join(JOB_HOME, TREE), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -33,15 +33,15 @@ export async function paceInJob(world: World): Promise<Pace> {
   const start = () => {
     const pod = pods.free();
     if (!pod) return null;
-    const launch = { program: null, args: WORKER_ARGS, env: terms.env, folder: inHome(world.folder) };
-    const worker = workerIn(pod, { ...launch, files: supplied.has(pod) ? [] : files }, world);
+    const launch = { program: null, args: WORKER_ARGS, env: terms.env, folder: inHome(context.folder) };
+    const worker = workerIn(pod, { ...launch, files: supplied.has(pod) ? [] : files }, context);
     supplied.add(pod);
     return worker;
   };
   return { jobs: terms.count, launcher: { start, changes: pods.changes, dismiss: () => pods.dismiss() } };
 }
 
-function workerIn(pod: WorkerPod, launch: Launch, { folder }: World): WorkerProcess {
+function workerIn(pod: WorkerPod, launch: Launch, { folder }: CliContext): WorkerProcess {
   const loss = () => `the worker ${pod.name} was lost: ${pod.loss}`;
   return {
     ended: pod.run(launch).then((exit) => {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import type { Boot } from "./protocol.ts";
 import { type Difference, restoredText } from "./shared-text.ts";
-import type { SupervisorWorld } from "./supervised-program.ts";
+import type { SupervisorContext } from "./supervised-program.ts";
 
 /** The files in the Secrets of an exported network. Each is compressed, and cut into pieces that end in .0, .1 and so on. */
 export const EXPORTED = { shared: "shared", own: "own" } as const;
@@ -13,7 +13,7 @@ export const EXPORTED = { shared: "shared", own: "own" } as const;
 export const LISTEN_PLACEHOLDER = "240.255.0.0";
 
 /** Reads the boot instructions of an exported node; null if the folder has none. */
-export function readExportedBoot(folder: string, release: string, env: SupervisorWorld["env"]): Boot | null {
+export function readExportedBoot(folder: string, release: string, env: SupervisorContext["env"]): Boot | null {
   const [shared, own] = [EXPORTED.shared, EXPORTED.own].map((name) => readPieces(join(folder, name)));
   if (!shared || !own) return null;
   const text = restoredText(shared, JSON.parse(own) as Difference);
@@ -35,7 +35,7 @@ export function withAddresses(
   text: string,
   placeholders: Readonly<Record<string, string>>,
   release: string,
-  env: SupervisorWorld["env"],
+  env: SupervisorContext["env"],
 ): string {
   const addresses = new Map<string, string>();
   for (const [placeholder, node] of Object.entries(placeholders)) {

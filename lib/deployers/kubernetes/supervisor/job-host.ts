@@ -10,7 +10,7 @@ import { deleteLabelled, deleteObject } from "../client/resources.ts";
 import type { RunPlace } from "../client/run-place.ts";
 import { SECRET, SUPERVISOR_PORT } from "./protocol.ts";
 import { supervisorServer } from "./server.ts";
-import { SupervisedProgram, type SupervisorWorld } from "./supervised-program.ts";
+import { SupervisedProgram, type SupervisorContext } from "./supervised-program.ts";
 
 /** Any user can create this folder, whichever id the cluster assigns. */
 export const JOB_HOME = "/tmp/job";
@@ -38,15 +38,15 @@ export interface JobTerms extends Pick<RunPlace, "runId" | "namespace" | "ownsNa
  */
 export async function runJobHost(
   [written]: readonly string[],
-  world: Omit<SupervisorWorld, "folder">,
+  context: Omit<SupervisorContext, "folder">,
   terminate: AbortSignal,
 ): Promise<number> {
-  if (written === undefined || world.env["KUBERNETES_SERVICE_HOST"] === undefined) {
-    world.output.write("nomos-run host-job runs only in the pod that --in-cluster creates\n");
+  if (written === undefined || context.env["KUBERNETES_SERVICE_HOST"] === undefined) {
+    context.output.write("nomos-run host-job runs only in the pod that --in-cluster creates\n");
     return 64;
   }
   mkdirSync(JOB_HOME, { mode: 0o700 });
-  const program = new SupervisedProgram({ ...world, folder: JOB_HOME });
+  const program = new SupervisedProgram({ ...context, folder: JOB_HOME });
   const token = readFileSync(join(SECRET.folder, SECRET.token));
   await once(
     supervisorServer({ program, folder: JOB_HOME, token, port: undefined }).listen(SUPERVISOR_PORT),
@@ -59,7 +59,9 @@ export async function runJobHost(
   const terms = JSON.parse(written) as JobTerms;
   await attend(program, terms, terminate);
 
-  const removed = removeRun(terms, world.env).catch((thrown: unknown) => world.output.write(`${errorText(thrown)}\n`));
+  const removed = removeRun(terms, context.env).catch((thrown: unknown) =>
+    context.output.write(`${errorText(thrown)}\n`),
+  );
   // Usually a client is removing the run already, and the pod may have lost its rights.
   await (terminate.aborted ? Promise.race([removed, systemClock.sleep(REMOVE_MS)]) : removed);
   return 0;
@@ -84,7 +86,7 @@ async function attend(program: SupervisedProgram, terms: JobTerms, terminate: Ab
 }
 
 /** The Leases own all other objects of the run, but nothing in a namespace can own the namespace. */
-async function removeRun({ runId, namespace, ownsNamespace }: JobTerms, env: SupervisorWorld["env"]): Promise<void> {
+async function removeRun({ runId, namespace, ownsNamespace }: JobTerms, env: SupervisorContext["env"]): Promise<void> {
   const api = await (await import("../client/api.ts")).KubeApi.connect(env, systemClock);
   if (ownsNamespace) await deleteObject(api, "Namespace", namespace, namespace);
   else await deleteLabelled(api, "Lease", namespace, `${RUN_LABEL}=${runId}`);

@@ -9,7 +9,7 @@ import { readExportedBoot } from "./exported-boot.ts";
 import { awaitPeers } from "./peers.ts";
 import { type Autostart, type Boot, SECRET, SUPERVISOR_PORT } from "./protocol.ts";
 import { supervisorServer } from "./server.ts";
-import { SupervisedProgram, type SupervisorWorld } from "./supervised-program.ts";
+import { SupervisedProgram, type SupervisorContext } from "./supervised-program.ts";
 
 /** This file survives a restart of the container, but not the replacement of the pod. */
 const STARTED_MARK = "/tmp/.nomos-run-started";
@@ -25,7 +25,7 @@ const ABANDON_MS = 15 * 60_000;
  */
 export async function runSupervisor(
   args: readonly string[],
-  world: SupervisorWorld,
+  context: SupervisorContext,
   terminate: AbortSignal,
 ): Promise<number> {
   const text = { type: "string" } as const;
@@ -36,16 +36,16 @@ export async function runSupervisor(
   });
   if (typeof values.install === "string") return install(values.install);
   if (!existsSync(SECRET.folder)) {
-    world.output.write("nomos-run supervise runs only in the pods that --backend k8s creates\n");
+    context.output.write("nomos-run supervise runs only in the pods that --backend k8s creates\n");
     return 64;
   }
   const autostart = values.start as Autostart;
-  const boot = readBoot(String(values.release), world.env);
-  const program = new SupervisedProgram(world);
+  const boot = readBoot(String(values.release), context.env);
+  const program = new SupervisedProgram(context);
   const abandonAfterMs = boot && autostart !== "always" ? ABANDON_MS : undefined;
   const server = supervisorServer({
     program,
-    folder: world.folder,
+    folder: context.folder,
     token: readSecret(SECRET.token),
     port: boot?.port,
     abandonAfterMs,
@@ -54,7 +54,7 @@ export async function runSupervisor(
   await timeServer("127.0.0.1", SUPERVISOR_PORT);
 
   if (boot && (autostart === "always" || (autostart === "once" && !existsSync(STARTED_MARK)))) {
-    world.output.write("[nomos-run] waiting for the pods of the other nodes\n");
+    context.output.write("[nomos-run] waiting for the pods of the other nodes\n");
     await program.prepare(boot.launch);
     await awaitPeers(boot.after, terminate);
     writeFileSync(STARTED_MARK, "");
@@ -78,7 +78,7 @@ function readSecret(name: string): Buffer | null {
   return existsSync(path) ? readFileSync(path) : null;
 }
 
-function readBoot(release: string, env: SupervisorWorld["env"]): Boot | null {
+function readBoot(release: string, env: SupervisorContext["env"]): Boot | null {
   const packed = readSecret(SECRET.boot);
   return packed ? (JSON.parse(gunzipSync(packed).toString()) as Boot) : readExportedBoot(SECRET.folder, release, env);
 }

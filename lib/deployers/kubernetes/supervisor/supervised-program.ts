@@ -28,14 +28,14 @@ export class SupervisedProgram {
   /** It has no sockets until a launch asks for them. */
   readonly relay = new Relay();
   #relayOpened: Promise<unknown> | undefined;
-  readonly #world: SupervisorWorld;
+  readonly #context: SupervisorContext;
   #pid: number | undefined;
   #stdin: Writable | null = null;
   #lastInput = 0;
   #isAbandoned = false;
 
-  constructor(world: SupervisorWorld) {
-    this.#world = world;
+  constructor(context: SupervisorContext) {
+    this.#context = context;
   }
 
   get isRunning(): boolean {
@@ -53,7 +53,7 @@ export class SupervisedProgram {
   start(start: number, { program, args, env, files, takesInput, folder: inner = "" }: Launch): void {
     if (start <= this.state.start) return;
     if (this.isRunning) throw new Error(`start ${this.state.start} is still running`);
-    const { folder } = this.#world;
+    const { folder } = this.#context;
     for (const { path, content, encoding } of files) {
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), content, encoding);
@@ -64,7 +64,7 @@ export class SupervisedProgram {
     const killsBefore = memoryKills();
     const child = spawn(line.command, line.args, {
       cwd,
-      env: { ...this.#world.env, ...env },
+      env: { ...this.#context.env, ...env },
       detached: true,
       stdio: [takesInput ? "pipe" : "ignore", "pipe", "pipe"],
     });
@@ -129,7 +129,7 @@ export class SupervisedProgram {
   }
 
   #print(bytes: Buffer): void {
-    this.#world.output.write(bytes);
+    this.#context.output.write(bytes);
     this.output.append(bytes);
     this.changes.notify();
   }
@@ -141,7 +141,7 @@ export class SupervisedProgram {
 }
 
 /** The environment, working folder and standard output of the supervisor's process. */
-export interface SupervisorWorld {
+export interface SupervisorContext {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly folder: string;
   /** The container's log. */

@@ -3,10 +3,10 @@ import { mkdirSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
+import { leftByRun } from "../../../support/chain-fixture.ts";
 import { awaitEvent, latestRun, readEvents, readReport, scenario, start } from "../../../support/program.ts";
 import { undisturbed, unexplained } from "../../../support/undisturbed.ts";
-import { leftByRun } from "../../../support/world.ts";
-import { docker, projectOf, system, thingsInEngine } from "./engine-world.ts";
+import { docker, projectOf, system, thingsInEngine } from "./engine-fixture.ts";
 
 const NODES = ["executor-0", "executor-1", "validator-0", "validator-1", "validator-2"];
 

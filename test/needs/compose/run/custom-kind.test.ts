@@ -4,7 +4,7 @@ import { join } from "node:path";
 import test from "node:test";
 import { latestRun, nomosRun, readEvents, readReport, scenario } from "../../../support/program.ts";
 import { undisturbed } from "../../../support/undisturbed.ts";
-import { nothingLeft, SOON_GONE_MS } from "./engine-world.ts";
+import { nothingLeft, SOON_GONE_MS } from "./engine-fixture.ts";
 
 const CUT = `import { scenario } from "nomos-run";
 import { etcd, puts } from "./kind.ts";

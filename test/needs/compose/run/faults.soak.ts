@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../../support/program.ts";
-import { nothingLeft, SOON_GONE_MS } from "./engine-world.ts";
+import { nothingLeft, SOON_GONE_MS } from "./engine-fixture.ts";
 
 const SCENARIO = `import { scenario } from "nomos-run";
 

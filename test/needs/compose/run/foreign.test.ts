@@ -13,7 +13,7 @@ import {
 } from "../../../support/program.ts";
 import { variants } from "../../../support/repeats.ts";
 import { OwnEngine } from "../second-engine.ts";
-import { docker, nothingLeft, projectOf, SOON_GONE_MS, system } from "./engine-world.ts";
+import { docker, nothingLeft, projectOf, SOON_GONE_MS, system } from "./engine-fixture.ts";
 
 const SMOKE = [scenario("smoke"), "--deployer", "compose", "--profile", "fast", "--seed", "foreign"];
 /** The program must exit within this time after the external interference. */

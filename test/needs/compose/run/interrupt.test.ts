@@ -13,7 +13,7 @@ import {
   scratch,
   start,
 } from "../../../support/program.ts";
-import { firstInEngine, nothingLeft, SOON_GONE_MS, thingsInEngine } from "./engine-world.ts";
+import { firstInEngine, nothingLeft, SOON_GONE_MS, thingsInEngine } from "./engine-fixture.ts";
 
 const CHAOS = [scenario("chaos")];
 /** Two nodes are enough for a run that ends before its workloads would start. */

@@ -6,10 +6,10 @@ import { randomStream } from "../../../../lib/core/random.ts";
 import { waitFor } from "../../../../lib/core/wait.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { deputiesOf } from "../../../runs/paced/kill-series.ts";
+import { markedProcesses } from "../../../support/chain-fixture.ts";
 import { awaitEvent, EXECUTABLE, nomosRun, scenario, scratch, start } from "../../../support/program.ts";
-import { markedProcesses } from "../../../support/world.ts";
 import { OwnEngine } from "../second-engine.ts";
-import { firstInEngine, nothingLeft, system, thingsInEngine, thingsOfKind } from "./engine-world.ts";
+import { firstInEngine, nothingLeft, system, thingsInEngine, thingsOfKind } from "./engine-fixture.ts";
 
 /** Maximum delay before the kill. It spans network and container creation, readiness and the first restarts. */
 const LONGEST_LIFE_MS = 8_000;

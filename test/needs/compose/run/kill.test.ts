@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { repeats } from "../../../support/repeats.ts";
-import { thingsInEngine } from "./engine-world.ts";
+import { thingsInEngine } from "./engine-fixture.ts";
 import { killGuardianFirst, killRunner, killWhenThereIs, killWhileImageIsMade } from "./kill-series.ts";
 
 /** `scripts/soak compose-kills` sets a higher number. */

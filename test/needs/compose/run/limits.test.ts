@@ -4,7 +4,7 @@ import { join } from "node:path";
 import test from "node:test";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../../support/program.ts";
 import { undisturbed } from "../../../support/undisturbed.ts";
-import { nothingLeft, SOON_GONE_MS } from "./engine-world.ts";
+import { nothingLeft, SOON_GONE_MS } from "./engine-fixture.ts";
 
 /** This scenario gives its nodes tight resource limits, and throttles their links for a while. */
 const SCENARIO = `import { scenario } from "nomos-run";

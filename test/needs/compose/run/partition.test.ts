@@ -8,7 +8,7 @@ import test, { type TestContext } from "node:test";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../../support/program.ts";
 import { undisturbed, unexplained } from "../../../support/undisturbed.ts";
 import { captureMissing } from "../../../unit/workloads/faults/processes/capture.ts";
-import { docker, projectOf, thingsInEngine } from "./engine-world.ts";
+import { docker, projectOf, thingsInEngine } from "./engine-fixture.ts";
 
 /** Duration of the cut: half of the time to finality at k = 40, which is 20 slots of 250 ms. */
 const CUT_MS = 5_000;

@@ -12,7 +12,7 @@ import { eventually } from "../../../support/eventually.ts";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../../support/program.ts";
 import { quickLogosProgram, STAND_IN, standInProgram, standInRecipe } from "../../../support/stand-in-image.ts";
 import { undisturbed } from "../../../support/undisturbed.ts";
-import { nothingLeft, SOON_GONE_MS, thingsInEngine } from "./engine-world.ts";
+import { nothingLeft, SOON_GONE_MS, thingsInEngine } from "./engine-fixture.ts";
 
 async function standInImage(own: readonly RootFile[]): Promise<string> {
   const engine = await connectEngine(engineAddress(process.env), systemClock);

@@ -20,7 +20,7 @@ import {
 } from "../../../support/program.ts";
 import { takesLessThan } from "../../../support/takes-less-than.ts";
 import { OwnEngine } from "../second-engine.ts";
-import { docker, nothingLeft, SOON_GONE_MS, thingsInEngine } from "./engine-world.ts";
+import { docker, nothingLeft, SOON_GONE_MS, thingsInEngine } from "./engine-fixture.ts";
 
 const SMOKE = [scenario("smoke"), "--deployer", "compose", "--profile", "fast", "--seed", "refused"];
 /** Time limit from the start of the reserve stage to the error. */

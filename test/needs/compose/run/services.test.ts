@@ -3,7 +3,7 @@ import { join } from "node:path";
 import test from "node:test";
 import { latestRun, nomosRun, readReport } from "../../../support/program.ts";
 import { undisturbed } from "../../../support/undisturbed.ts";
-import { thingsInEngine } from "./engine-world.ts";
+import { thingsInEngine } from "./engine-fixture.ts";
 
 test("steps feed, pause, wipe and restore a service in a container", (t) =>
   undisturbed(t, async (cwd) => {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import test from "node:test";
 import { latestRun, nomosRun, readReport, scenario } from "../../../support/program.ts";
 import { undisturbed } from "../../../support/undisturbed.ts";
-import { thingsInEngine } from "./engine-world.ts";
+import { thingsInEngine } from "./engine-fixture.ts";
 
 test("steps start and connect containers, and pay through them", (t) =>
   undisturbed(t, async (cwd) => {

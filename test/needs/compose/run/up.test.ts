@@ -5,7 +5,7 @@ import test, { type TestContext } from "node:test";
 import { waitFor } from "../../../../lib/core/wait.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { type Finished, latestRun, nomosRun, readReport, scratch } from "../../../support/program.ts";
-import { docker, nothingLeft, SOON_GONE_MS, thingsInEngine } from "./engine-world.ts";
+import { docker, nothingLeft, SOON_GONE_MS, thingsInEngine } from "./engine-fixture.ts";
 
 const NETWORK = `import { scenario } from "nomos-run";
 

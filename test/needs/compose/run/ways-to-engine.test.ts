@@ -6,7 +6,7 @@ import { waitFor } from "../../../../lib/core/wait.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { awaitEvent, latestRun, nomosRun, readReport, scenario, scratch, start } from "../../../support/program.ts";
 import { contextOf, deafProxy, secureEngine, sshServer } from "../ways-to-engine.ts";
-import { nothingLeft, SOON_GONE_MS } from "./engine-world.ts";
+import { nothingLeft, SOON_GONE_MS } from "./engine-fixture.ts";
 
 const ONE_NODE = [scenario("smoke"), "--set", "nodes=1", "--deployer", "compose", "--profile", "fast"];
 
@@ -32,8 +32,8 @@ for (const [how, signal] of [
   test(`a run over ssh leaves nothing behind when it ${how}`, async (t) => {
     const { url, env } = await sshServer(t);
     const [cwd, temporary] = [scratch(t), scratch(t)];
-    const world = { ...env, DOCKER_HOST: url, TMPDIR: temporary };
-    const run = start(t, ONE_NODE, { cwd, env: world, ownGroup: true });
+    const fixture = { ...env, DOCKER_HOST: url, TMPDIR: temporary };
+    const run = start(t, ONE_NODE, { cwd, env: fixture, ownGroup: true });
     await awaitEvent(cwd, "a node", (event) => event.type === "node.started");
     // Like a terminal, signals the whole foreground group.
     process.kill(signal === "SIGINT" ? -run.pid : run.pid, signal);

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import test from "node:test";
 import { latestRun, nomosRun, scenario, scratch } from "../../../support/program.ts";
-import { docker } from "./engine-world.ts";
+import { docker } from "./engine-fixture.ts";
 
 test("node logs are complete after nomos-run down, even if a container was restarted manually", async (t) => {
   let remove = async () => {};

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import test from "node:test";
+import { processContext } from "../../../../lib/cli/context.ts";
 import { listenForInterrupts } from "../../../../lib/cli/interrupts.ts";
-import { processWorld } from "../../../../lib/cli/world.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 
 /** This is longer than the window in which signals count as duplicates. */
@@ -16,7 +16,7 @@ function standStill(ms: number): void {
 
 test("two signals in quick succession count as one, even if a stall delays the second", async () => {
   const heard: string[] = [];
-  const interrupts = listenForInterrupts(processWorld(), (signal) => {
+  const interrupts = listenForInterrupts(processContext(), (signal) => {
     heard.push(signal);
     process.kill(process.pid, "SIGTERM");
     standStill(LONG_MS);

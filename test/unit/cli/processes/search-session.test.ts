@@ -5,18 +5,18 @@ import { test } from "node:test";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { exploreCommand } from "../../../../lib/cli/commands/explore.ts";
+import { processContext } from "../../../../lib/cli/context.ts";
 import { readArguments } from "../../../../lib/cli/read-arguments.ts";
 import { Session } from "../../../../lib/cli/search/session.ts";
-import { processWorld } from "../../../../lib/cli/world.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { storedIn } from "../../../../lib/suites/recorded/stored-runs.ts";
 import { scratch } from "../../../support/program.ts";
 
-const world = processWorld();
+const context = processContext();
 
 function sessionIn(folder: string): Session {
   const args = readArguments({ ...exploreCommand, name: "explore", parameters: "", summary: "" }, []);
-  return new Session({ flags: [], original: null }, args, { ...world, folder, env: {} });
+  return new Session({ flags: [], original: null }, args, { ...context, folder, env: {} });
 }
 
 test("the budget's abort signal survives garbage collection", async (t) => {

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
+import { processesWith } from "../../../support/chain-fixture.ts";
 import { scratch } from "../../../support/program.ts";
-import { processesWith } from "../../../support/world.ts";
 import { runProgram, startProgram, until } from "./support/program.ts";
 
 const TASKS = `import { task } from "nomos-run";

@@ -154,7 +154,7 @@ test("reports a process that starts after its caller stopped waiting (slow)", as
   const listen = (name: string) => ({
     started: ({ pid, startTicks }: { pid: number; startTicks: number }) => started.push(`${name} ${pid}@${startTicks}`),
   });
-  const inWorld = () =>
+  const inFixture = () =>
     processesOf(id).flatMap(({ node, pid, startTicks }) => (node ? [`${node} ${pid}@${startTicks}`] : []));
   const awaitStarts = (count: number) =>
     waitFor({
@@ -173,7 +173,7 @@ test("reports a process that starts after its caller stopped waiting (slow)", as
   process.kill(late.pid, "SIGCONT");
   await awaitStarts(2);
   // A process has no environment, and so no name, during its `exec`.
-  await eventually("both processes", () => assert.deepEqual(new Set(started), new Set(inWorld())));
+  await eventually("both processes", () => assert.deepEqual(new Set(started), new Set(inFixture())));
   assert.deepEqual((await late.stop()).left, []);
   assert.deepEqual(processesOf(id), []);
 });

@@ -14,7 +14,7 @@ import {
 import { signBlobOp } from "../../../../../lib/model/chain/wallet.ts";
 import type { Output } from "../../../../../lib/nodes/embedded/machine/types.ts";
 import { Forge } from "../machine/support/blocks.ts";
-import { CONSENSUS, createWorld, slotTime } from "../machine/support/network.ts";
+import { CONSENSUS, createFixture, slotTime } from "../machine/support/network.ts";
 import { Mesh } from "./support/mesh.ts";
 
 const CHANNEL = "da".repeat(32);
@@ -29,21 +29,21 @@ const DA: DaParams = {
   ],
   samples: 2,
 };
-const world = createWorld({ nodes: 2, consensus: { f: 1 }, da: DA });
-const forge = new Forge(world);
-const [VICTIM, LEADER] = world.names as [string, string];
+const fixture = createFixture({ nodes: 2, consensus: { f: 1 }, da: DA });
+const forge = new Forge(fixture);
+const [VICTIM, LEADER] = fixture.names as [string, string];
 const { blob, shares } = encodeBlob(DATA, DA.shares, DA.needed);
 const blobTx = signBlobOp({ channel: CHANNEL, parent: ZERO_ID, blob, size: DATA.length });
 
 /** Creates a block with the blob, and `above` blocks on top of it. */
 function chain(above: number): Block[] {
-  const blocks = [forge.block(LEADER, 1, world.genesis.id, [blobTx])];
+  const blocks = [forge.block(LEADER, 1, fixture.genesis.id, [blobTx])];
   for (let i = 0; i < above; i++) blocks.push(forge.block(LEADER, 2 + i, blocks.at(-1)?.id));
   return blocks;
 }
 
 function victim(slot: number): Mesh {
-  return new Mesh(world, [VICTIM], ["mallory", "holder"], slotTime(slot));
+  return new Mesh(fixture, [VICTIM], ["mallory", "holder"], slotTime(slot));
 }
 
 function heightOf(nodes: Mesh): number {
@@ -54,7 +54,7 @@ function heightOf(nodes: Mesh): number {
 test("a node still samples a blob when a neighbour claims a much longer chain", () => {
   const nodes = victim(30);
   const [block] = chain(0) as [Block];
-  nodes.say("mallory", VICTIM, { type: "hello", genesis: world.genesis.id, tip: "ab".repeat(32), height: 1_000_000 });
+  nodes.say("mallory", VICTIM, { type: "hello", genesis: fixture.genesis.id, tip: "ab".repeat(32), height: 1_000_000 });
   nodes.say("mallory", VICTIM, { type: "block", block });
   assert.equal(heightOf(nodes), 0);
 });
@@ -65,7 +65,7 @@ test("a node skips sampling for fetched blocks only if they are more than k bloc
     const nodes = victim(30);
     const blocks = chain(above);
     const want = blocks.at(-1)?.id ?? "";
-    nodes.say("mallory", VICTIM, { type: "hello", genesis: world.genesis.id, tip: want, height: blocks.length });
+    nodes.say("mallory", VICTIM, { type: "hello", genesis: fixture.genesis.id, tip: want, height: blocks.length });
     nodes.say("mallory", VICTIM, { type: "sync-reply", want, blocks, more: false });
     assert.equal(heightOf(nodes), above > k ? blocks.length : 0, `${above} above it`);
   }
@@ -105,7 +105,7 @@ test("a node rejects a share with the wrong blob, index or commitments, and asks
 test("a node doesn't propose a blob if its only holder acknowledged the share but discarded it", () => {
   const da: DaParams = { shares: 2, needed: 2, members: [["mallory"], ["holder"]], samples: 2 };
   const { blob, shares } = encodeBlob(DATA, da.shares, da.needed);
-  const single = createWorld({ nodes: 1, executors: 1, consensus: { f: 1 }, da });
+  const single = createFixture({ nodes: 1, executors: 1, consensus: { f: 1 }, da });
   const [executor] = single.names as [string];
   const nodes = new Mesh(single, [executor], ["mallory", "holder"], slotTime(1));
   nodes.feed(executor, { type: "disperse", call: 0, request: { channel: CHANNEL, parent: ZERO_ID, data: DATA } });

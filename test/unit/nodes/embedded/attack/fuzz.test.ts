@@ -11,33 +11,33 @@ import type { Frame } from "../../../../../lib/nodes/embedded/io/transport/frami
 import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
 import type { Message } from "../../../../../lib/nodes/embedded/machine/types.ts";
 import { Forge } from "../machine/support/blocks.ts";
-import { createWorld, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
+import { createFixture, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
 
 const MUTATIONS = 3_000;
 const da: DaParams = { shares: 2, needed: 1, members: [["validator-0"], ["mallory"]], samples: 2 };
-const world = createWorld({ nodes: 2, wallets: 1, consensus: { f: 1 }, da });
-const [VICTIM, LEADER] = world.names as [string, string];
-const [alice] = world.wallets as [Wallet];
-const forge = new Forge(world);
+const fixture = createFixture({ nodes: 2, wallets: 1, consensus: { f: 1 }, da });
+const [VICTIM, LEADER] = fixture.names as [string, string];
+const [alice] = fixture.wallets as [Wallet];
+const forge = new Forge(fixture);
 const { blob, shares } = encodeBlob(
   Uint8Array.from({ length: 40 }, (_, i) => i),
   da.shares,
   da.needed,
 );
-const transfer = signSelfTransfer(alice, genesisNoteOf(world.genesis, alice.pk)?.id ?? "", WALLET_VALUE);
+const transfer = signSelfTransfer(alice, genesisNoteOf(fixture.genesis, alice.pk)?.id ?? "", WALLET_VALUE);
 const inscription = signInscription({ channel: "aa".repeat(32), inscription: Uint8Array.of(1, 2), parent: ZERO_ID });
 const blobTx = signBlobOp({ channel: "bb".repeat(32), parent: ZERO_ID, blob, size: 40 });
-const block = forge.block(LEADER, 1, world.genesis.id, [transfer, inscription]);
+const block = forge.block(LEADER, 1, fixture.genesis.id, [transfer, inscription]);
 const child = forge.block(LEADER, 2, block.id, [blobTx]);
 
 /** One message of each kind that peers send. */
 const CORPUS: readonly Message[] = [
-  { type: "hello", genesis: world.genesis.id, tip: child.id, height: 2 },
+  { type: "hello", genesis: fixture.genesis.id, tip: child.id, height: 2 },
   { type: "block", block },
   { type: "block", block: child },
   { type: "tx", tx: transfer },
   { type: "tx", tx: blobTx },
-  { type: "sync-request", want: block.id, have: [world.genesis.id, ZERO_ID] },
+  { type: "sync-request", want: block.id, have: [fixture.genesis.id, ZERO_ID] },
   { type: "sync-reply", want: child.id, blocks: [block, child], more: true },
   { type: "share", share: shares[0] as Share },
   { type: "share-ack", blob, index: 0 },
@@ -49,7 +49,12 @@ const CORPUS: readonly Message[] = [
 test("random bytes from a peer never crash the decoder or the state machine", () => {
   const random = randomStream("fuzz");
   const frames = CORPUS.map(writeMessage);
-  const machine = createMachine({ ...world.config(VICTIM), neighbours: ["mallory"] }, null, slotTime(3), world.memo);
+  const machine = createMachine(
+    { ...fixture.config(VICTIM), neighbours: ["mallory"] },
+    null,
+    slotTime(3),
+    fixture.memo,
+  );
   machine.start(slotTime(3));
   machine.handle({ type: "connected", peer: "mallory" }, slotTime(3));
   let read = 0;

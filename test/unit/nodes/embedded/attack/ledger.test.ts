@@ -22,7 +22,7 @@ import {
 import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
 import { network, WALLET_VALUE } from "../../../model/chain/fixture.ts";
 import { Forge } from "../machine/support/blocks.ts";
-import { createWorld, slotTime } from "../machine/support/network.ts";
+import { createFixture, slotTime } from "../machine/support/network.ts";
 
 const net = network("attack", 2, 3);
 const [anna, bob] = net.wallets as [Wallet, Wallet, Wallet];
@@ -139,10 +139,10 @@ test("a leader can't spend its stake, but can spend other notes that it receives
 });
 
 test("the ledger rejects an empty transaction, because it could be replayed indefinitely", () => {
-  const world = createWorld({ nodes: 1, consensus: { f: 1 } });
-  const [name] = world.names as [string];
-  const block = new Forge(world).block(name, 1, world.genesis.id, [priced({}), priced({})]);
-  const machine = createMachine(world.config(name), null, slotTime(1));
+  const fixture = createFixture({ nodes: 1, consensus: { f: 1 } });
+  const [name] = fixture.names as [string];
+  const block = new Forge(fixture).block(name, 1, fixture.genesis.id, [priced({}), priced({})]);
+  const machine = createMachine(fixture.config(name), null, slotTime(1));
   machine.start(slotTime(1));
   machine.handle({ type: "message", from: "peer", message: { type: "block", block } }, slotTime(1));
   assert.equal(machine.block(block.id), null);
@@ -152,8 +152,8 @@ test("the ledger rejects an empty transaction, because it could be replayed inde
 });
 
 test("the ledger rejects an operation with an integer too large for JSON, because its block would be unreadable over HTTP", () => {
-  const world = createWorld({ nodes: 1, consensus: { f: 1 } });
-  const [name] = world.names as [string];
+  const fixture = createFixture({ nodes: 1, consensus: { f: 1 } });
+  const [name] = fixture.names as [string];
   const op: Op = {
     type: "blob",
     channel: "aa".repeat(32),
@@ -166,8 +166,8 @@ test("the ledger rejects an operation with an integer too large for JSON, becaus
   };
   for (const change of [{ session: 2n ** 53n }, { blobSize: 2n ** 53n }, { blobSize: 0n, storageGasPrice: U64_MAX }]) {
     const tx = priced({ ops: [{ ...op, ...change }] });
-    const block = new Forge(world).block(name, 1, world.genesis.id, [tx]);
-    const machine = createMachine(world.config(name), null, slotTime(1));
+    const block = new Forge(fixture).block(name, 1, fixture.genesis.id, [tx]);
+    const machine = createMachine(fixture.config(name), null, slotTime(1));
     machine.start(slotTime(1));
     const { outputs } = machine.handle({ type: "message", from: "peer", message: { type: "tx", tx } }, slotTime(1));
     assert.equal(machine.mempoolMetrics().pendingItems, 0, JSON.stringify(outputs));

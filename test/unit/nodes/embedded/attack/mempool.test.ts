@@ -5,19 +5,19 @@ import { outputNotes } from "../../../../../lib/model/chain/ledger.ts";
 import { txHash } from "../../../../../lib/model/chain/suite.ts";
 import { type SignedTx, ZERO_ID } from "../../../../../lib/model/chain/types.ts";
 import { signInscription, signSelfTransfer, signTransfer, type Wallet } from "../../../../../lib/model/chain/wallet.ts";
-import { createWorld, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
+import { createFixture, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
 import { Mesh } from "./support/mesh.ts";
 import { provedBy } from "./support/proofs.ts";
 
-const world = createWorld({ nodes: 3, wallets: 3, consensus: { f: 1 } });
-const [alice, bob, mallory] = world.wallets as [Wallet, Wallet, Wallet];
-const aliceNote = genesisNoteOf(world.genesis, alice.pk)?.id ?? "";
+const fixture = createFixture({ nodes: 3, wallets: 3, consensus: { f: 1 } });
+const [alice, bob, mallory] = fixture.wallets as [Wallet, Wallet, Wallet];
+const aliceNote = genesisNoteOf(fixture.genesis, alice.pk)?.id ?? "";
 /** Bob spends a note that he is about to receive: when he sends his transfer, its input doesn't exist yet. */
 const first = signTransfer(alice, [aliceNote], [{ value: WALLET_VALUE, pk: bob.pk }]);
 const second = signSelfTransfer(bob, outputNotes(first.tx.ledger)[0]?.id ?? "", WALLET_VALUE);
 
 function gossip(nodes: Mesh, tx: SignedTx): void {
-  for (const name of world.names) nodes.say("mallory", name, { type: "tx", tx });
+  for (const name of fixture.names) nodes.say("mallory", name, { type: "tx", tx });
   nodes.settle();
 }
 
@@ -26,7 +26,7 @@ function statuses(nodes: Mesh, tx: SignedTx): string[] {
 }
 
 test("a forged transfer sent before its input exists doesn't block the genuine one with the same hash", () => {
-  const nodes = new Mesh(world, world.names, ["mallory"], slotTime(0));
+  const nodes = new Mesh(fixture, fixture.names, ["mallory"], slotTime(0));
   const stolen = provedBy(mallory, second);
   assert.equal(txHash(stolen.tx), txHash(second.tx));
   gossip(nodes, stolen);
@@ -41,8 +41,8 @@ test("a forged transfer sent before its input exists doesn't block the genuine o
 });
 
 test("a node reports a resubmitted transaction as a duplicate, even with different signatures", () => {
-  const nodes = new Mesh(world, world.names, ["mallory"], slotTime(0));
-  const [name] = world.names as [string];
+  const nodes = new Mesh(fixture, fixture.names, ["mallory"], slotTime(0));
+  const [name] = fixture.names as [string];
   const submit = (tx: SignedTx) => {
     const answer = nodes.feed(name, { type: "submit", call: 0, tx }).find((output) => output.type === "submitted");
     return answer?.type === "submitted" ? answer.refusal?.reason : "no answer";
@@ -58,7 +58,7 @@ test("a node reports a resubmitted transaction as a duplicate, even with differe
 });
 
 test("a node keeps a valid transaction and rejects an invalid copy, whichever arrives first", () => {
-  const nodes = new Mesh(world, world.names, ["mallory"], slotTime(0));
+  const nodes = new Mesh(fixture, fixture.names, ["mallory"], slotTime(0));
   gossip(nodes, provedBy(mallory, first));
   assert.deepEqual(statuses(nodes, first), ["unknown", "unknown", "unknown"]);
   gossip(nodes, { ...first, ledgerProof: new Uint8Array(128) });

@@ -4,7 +4,7 @@ import { genesisNoteOf } from "../../../../../lib/model/chain/genesis.ts";
 import type { Block, SignedTx } from "../../../../../lib/model/chain/types.ts";
 import { signSelfTransfer, type Wallet } from "../../../../../lib/model/chain/wallet.ts";
 import { Forge } from "../machine/support/blocks.ts";
-import { createWorld, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
+import { createFixture, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
 import { Mesh } from "./support/mesh.ts";
 import { withStolenProofs } from "./support/proofs.ts";
 
@@ -12,16 +12,16 @@ import { withStolenProofs } from "./support/proofs.ts";
  * Dishonest leaders build on blocks that no honest node accepts. An honest node should check each of these blocks only
  * once, and caching the result must never make it reject a valid block.
  */
-const world = createWorld({ nodes: 3, wallets: 2, consensus: { f: 1 } });
-const forge = new Forge(world);
-const [VICTIM, LEADER, OTHER] = world.names as [string, string, string];
-const [alice, mallory] = world.wallets as [Wallet, Wallet];
+const fixture = createFixture({ nodes: 3, wallets: 2, consensus: { f: 1 } });
+const forge = new Forge(fixture);
+const [VICTIM, LEADER, OTHER] = fixture.names as [string, string, string];
+const [alice, mallory] = fixture.wallets as [Wallet, Wallet];
 const UNKNOWN_NOTE = "11".repeat(32);
 const bad = forge.block(LEADER, 1, undefined, [signSelfTransfer(alice, UNKNOWN_NOTE, WALLET_VALUE)]);
 const fork: Block[] = [bad];
 for (let slot = 2; slot <= 6; slot++) fork.push(forge.block(LEADER, slot, fork.at(-1)?.id));
 
-const victim = () => new Mesh(world, [VICTIM], ["mallory"], slotTime(8));
+const victim = () => new Mesh(fixture, [VICTIM], ["mallory"], slotTime(8));
 const requests = (nodes: Mesh) => nodes.intercepted.filter(({ message }) => message.type === "sync-request");
 
 test("a node doesn't fetch a fork built on a rejected block, and checks each of its blocks only once", () => {
@@ -49,7 +49,7 @@ test("a node doesn't refetch a rejected fork when its blocks arrive in reverse o
 });
 
 test("a node accepts a valid block after a copy with forged proofs or a rejected parent", () => {
-  const transfer: SignedTx = signSelfTransfer(alice, genesisNoteOf(world.genesis, alice.pk)?.id ?? "", WALLET_VALUE);
+  const transfer: SignedTx = signSelfTransfer(alice, genesisNoteOf(fixture.genesis, alice.pk)?.id ?? "", WALLET_VALUE);
   const good = forge.block(OTHER, 2, undefined, [transfer]);
   const nodes = victim();
   nodes.say("mallory", VICTIM, { type: "block", block: bad });

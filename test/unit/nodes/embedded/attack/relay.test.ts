@@ -3,19 +3,19 @@ import test from "node:test";
 import { genesisNoteOf } from "../../../../../lib/model/chain/genesis.ts";
 import { signSelfTransfer, signTransfer, type Wallet } from "../../../../../lib/model/chain/wallet.ts";
 import { Forge } from "../machine/support/blocks.ts";
-import { createWorld, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
+import { createFixture, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
 import { Mesh } from "./support/mesh.ts";
 import { withStolenProofs } from "./support/proofs.ts";
 
-const world = createWorld({ nodes: 6, wallets: 2, consensus: { f: 0.5 } });
-const forge = new Forge(world);
-const [alice, mallory] = world.wallets as [Wallet, Wallet];
-const note = genesisNoteOf(world.genesis, alice.pk)?.id ?? "";
-const HONEST = world.names.slice(0, 5);
+const fixture = createFixture({ nodes: 6, wallets: 2, consensus: { f: 0.5 } });
+const forge = new Forge(fixture);
+const [alice, mallory] = fixture.wallets as [Wallet, Wallet];
+const note = genesisNoteOf(fixture.genesis, alice.pk)?.id ?? "";
+const HONEST = fixture.names.slice(0, 5);
 const { name: leader, slot } = forge.winner(1);
 
 function mesh(): Mesh {
-  const it = new Mesh(world, HONEST, ["mallory"], slotTime(slot) - 1);
+  const it = new Mesh(fixture, HONEST, ["mallory"], slotTime(slot) - 1);
   // No node is Online at the start of the slot, so none proposes.
   it.at(slotTime(slot));
   return it;
@@ -24,7 +24,7 @@ function mesh(): Mesh {
 test("a node doesn't relay an invalid block, which would otherwise circulate forever", () => {
   const one = signSelfTransfer(alice, note, WALLET_VALUE);
   const two = signTransfer(alice, [note], [{ value: WALLET_VALUE, pk: mallory.pk }]);
-  const doubleSpend = forge.block(leader, slot, world.genesis.id, [one, two]);
+  const doubleSpend = forge.block(leader, slot, fixture.genesis.id, [one, two]);
   const nodes = mesh();
   for (const name of HONEST) nodes.say("mallory", name, { type: "block", block: doubleSpend });
   assert.equal(nodes.settle(), 0, "messages between honest nodes");
@@ -32,7 +32,7 @@ test("a node doesn't relay an invalid block, which would otherwise circulate for
 });
 
 test("a node doesn't relay a block with swapped proofs, and still accepts the original", () => {
-  const good = forge.block(leader, slot, world.genesis.id, [signSelfTransfer(alice, note, WALLET_VALUE)]);
+  const good = forge.block(leader, slot, fixture.genesis.id, [signSelfTransfer(alice, note, WALLET_VALUE)]);
   const bad = withStolenProofs(mallory, good);
   assert.equal(bad.id, good.id);
   const nodes = mesh();

@@ -4,12 +4,12 @@ import { bytesToHex } from "../../../../../lib/core/bytes.ts";
 import { deriveBytes } from "../../../../../lib/core/random.ts";
 import { type Block, type HeaderId, ZERO_ID } from "../../../../../lib/model/chain/types.ts";
 import { Forge } from "../machine/support/blocks.ts";
-import { createWorld, slotTime } from "../machine/support/network.ts";
+import { createFixture, slotTime } from "../machine/support/network.ts";
 import { Mesh } from "./support/mesh.ts";
 
-const world = createWorld({ nodes: 3, consensus: { f: 1 } });
-const forge = new Forge(world);
-const [VICTIM, HONEST, OTHER] = world.names as [string, string, string];
+const fixture = createFixture({ nodes: 3, consensus: { f: 1 } });
+const forge = new Forge(fixture);
+const [VICTIM, HONEST, OTHER] = fixture.names as [string, string, string];
 
 function nonsense(i: number): HeaderId {
   return bytesToHex(deriveBytes("nonsense", i));
@@ -27,7 +27,7 @@ function chain(length: number): Block[] {
  * requests.
  */
 function feedForEver(nodes: Mesh, blocks: (round: number) => readonly Block[]): number {
-  nodes.say("mallory", VICTIM, { type: "hello", genesis: world.genesis.id, tip: nonsense(-1), height: 1_000 });
+  nodes.say("mallory", VICTIM, { type: "hello", genesis: fixture.genesis.id, tip: nonsense(-1), height: 1_000 });
   nodes.settle();
   let rounds = 0;
   for (; nodes.intercepted.some(({ message }) => message.type === "sync-request"); rounds++) {
@@ -49,7 +49,7 @@ test("a node quickly stops syncing from a neighbour that keeps sending invalid b
     "known blocks, alternating": (round) => [known[round % 2] as Block],
   };
   for (const [what, blocks] of Object.entries(kinds)) {
-    const nodes = new Mesh(world, [VICTIM], ["mallory"], slotTime(5));
+    const nodes = new Mesh(fixture, [VICTIM], ["mallory"], slotTime(5));
     for (const block of known) nodes.say("mallory", VICTIM, { type: "block", block });
     const rounds = feedForEver(nodes, blocks);
     assert.ok(rounds <= 8, `${what}: ${rounds} requests`);
@@ -58,7 +58,7 @@ test("a node quickly stops syncing from a neighbour that keeps sending invalid b
 
 test("a node catches up and proposes even if neighbours claim tips that they never deliver", () => {
   const now = slotTime(40);
-  const nodes = new Mesh(world, [HONEST], ["mallory"], now);
+  const nodes = new Mesh(fixture, [HONEST], ["mallory"], now);
   for (const block of chain(30)) nodes.say("mallory", HONEST, { type: "block", block });
   nodes.settle();
   assert.equal(nodes.machine(HONEST).info().height, 30);
@@ -69,7 +69,7 @@ test("a node catches up and proposes even if neighbours claim tips that they nev
   const claim = () => {
     for (let i = 0; i < 200; i++) {
       const tip = nonsense(claims++);
-      nodes.say("mallory", VICTIM, { type: "hello", genesis: world.genesis.id, tip, height: 1_000_000 + claims });
+      nodes.say("mallory", VICTIM, { type: "hello", genesis: fixture.genesis.id, tip, height: 1_000_000 + claims });
     }
   };
   claim();
@@ -88,11 +88,11 @@ test("a node catches up and proposes even if neighbours claim tips that they nev
 });
 
 test("a node goes online and proposes even if its only neighbour claims a new tip every slot", () => {
-  const nodes = new Mesh(world, [VICTIM], ["mallory"], slotTime(40));
+  const nodes = new Mesh(fixture, [VICTIM], ["mallory"], slotTime(40));
   let slot = 40;
   for (; slot < 80 && nodes.machine(VICTIM).info().mode !== "Online"; slot++) {
     const tip = nonsense(slot);
-    nodes.say("mallory", VICTIM, { type: "hello", genesis: world.genesis.id, tip, height: slot });
+    nodes.say("mallory", VICTIM, { type: "hello", genesis: fixture.genesis.id, tip, height: slot });
     nodes.at(slotTime(slot));
   }
   assert.ok(slot <= 52, `Online after ${slot - 40} slots`);
@@ -101,7 +101,7 @@ test("a node goes online and proposes even if its only neighbour claims a new ti
 });
 
 test("a node returns no blocks for a sync request with invalid locators", () => {
-  const nodes = new Mesh(world, [VICTIM], ["mallory"], slotTime(40));
+  const nodes = new Mesh(fixture, [VICTIM], ["mallory"], slotTime(40));
   const blocks = chain(30);
   for (const block of blocks) nodes.say("mallory", VICTIM, { type: "block", block });
   nodes.settle();
@@ -118,7 +118,7 @@ test("a node returns no blocks for a sync request with invalid locators", () => 
 });
 
 test("a node fetches the best of the branches that a neighbour announces during a fetch", () => {
-  const nodes = new Mesh(world, [VICTIM], ["hub"], slotTime(40));
+  const nodes = new Mesh(fixture, [VICTIM], ["hub"], slotTime(40));
   const branches = [2, 4, 3].map((length, i) => {
     const blocks: Block[] = [];
     for (let n = 1; n <= length; n++) blocks.push(forge.block(OTHER, 10 * i + n, blocks.at(-1)?.id));

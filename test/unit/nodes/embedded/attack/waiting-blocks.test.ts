@@ -6,7 +6,7 @@ import { signSelfTransfer, type Wallet } from "../../../../../lib/model/chain/wa
 import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
 import { createSharedMemo } from "../../../../../lib/nodes/embedded/machine/shared-memo.ts";
 import { Forge } from "../machine/support/blocks.ts";
-import { createWorld, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
+import { createFixture, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
 import { Mesh } from "./support/mesh.ts";
 import { withStolenProofs } from "./support/proofs.ts";
 
@@ -14,11 +14,11 @@ import { withStolenProofs } from "./support/proofs.ts";
  * A block's id doesn't cover its transactions' proofs, and a proof can only be checked against the parent's state. So a
  * block that is waiting for its parent may turn out to be a forgery with a valid id.
  */
-const world = createWorld({ nodes: 3, wallets: 2, consensus: { f: 1 } });
-const forge = new Forge(world);
-const [VICTIM, HONEST, LEADER] = world.names as [string, string, string];
-const [alice, mallory] = world.wallets as [Wallet, Wallet];
-const transfer: SignedTx = signSelfTransfer(alice, genesisNoteOf(world.genesis, alice.pk)?.id ?? "", WALLET_VALUE);
+const fixture = createFixture({ nodes: 3, wallets: 2, consensus: { f: 1 } });
+const forge = new Forge(fixture);
+const [VICTIM, HONEST, LEADER] = fixture.names as [string, string, string];
+const [alice, mallory] = fixture.wallets as [Wallet, Wallet];
+const transfer: SignedTx = signSelfTransfer(alice, genesisNoteOf(fixture.genesis, alice.pk)?.id ?? "", WALLET_VALUE);
 const first = forge.block(LEADER, 1);
 const good = forge.block(LEADER, 2, first.id, [transfer]);
 const bad = withStolenProofs(mallory, good);
@@ -28,7 +28,7 @@ const bad = withStolenProofs(mallory, good);
  * original.
  */
 function ambush(now: number, before: readonly Block[]): Mesh {
-  const nodes = new Mesh(world, [HONEST, VICTIM], ["mallory"], now);
+  const nodes = new Mesh(fixture, [HONEST, VICTIM], ["mallory"], now);
   for (const block of [first, good]) nodes.say("mallory", HONEST, { type: "block", block });
   nodes.drop();
   for (const block of [...before, bad]) nodes.say("mallory", VICTIM, { type: "block", block });
@@ -60,7 +60,7 @@ test("a node accepts the genuine version of an early block after a forged one", 
 test("the shared cache of ledger states is keyed by a block's content, not just its id", () => {
   const memo = createSharedMemo();
   const see = (name: string, blocks: readonly Block[]) => {
-    const machine = createMachine({ ...world.config(name), neighbours: ["mallory"] }, null, slotTime(5), memo);
+    const machine = createMachine({ ...fixture.config(name), neighbours: ["mallory"] }, null, slotTime(5), memo);
     machine.start(slotTime(5));
     for (const block of blocks)
       machine.handle({ type: "message", from: "mallory", message: { type: "block", block } }, slotTime(5));

@@ -6,7 +6,7 @@ import { type DaParams, type Share, ZERO_ID } from "../../../../../lib/model/cha
 import { blobMessageId, signBlobOp } from "../../../../../lib/model/chain/wallet.ts";
 import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
 import type { Dispersed, Output } from "../../../../../lib/nodes/embedded/machine/types.ts";
-import { CONSENSUS, createNetwork, createWorld, slotTime } from "./support/network.ts";
+import { CONSENSUS, createFixture, createNetwork, slotTime } from "./support/network.ts";
 
 const CHANNEL = "da".repeat(32);
 const DATA = Uint8Array.from({ length: 248 }, (_, i) => i);
@@ -23,7 +23,7 @@ const DA: DaParams = {
   samples: 2,
 };
 const EXECUTOR = "executor-0";
-const world = createWorld({ nodes: 7, executors: 1, da: DA });
+const fixture = createFixture({ nodes: 7, executors: 1, da: DA });
 
 function includes(network: VirtualNetwork, node: string, blob: string): boolean {
   const machine = network.machine(node);
@@ -41,7 +41,7 @@ function blobOf(result: Dispersed): string {
 }
 
 test("a blob is dispersed and included even if one member of each subnetwork is down", async () => {
-  const { network, clock } = createNetwork(world, { link: { loss: 0.05 } });
+  const { network, clock } = createNetwork(fixture, { link: { loss: 0.05 } });
   for (const name of ["validator-1", "validator-3"]) network.kill(name);
   clock.runUntil(slotTime(1));
   const dispersed = network.disperse(EXECUTOR, { channel: CHANNEL, parent: ZERO_ID, data: DATA });
@@ -66,7 +66,7 @@ test("a blob is dispersed and included even if one member of each subnetwork is 
 });
 
 test("a dispersal fails after 10 slots when a whole subnetwork is down", async () => {
-  const { network, clock } = createNetwork(world);
+  const { network, clock } = createNetwork(fixture);
   for (const name of ["validator-0", "validator-1"]) network.kill(name);
   clock.runUntil(slotTime(1));
   let answered: number | undefined;
@@ -89,7 +89,7 @@ test("a dispersal fails after 10 slots when a whole subnetwork is down", async (
 });
 
 test("consecutive blobs of a channel can be dispersed concurrently, and all are included", async () => {
-  const { network, clock } = createNetwork(world);
+  const { network, clock } = createNetwork(fixture);
   clock.runUntil(slotTime(1));
   let parent = ZERO_ID;
   const dispersals: Promise<Dispersed>[] = [];
@@ -104,7 +104,7 @@ test("consecutive blobs of a channel can be dispersed concurrently, and all are 
 });
 
 test("a dispersal is refused if the node is a validator or the blob is empty", async () => {
-  const { network, clock } = createNetwork(world);
+  const { network, clock } = createNetwork(fixture);
   clock.runUntil(slotTime(1));
   const request = { channel: CHANNEL, parent: ZERO_ID, data: DATA };
   const byValidator = await network.disperse("validator-0", request);
@@ -115,7 +115,7 @@ test("a dispersal is refused if the node is a validator or the blob is empty", a
 
 test("a node that can't sample a blob accepts its block only once it is more than k deep", async () => {
   const apart = "validator-5";
-  const star = createWorld({
+  const star = createFixture({
     nodes: 7,
     executors: 1,
     da: { ...DA, members: DA.members.map(() => ["validator-1", "validator-2"]) },
@@ -141,7 +141,7 @@ test("a node detects a share with a flipped byte and asks another holder", () =>
   const da: DaParams = { shares: 1, needed: 1, members, samples: 1 };
   const { blob, shares } = encodeBlob(DATA, 1, 1);
   const [share] = shares as [Share];
-  const machine = createMachine({ ...createWorld({ nodes: 1, da }).config("validator-0") }, null, 0);
+  const machine = createMachine({ ...createFixture({ nodes: 1, da }).config("validator-0") }, null, 0);
   machine.start(0);
   const asked = (outputs: readonly Output[]) =>
     outputs.flatMap((output) =>
@@ -169,7 +169,7 @@ test("a node keeps and acknowledges only valid shares of its own subnetworks", (
   const [share] = encodeBlob(DATA, DA.shares, DA.needed).shares as [Share];
   const other = encodeBlob(DATA, 3, DA.needed).shares[0] as Share;
   const acks = (name: string, given: Share) => {
-    const machine = createMachine(world.config(name), null, 0);
+    const machine = createMachine(fixture.config(name), null, 0);
     machine.start(0);
     const { outputs } = machine.handle(
       { type: "message", from: EXECUTOR, message: { type: "share", share: given } },

@@ -4,22 +4,22 @@ import { randomStream } from "../../../../../lib/core/random.ts";
 import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
 import type { Output, PersistRecord } from "../../../../../lib/nodes/embedded/machine/types.ts";
 import { FinalityWatch } from "./support/finality.ts";
-import { CONSENSUS, createNetwork, createWorld, slotTime } from "./support/network.ts";
+import { CONSENSUS, createFixture, createNetwork, slotTime } from "./support/network.ts";
 
 const KILLS = 50;
 
 test("a node killed 50 times while writing never reverts its LIB or proposes twice in a slot", () => {
-  const world = createWorld({ nodes: 2 });
-  const [name, other] = world.names as [string, string];
+  const fixture = createFixture({ nodes: 2 });
+  const [name, other] = fixture.names as [string, string];
   const random = randomStream("crash", "kills");
   const proposed: number[] = [];
-  const { network, clock } = createNetwork(world, {
+  const { network, clock } = createNetwork(fixture, {
     watch: (node, output) => {
       if (node === name && output.type === "persist" && output.record.type === "proposed")
         proposed.push(output.record.slot);
     },
   });
-  const finality = new FinalityWatch(network, world.genesis.id, 2_000n);
+  const finality = new FinalityWatch(network, fixture.genesis.id, 2_000n);
   clock.runUntil(slotTime(15));
   network.kill(other);
 
@@ -52,9 +52,9 @@ const BLOCKS_BY_CUT = [
 
 for (const { written, blocks, why } of BLOCKS_BY_CUT) {
   test(`a node killed after writing [${written.join(", ")}] of a proposal ${why}`, () => {
-    const world = createWorld({ nodes: 1, consensus: { f: 1 } });
-    const name = world.names[0] as string;
-    const { network, clock } = createNetwork(world);
+    const fixture = createFixture({ nodes: 1, consensus: { f: 1 } });
+    const name = fixture.names[0] as string;
+    const { network, clock } = createNetwork(fixture);
     clock.runUntil(slotTime(12));
     const { height } = network.machine(name).info();
     network.killAfter(name, written.length);
@@ -69,8 +69,8 @@ for (const { written, blocks, why } of BLOCKS_BY_CUT) {
 }
 
 test("a paused node doesn't propose for the slots it missed", () => {
-  const world = createWorld({ nodes: 1, consensus: { f: 1 } });
-  const machine = createMachine(world.config(world.names[0] as string), null, 0);
+  const fixture = createFixture({ nodes: 1, consensus: { f: 1 } });
+  const machine = createMachine(fixture.config(fixture.names[0] as string), null, 0);
   machine.start(0);
   const slotsOf = (outputs: readonly Output[]) =>
     outputs.flatMap((output) =>
@@ -82,10 +82,10 @@ test("a paused node doesn't propose for the slots it missed", () => {
 });
 
 test("a node persists a proposal before sending the block", () => {
-  const world = createWorld({ nodes: 2, consensus: { f: 1 } });
-  const machine = createMachine(world.config(world.names[0] as string), null, 0);
+  const fixture = createFixture({ nodes: 2, consensus: { f: 1 } });
+  const machine = createMachine(fixture.config(fixture.names[0] as string), null, 0);
   machine.start(0);
-  machine.handle({ type: "connected", peer: world.names[1] as string }, 0);
+  machine.handle({ type: "connected", peer: fixture.names[1] as string }, 0);
   const now = slotTime(1) + CONSENSUS.slotMs;
   const { outputs } = machine.handle({ type: "tick" }, now);
   const kinds = outputs.flatMap((output) => {

@@ -13,19 +13,19 @@ import {
 } from "../../../../../lib/model/chain/wallet.ts";
 import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
 import type { Machine, Refusal } from "../../../../../lib/nodes/embedded/machine/types.ts";
-import { createWorld, slotTime, WALLET_VALUE } from "./support/network.ts";
+import { createFixture, slotTime, WALLET_VALUE } from "./support/network.ts";
 
 const CHANNEL = "c1".repeat(32);
 
 /** A single node that wins every slot, stepped by the test. */
 class Lonely {
-  readonly world = createWorld({
+  readonly fixture = createFixture({
     nodes: 1,
     wallets: 3,
     consensus: { f: 1, k: 3 },
     da: { samples: 1, members: [["absent"]] },
   });
-  readonly machine: Machine = createMachine(this.world.config("validator-0"), null, 0);
+  readonly machine: Machine = createMachine(this.fixture.config("validator-0"), null, 0);
   #slot = 0;
   #call = 0;
 
@@ -50,11 +50,11 @@ class Lonely {
   }
 
   wallet(index: number): Wallet {
-    return this.world.wallets[index] as Wallet;
+    return this.fixture.wallets[index] as Wallet;
   }
 
   note(index: number): string {
-    return genesisNoteOf(this.world.genesis, this.wallet(index).pk)?.id ?? "";
+    return genesisNoteOf(this.fixture.genesis, this.wallet(index).pk)?.id ?? "";
   }
 
   status(tx: SignedTx): string | undefined {

@@ -11,21 +11,21 @@ import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine
 import { createSharedMemo } from "../../../../../lib/nodes/embedded/machine/shared-memo.ts";
 import type { Machine } from "../../../../../lib/nodes/embedded/machine/types.ts";
 import { Forge } from "./support/blocks.ts";
-import { createWorld, slotTime, WALLET_VALUE } from "./support/network.ts";
+import { createFixture, slotTime, WALLET_VALUE } from "./support/network.ts";
 
 /** f is small enough that some nodes lose the lottery in each slot. */
-const world = createWorld({ nodes: 4, wallets: 3, consensus: { f: 0.5 } });
-const forge = new Forge(world);
-const [alice, bob] = world.wallets as [Wallet, Wallet, Wallet];
-const aliceNote = genesisNoteOf(world.genesis, alice.pk)?.id ?? "";
+const fixture = createFixture({ nodes: 4, wallets: 3, consensus: { f: 0.5 } });
+const forge = new Forge(fixture);
+const [alice, bob] = fixture.wallets as [Wallet, Wallet, Wallet];
+const aliceNote = genesisNoteOf(fixture.genesis, alice.pk)?.id ?? "";
 const { name: winner, slot } = forge.winner(1);
 
 /** Sends a block to a new machine for each node. Returns which of them accept it, and their warnings. */
 function verdicts(block: Block, before: readonly Block[] = []): { accepted: boolean[]; logs: string[] } {
   const logs: string[] = [];
-  const accepted = world.names.map((name) => {
+  const accepted = fixture.names.map((name) => {
     const now = slotTime(Math.max(...[...before, block].map(({ header }) => header.slot)));
-    const machine: Machine = createMachine({ ...world.config(name), neighbours: ["peer"] }, null, now);
+    const machine: Machine = createMachine({ ...fixture.config(name), neighbours: ["peer"] }, null, now);
     machine.start(now);
     for (const one of [...before, block]) {
       const { outputs } = machine.handle(
@@ -47,7 +47,7 @@ function assertRefused(block: Block, reason: RegExp): void {
 }
 
 function withTxs(...txs: SignedTx[]): Block {
-  return forge.block(winner, slot, world.genesis.id, txs);
+  return forge.block(winner, slot, fixture.genesis.id, txs);
 }
 
 test("every node accepts an honest block", () => {
@@ -62,7 +62,7 @@ test("a node refuses a header from a node that lost the lottery", () => {
 test("a node refuses a header with another leader's proof of leadership", () => {
   const loser = forge.leader(forge.loser(slot));
   const { leadership } = withTxs().header;
-  const header: Header = { parent: world.genesis.id, slot, blockRoot: blockRoot([]), leadership };
+  const header: Header = { parent: fixture.genesis.id, slot, blockRoot: blockRoot([]), leadership };
   const id = headerId(header);
   assertRefused({ id, header, signature: loser.sign(hexToBytes(id)), txs: [] }, /signature is not the leader's/);
 });
@@ -71,8 +71,8 @@ test("a node refuses a proof of leadership that its leader reuses in another slo
   const leader = forge.leader(winner);
   let other = slot + 1;
   while (forge.leads(winner, other)) other++;
-  const leadership = proveLeadership(leader, electorateOf(world.genesis), slot);
-  const header: Header = { parent: world.genesis.id, slot: other, blockRoot: blockRoot([]), leadership };
+  const leadership = proveLeadership(leader, electorateOf(fixture.genesis), slot);
+  const header: Header = { parent: fixture.genesis.id, slot: other, blockRoot: blockRoot([]), leadership };
   const id = headerId(header);
   assertRefused({ id, header, signature: leader.sign(hexToBytes(id)), txs: [] }, /VRF proof is invalid/);
 });
@@ -95,11 +95,11 @@ test("a node refuses a block whose slot is before its parent's", () => {
 });
 
 test("a node refuses a block far ahead of the clock and holds one slightly ahead", () => {
-  const name = world.names[0] as string;
+  const name = fixture.names[0] as string;
   const { name: leader, slot: due } = forge.winner(20);
   const block = forge.block(leader, due);
   const show = (now: number) => {
-    const machine = createMachine({ ...world.config(name), neighbours: ["peer"] }, null, now);
+    const machine = createMachine({ ...fixture.config(name), neighbours: ["peer"] }, null, now);
     machine.start(now);
     machine.handle({ type: "message", from: "peer", message: { type: "block", block } }, now);
     return machine;
@@ -156,7 +156,7 @@ test("a node refuses a block with an invalid transaction signature", () => {
 
 test("a node refuses a block that spends a leader note", () => {
   const signer = forge.leader(winner);
-  const note = world.genesis.leaders.find(({ key }) => key === signer.key)?.note ?? "";
+  const note = fixture.genesis.leaders.find(({ key }) => key === signer.key)?.note ?? "";
   const owner: Wallet = { signer, pk: notePk(signer.key) };
   assertRefused(withTxs(signTransfer(owner, [note], [{ value: 1_000n, pk: bob.pk }])), /is a leader note/);
 });
@@ -171,14 +171,14 @@ test("a node accepts a block after a copy with the same id but invalid signature
 test("a node verifies a faulty leader's block even if both share a cache of results", () => {
   const memo = createSharedMemo();
   const twice = { ...LEDGER_RULES, arrange: (txs: readonly SignedTx[]) => [...txs, ...txs] };
-  const maker = createMachine({ ...world.config(winner), neighbours: [] }, null, 0, memo, twice);
+  const maker = createMachine({ ...fixture.config(winner), neighbours: [] }, null, 0, memo, twice);
   maker.start(0);
   maker.handle({ type: "submit", call: 0, tx: signSelfTransfer(alice, aliceNote, WALLET_VALUE) }, 0);
   const now = slotTime(slot);
   maker.handle({ type: "tick" }, now);
   const block = maker.block(maker.info().tip);
   assert.equal(block?.txs.length, 2);
-  const other = createMachine({ ...world.config(winner), neighbours: ["peer"] }, null, now, memo);
+  const other = createMachine({ ...fixture.config(winner), neighbours: ["peer"] }, null, now, memo);
   other.start(now);
   other.handle({ type: "message", from: "peer", message: { type: "block", block } }, now);
   assert.equal(other.block(block.id), null);

@@ -6,16 +6,16 @@
 import { argv } from "node:process";
 import { runChaos } from "./support/chaos.ts";
 import { assertHolds, CHAOS_SERIES } from "./support/chaos-series.ts";
-import { createNetwork, createWorld, slotTime } from "./support/network.ts";
+import { createFixture, createNetwork, slotTime } from "./support/network.ts";
 
 const seeds = Number(argv[2] ?? 20);
 
-for (const { title, world: options, chaos } of CHAOS_SERIES) {
+for (const { title, fixture: options, chaos } of CHAOS_SERIES) {
   const started = performance.now();
   for (let i = 0; i < seeds; i++) {
     // Every ten seeds, switch to a new network with different keys, leaders and links.
-    const world = createWorld({ ...options, seed: `soak-${Math.floor(i / 10)}` });
-    const result = runChaos(world, { ...chaos, seed: `soak-${i}` });
+    const fixture = createFixture({ ...options, seed: `soak-${Math.floor(i / 10)}` });
+    const result = runChaos(fixture, { ...chaos, seed: `soak-${i}` });
     try {
       assertHolds(result);
     } catch (error) {
@@ -30,9 +30,9 @@ for (const [nodes, slots] of [
   [5, 100],
   [50, 40],
 ] as const) {
-  const world = createWorld({ nodes, topology: "star" });
+  const fixture = createFixture({ nodes, topology: "star" });
   for (const what of ["lottery computed", "lottery cached"]) {
-    const { clock } = createNetwork(world);
+    const { clock } = createNetwork(fixture);
     const started = performance.now();
     clock.runUntil(slotTime(slots));
     const perSecond = (1_000 * slots) / (performance.now() - started);

@@ -15,7 +15,7 @@ function link(from: string, to: string, what: Partial<LinkCondition>): LinkCondi
   return { from, to, delayMs: 0, jitterMs: 0, loss: 0, ...what };
 }
 
-interface World {
+interface Fixture {
   readonly capture: Capture;
   readonly cluster: Cluster;
 }
@@ -58,7 +58,7 @@ function between(seen: Seen, [from, to]: Way, since: number) {
 type Way = readonly [from: readonly string[], to: readonly string[]];
 
 /** Waits until messages have been sent in each of these directions. */
-async function messages({ capture, cluster }: World, ways: readonly Way[], since: number): Promise<void> {
+async function messages({ capture, cluster }: Fixture, ways: readonly Way[], since: number): Promise<void> {
   await until("messages in each way", async () => {
     const seen = await capture.seen(cluster);
     const counts = ways.map((way) => between(seen, way, since).messages);
@@ -67,8 +67,8 @@ async function messages({ capture, cluster }: World, ways: readonly Way[], since
 }
 
 test("no byte crosses a partition, even if nodes restart during it", { skip }, async () => {
-  await using world = await watched(5);
-  const { capture, cluster } = world;
+  await using fixture = await watched(5);
+  const { capture, cluster } = fixture;
   const left = [A, B];
   const right = ["validator-2", "validator-3", "validator-4"];
   const ways = [
@@ -76,7 +76,7 @@ test("no byte crosses a partition, even if nodes restart during it", { skip }, a
     [right, left],
   ] as const;
   const side = (name: string) => (left.includes(name) ? left : right);
-  await messages(world, ways, 0);
+  await messages(fixture, ways, 0);
 
   await cluster.control.setLinks(
     left.flatMap((a) => right.flatMap((b) => [link(a, b, { loss: 1 }), link(b, a, { loss: 1 })])),
@@ -99,7 +99,7 @@ test("no byte crosses a partition, even if nodes restart during it", { skip }, a
   await hasPeers(cluster, "validator-3", 2);
   await slots(cluster, A, 6);
   const groups = [left, right].map((group) => [group, group] as const);
-  await messages(world, groups, since);
+  await messages(fixture, groups, since);
   const cut = await capture.seen(cluster);
   for (const way of ways) {
     const { segments, bytes, frames } = between(cut, way, since);
@@ -109,23 +109,23 @@ test("no byte crosses a partition, even if nodes restart during it", { skip }, a
   const end = wallNow();
   await cluster.control.setLinks([]);
   for (const { planned } of cluster.nodes()) await hasPeers(cluster, planned.name, 4);
-  await messages(world, ways, end);
+  await messages(fixture, ways, end);
 });
 
 test("a one-way cut blocks messages in one direction, even after a node restarts", {
   skip,
 }, async () => {
-  await using world = await watched(3);
-  const { capture, cluster } = world;
+  await using fixture = await watched(3);
+  const { capture, cluster } = fixture;
   const others = [B, "validator-2"];
-  await messages(world, [[[A], others]], 0);
+  await messages(fixture, [[[A], others]], 0);
   await cluster.control.setLinks(others.map((other) => link(A, other, { loss: 1 })));
   const since = wallNow();
   await slots(cluster, B, 6);
   await cluster.control.restart(A);
   await hasPeers(cluster, A, 2);
   await slots(cluster, B, 6);
-  await messages(world, [[others, [A]]], since);
+  await messages(fixture, [[others, [A]]], since);
   const seen = await capture.seen(cluster);
   // Handshakes and pings keep the connection open, because the other direction needs it.
   const said = between(seen, [[A], others], since).frames.filter(
@@ -145,13 +145,13 @@ async function probe(cluster: Cluster, timeoutMs: number): Promise<boolean> {
 }
 
 /** Measures the time on the wire between each probe from B and A's echo, which is the delay that A adds. */
-async function echoes({ capture, cluster }: World, count: number) {
+async function echoes({ capture, cluster }: Fixture, count: number) {
   const since = wallNow();
   await Promise.all(Array.from({ length: count }, () => probe(cluster, PATIENCE_MS)));
   return await echoesSince({ capture, cluster }, since);
 }
 
-async function echoesSince({ capture, cluster }: World, since: number) {
+async function echoesSince({ capture, cluster }: Fixture, since: number) {
   const seen = await capture.seen(cluster);
   const probes = between(seen, [[B], [A]], since).frames.filter(({ type }) => type === WIRE.probe);
   const back = between(seen, [[A], [B]], since).frames.filter(({ type }) => type === WIRE.echo);
@@ -159,10 +159,10 @@ async function echoesSince({ capture, cluster }: World, since: number) {
 }
 
 test("delay and jitter are measurable on the wire, even after a node restarts", { skip }, async () => {
-  await using world = await watched(2);
-  const { cluster } = world;
+  await using fixture = await watched(2);
+  const { cluster } = fixture;
   await takesLessThan(400, async () => {
-    const { ms } = await echoes(world, 5);
+    const { ms } = await echoes(fixture, 5);
     assert.equal(ms.length, 5, "every probe has its echo");
     return Math.max(...ms);
   });
@@ -170,7 +170,7 @@ test("delay and jitter are measurable on the wire, even after a node restarts", 
   const measure = async () => {
     const ms: number[] = [];
     // There may be no connection for a moment, because nodes drop an unresponsive peer.
-    for (let i = 0; i < 16 && ms.length < 8; i++) ms.push(...(await echoes(world, 1)).ms);
+    for (let i = 0; i < 16 && ms.length < 8; i++) ms.push(...(await echoes(fixture, 1)).ms);
     assert.equal(ms.length, 8);
     assert.ok(Math.min(...ms) >= 398, `${ms}`);
     // The probability that eight uniform draws lie within a tenth of their range is below 1e-6.
@@ -183,9 +183,9 @@ test("delay and jitter are measurable on the wire, even after a node restarts", 
 });
 
 test("packet loss drops the configured share of messages, even after a node restarts", { skip }, async () => {
-  await using world = await watched(2);
-  const { cluster } = world;
-  const free = await echoes(world, 100);
+  await using fixture = await watched(2);
+  const { cluster } = fixture;
+  const free = await echoes(fixture, 100);
   assert.deepEqual([free.probes, free.echoes], [100, 100]);
   await cluster.control.setLinks([link(A, B, { loss: 0.4 })]);
   const measure = async () => {
@@ -193,7 +193,7 @@ test("packet loss drops the configured share of messages, even after a node rest
     await Promise.all(Array.from({ length: 200 }, () => probe(cluster, 600)));
     // Node A answers in order, so once a later probe is answered, all earlier missing echoes are lost.
     await until("an echo to a later probe", () => probe(cluster, 600));
-    const { probes, echoes: back } = await echoesSince(world, since);
+    const { probes, echoes: back } = await echoesSince(fixture, since);
     assert.ok(probes > 200);
     // 80 losses are expected, with a standard deviation of 7. A count outside 45 to 115 has a probability below 1e-6.
     const lost = 200 * (1 - back / probes);

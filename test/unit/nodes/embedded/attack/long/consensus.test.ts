@@ -16,17 +16,17 @@ import { vrfEvaluate, vrfVerify } from "../../../../../../lib/model/chain/vrf.ts
 import { signSelfTransfer, type Wallet } from "../../../../../../lib/model/chain/wallet.ts";
 import { createMachine } from "../../../../../../lib/nodes/embedded/machine/machine.ts";
 import { Forge } from "../../machine/support/blocks.ts";
-import { CONSENSUS, createWorld, slotTime, WALLET_VALUE } from "../../machine/support/network.ts";
+import { CONSENSUS, createFixture, slotTime, WALLET_VALUE } from "../../machine/support/network.ts";
 
-const world = createWorld({ nodes: 4, wallets: 1, consensus: { f: 0.5 } });
-const forge = new Forge(world);
-const electorate = electorateOf(world.genesis);
+const fixture = createFixture({ nodes: 4, wallets: 1, consensus: { f: 0.5 } });
+const forge = new Forge(fixture);
+const electorate = electorateOf(fixture.genesis);
 const PARAMS = { ...CONSENSUS, f: 0.5 };
-const [alice] = world.wallets as [Wallet];
-const transfer = signSelfTransfer(alice, genesisNoteOf(world.genesis, alice.pk)?.id ?? "", WALLET_VALUE);
+const [alice] = fixture.wallets as [Wallet];
+const transfer = signSelfTransfer(alice, genesisNoteOf(fixture.genesis, alice.pk)?.id ?? "", WALLET_VALUE);
 const { name: winner, slot } = forge.winner(1);
 const leader = forge.leader(winner);
-const good = forge.block(winner, slot, world.genesis.id, [transfer]);
+const good = forge.block(winner, slot, fixture.genesis.id, [transfer]);
 
 const { Point } = ed25519;
 const ORDER = Point.Fn.ORDER;
@@ -59,7 +59,7 @@ test("a node rejects a block with a tampered leadership proof, even if the leade
     altered[at] = (altered[at] ?? 0) ^ 1;
     assert.notEqual(reasonAgainst(withProof({ proof: altered })), "", `byte ${at} of the proof`);
   }
-  const other = forge.leader(world.names.find((name) => name !== winner) ?? "");
+  const other = forge.leader(fixture.names.find((name) => name !== winner) ?? "");
   const refused: Record<string, Block> = {
     "other entropy": withProof({ entropy: "0".repeat(64) }),
     "a voucher": withProof({ voucher: `01${"0".repeat(62)}` }),
@@ -67,7 +67,7 @@ test("a node rejects a block with a tampered leadership proof, even if the leade
     "a stranger's key": withProof({ leaderKey: alice.signer.key }),
     "a proof of another slot": withProof(forge.block(winner, slot + 1).header.leadership),
     "a proof on another chain": withProof(
-      new Forge(createWorld({ nodes: 4, seed: "world", wallets: 2 })).block(winner, slot).header.leadership,
+      new Forge(createFixture({ nodes: 4, seed: "world", wallets: 2 })).block(winner, slot).header.leadership,
     ),
   };
   for (const [what, block] of Object.entries(refused)) assert.notEqual(reasonAgainst(block), "", what);
@@ -88,7 +88,7 @@ test("a node refuses a leader key of small order, regardless of its proof", () =
 test("a node rejects a block with an invalid slot and keeps running", () => {
   for (const bad of [0, -1, -0, 0.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 53, Number.MAX_SAFE_INTEGER]) {
     const block: Block = { ...good, header: { ...good.header, slot: bad } };
-    const machine = createMachine({ ...world.config(winner), neighbours: ["peer"] }, null, slotTime(slot));
+    const machine = createMachine({ ...fixture.config(winner), neighbours: ["peer"] }, null, slotTime(slot));
     machine.start(slotTime(slot));
     machine.handle({ type: "message", from: "peer", message: { type: "block", block } }, slotTime(slot));
     assert.equal(machine.block(block.id), null, `slot ${bad}`);

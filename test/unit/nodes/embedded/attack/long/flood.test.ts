@@ -10,10 +10,10 @@ import { Mempool } from "../../../../../../lib/nodes/embedded/machine/mempool.ts
 import { createSharedMemo } from "../../../../../../lib/nodes/embedded/machine/shared-memo.ts";
 import { Verifier } from "../../../../../../lib/nodes/embedded/machine/verifier.ts";
 import { Forge } from "../../machine/support/blocks.ts";
-import { CONSENSUS, createWorld, slotTime } from "../../machine/support/network.ts";
+import { CONSENSUS, createFixture, slotTime } from "../../machine/support/network.ts";
 
 const COUNT = 8_000;
-const { genesis } = createWorld({ nodes: 1 });
+const { genesis } = createFixture({ nodes: 1 });
 const state = genesisState(genesis);
 
 /** Creates an inscription with invalid signatures. The tests record them as already verified. */
@@ -75,8 +75,8 @@ test("selecting transactions stays fast when thousands of them wait for the same
 
 test("holding a block with thousands of missing blobs doesn't take quadratic time (slow)", () => {
   const da: DaParams = { shares: 1, needed: 1, members: [["absent"]], samples: 1 };
-  const world = createWorld({ nodes: 2, consensus: { f: 1 }, da });
-  const [victim, leader] = world.names as [string, string];
+  const fixture = createFixture({ nodes: 2, consensus: { f: 1 }, da });
+  const [victim, leader] = fixture.names as [string, string];
   const signer = channelSigner();
   let parent = ZERO_ID;
   const txs = Array.from({ length: 16 }, (_, t) => {
@@ -88,10 +88,10 @@ test("holding a block with thousands of missing blobs doesn't take quadratic tim
     });
     return signTx(ops, signer, { inputs: [], outputs: [] }, signer);
   });
-  const block = new Forge(world).block(leader, 1, world.genesis.id, txs);
+  const block = new Forge(fixture).block(leader, 1, fixture.genesis.id, txs);
   // Evict these signatures from the cache of recent ones, so that verifying them takes as long as on a real network.
   for (let i = 0; i < 2_000; i++) signer.sign(bytesOf(i));
-  const machine = createMachine({ ...world.config(victim), neighbours: ["peer"] }, null, slotTime(5));
+  const machine = createMachine({ ...fixture.config(victim), neighbours: ["peer"] }, null, slotTime(5));
   machine.start(slotTime(5));
   const took = timed(() =>
     machine.handle({ type: "message", from: "peer", message: { type: "block", block } }, slotTime(5)),
@@ -119,11 +119,11 @@ test("transactions whose parent never arrives don't crowd out valid ones", () =>
 });
 
 test("a flood of signed blocks with unknown parents can't exceed the orphan limit", () => {
-  const world = createWorld({ nodes: 2, consensus: { f: 1 } });
-  const [victim, name] = world.names as [string, string];
-  const forge = new Forge(world);
+  const fixture = createFixture({ nodes: 2, consensus: { f: 1 } });
+  const [victim, name] = fixture.names as [string, string];
+  const forge = new Forge(fixture);
   const { header } = forge.block(name, 1);
-  const machine = createMachine({ ...world.config(victim), neighbours: ["mallory", "peer"] }, null, slotTime(5));
+  const machine = createMachine({ ...fixture.config(victim), neighbours: ["mallory", "peer"] }, null, slotTime(5));
   machine.start(slotTime(5));
   for (const peer of ["mallory", "peer"]) machine.handle({ type: "connected", peer }, slotTime(5));
   let requests = 0;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import type { VirtualNetwork } from "../../../../../../lib/deployers/simulation/virtual-network.ts";
 import { FinalityWatch } from "../../machine/support/finality.ts";
-import { createNetwork, createWorld, slotTime, type WorldOptions } from "../../machine/support/network.ts";
+import { createFixture, createNetwork, type FixtureOptions, slotTime } from "../../machine/support/network.ts";
 
 /** The time within a slot by which its blocks have reached every node. */
 const MID_SLOT = 900;
@@ -18,10 +18,10 @@ interface Disruption {
  * Returns the slots from the end of the disruption until all tips are equal, or -1 after 20 slots. Asserts that no two
  * nodes ever finalise different blocks.
  */
-function slotsToHeal(options: WorldOptions, seed: string, disruption: Disruption): number {
-  const world = createWorld(options);
-  const { network, clock } = createNetwork(world, { seed });
-  const finality = new FinalityWatch(network, world.genesis.id, 1_000n * BigInt(world.names.length));
+function slotsToHeal(options: FixtureOptions, seed: string, disruption: Disruption): number {
+  const fixture = createFixture(options);
+  const { network, clock } = createNetwork(fixture, { seed });
+  const finality = new FinalityWatch(network, fixture.genesis.id, 1_000n * BigInt(fixture.names.length));
   const end = disruption.from + disruption.slots;
   let healed = -1;
   for (let slot = 1; slot < end + 20; slot++) {
@@ -48,7 +48,7 @@ const HALF_LOST: Disruption = {
   end: (network) => setLoss(network, 0),
 };
 
-const LOSSY: readonly [string, WorldOptions][] = [
+const LOSSY: readonly [string, FixtureOptions][] = [
   ["two nodes", { nodes: 2 }],
   ["five fully connected nodes", { nodes: 5 }],
   ["five nodes around a hub, k = 20", { nodes: 5, topology: "star", consensus: { k: 20 } }],

@@ -10,29 +10,29 @@ import { Store } from "../../../../../../lib/nodes/embedded/io/store.ts";
 import { createMachine } from "../../../../../../lib/nodes/embedded/machine/machine.ts";
 import type { Machine, Message, Output } from "../../../../../../lib/nodes/embedded/machine/types.ts";
 import { Forge } from "../../machine/support/blocks.ts";
-import { createWorld, slotTime, type World } from "../../machine/support/network.ts";
+import { createFixture, type Fixture, slotTime } from "../../machine/support/network.ts";
 
 const K = 3;
 const BLOCKS = 24;
 const NOW = slotTime(100);
 
-function worldOf(tieBreak: ConsensusParams["tieBreak"]): { world: World; forge: Forge } {
-  const world = createWorld({ nodes: 3, consensus: { f: 1, k: K, tieBreak } });
-  return { world, forge: new Forge(world) };
+function fixtureOf(tieBreak: ConsensusParams["tieBreak"]): { fixture: Fixture; forge: Forge } {
+  const fixture = createFixture({ nodes: 3, consensus: { f: 1, k: K, tieBreak } });
+  return { fixture, forge: new Forge(fixture) };
 }
 
 /**
  * Creates a tree of valid blocks with many forks. The blocks are shuffled, so some precede their parents, and some are
  * duplicated.
  */
-function forkedTree(forge: Forge, world: World, random: Random): Block[] {
+function forkedTree(forge: Forge, fixture: Fixture, random: Random): Block[] {
   const blocks: Block[] = [];
-  const slots = new Map<HeaderId, number>([[world.genesis.id, 0]]);
+  const slots = new Map<HeaderId, number>([[fixture.genesis.id, 0]]);
   while (blocks.length < BLOCKS) {
-    const ids = [world.genesis.id, ...blocks.map(({ id }) => id)];
+    const ids = [fixture.genesis.id, ...blocks.map(({ id }) => id)];
     const parentId = random.float() < 0.7 ? random.pick(ids.slice(-2)) : random.pick(ids.slice(-6));
     const slot = (slots.get(parentId) ?? 0) + random.int(1, 2);
-    const block = forge.block(random.pick(world.names), slot, parentId);
+    const block = forge.block(random.pick(fixture.names), slot, parentId);
     if (slots.has(block.id)) continue;
     slots.set(block.id, slot);
     blocks.push(block);
@@ -43,15 +43,15 @@ function forkedTree(forge: Forge, world: World, random: Random): Block[] {
 
 /** A node and its disk. Asserts that its LIB never reverts. */
 class Subject {
-  readonly #world: World;
+  readonly #fixture: Fixture;
   readonly #disk = new VirtualDisk();
   #machine: Machine;
   #lib: HeaderId;
   restarts = 0;
 
-  constructor(world: World) {
-    this.#world = world;
-    this.#lib = world.genesis.id;
+  constructor(fixture: Fixture) {
+    this.#fixture = fixture;
+    this.#lib = fixture.genesis.id;
     this.#machine = this.#boot(false);
   }
 
@@ -60,8 +60,8 @@ class Subject {
   }
 
   #boot(again: boolean): Machine {
-    const config = { ...this.#world.config("validator-0"), neighbours: ["peer"] };
-    const machine = createMachine(config, again ? this.#disk.read() : null, NOW, this.#world.memo);
+    const config = { ...this.#fixture.config("validator-0"), neighbours: ["peer"] };
+    const machine = createMachine(config, again ? this.#disk.read() : null, NOW, this.#fixture.memo);
     machine.start(NOW);
     return machine;
   }
@@ -109,10 +109,10 @@ for (const tieBreak of ["smaller-id", "first-seen"] as const) {
   test(`a node never reverts its LIB and picks the best tip, for any order of blocks and crashes (${tieBreak})`, () => {
     let restarts = 0;
     for (let seed = 0; seed < 6; seed++) {
-      const { world, forge } = worldOf(tieBreak);
+      const { fixture, forge } = fixtureOf(tieBreak);
       const random = randomStream("histories", tieBreak, seed);
-      const order = forkedTree(forge, world, random);
-      const subject = new Subject(world);
+      const order = forkedTree(forge, fixture, random);
+      const subject = new Subject(fixture);
       for (const block of order) {
         subject.show(block, random.float() < 0.25 ? random.int(0, 2) : Number.POSITIVE_INFINITY);
         if (random.float() < 0.1) {
@@ -125,7 +125,7 @@ for (const tieBreak of ["smaller-id", "first-seen"] as const) {
       // Messages lost in a crash arrive again.
       for (const block of order) subject.show(block, Number.POSITIVE_INFINITY);
       const { machine } = subject;
-      assert.equal(machine.info().height, bestHeight(machine, order, world.genesis.id));
+      assert.equal(machine.info().height, bestHeight(machine, order, fixture.genesis.id));
       restarts += subject.restarts;
     }
     assert.ok(restarts > 10, `${restarts} restarts`);
@@ -133,8 +133,8 @@ for (const tieBreak of ["smaller-id", "first-seen"] as const) {
 }
 
 test("a node ignores a long branch that forks below the LIB, and stops fetching it", () => {
-  const { world, forge } = worldOf("smaller-id");
-  const machine = createMachine({ ...world.config("validator-0"), neighbours: ["mallory"] }, null, NOW, world.memo);
+  const { fixture, forge } = fixtureOf("smaller-id");
+  const machine = createMachine({ ...fixture.config("validator-0"), neighbours: ["mallory"] }, null, NOW, fixture.memo);
   machine.start(NOW);
   const grow = (name: string, from: readonly Block[], length: number) => {
     const chain = [...from];
@@ -151,7 +151,7 @@ test("a node ignores a long branch that forks below the LIB, and stops fetching 
   machine.handle({ type: "connected", peer: "mallory" }, NOW);
   const requests = (outputs: readonly Output[]) =>
     outputs.filter((output) => output.type === "send" && output.message.type === "sync-request").length;
-  const hello = { type: "hello", genesis: world.genesis.id, tip: want, height: 90 } as const;
+  const hello = { type: "hello", genesis: fixture.genesis.id, tip: want, height: 90 } as const;
   let asked = requests(machine.handle({ type: "message", from: "mallory", message: hello }, NOW).outputs);
   assert.equal(asked, 1);
   for (let sent = 5; sent < 90; sent += 30) {
@@ -168,13 +168,13 @@ test("a node ignores a long branch that forks below the LIB, and stops fetching 
 test("a node restarted after any write recovers its previous state", () => {
   const folder = mkdtempSync(join(tmpdir(), "nomos-run-attack-"));
   try {
-    const { world, forge } = worldOf("smaller-id");
-    const order = forkedTree(forge, world, randomStream("store"));
-    const owner = { name: "validator-0", genesis: world.genesis.id };
-    const config = { ...world.config(owner.name), neighbours: ["peer"] };
+    const { fixture, forge } = fixtureOf("smaller-id");
+    const order = forkedTree(forge, fixture, randomStream("store"));
+    const owner = { name: "validator-0", genesis: fixture.genesis.id };
+    const config = { ...fixture.config(owner.name), neighbours: ["peer"] };
     const path = join(folder, "state.sqlite");
     let store = Store.open(path, owner);
-    let machine = createMachine(config, null, NOW, world.memo);
+    let machine = createMachine(config, null, NOW, fixture.memo);
     machine.start(NOW);
     for (const [i, block] of order.entries()) {
       const message: Message = { type: "block", block };
@@ -185,7 +185,7 @@ test("a node restarted after any write recovers its previous state", () => {
       const { tip, lib, height } = machine.info();
       store.close();
       store = Store.open(path, owner);
-      machine = createMachine(config, store.snapshot(), NOW, world.memo);
+      machine = createMachine(config, store.snapshot(), NOW, fixture.memo);
       machine.start(NOW);
       const restored = machine.info();
       assert.deepEqual([restored.tip, restored.lib, restored.height], [tip, lib, height]);

@@ -12,13 +12,13 @@ import { MAX_QUEUED } from "../../../../../../lib/nodes/embedded/io/transport/pe
 import { createMachine } from "../../../../../../lib/nodes/embedded/machine/machine.ts";
 import type { Machine, Message } from "../../../../../../lib/nodes/embedded/machine/types.ts";
 import { Forge } from "../../machine/support/blocks.ts";
-import { createWorld, slotTime } from "../../machine/support/network.ts";
+import { createFixture, slotTime } from "../../machine/support/network.ts";
 
-const world = createWorld({ nodes: 1, consensus: { f: 1 } });
-const [NAME] = world.names as [string];
+const fixture = createFixture({ nodes: 1, consensus: { f: 1 } });
+const [NAME] = fixture.names as [string];
 
 function lonely(): Machine {
-  const machine = createMachine(world.config(NAME), null, 0);
+  const machine = createMachine(fixture.config(NAME), null, 0);
   machine.start(0);
   return machine;
 }
@@ -68,7 +68,7 @@ test("even with the largest transactions, each block fits in a frame and the mem
 
 test("a node rejects an oversized block, and a transaction too large for any block", () => {
   const machine = lonely();
-  const block = new Forge(world).block(NAME, 1, world.genesis.id, large.slice(0, 2));
+  const block = new Forge(fixture).block(NAME, 1, fixture.genesis.id, large.slice(0, 2));
   const { outputs } = machine.handle({ type: "message", from: "peer", message: { type: "block", block } }, slotTime(1));
   assert.equal(machine.block(block.id), null);
   assert.ok(

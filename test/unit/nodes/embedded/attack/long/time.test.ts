@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { HeaderId } from "../../../../../../lib/model/chain/types.ts";
-import { CONSENSUS, createWorld, slotTime } from "../../machine/support/network.ts";
+import { CONSENSUS, createFixture, slotTime } from "../../machine/support/network.ts";
 import { Mesh } from "../support/mesh.ts";
 
-const world = createWorld({ nodes: 4 });
-const [ODD, ...OTHERS] = world.names as [string, string, string, string];
+const fixture = createFixture({ nodes: 4 });
+const [ODD, ...OTHERS] = fixture.names as [string, string, string, string];
 const { slotMs } = CONSENSUS;
 
 /** A network that has already built a chain. It records the blocks that each node finalises from then on. */
 class Run {
-  readonly nodes = new Mesh(world, world.names, [], slotTime(0), world.memo);
+  readonly nodes = new Mesh(fixture, fixture.names, [], slotTime(0), fixture.memo);
   readonly #final = new Map<number, HeaderId>();
   readonly #seen = new Map<string, HeaderId>();
   #slot = 0;
@@ -23,19 +23,19 @@ class Run {
   pass(slots: number): void {
     for (const end = this.#slot + slots; this.#slot < end; ) {
       this.nodes.at(slotTime(++this.#slot));
-      for (const name of world.names) this.#check(name);
+      for (const name of fixture.names) this.#check(name);
     }
   }
 
   #check(name: string): void {
     const machine = this.nodes.machine(name);
     const { lib, tip } = machine.info();
-    const before = this.#seen.get(name) ?? world.genesis.id;
+    const before = this.#seen.get(name) ?? fixture.genesis.id;
     const path = [...machine.headers(tip)];
     assert.equal(path.at(-1), lib);
     const fresh: HeaderId[] = [];
     for (let id = lib; id !== before; id = machine.block(id)?.header.parent ?? "") {
-      assert.ok(id && id !== world.genesis.id, `${name} took back what was final`);
+      assert.ok(id && id !== fixture.genesis.id, `${name} took back what was final`);
       fresh.push(id);
     }
     this.#seen.set(name, lib);

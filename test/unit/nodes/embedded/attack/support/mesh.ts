@@ -8,7 +8,7 @@ import type {
   Output,
   PersistRecord,
 } from "../../../../../../lib/nodes/embedded/machine/types.ts";
-import type { World } from "../../machine/support/network.ts";
+import type { Fixture } from "../../machine/support/network.ts";
 
 /** If a network that should go quiet sends more messages than this, it is in a message storm. */
 const STORM = 5_000;
@@ -25,7 +25,7 @@ interface Letter {
  * test to inspect.
  */
 export class Mesh {
-  readonly #world: World;
+  readonly #fixture: Fixture;
   readonly #attackers: readonly string[];
   readonly #machines = new Map<string, Machine>();
   readonly #letters: Letter[] = [];
@@ -40,19 +40,19 @@ export class Mesh {
   readonly records = new Map<string, PersistRecord[]>();
 
   /**
-   * @param names the honest nodes of the world
+   * @param names the honest nodes of the fixture
    * @param attackers other names that nodes connect to
    * @param memo a shared memo, to save work
    */
   constructor(
-    world: World,
+    fixture: Fixture,
     names: readonly string[],
     attackers: readonly string[],
     now: number,
     memo: SharedMemo | null = null,
   ) {
     this.#memo = memo;
-    this.#world = world;
+    this.#fixture = fixture;
     this.#attackers = attackers;
     this.#now = now;
     for (const name of names) this.join(name);
@@ -61,9 +61,9 @@ export class Mesh {
 
   /** Starts a node and connects it with the attackers first, then with all running nodes. */
   join(name: string): void {
-    const neighbours = [...this.#attackers, ...this.#world.names].filter((other) => other !== name);
+    const neighbours = [...this.#attackers, ...this.#fixture.names].filter((other) => other !== name);
     const machine = createMachine(
-      { ...this.#world.config(name), neighbours },
+      { ...this.#fixture.config(name), neighbours },
       null,
       this.#now,
       this.#memo ?? createSharedMemo(),

@@ -5,24 +5,24 @@ import { repeats } from "../../../../../support/repeats.ts";
 import { runChaos } from "../support/chaos.ts";
 import { assertHolds, CHAOS_SERIES } from "../support/chaos-series.ts";
 import { FinalityWatch } from "../support/finality.ts";
-import { createNetwork, createWorld, heal, partition, slotTime } from "../support/network.ts";
+import { createFixture, createNetwork, heal, partition, slotTime } from "../support/network.ts";
 
-for (const { title, world: options, chaos, seeds } of CHAOS_SERIES) {
+for (const { title, fixture: options, chaos, seeds } of CHAOS_SERIES) {
   test(`${title}: nodes agree, conserve value and converge despite chaos`, () => {
-    const world = createWorld(options);
+    const fixture = createFixture(options);
     const runs = repeats({ few: 1, usual: Math.ceil(seeds / 3), thorough: seeds });
-    for (let i = 0; i < runs; i++) assertHolds(runChaos(world, { ...chaos, seed: `agreement-${i}` }));
+    for (let i = 0; i < runs; i++) assertHolds(runChaos(fixture, { ...chaos, seed: `agreement-${i}` }));
   });
 }
 
 test("a partition that outlasts finality breaks agreement, and the height of the fork is detected", () => {
-  const world = createWorld({ nodes: 10 });
-  const { network, clock } = createNetwork(world);
-  const finality = new FinalityWatch(network, world.genesis.id, 10_000n);
+  const fixture = createFixture({ nodes: 10 });
+  const { network, clock } = createNetwork(fixture);
+  const finality = new FinalityWatch(network, fixture.genesis.id, 10_000n);
   clock.runUntil(slotTime(20) - 1);
   const before = network.machine("validator-0").info();
-  const left = world.names.slice(0, 5);
-  const right = world.names.slice(5);
+  const left = fixture.names.slice(0, 5);
+  const right = fixture.names.slice(5);
   partition(network, [left, right]);
   clock.runUntil(slotTime(60) - 1);
   heal(network);

@@ -4,10 +4,10 @@ import test from "node:test";
 import { randomStream } from "../../../../../../lib/core/random.ts";
 import { ZERO_ID } from "../../../../../../lib/model/chain/types.ts";
 import { createSharedMemo } from "../../../../../../lib/nodes/embedded/machine/shared-memo.ts";
-import { createNetwork, createWorld, heal, partition, slotTime } from "../support/network.ts";
+import { createFixture, createNetwork, heal, partition, slotTime } from "../support/network.ts";
 import { Traffic } from "../support/traffic.ts";
 
-const world = createWorld({
+const fixture = createFixture({
   nodes: 5,
   executors: 1,
   wallets: 10,
@@ -17,7 +17,7 @@ const world = createWorld({
 /** Runs a network with all kinds of events. Returns a digest of everything its nodes sent, logged and wrote. */
 function history(seed: string, memo = createSharedMemo()): string {
   const digest = createHash("sha256");
-  const { network, clock } = createNetwork(world, {
+  const { network, clock } = createNetwork(fixture, {
     seed,
     memo,
     link: { loss: 0.05, jitterMs: 200 },
@@ -26,7 +26,7 @@ function history(seed: string, memo = createSharedMemo()): string {
       digest.update(JSON.stringify(output, (_, value: unknown) => (typeof value === "bigint" ? `${value}n` : value)));
     },
   });
-  const traffic = new Traffic(world, randomStream(seed, "traffic"));
+  const traffic = new Traffic(fixture, randomStream(seed, "traffic"));
   for (let slot = 1; slot <= 25; slot++) {
     clock.runUntil(slotTime(slot));
     network.submit("validator-0", traffic.transfer());

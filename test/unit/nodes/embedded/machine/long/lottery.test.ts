@@ -12,15 +12,15 @@ import {
 import { winProbability } from "../../../../../../lib/model/chain/lottery.ts";
 import { headerId } from "../../../../../../lib/model/chain/suite.ts";
 import type { Block, Header } from "../../../../../../lib/model/chain/types.ts";
-import { CONSENSUS, createNetwork, createWorld, slotTime } from "../support/network.ts";
+import { CONSENSUS, createFixture, createNetwork, slotTime } from "../support/network.ts";
 
 const SLOTS = 150;
 const NODES = 5;
-const world = createWorld({ nodes: NODES });
+const fixture = createFixture({ nodes: NODES });
 
 /** All public data of the network: the genesis and the gossiped blocks. */
 const gossiped = new Map<string, Block>();
-const { clock } = createNetwork(world, {
+const { clock } = createNetwork(fixture, {
   watch: (_, output) => {
     if (output.type === "send" && output.message.type === "block") {
       gossiped.set(output.message.block.id, output.message.block);
@@ -28,7 +28,7 @@ const { clock } = createNetwork(world, {
   },
 });
 clock.runUntil(slotTime(SLOTS + 1) - 1);
-const electorate = electorateOf(world.genesis);
+const electorate = electorateOf(fixture.genesis);
 const blocks = [...gossiped.values()];
 
 test("every gossiped header can be verified with the genesis alone", () => {
@@ -41,7 +41,7 @@ test("public data doesn't let anyone forge a leader's ticket", () => {
   const { slot, leadership } = block.header;
   const guesses = [
     hexToBytes(leadership.leaderKey),
-    hexToBytes(world.genesis.id),
+    hexToBytes(fixture.genesis.id),
     hexToBytes(leadership.entropy),
     leadership.proof.slice(32, 64),
     block.signature.slice(0, 32),
@@ -79,7 +79,7 @@ function reasonOf(block: Block, voters: Electorate): string {
 }
 
 /** For each leader, the slots it led. */
-const wins: boolean[][] = world.genesis.leaders.map(({ key }) => {
+const wins: boolean[][] = fixture.genesis.leaders.map(({ key }) => {
   const led = new Set(
     blocks.filter((block) => block.header.leadership.leaderKey === key).map(({ header }) => header.slot),
   );

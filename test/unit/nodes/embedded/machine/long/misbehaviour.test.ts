@@ -15,7 +15,7 @@ import {
   misbehaviourDefect,
   misbehaviourText,
 } from "../../../../../../lib/nodes/embedded/misbehaviour/misbehaviour.ts";
-import { createNetwork, createWorld, slotTime, WALLET_VALUE, type World } from "../support/network.ts";
+import { createFixture, createNetwork, type Fixture, slotTime, WALLET_VALUE } from "../support/network.ts";
 
 const BAD = "validator-2";
 const DA: DaParams = {
@@ -32,9 +32,9 @@ const DA: DaParams = {
 
 /** Creates a network of five nodes in which some misbehave, and collects all log lines. */
 function networkWith(misbehave: v.InferInput<typeof MisbehaviourSchema>, bad: readonly string[] = [BAD]) {
-  const honest = createWorld({ nodes: 5, executors: 1, wallets: 4, da: DA });
+  const honest = createFixture({ nodes: 5, executors: 1, wallets: 4, da: DA });
   const dose = v.parse(MisbehaviourSchema, misbehave);
-  const world: World = {
+  const fixture: Fixture = {
     ...honest,
     config: (name) => (bad.includes(name) ? { ...honest.config(name), misbehave: dose } : honest.config(name)),
   };
@@ -42,7 +42,7 @@ function networkWith(misbehave: v.InferInput<typeof MisbehaviourSchema>, bad: re
   const watch = (node: string, output: Output) => {
     if (output.type === "log") logs.push(`${node} ${output.text}`);
   };
-  return { ...createNetwork(world, { watch }), world, logs };
+  return { ...createNetwork(fixture, { watch }), fixture, logs };
 }
 
 /** Returns a node's chain, oldest block first. */
@@ -55,8 +55,8 @@ function chainOf(network: VirtualNetwork, node: string): Block[] {
   return chain.reverse();
 }
 
-function ledBy(world: World, node: string, chain: readonly Block[]): number {
-  const { key } = signerOf(world.config(node).identity.leaderSecret);
+function ledBy(fixture: Fixture, node: string, chain: readonly Block[]): number {
+  const { key } = signerOf(fixture.config(node).identity.leaderSecret);
   return chain.filter(({ header }) => header.leadership.leaderKey === key).length;
 }
 
@@ -67,14 +67,14 @@ test("a node withholds the configured share of its blocks", () => {
   assert.ok(chain.length > 40);
   assert.ok(
     ledBy(
-      all.world,
+      all.fixture,
       BAD,
       chain.filter(({ header }) => header.slot < 20),
     ) > 0,
   );
   assert.equal(
     ledBy(
-      all.world,
+      all.fixture,
       BAD,
       chain.filter(({ header }) => header.slot >= 20),
     ),
@@ -86,7 +86,7 @@ test("a node withholds the configured share of its blocks", () => {
 
   const half = networkWith({ kind: "withhold-blocks", percent: 50 });
   half.clock.runUntil(slotTime(60));
-  assert.ok(ledBy(half.world, BAD, chainOf(half.network, "validator-0")) > 0);
+  assert.ok(ledBy(half.fixture, BAD, chainOf(half.network, "validator-0")) > 0);
 });
 
 test("honest nodes still agree when a leader signs two blocks for a slot", () => {
@@ -127,11 +127,11 @@ test("a misbehaving node serves an old tip or reports a wrong height", () => {
 });
 
 test("honest nodes still include a transaction that a misbehaving one dropped", () => {
-  const { network, clock, world } = networkWith({ kind: "drop-transactions" });
+  const { network, clock, fixture } = networkWith({ kind: "drop-transactions" });
   clock.runUntil(slotTime(1));
-  const wallet = world.wallets[0];
+  const wallet = fixture.wallets[0];
   assert.ok(wallet);
-  const note = genesisNoteOf(world.genesis, wallet.pk);
+  const note = genesisNoteOf(fixture.genesis, wallet.pk);
   assert.ok(note);
   const tx = signTransfer(wallet, [note.id], [{ value: WALLET_VALUE, pk: wallet.pk }]);
   assert.equal(network.submit(BAD, tx), null);
@@ -146,10 +146,10 @@ test("honest nodes still include a transaction that a misbehaving one dropped", 
 });
 
 test("honest nodes refuse blocks of a node that accepts double spends", () => {
-  const { network, clock, world, logs } = networkWith({ kind: "accept-double-spends" });
-  const [wallet, other] = world.wallets;
+  const { network, clock, fixture, logs } = networkWith({ kind: "accept-double-spends" });
+  const [wallet, other] = fixture.wallets;
   assert.ok(wallet && other);
-  const note = genesisNoteOf(world.genesis, wallet.pk);
+  const note = genesisNoteOf(fixture.genesis, wallet.pk);
   assert.ok(note);
   clock.runUntil(slotTime(1));
   assert.equal(network.submit("validator-0", signTransfer(wallet, [note.id], [{ value: 100n, pk: wallet.pk }])), null);

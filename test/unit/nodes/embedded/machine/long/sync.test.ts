@@ -4,7 +4,15 @@ import type { VirtualNetwork } from "../../../../../../lib/deployers/simulation/
 import { genesisNoteOf } from "../../../../../../lib/model/chain/genesis.ts";
 import { txHash } from "../../../../../../lib/model/chain/suite.ts";
 import { signSelfTransfer, type Wallet } from "../../../../../../lib/model/chain/wallet.ts";
-import { createNetwork, createWorld, heal, partition, slotTime, WALLET_VALUE, type World } from "../support/network.ts";
+import {
+  createFixture,
+  createNetwork,
+  type Fixture,
+  heal,
+  partition,
+  slotTime,
+  WALLET_VALUE,
+} from "../support/network.ts";
 
 /** The time within a slot by which its blocks have reached every node. */
 const MID_SLOT = 500;
@@ -14,16 +22,16 @@ function assertOneTip(network: VirtualNetwork): void {
   assert.equal(new Set(tips.map((tip) => tip.split(" ")[0])).size, 1, tips.join("\n"));
 }
 
-function transferOf(world: World, index: number) {
-  const wallet = world.wallets[index] as Wallet;
-  return signSelfTransfer(wallet, genesisNoteOf(world.genesis, wallet.pk)?.id ?? "", WALLET_VALUE);
+function transferOf(fixture: Fixture, index: number) {
+  const wallet = fixture.wallets[index] as Wallet;
+  return signSelfTransfer(wallet, genesisNoteOf(fixture.genesis, wallet.pk)?.id ?? "", WALLET_VALUE);
 }
 
 for (const topology of ["star", "full"] as const) {
   for (const loss of [0, 0.1]) {
     test(`a restarted node catches up (${topology} topology, ${loss * 100} % loss)`, () => {
-      const world = createWorld({ nodes: 5, topology });
-      const { network, clock } = createNetwork(world, { link: { loss } });
+      const fixture = createFixture({ nodes: 5, topology });
+      const { network, clock } = createNetwork(fixture, { link: { loss } });
       clock.runUntil(slotTime(10));
       network.kill("validator-3");
       clock.runUntil(slotTime(40));
@@ -39,17 +47,17 @@ for (const topology of ["star", "full"] as const) {
 }
 
 test("a late joiner fetches several batches of blocks within two slots, then proposes (slow)", () => {
-  const world = createWorld({ nodes: 5, topology: "star", wallets: 10 });
+  const fixture = createFixture({ nodes: 5, topology: "star", wallets: 10 });
   const late = "validator-4";
   const joined: number[] = [];
-  const { network, clock } = createNetwork(world, {
-    up: world.names.filter((name) => name !== late),
+  const { network, clock } = createNetwork(fixture, {
+    up: fixture.names.filter((name) => name !== late),
     watch: (node, output) => {
       if (node === late && output.type === "persist" && output.record.type === "proposed")
         joined.push(output.record.slot);
     },
   });
-  for (let i = 0; i < 10; i++) network.submit("validator-1", transferOf(world, i));
+  for (let i = 0; i < 10; i++) network.submit("validator-1", transferOf(fixture, i));
   clock.runUntil(slotTime(170));
   assert.ok(network.machine("validator-0").info().height > 2 * 64, "more than two batches");
   network.start(late);
@@ -62,8 +70,8 @@ test("a late joiner fetches several batches of blocks within two slots, then pro
 });
 
 test("a wiped node fetches the whole chain again", () => {
-  const world = createWorld({ nodes: 4 });
-  const { network, clock } = createNetwork(world);
+  const fixture = createFixture({ nodes: 4 });
+  const { network, clock } = createNetwork(fixture);
   clock.runUntil(slotTime(30));
   network.kill("validator-2");
   network.wipe("validator-2");
@@ -74,12 +82,12 @@ test("a wiped node fetches the whole chain again", () => {
 });
 
 test("a node includes a transaction again after a reorganisation drops its block", () => {
-  const world = createWorld({ nodes: 8, wallets: 1 });
-  const { network, clock } = createNetwork(world);
-  const [minority, majority] = [world.names.slice(0, 1), world.names.slice(1)];
+  const fixture = createFixture({ nodes: 8, wallets: 1 });
+  const { network, clock } = createNetwork(fixture);
+  const [minority, majority] = [fixture.names.slice(0, 1), fixture.names.slice(1)];
   clock.runUntil(slotTime(5));
   partition(network, [minority, majority]);
-  const transfer = transferOf(world, 0);
+  const transfer = transferOf(fixture, 0);
   const hash = txHash(transfer.tx);
   const lonely = network.machine("validator-0");
   assert.equal(network.submit("validator-0", transfer), null);
@@ -105,12 +113,12 @@ test("a node includes a transaction again after a reorganisation drops its block
 });
 
 test("a node sends pending transactions to nodes that were cut off when they arrived", () => {
-  const world = createWorld({ nodes: 4, wallets: 1 });
-  const { network, clock } = createNetwork(world);
+  const fixture = createFixture({ nodes: 4, wallets: 1 });
+  const { network, clock } = createNetwork(fixture);
   clock.runUntil(slotTime(0));
-  partition(network, [["validator-0"], world.names.slice(1)]);
+  partition(network, [["validator-0"], fixture.names.slice(1)]);
   clock.runUntil(slotTime(0) + 1);
-  const transfer = transferOf(world, 0);
+  const transfer = transferOf(fixture, 0);
   network.submit("validator-0", transfer);
   assert.equal(network.machine("validator-1").mempoolMetrics().pendingItems, 0);
   heal(network);

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import type { ChaosOptions, ChaosResult } from "./chaos.ts";
-import type { WorldOptions } from "./network.ts";
+import type { FixtureOptions } from "./network.ts";
 
 interface ChaosSeries {
   readonly title: string;
-  readonly world: WorldOptions;
+  readonly fixture: FixtureOptions;
   readonly chaos: Omit<ChaosOptions, "seed">;
   /** The number of seeds in the test suite. The soak test uses more. */
   readonly seeds: number;
@@ -17,19 +17,19 @@ interface ChaosSeries {
 export const CHAOS_SERIES: readonly ChaosSeries[] = [
   {
     title: "50 nodes",
-    world: { nodes: 50, topology: "sparse", wallets: 40 },
+    fixture: { nodes: 50, topology: "sparse", wallets: 40 },
     chaos: { slots: 40, maxPartitionSlots: 6 },
     seeds: 3,
   },
   {
     title: "10 nodes around a hub",
-    world: { nodes: 10, topology: "star", wallets: 20 },
+    fixture: { nodes: 10, topology: "star", wallets: 20 },
     chaos: { slots: 40, maxPartitionSlots: 6 },
     seeds: 6,
   },
   {
     title: "4 fully connected nodes",
-    world: { nodes: 4, topology: "full", wallets: 10 },
+    fixture: { nodes: 4, topology: "full", wallets: 10 },
     chaos: { slots: 60, maxPartitionSlots: 6 },
     seeds: 8,
   },

@@ -5,7 +5,7 @@ import { txHash } from "../../../../../../lib/model/chain/suite.ts";
 import type { TxHash } from "../../../../../../lib/model/chain/types.ts";
 import type { Divergence } from "../../../../../../lib/model/evidence/folds/finality.ts";
 import { FinalityWatch } from "./finality.ts";
-import { CONSENSUS, createNetwork, heal, partition, slotTime, WALLET_VALUE, type World } from "./network.ts";
+import { CONSENSUS, createNetwork, type Fixture, heal, partition, slotTime, WALLET_VALUE } from "./network.ts";
 import { Traffic } from "./traffic.ts";
 
 /** Quiet slots after the chaos, in which the nodes must converge. */
@@ -43,11 +43,11 @@ export interface ChaosResult {
  * Runs a network with message loss, delays, skewed clocks, kills during writes, partitions and traffic, all derived
  * from one seed.
  */
-export function runChaos(world: World, { seed, slots, maxPartitionSlots }: ChaosOptions): ChaosResult {
+export function runChaos(fixture: Fixture, { seed, slots, maxPartitionSlots }: ChaosOptions): ChaosResult {
   const random = randomStream(seed, "chaos");
   const proposals = new Proposals();
-  const skews = new Map(world.names.map((name) => [name, random.int(-SKEW_MS, SKEW_MS)]));
-  const { network, clock } = createNetwork(world, {
+  const skews = new Map(fixture.names.map((name) => [name, random.int(-SKEW_MS, SKEW_MS)]));
+  const { network, clock } = createNetwork(fixture, {
     seed,
     link: { delayMs: random.int(5, 40), jitterMs: random.int(0, 120), loss: random.float() * 0.08 },
     watch: (node, output) => {
@@ -55,10 +55,10 @@ export function runChaos(world: World, { seed, slots, maxPartitionSlots }: Chaos
     },
     skew: (name) => skews.get(name) ?? 0,
   });
-  const supply = 1_000n * BigInt(world.names.length) + WALLET_VALUE * BigInt(world.wallets.length);
-  const finality = new FinalityWatch(network, world.genesis.id, supply);
+  const supply = 1_000n * BigInt(fixture.names.length) + WALLET_VALUE * BigInt(fixture.wallets.length);
+  const finality = new FinalityWatch(network, fixture.genesis.id, supply);
   const chaos = new Chaos(network, clock, random, maxPartitionSlots);
-  const traffic = new Traffic(world, randomStream(seed, "traffic"));
+  const traffic = new Traffic(fixture, randomStream(seed, "traffic"));
   const accepted: TxHash[] = [];
   for (let slot = 1; slot <= slots; slot++) {
     clock.runUntil(slotTime(slot) - 1);

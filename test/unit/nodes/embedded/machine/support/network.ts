@@ -22,7 +22,7 @@ export const CONSENSUS: ConsensusParams = { slotMs: 1_000, k: 10, f: 0.9, tieBre
 export type Topology = "star" | "full" | "sparse";
 
 /** The nodes of a test network and their common configuration. */
-export interface World {
+export interface Fixture {
   readonly names: readonly string[];
   readonly genesis: Genesis;
   readonly wallets: readonly Wallet[];
@@ -30,7 +30,7 @@ export interface World {
   config(name: string): MachineConfig;
 }
 
-export interface WorldOptions {
+export interface FixtureOptions {
   readonly nodes: number;
   readonly wallets?: number;
   /** The number of executors among the nodes; 0 by default. */
@@ -45,7 +45,7 @@ export interface WorldOptions {
 const NO_DA: DaParams = { shares: 1, needed: 1, members: [[]], samples: 0 };
 
 /** Derives keys, genesis and configurations from a seed. */
-export function createWorld(options: WorldOptions): World {
+export function createFixture(options: FixtureOptions): Fixture {
   const { nodes, wallets: walletCount = 0, executors = 0, topology = "full", seed = "world" } = options;
   const names = Array.from({ length: nodes }, (_, i) =>
     i < nodes - executors ? `validator-${i}` : `executor-${i - (nodes - executors)}`,
@@ -116,9 +116,9 @@ export interface NetworkOptions {
   readonly skew?: (name: string) => number;
 }
 
-/** Creates a network of a world's nodes with fast links, and starts it. */
+/** Creates a network of a fixture's nodes with fast links, and starts it. */
 export function createNetwork(
-  world: World,
+  fixture: Fixture,
   options: NetworkOptions = {},
 ): { network: VirtualNetwork; clock: VirtualClock } {
   const clock = new VirtualClock();
@@ -126,11 +126,11 @@ export function createNetwork(
     clock,
     seed: options.seed ?? "network",
     link: { delayMs: 20, jitterMs: 30, loss: 0, ...options.link },
-    memo: options.memo ?? world.memo,
+    memo: options.memo ?? fixture.memo,
     ...(options.watch ? { watch: options.watch } : {}),
   });
-  for (const name of world.names) network.add(world.config(name), options.skew?.(name) ?? 0);
-  for (const name of options.up ?? world.names) network.start(name);
+  for (const name of fixture.names) network.add(fixture.config(name), options.skew?.(name) ?? 0);
+  for (const name of options.up ?? fixture.names) network.start(name);
   return { network, clock };
 }
 

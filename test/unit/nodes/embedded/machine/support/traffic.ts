@@ -3,7 +3,7 @@ import { genesisNoteOf } from "../../../../../../lib/model/chain/genesis.ts";
 import { outputNotes } from "../../../../../../lib/model/chain/ledger.ts";
 import type { Note, NoteId, SignedTx } from "../../../../../../lib/model/chain/types.ts";
 import { signTransfer } from "../../../../../../lib/model/chain/wallet.ts";
-import { WALLET_VALUE, type World } from "./network.ts";
+import { type Fixture, WALLET_VALUE } from "./network.ts";
 
 interface Coin {
   readonly owner: number;
@@ -12,19 +12,19 @@ interface Coin {
 }
 
 /**
- * Creates transfers between a world's wallets. New transfers may spend the outputs of earlier ones that aren't included
+ * Creates transfers between a fixture's wallets. New transfers may spend the outputs of earlier ones that aren't included
  * yet.
  */
 export class Traffic {
-  readonly #world: World;
+  readonly #fixture: Fixture;
   readonly #random: Random;
   #coins: Coin[];
 
-  constructor(world: World, random: Random) {
-    this.#world = world;
+  constructor(fixture: Fixture, random: Random) {
+    this.#fixture = fixture;
     this.#random = random;
-    this.#coins = world.wallets.flatMap(({ pk }, owner) => {
-      const note = genesisNoteOf(world.genesis, pk);
+    this.#coins = fixture.wallets.flatMap(({ pk }, owner) => {
+      const note = genesisNoteOf(fixture.genesis, pk);
       return note ? [{ owner, id: note.id, value: WALLET_VALUE }] : [];
     });
   }
@@ -35,7 +35,7 @@ export class Traffic {
     const signed = this.#spend(coin);
     this.#coins = this.#coins.filter((other) => other !== coin);
     outputNotes(signed.tx.ledger).forEach(({ id, note }) => {
-      const owner = this.#world.wallets.findIndex((wallet) => wallet.pk === note.pk);
+      const owner = this.#fixture.wallets.findIndex((wallet) => wallet.pk === note.pk);
       this.#coins.push({ owner, id, value: note.value });
     });
     return signed;
@@ -49,11 +49,11 @@ export class Traffic {
   }
 
   #spend(coin: Coin): SignedTx {
-    const wallet = this.#world.wallets[coin.owner];
+    const wallet = this.#fixture.wallets[coin.owner];
     if (!wallet) throw new Error(`no wallet ${coin.owner}`);
     const split = coin.value > 1n && this.#random.float() < 0.5 ? coin.value / 2n : 0n;
     const values = split > 0n ? [split, coin.value - split] : [coin.value];
-    const outputs = values.map((value): Note => ({ value, pk: this.#random.pick(this.#world.wallets).pk }));
+    const outputs = values.map((value): Note => ({ value, pk: this.#random.pick(this.#fixture.wallets).pk }));
     return signTransfer(wallet, [coin.id], outputs);
   }
 }

@@ -6,7 +6,7 @@ import { EXIT, errorExit } from "./exit-codes.ts";
 import { type Output, outputOf } from "./output.ts";
 
 /** The process that the command line runs in: its outputs, environment and working directory. */
-export interface World {
+export interface CliContext {
   readonly output: Output;
   readonly errors: Output;
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -27,7 +27,7 @@ export interface World {
   onExit(meaning: () => CodedError): () => void;
 }
 
-export function processWorld(): World {
+export function processContext(): CliContext {
   const errors = outputOf("stderr");
   const handlers: ((error: unknown) => void)[] = [];
   const meanings: (() => CodedError)[] = [];

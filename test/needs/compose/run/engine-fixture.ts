@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { waitFor } from "../../../../lib/core/wait.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
-import { markedProcesses } from "../../../support/world.ts";
+import { markedProcesses } from "../../../support/chain-fixture.ts";
 
 const run = promisify(execFile);
 

@@ -10,9 +10,9 @@ import { pipeline } from "node:stream/promises";
 import type { TestContext } from "node:test";
 import { promisify } from "node:util";
 import { CLUSTER_ENV, IS_TEST_CLUSTER } from "../../cluster/cluster.ts";
+import { markedProcesses } from "../../support/chain-fixture.ts";
 import type { Finished } from "../../support/program.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
-import { markedProcesses } from "../../support/world.ts";
 
 /** Runs kubectl or helm, to inspect the cluster independently of our code. */
 async function tool(name: string, args: readonly string[], input = ""): Promise<string> {
