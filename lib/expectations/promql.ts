@@ -5,11 +5,11 @@ import type { EventData, EventOf } from "../model/events/events.ts";
 import { foldQueryCoverage, QUERY_INTERVAL_MS } from "../model/evidence/folds/query-coverage.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
 import { atTime, duration, seconds } from "../model/evidence/text.ts";
-import type { Objection } from "../model/objection.ts";
 import type { Plan } from "../model/plan.ts";
 import type { PrometheusAnswer, PrometheusSample } from "../model/prometheus.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { runsIn } from "../model/traits.ts";
+import type { ValidationError } from "../model/validation-error.ts";
 import type { Outcome } from "../model/verdict.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
 import { inWindow, listed, summarise, worstOutcome } from "./judging/findings.ts";
@@ -52,7 +52,7 @@ export const promql: BuiltInExpectation<typeof schema> = {
     describe: ({ rules }) => rules.map(ruleText),
 
     object({ rules }, { deployer, observability }) {
-      const refuse = (message: string, hint: string): Objection[] => [
+      const refuse = (message: string, hint: string): ValidationError[] => [
         { code: "NR-PLAN-EXPECTATION", path: "", message, hint },
       ];
       if (rules.length === 0)

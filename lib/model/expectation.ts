@@ -3,9 +3,9 @@ import type { RunningNode } from "./backend/cluster.ts";
 import type { RunEvent } from "./events/events.ts";
 import type { KnownFault } from "./node/known-fault.ts";
 import type { NodeKind } from "./node/node-kind.ts";
-import type { Objection } from "./objection.ts";
 import type { Json, Plan, PlannedPiece } from "./plan.ts";
 import type { RunContext } from "./run-context.ts";
+import type { ValidationError } from "./validation-error.ts";
 import type { Judgement, Margin, OwnJudgement, Topic } from "./verdict.ts";
 import type { AttachMeans, Forecast } from "./workload.ts";
 
@@ -110,7 +110,7 @@ interface Planning<Options> {
    * Finds problems with its options in this plan.
    * @param nodeKind the metrics that the plan's nodes are known to have
    */
-  object?(options: Options, plan: Plan, forecast: Forecast, nodeKind?: NodeKind): readonly Objection[];
+  object?(options: Options, plan: Plan, forecast: Forecast, nodeKind?: NodeKind): readonly ValidationError[];
   /** Warns about valid settings that may give misleading results. Paths are relative to the plan's root. */
   warn?(
     options: Options,
@@ -118,7 +118,7 @@ interface Planning<Options> {
     forecast: Forecast,
     nodeKind: NodeKind,
     asWritten: AsWritten,
-  ): readonly Objection[];
+  ): readonly ValidationError[];
   /** Returns defaults that follow from the plan's chain, and replace those of the schema. The plan is not checked yet. */
   defaults?(plan: Plan, nodeKind: NodeKind): Readonly<Record<string, Json>>;
   /** Values for options that are missing from older plans, where today's defaults would change their verdicts. */
@@ -128,7 +128,7 @@ interface Planning<Options> {
   /** Returns why it can't judge an attached network, or null if it can. The text follows the expectation's name. */
   whyNotAttached?(means: AttachMeans): string | null;
   /** Returns why an option can't change after the run; null if it can. @param path the option's path */
-  whyFixed?(path: readonly string[]): Pick<Objection, "message" | "hint"> | null;
+  whyFixed?(path: readonly string[]): Pick<ValidationError, "message" | "hint"> | null;
   /**
    * Returns the highest probability that healthy nodes fail the check by chance. Every statistical check needs this.
    */

@@ -1,9 +1,9 @@
 import type * as v from "valibot";
 import type { Capability } from "./backend/capability.ts";
 import type { NodeKind } from "./node/node-kind.ts";
-import type { Objection } from "./objection.ts";
 import type { Plan, PlannedNode, PlannedPiece } from "./plan.ts";
 import type { RunContext } from "./run-context.ts";
+import type { ValidationError } from "./validation-error.ts";
 
 /** The predicted behaviour of a run, shared by all plan checks. Block figures are 0 if there is no blockchain. */
 export interface Forecast {
@@ -70,7 +70,7 @@ export interface AttachMeans {
 }
 
 /**
- * Everything that planning and running need to know about one kind of workload. An {@link Objection} to the workload
+ * Everything that planning and running need to know about one kind of workload. An {@link Validation error} to the workload
  * itself has an empty path.
  */
 export interface WorkloadKind<Options = unknown> {
@@ -88,15 +88,15 @@ export interface WorkloadKind<Options = unknown> {
   /** Returns the nodes that it starts during the run. */
   joinsLate?(options: Options): readonly string[];
   /** Returns the options that need a blockchain. The words "a blockchain" are appended to each message. */
-  usesChain(options: Options): readonly Pick<Objection, "path" | "message">[];
+  usesChain(options: Options): readonly Pick<ValidationError, "path" | "message">[];
   /** Finds problems that the workload has on every backend and node kind. */
-  checkWritten(options: Options, network: WrittenNetwork): readonly Objection[];
+  checkWritten(options: Options, network: WrittenNetwork): readonly ValidationError[];
   /** Finds all problems in a plan whose network and wallets are valid. */
-  check(options: Options, plan: Plan, nodeKind: NodeKind): readonly Objection[];
+  check(options: Options, plan: Plan, nodeKind: NodeKind): readonly ValidationError[];
   /** Returns warnings about settings that are valid but may give misleading results. */
-  warn?(options: Options, plan: Plan, nodeKind: NodeKind): readonly Objection[];
+  warn?(options: Options, plan: Plan, nodeKind: NodeKind): readonly ValidationError[];
   /** Finds reasons why the workload can't run on an attached network. Absent if it never writes to the chain. */
-  attach?(options: Options, plan: Plan, means: AttachMeans): readonly Objection[];
+  attach?(options: Options, plan: Plan, means: AttachMeans): readonly ValidationError[];
   /** Returns lines for `nomos-run plan`. */
   describe(options: Options, plan: Plan, forecast: Forecast, nodeKind: Pick<NodeKind, "chain">): readonly string[];
   /** Returns how much it sends during the drive, and the size of each payload in bytes. That decides the runner's memory. */

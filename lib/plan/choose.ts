@@ -2,10 +2,10 @@ import { must } from "../core/errors.ts";
 import type { Consensus } from "../model/node/node-chain.ts";
 import type { NodeKind } from "../model/node/node-kind.ts";
 import type { FastProfile } from "../model/node/node-program.ts";
-import type { Objection } from "../model/objection.ts";
 import { type Plan, PROFILES } from "../model/plan.ts";
 import type { Backend } from "../model/registry.ts";
 import { kindName, nodeKindHas, runsIn } from "../model/traits.ts";
+import type { ValidationError } from "../model/validation-error.ts";
 import { DEFAULT_RUN_MS } from "./bounds.ts";
 import type { Environment } from "./environment.ts";
 import type { Inputs } from "./inputs.ts";
@@ -19,7 +19,7 @@ export interface Choice {
   readonly nodeKind: NodeKind;
   readonly profile: Plan["profile"];
   readonly seed: string;
-  readonly warnings: readonly Objection[];
+  readonly warnings: readonly ValidationError[];
 }
 
 export const DEFAULT_DEPLOYER = "local";
@@ -29,10 +29,10 @@ export const DEFAULT_NODE_KIND = "reference";
  * Takes each choice from a flag, the environment, the scenario or the default, in that order. Reports unknown names and
  * substitutes known ones, so that the remaining checks can still run.
  */
-export function choose(inputs: Inputs): Choice & { readonly objections: readonly Objection[] } {
+export function choose(inputs: Inputs): Choice & { readonly validationErrors: readonly ValidationError[] } {
   const { document, customs, settings, registry, sources } = inputs;
   const { values, from } = inputs.environment;
-  const objections: Objection[] = [];
+  const validationErrors: ValidationError[] = [];
   const pick = (path: "seed" | "profile" | "deployer"): string | undefined => {
     if (settings[path] !== undefined) sources.override(path, `--${NOUNS[path]}`);
     else if (values[path] !== undefined) sources.override(path, from[path] ?? "the environment");
@@ -42,14 +42,14 @@ export function choose(inputs: Inputs): Choice & { readonly objections: readonly
     if (known.has(name)) return known.get(name);
     const code = path === "profile" ? "NR-PLAN-PROFILE" : "NR-PLAN-UNKNOWN";
     const message = `there is no ${NOUNS[path]} ${shown(name)}`;
-    objections.push({ code, path, message, hint: available(name, [...known.keys()].map(kindName)) });
+    validationErrors.push({ code, path, message, hint: available(name, [...known.keys()].map(kindName)) });
     return undefined;
   };
 
   const seed = pick("seed") ?? document.seed ?? settings.drawnSeed;
   if (seed === "") {
     const hint = "Write --seed TEXT, or leave it out for a random seed.";
-    objections.push({ code: "NR-PLAN-VALUE", path: "seed", message: "the seed is empty", hint });
+    validationErrors.push({ code: "NR-PLAN-VALUE", path: "seed", message: "the seed is empty", hint });
   }
   const profile = lookUp("profile", pick("profile") ?? "default", new Map(PROFILES.map((name) => [name, name])));
   const deployerName = pick("deployer") ?? DEFAULT_DEPLOYER;
@@ -63,14 +63,14 @@ export function choose(inputs: Inputs): Choice & { readonly objections: readonly
   if (deployer?.nodeKinds && nodeKind && !deployer.nodeKinds.includes(nodeKind.name)) {
     const message = `${nodeKind.name} nodes can't run on the backend ${deployer.name}, which only runs embedded nodes`;
     const hint = `Use --backend ${DEFAULT_DEPLOYER}.`;
-    objections.push({ code: "NR-SIM-NODE-KIND", path: "deployer", message, hint });
+    validationErrors.push({ code: "NR-SIM-NODE-KIND", path: "deployer", message, hint });
   }
   return {
     deployer: deployer ?? must([...registry.deployers.values()][0], "a backend"),
     nodeKind: nodeKind ?? must([...registry.nodeKinds.values()][0], "a node kind"),
     profile: profile ?? "default",
     seed,
-    objections,
+    validationErrors,
     warnings: nodeKindHas(wantedKind, "isEmbedded") && !settings.nodeKind ? unusedPrograms(inputs, deployerName) : [],
   };
 }
@@ -122,7 +122,7 @@ function namedPrograms({ from, values }: Environment): readonly NamedProgram[] {
 }
 
 /** Warns that local processes are embedded nodes although a variable names an image of real ones. */
-function unusedPrograms({ environment }: Inputs, backendName: string): Objection[] {
+function unusedPrograms({ environment }: Inputs, backendName: string): ValidationError[] {
   const [, variable] = namedPrograms(environment)[0] ?? [];
   if (variable === undefined || !runsIn(backendName, "processes")) return [];
   const message = `${variable} names an image, which local processes can't use, so this run tests the embedded node`;
@@ -145,7 +145,7 @@ export interface ResolvedConsensus {
   /** Factor for the scenario's durations. On the embedded node, it keeps the number of slots the same. */
   readonly timeScale: number;
   /** Warnings about explicit settings that the profile replaced. */
-  readonly warnings: readonly Objection[];
+  readonly warnings: readonly ValidationError[];
 }
 
 /** Takes each consensus parameter from the profile, the environment, the scenario or the default, in that order. */
@@ -167,7 +167,7 @@ export function resolveConsensus(inputs: Inputs, { nodeKind, profile }: Choice):
   const isSet = (key: string) => inputs.settings.sets?.some(({ path }) => path === `consensus.${key}`) === true;
   const warnings = (["slotMs", "k", "f"] as const)
     .filter((key) => asked.has(key) && !isSet(key) && (replaced[key] ?? consensus[key]) !== consensus[key])
-    .map((key): Objection => {
+    .map((key): ValidationError => {
       const unit = key === "slotMs" ? " ms" : "";
       const message = `the profile fast replaces the ${PARAMETERS[key]} of ${consensus[key]}${unit} with ${replaced[key]}${unit}`;
       const hint = `To change it, use --set consensus.${key}=..., or leave out the profile.`;

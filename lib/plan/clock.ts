@@ -1,9 +1,9 @@
 /** The clock of a plan, and the plans that need real time. */
 
 import { CodedError } from "../core/errors.ts";
-import type { Objection } from "../model/objection.ts";
 import type { ClockName, Plan } from "../model/plan.ts";
 import { runsIn } from "../model/traits.ts";
+import type { ValidationError } from "../model/validation-error.ts";
 
 export function withClock(given: Plan, clock: ClockName | undefined): Plan {
   const { clock: _, ...plan } = given;
@@ -24,7 +24,7 @@ export function noFastClock(why: string): CodedError {
   });
 }
 
-export function checkClock(plan: Plan): readonly Objection[] {
+export function checkClock(plan: Plan): readonly ValidationError[] {
   const obstacle = plan.clock && clockObstacle(plan);
   if (!obstacle) return [];
   const { code, message } = noFastClock(obstacle);

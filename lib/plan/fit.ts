@@ -1,11 +1,11 @@
 /**
  * Fits a plan to its nodes. A check that knows a change which keeps the meaning of the test attaches it to its
- * objection. `resolve` makes such changes and checks again, until none is left.
+ * validation error. `resolve` makes such changes and checks again, until none is left.
  */
 import { formatDuration } from "../core/duration.ts";
 import { hasOwnPace } from "../model/node/node-kind.ts";
-import type { Fit, Objection } from "../model/objection.ts";
 import type { Fitted, Json, Plan } from "../model/plan.ts";
+import type { Fit, ValidationError } from "../model/validation-error.ts";
 import type { CheckContext } from "./checks/context.ts";
 import type { Inputs } from "./inputs.ts";
 import { knownExpectations } from "./pieces.ts";
@@ -27,11 +27,15 @@ export function deeperFinality(k: number): Fit {
 }
 
 /**
- * Returns the objections to fit next: the first whose changes are all allowed, and those like it that concern other
+ * Returns the validation errors to fit next: the first whose changes are all allowed, and those like it that concern other
  * fields. The rest must be found again in the changed plan.
  */
-export function nextFits(objections: readonly Objection[], context: CheckContext, inputs: Inputs): Objection[] {
-  const allowed = fittable(objections, context, inputs);
+export function nextFits(
+  validationErrors: readonly ValidationError[],
+  context: CheckContext,
+  inputs: Inputs,
+): ValidationError[] {
+  const allowed = fittable(validationErrors, context, inputs);
   const changed = new Set<string>();
   return allowed.filter(({ code, fits = [] }) => {
     if (code !== allowed[0]?.code || fits.some(({ path }) => changed.has(path))) return false;
@@ -40,7 +44,11 @@ export function nextFits(objections: readonly Objection[], context: CheckContext
   });
 }
 
-function fittable(objections: readonly Objection[], context: CheckContext, inputs: Inputs): Objection[] {
+function fittable(
+  validationErrors: readonly ValidationError[],
+  context: CheckContext,
+  inputs: Inputs,
+): ValidationError[] {
   const { plan, deployer, nodeKind, registry } = context;
   const { document, sources, settings } = inputs;
   const writtenOptions = document.expectations.flatMap(({ name, options }) =>
@@ -57,13 +65,13 @@ function fittable(objections: readonly Objection[], context: CheckContext, input
     // A flag or a variable is about this very run, so its value is meant as it stands.
     return sources.overrideOf(path) === undefined && !(changesLoad && judgesThroughput());
   };
-  return objections.filter(({ fits }) => fits?.every(isAllowed));
+  return validationErrors.filter(({ fits }) => fits?.every(isAllowed));
 }
 
-/** Makes the changes of these objections, and records them in the plan. */
-export function withFits(plan: Plan, objections: readonly Objection[]): Plan {
+/** Makes the changes of these validation errors, and records them in the plan. */
+export function withFits(plan: Plan, validationErrors: readonly ValidationError[]): Plan {
   let fitted = plan;
-  for (const { message, fits = [] } of objections)
+  for (const { message, fits = [] } of validationErrors)
     for (const fit of fits) fitted = withFit(fitted, fit, fit.reason ?? message);
   return fitted;
 }

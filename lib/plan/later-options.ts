@@ -69,7 +69,7 @@ export function withOtherLimits(plan: Plan, sets: readonly SetField[], registry:
   const changed = applySets(plan, taken, sources);
   problems.push(...changed.problems);
   const invalid = problems.length === 0 ? checkOptions(changed.plan, "expectations", registry) : [];
-  problems.push(...invalid.map((objection) => sources.locate(objection)));
+  problems.push(...invalid.map((validationError) => sources.locate(validationError)));
   if (problems.length > 0) throw new RefusedPlan("the recheck", problems);
   return changed.plan;
 }

@@ -1,11 +1,11 @@
 import * as v from "valibot";
 import type { NodeKind } from "../model/node/node-kind.ts";
-import type { Objection } from "../model/objection.ts";
 import type { Json, Plan, PlannedPiece } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { hasSteps, isSteps, STEPS } from "../model/steps.ts";
+import type { ValidationError } from "../model/validation-error.ts";
 import { available } from "./nearest.ts";
-import { optionObjections } from "./option-objections.ts";
+import { optionValidationErrors } from "./option-errors.ts";
 import { shown } from "./shown.ts";
 import type { JsonObject, WrittenDocument, WrittenPiece } from "./written.ts";
 
@@ -16,7 +16,7 @@ type Piece = Pick<WrittenPiece, "kind" | "name" | "options" | "custom">;
 
 /** Resolves the workloads and expectations of a scenario: fills in defaults and scales durations. */
 export class PieceResolver {
-  readonly objections: Objection[] = [];
+  readonly validationErrors: ValidationError[] = [];
   /** Durations before the profile scaled them, by path in the plan. */
   readonly writtenMs = new Map<string, number>();
   readonly #kinds: Kinds;
@@ -35,7 +35,7 @@ export class PieceResolver {
   expectations(document: WrittenDocument, workloads: readonly PlannedPiece[], hasChain: boolean): PlannedPiece[] {
     const pieces = defaultExpectations(document, workloads, hasChain, this.#kinds);
     const refuse = (path: string, message: string, hint: string) =>
-      this.objections.push({ code: "NR-PLAN-EXPECTATION", path, message, hint });
+      this.validationErrors.push({ code: "NR-PLAN-EXPECTATION", path, message, hint });
     for (const written of document.expectations) {
       const { name, options } = written;
       const present = pieces.get(name);
@@ -64,12 +64,12 @@ export class PieceResolver {
     if (!kind) {
       const message = `there is no ${list === "workloads" ? "workload" : "expectation"} named ${piece.kind}`;
       const hint = available(piece.kind, [...this.#kinds[list].keys()]);
-      this.objections.push({ code: "NR-PLAN-UNKNOWN", path, message, hint });
+      this.validationErrors.push({ code: "NR-PLAN-UNKNOWN", path, message, hint });
       return piece;
     }
     const read = v.safeParse(kind.options, piece.options);
     if (read.success) return { ...piece, options: read.output as JsonObject };
-    this.objections.push(...optionObjections(kind.options, piece.options, `${path}.options`));
+    this.validationErrors.push(...optionValidationErrors(kind.options, piece.options, `${path}.options`));
     return piece;
   }
 
@@ -117,10 +117,10 @@ export function builtInKind<Kind>(piece: Piece, kinds: ReadonlyMap<string, Kind>
 }
 
 /** Checks the options of built-in workloads or expectations, after scaling and `--set` have changed them. */
-export function checkOptions(plan: Plan, list: List, kinds: Kinds): Objection[] {
+export function checkOptions(plan: Plan, list: List, kinds: Kinds): ValidationError[] {
   return plan[list].flatMap(({ kind, name, options, custom }) => {
     const schema = custom ? undefined : kinds[list].get(kind)?.options;
-    return schema ? optionObjections(schema, options, `${list}.${name}.options`) : [];
+    return schema ? optionValidationErrors(schema, options, `${list}.${name}.options`) : [];
   });
 }
 

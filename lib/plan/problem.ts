@@ -1,5 +1,5 @@
 import type { ErrorCode } from "../core/error-codes.ts";
-import type { Objection } from "../model/objection.ts";
+import type { ValidationError } from "../model/validation-error.ts";
 
 /** An error in the user's input, or a warning about it. */
 export interface Problem {
@@ -14,10 +14,10 @@ export interface Problem {
   readonly toPaste?: readonly string[];
 }
 
-/** Prefixes the paths of objections with the path of the part that they are about. */
-export function within(path: string, objections: readonly Objection[] = []): Objection[] {
+/** Prefixes the paths of validation errors with the path of the part that they are about. */
+export function within(path: string, validationErrors: readonly ValidationError[] = []): ValidationError[] {
   const below = (inner: string) => (inner === "" ? path : `${path}.${inner}`);
-  return objections.map(({ fits, ...one }) => ({
+  return validationErrors.map(({ fits, ...one }) => ({
     ...one,
     path: below(one.path),
     ...(fits && { fits: fits.map((fit) => (fit.fromRoot ? fit : { ...fit, path: below(fit.path) })) }),

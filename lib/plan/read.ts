@@ -1,15 +1,15 @@
 import * as v from "valibot";
 import { DURATION_HINT, parseDuration } from "../core/duration.ts";
 import type { ErrorCode } from "../core/error-codes.ts";
-import type { Objection } from "../model/objection.ts";
 import type { Json } from "../model/plan.ts";
+import type { ValidationError } from "../model/validation-error.ts";
 import { notNegative, positive } from "./bounds.ts";
 import { shown } from "./shown.ts";
 import type { JsonObject } from "./written.ts";
 
 /** An argument of a builder call: its value, perhaps with a warning, or the reason why it was refused. */
 export type Read<T> = { readonly value: T; readonly warning?: Remark } | { readonly refusal: Remark };
-type Remark = Omit<Objection, "path">;
+type Remark = Omit<ValidationError, "path">;
 
 /** Names that are safe in file names, labels and `--set` paths. */
 const NAME = /^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$/;

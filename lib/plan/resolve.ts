@@ -2,10 +2,10 @@ import { digestOf } from "../core/canonical-json.ts";
 import { formatDuration } from "../core/duration.ts";
 import { must } from "../core/errors.ts";
 import type { NodeKind } from "../model/node/node-kind.ts";
-import type { Objection } from "../model/objection.ts";
 import { type Fitted, OBSERVABILITY_URLS, type Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { hasSteps } from "../model/steps.ts";
+import type { ValidationError } from "../model/validation-error.ts";
 import type { Forecast } from "../model/workload.ts";
 import { DEFAULT_RUN_MS, DEFAULT_STEPS_MS } from "./bounds.ts";
 import { withChainDefaults } from "./chain-defaults.ts";
@@ -96,7 +96,7 @@ export function choiceOf(
   const registry = withCustomNodeKind(builtIn, customs);
   const { environment = NO_ENVIRONMENT } = settings;
   const choice = choose({ document, customs, settings, environment, registry, sources: new Sources(sites) });
-  return choice.objections.every(({ code }) => code === "NR-SIM-NODE-KIND") ? choice : undefined;
+  return choice.validationErrors.every(({ code }) => code === "NR-SIM-NODE-KIND") ? choice : undefined;
 }
 
 /** Resolves the plan, or finds its problems. @param wrong the invalid parts so far; new ones are added */
@@ -111,13 +111,13 @@ function examine(
   const sources = new Sources(written.sites);
   const { document, ...resized } = withNodeCounts(withPublicValues(written.document), settings.sets ?? [], sources);
   const problems = [...resized.problems];
-  const find = (objections: readonly Objection[]) => {
-    problems.push(...objections.map((objection) => sources.locate(objection)));
-    for (const { path } of objections) wrong.add(path);
+  const find = (validationErrors: readonly ValidationError[]) => {
+    problems.push(...validationErrors.map((validationError) => sources.locate(validationError)));
+    for (const { path } of validationErrors) wrong.add(path);
   };
 
   const environment = settings.environment ?? NO_ENVIRONMENT;
-  const { inputs, snapshot, objections } = withSnapshot({
+  const { inputs, snapshot, validationErrors } = withSnapshot({
     document,
     customs,
     settings,
@@ -125,13 +125,13 @@ function examine(
     registry,
     sources,
   });
-  find(objections);
+  find(validationErrors);
   const choice = choose(inputs);
-  find(choice.objections);
+  find(choice.validationErrors);
   const { deployer, nodeKind } = choice;
   const consensus = resolveConsensus(inputs, choice);
   const draft = draftPlan(inputs, choice, consensus);
-  find(draft.objections);
+  find(draft.validationErrors);
   const drafted = snapshot ? { ...draft.plan, snapshot: plannedSnapshot(snapshot, nodeKind) } : draft.plan;
   const retired = withRetiredFaults(drafted, settings.retiredFaults ?? [], registry);
   const set = applySets(retired.plan, resized.sets, sources);
@@ -150,7 +150,7 @@ function examine(
     inputs,
     writtenMs,
   );
-  find(found.objections.map((objection) => withWrittenDurations(objection, plan, writtenMs)));
+  find(found.validationErrors.map((validationError) => withWrittenDurations(validationError, plan, writtenMs)));
   if (snapshot) find(checkSnapshot(snapshot, plan, wrong));
   // A plan that `build()` refused may have no further problems, but its values are still unfit for a digest.
   if (problems.length > 0 || !wrong.isEmpty || !found.sound) return { problems };
@@ -170,27 +170,31 @@ function examine(
   return { problems, resolved: inputs.settings.strict ? { ...resolved, isStrict: true } : resolved };
 }
 
-/** Checks see only scaled durations, so this adds what the scenario has for each one that an objection names. */
-function withWrittenDurations(objection: Objection, plan: Plan, writtenMs: ReadonlyMap<string, number>): Objection {
-  if (plan.timeScale === 1) return objection;
-  const piece = `${objection.path.split(".", 2).join(".")}.`;
-  const words = objection.message.split(/[\s,:()]/);
+/** Checks see only scaled durations, so this adds what the scenario has for each one that a validation error names. */
+function withWrittenDurations(
+  validationError: ValidationError,
+  plan: Plan,
+  writtenMs: ReadonlyMap<string, number>,
+): ValidationError {
+  if (plan.timeScale === 1) return validationError;
+  const piece = `${validationError.path.split(".", 2).join(".")}.`;
+  const words = validationError.message.split(/[\s,:()]/);
   const scaled = [...writtenMs].flatMap(([path, ms]) => {
     const to = formatDuration(ms * plan.timeScale);
     const isNamed = ms !== 0 && (path === "durationMs" || path.startsWith(piece)) && words.includes(to);
     return isNamed ? `${formatDuration(ms)} to ${to}` : [];
   });
-  if (scaled.length === 0) return objection;
+  if (scaled.length === 0) return validationError;
   return {
-    ...objection,
-    hint: `${objection.hint} The profile scales the scenario's ${[...new Set(scaled)].join(", ")}.`,
+    ...validationError,
+    hint: `${validationError.hint} The profile scales the scenario's ${[...new Set(scaled)].join(", ")}.`,
   };
 }
 
-/** Each round removes at least one objection, so only fits that undo each other could need this many. */
+/** Each round removes at least one validation error, so only fits that undo each other could need this many. */
 const MOST_ROUNDS = 50;
 
-/** Checks a plan, and changes what its nodes can't carry. With `strict`, each such change is an objection instead. */
+/** Checks a plan, and changes what its nodes can't carry. With `strict`, each such change is a validation error instead. */
 function fitToNodes(
   drafted: CheckContext,
   inputs: Inputs,
@@ -199,15 +203,15 @@ function fitToNodes(
   const { nodeKind, registry } = drafted;
   let plan = withChainDefaults(withDerived(drafted.plan, nodeKind, registry), nodeKind, inputs);
   // Some problems show only once others are fitted, and a strict refusal lists them all.
-  const unfitted: Objection[] = [];
+  const unfitted: ValidationError[] = [];
   for (let round = 1; ; round++) {
     const context = { ...drafted, plan, wrong: drafted.wrong.copy() };
     const found = checkAll(context, inputs.document.nodeControl, writtenMs);
-    const wanted = nextFits([...found.objections, ...found.suggestions, ...found.warnings], context, inputs);
+    const wanted = nextFits([...found.validationErrors, ...found.suggestions, ...found.warnings], context, inputs);
     const known = new Set(unfitted.map(({ path }) => path));
-    unfitted.push(...[...new Set([...found.objections, ...wanted])].filter(({ path }) => !known.has(path)));
+    unfitted.push(...[...new Set([...found.validationErrors, ...wanted])].filter(({ path }) => !known.has(path)));
     if (wanted.length === 0 || round === MOST_ROUNDS) {
-      return { plan, found: inputs.settings.strict ? { ...found, objections: unfitted } : found };
+      return { plan, found: inputs.settings.strict ? { ...found, validationErrors: unfitted } : found };
     }
     plan = withDerived(withFits(plan, wanted), nodeKind, registry);
   }
@@ -218,7 +222,11 @@ function draftPlan(
   inputs: Inputs,
   { deployer, nodeKind, profile, seed }: Choice,
   { consensus, timeScale: chainScale }: ResolvedConsensus,
-): { readonly plan: Plan; readonly objections: readonly Objection[]; readonly writtenMs: ReadonlyMap<string, number> } {
+): {
+  readonly plan: Plan;
+  readonly validationErrors: readonly ValidationError[];
+  readonly writtenMs: ReadonlyMap<string, number>;
+} {
   const { document, customs, settings, environment, registry, sources } = inputs;
   // Without a blockchain, no duration depends on slots.
   const timeScale = nodeKind.service ? 1 : chainScale;
@@ -279,7 +287,7 @@ function draftPlan(
   if (settings.clock) sources.override("clock", "--clock");
   return {
     plan: withNodeEnv(withClock(plan, settings.clock), { ...document.nodeEnv, ...settings.nodeEnv }),
-    objections: [...pieces.objections, ...named.objections, ...folders.objections],
+    validationErrors: [...pieces.validationErrors, ...named.validationErrors, ...folders.validationErrors],
     writtenMs: pieces.writtenMs,
   };
 }

@@ -1,6 +1,6 @@
 import { formatDuration } from "../core/duration.ts";
-import type { Objection } from "../model/objection.ts";
 import type { Registry } from "../model/registry.ts";
+import type { ValidationError } from "../model/validation-error.ts";
 import { knownWorkloads } from "./pieces.ts";
 import type { ResolvedPlan } from "./resolve.ts";
 import { figure, shown } from "./shown.ts";
@@ -65,13 +65,13 @@ export function withinMemory(resolved: ResolvedPlan, registry: Registry, limitOf
   const fittingMs = (plan.durationMs * (TIGHT * bytes - BYTES.start)) / (needed - BYTES.start);
   const minutes = Math.floor(fittingMs / 60_000);
   const shorter = minutes > 0 ? `Run for at most ${formatDuration(minutes * 60_000)}` : "Shorten the run";
-  const objection: Objection = {
+  const validationError: ValidationError = {
     code: "NR-PLAN-RUN-LONG",
     path: "durationMs",
     message: `the runner would need about ${bytesText(needed)} of memory, and ${subject} ${bytesText(bytes)}`,
     hint: `${shorter}, send less, or ${remedy}. To try it anyway, set NOMOS_RUN_MEMORY_MIB=${Math.ceil(needed / TIGHT / MIB)}.`,
   };
-  const problem = sources.locate(objection);
+  const problem = sources.locate(validationError);
   if (needed > bytes) throw new RefusedPlan(`the plan ${shown(plan.name)}`, [problem]);
   return { ...resolved, warnings: [...warnings, problem] };
 }

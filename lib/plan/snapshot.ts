@@ -5,17 +5,17 @@ import { CodedError } from "../core/errors.ts";
 import { providersOf } from "../model/node/chain-definition.ts";
 import type { NodeKind } from "../model/node/node-kind.ts";
 import type { FoundProgram } from "../model/node/node-program.ts";
-import type { Objection } from "../model/objection.ts";
 import type { Plan } from "../model/plan.ts";
 import { type Manifest, networkOfPlan, type StoredSnapshot } from "../model/snapshot.ts";
 import { kindName } from "../model/traits.ts";
+import type { ValidationError } from "../model/validation-error.ts";
 import { type Choice, choose } from "./choose.ts";
 import type { Inputs } from "./inputs.ts";
 import type { WrongParts } from "./problem.ts";
 import type { Read } from "./read.ts";
 import { shown } from "./shown.ts";
 
-type Reason = Pick<Objection, "message" | "hint">;
+type Reason = Pick<ValidationError, "message" | "hint">;
 
 const FIT = "NR-SNAPSHOT-FIT";
 const BY = "the snapshot";
@@ -33,11 +33,11 @@ export function readSnapshotPath(path: unknown): Read<string> {
 export function withSnapshot(given: Inputs): {
   readonly inputs: Inputs;
   readonly snapshot?: StoredSnapshot;
-  readonly objections: readonly Objection[];
+  readonly validationErrors: readonly ValidationError[];
 } {
   const { document, settings, registry, sources } = given;
   const path = settings.snapshot ?? document.snapshot;
-  if (path === undefined || !registry.readSnapshot) return { inputs: given, objections: [] };
+  if (path === undefined || !registry.readSnapshot) return { inputs: given, validationErrors: [] };
   if (settings.snapshot !== undefined) sources.override("snapshot", "--snapshot");
   let snapshot: StoredSnapshot;
   try {
@@ -45,10 +45,10 @@ export function withSnapshot(given: Inputs): {
   } catch (thrown) {
     if (!(thrown instanceof CodedError)) throw thrown;
     const { code, message, hint = "" } = thrown;
-    return { inputs: given, objections: [{ code, path: "snapshot", message, hint }] };
+    return { inputs: given, validationErrors: [{ code, path: "snapshot", message, hint }] };
   }
   const misfit = misfitOf(snapshot.manifest, choose(given));
-  if (misfit) return { inputs: given, objections: [{ code: FIT, path: "snapshot", ...misfit }] };
+  if (misfit) return { inputs: given, validationErrors: [{ code: FIT, path: "snapshot", ...misfit }] };
   const { seed, chain, consensus, wallets } = snapshot.manifest.network;
   const { named } = document.wallets;
   // No fit changes a value that comes from outside the scenario.
@@ -64,7 +64,7 @@ export function withSnapshot(given: Inputs): {
     ...(chain && { chain: { ...chain, ...document.chain, ...(chain.settings && { settings: merged }) } }),
     wallets: { ...wallets, ...(document.wallets.count > 0 ? document.wallets : named && { named }) },
   };
-  return { inputs: { ...given, document: { ...document, ...adopted } }, snapshot, objections: [] };
+  return { inputs: { ...given, document: { ...document, ...adopted } }, snapshot, validationErrors: [] };
 }
 
 /** Returns what a plan records about its snapshot. */
@@ -93,13 +93,13 @@ function misfitOf(manifest: Manifest, { deployer, nodeKind }: Choice): Reason | 
 export function withSavedStakes(nodeKind: NodeKind, { manifest }: StoredSnapshot): NodeKind {
   const areSaved = ({ topology }: Plan) =>
     topology.nodes.every(({ stake }, i) => stake === manifest.network.nodes[i]?.stake);
-  const objections = (plan: Plan) =>
-    (nodeKind.objections?.(plan) ?? []).filter(({ needsOtherStakes }) => !needsOtherStakes || !areSaved(plan));
-  return { ...nodeKind, objections };
+  const validationErrors = (plan: Plan) =>
+    (nodeKind.validationErrors?.(plan) ?? []).filter(({ needsOtherStakes }) => !needsOtherStakes || !areSaved(plan));
+  return { ...nodeKind, validationErrors };
 }
 
 /** Finds the parts of a plan that differ from its snapshot. */
-export function checkSnapshot({ manifest }: StoredSnapshot, plan: Plan, wrong: WrongParts): Objection[] {
+export function checkSnapshot({ manifest }: StoredSnapshot, plan: Plan, wrong: WrongParts): ValidationError[] {
   if (!wrong.sound("seed", "topology", "consensus", "wallets", "chain")) return [];
   if (providersOf(plan).length === 0) return differences(manifest.network, networkOfPlan(plan));
   const message = "a run with Blend providers can't start from a snapshot: their addresses are part of the genesis";
@@ -112,8 +112,8 @@ export function whyNoSnapshots({ name, program }: NodeKind): Reason | null {
   return { message: `${name} nodes have no snapshots`, hint: "Only embedded nodes and logos nodes have them." };
 }
 
-function differences(saved: Manifest["network"], planned: Manifest["network"]): Objection[] {
-  const found: Objection[] = [];
+function differences(saved: Manifest["network"], planned: Manifest["network"]): ValidationError[] {
+  const found: ValidationError[] = [];
   const compare = (path: string, what: string, theirs: string, ours: string, hint: string) => {
     const message = `the snapshot has ${what} ${theirs}, but the plan has ${ours}`;
     if (theirs !== ours) found.push({ code: FIT, path, message, hint });
@@ -161,7 +161,7 @@ function walletsText({ wallets: { count, totalFunds, named = [] } }: Manifest["n
 }
 
 /** Objects if another version of the program saved the plan's snapshot. */
-export function checkSnapshotVersion({ snapshot }: Plan, found: FoundProgram | undefined): Objection[] {
+export function checkSnapshotVersion({ snapshot }: Plan, found: FoundProgram | undefined): ValidationError[] {
   if (!snapshot || !found || snapshot.version === found.version) return [];
   const message = `version ${snapshot.version} saved the snapshot, but the nodes have version ${found.version}`;
   const hint = `Use that version. To test whether this one reads its state, add --set snapshot.version=${found.version}.`;

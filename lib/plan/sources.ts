@@ -1,4 +1,4 @@
-import type { Objection } from "../model/objection.ts";
+import type { ValidationError } from "../model/validation-error.ts";
 import type { Problem } from "./problem.ts";
 
 /** Records which line, flag or variable set each part of a plan, so that problems can name their cause. */
@@ -35,7 +35,7 @@ export class Sources {
     }
   }
 
-  locate({ path, code, message, hint }: Objection): Problem {
+  locate({ path, code, message, hint }: ValidationError): Problem {
     const at = this.at(path);
     return { code, message, hint, ...(at !== undefined && { at }) };
   }

@@ -39,7 +39,7 @@ function checkedPart<T>(task: string, part: keyof typeof PARTS, value: T, at: st
 }
 
 /** Returns why a value is invalid, as text that completes "it ...". A check that throws also rejects the value. */
-export function objection(option: TaskOption, value: string): string | undefined {
+export function validationError(option: TaskOption, value: string): string | undefined {
   try {
     return option.check?.(value);
   } catch (thrown) {

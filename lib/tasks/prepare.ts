@@ -5,7 +5,7 @@ import { findTool } from "../host/programs/find-tool.ts";
 import type { Task, TaskGiven } from "../model/task.ts";
 import { ENVIRONMENT } from "../plan/environment.ts";
 import { didYouMean } from "../plan/nearest.ts";
-import { isSecret, meaningOf, objection } from "../plan/task.ts";
+import { isSecret, meaningOf, validationError } from "../plan/task.ts";
 
 /** The folder and environment of tasks. */
 export interface TaskPlace {
@@ -127,7 +127,7 @@ function readOptions(
   const read = Object.entries(known).map(([name, option]) => {
     const { value, from } = optionValue(task, name, given, place);
     const secret = isSecret(name, option);
-    const wrong = value === null ? undefined : objection(option, value);
+    const wrong = value === null ? undefined : validationError(option, value);
     if (wrong !== undefined) {
       const shown = secret ? "with this secret value" : JSON.stringify(value);
       throw new CodedError("NR-TASK-OPTION", `task ${task.name} can't use ${name} ${shown}: it ${wrong}`, {

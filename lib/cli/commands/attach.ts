@@ -8,7 +8,7 @@ import { systemClock } from "../../host/machine/system-clock.ts";
 import { genesisOf } from "../../model/node/node-kind.ts";
 import { kindName, runsIn } from "../../model/traits.ts";
 import { createUndiciTransport } from "../../nodes/client/undici-transport.ts";
-import { attachObjections } from "../../plan/checks/expectations.ts";
+import { attachValidationErrors } from "../../plan/checks/expectations.ts";
 import type { SetField, Settings } from "../../plan/inputs.ts";
 import { resolve } from "../../plan/resolve.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
@@ -117,8 +117,8 @@ export const attachCommand: CommandDetail = {
     const { withoutTesting } = targets;
     const usable = kept?.keys.length ?? wallets.length;
     const means = { allowWrites, wallets: usable, isOwnRun: up !== null, hasProcesses, withoutTesting };
-    const problems = attachObjections(plan, forecast, means, registry).map((objection) =>
-      resolved.sources.locate(objection),
+    const problems = attachValidationErrors(plan, forecast, means, registry).map((validationError) =>
+      resolved.sources.locate(validationError),
     );
     if (problems.length > 0) throw new RefusedPlan(`the plan ${JSON.stringify(plan.name)}`, problems);
     deployers.set(ATTACHED, deployerFor(wallets));

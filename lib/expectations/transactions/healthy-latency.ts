@@ -1,7 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import { duration, seconds } from "../../model/evidence/text.ts";
-import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import type { Forecast } from "../../model/workload.ts";
 import { latencyPercent } from "../judging/threshold.ts";
 
@@ -54,7 +54,7 @@ export function hopelessLimit(
   path: string,
   { consensus: { slotMs }, timeScale }: Plan,
   { p, driveSlots }: Forecast,
-): readonly Objection[] {
+): readonly ValidationError[] {
   const healthyMs = healthyLatencyMs(figure, { slotMs, occupancy: p, driveSlots });
   if (healthyMs === null || limitMs >= healthyMs) return [];
   const advised = formatDuration(100 * Math.ceil((HEADROOM * healthyMs) / timeScale / 100));

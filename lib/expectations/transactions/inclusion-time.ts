@@ -4,8 +4,8 @@ import { foldTransactions, type TxLife } from "../../model/evidence/folds/transa
 import type { Window } from "../../model/evidence/folds/window.ts";
 import { names } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
-import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import type { Figure, Outcome } from "../../model/verdict.ts";
 import type { Forecast } from "../../model/workload.ts";
 import type { Bound } from "../judging/margins.ts";
@@ -62,7 +62,12 @@ export function slowness(included: readonly TxLife[], latencies: Readonly<Record
 }
 
 /** Warns about the limits that a healthy network can't keep. @param place the check's index in the plan */
-export function hopelessLimits(limits: Limits, place: number, plan: Plan, forecast: Forecast): readonly Objection[] {
+export function hopelessLimits(
+  limits: Limits,
+  place: number,
+  plan: Plan,
+  forecast: Forecast,
+): readonly ValidationError[] {
   return limited(limits).flatMap(({ limit, figure, ms }) =>
     hopelessLimit(figure, ms, `expectations.${place}.options.${limit}`, plan, forecast),
   );

@@ -1,8 +1,8 @@
 import type { RunningNode } from "../backend/cluster.ts";
 import { NO_GENESIS } from "../chain/genesis.ts";
 import type { Genesis } from "../chain/types.ts";
-import type { Objection } from "../objection.ts";
 import type { Plan } from "../plan.ts";
+import type { ValidationError } from "../validation-error.ts";
 import { blendDelaySlots } from "./chain-definition.ts";
 import type { BuildFault } from "./known-fault.ts";
 import type { NodeChain } from "./node-chain.ts";
@@ -21,9 +21,9 @@ interface NamedProgram {
   /** The faults that builds of these nodes are known to have. */
   readonly knownFaults?: readonly BuildFault[];
   /** Finds settings that nodes of this kind don't support. Paths start at the plan's root. */
-  objections?(plan: Plan): readonly Objection[];
+  validationErrors?(plan: Plan): readonly ValidationError[];
   /** Finds settings that suit these nodes badly. Each is fitted if that is allowed, and otherwise left alone. */
-  suggestions?(plan: Plan): readonly Objection[];
+  suggestions?(plan: Plan): readonly ValidationError[];
   /** Returns the secrets in files that the user gives the nodes. They are hidden like variables with these names. */
   secretsOf?(plan: Plan): Promise<Readonly<Record<string, string>>>;
 }

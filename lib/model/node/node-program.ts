@@ -11,9 +11,9 @@ import type { Genesis, HeaderId } from "../chain/types.ts";
 import type { NodeConditions } from "../conditions.ts";
 import type { EventSink, ProgramBuild } from "../events/events.ts";
 import type { Json } from "../json.ts";
-import type { Objection } from "../objection.ts";
 import type { Plan, PlannedNode, PlannedProgram } from "../plan.ts";
 import type { SnapshotSupport } from "../snapshot.ts";
+import type { ValidationError } from "../validation-error.ts";
 import type { ChainLedger } from "./chain-ledger.ts";
 import type { BlobCode } from "./node-chain.ts";
 import type { CallOptions, NodeClient, Transport } from "./node-client.ts";
@@ -215,8 +215,8 @@ export interface PreparedNodes {
   /** Set if a node refuses its state once the time of slot 0 has changed. */
   readonly keepsChainStart?: boolean;
   /** Problems of the plan that only the program can show. Paths start at the plan's root. */
-  readonly objections?: readonly Objection[];
-  readonly warnings?: readonly Objection[];
+  readonly validationErrors?: readonly ValidationError[];
+  readonly warnings?: readonly ValidationError[];
   /**
    * Returns a node's program, so that its image can be built before the addresses are reserved.
    * @param draft addresses of the same form as the final ones

@@ -31,7 +31,7 @@ import { embeddedAccess } from "./chain-ledger.ts";
 import { daLayout } from "./da-layout.ts";
 import { MACHINE_METRICS } from "./machine/metrics.ts";
 import { embeddedWallets, namedNotes } from "./named-wallets.ts";
-import { findEmbedded, programObjections } from "./programs.ts";
+import { findEmbedded, programValidationErrors } from "./programs.ts";
 import {
   CONFIG_FILE,
   checkPatch,
@@ -170,7 +170,7 @@ export const referenceKind: ChainKind = {
   name: "reference",
   program,
   chain,
-  objections: (plan) => (plan.programs ? programObjections(plan) : []),
+  validationErrors: (plan) => (plan.programs ? programValidationErrors(plan) : []),
 };
 
 function access(isForeign: boolean): NodeAccess {

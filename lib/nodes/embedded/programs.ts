@@ -9,8 +9,8 @@ import { programDigest } from "../../host/programs/running-program.ts";
 import { BUILD } from "../../host/runtime/build-stamp.ts";
 import { insideExecutable, selfCommand } from "../../host/runtime/self.ts";
 import type { PreparedProgram } from "../../model/node/node-program.ts";
-import type { Objection } from "../../model/objection.ts";
 import type { Json, Plan, PlannedProgram } from "../../model/plan.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import { isObject, merge } from "../merge.ts";
 import { askProgram } from "../real/ask-program.ts";
 import { versionOf } from "../real/program.ts";
@@ -40,14 +40,14 @@ export async function findEmbedded({ name, source }: PlannedProgram): Promise<Pr
 const CHAIN_FIELDS = ["genesis", "genesisId", "chainStartMs", "consensus.slotMs", "consensus.f"];
 
 /** Finds invalid patches, and patches that give programs different chains. */
-export function programObjections({ programs = [], consensus }: Plan): Objection[] {
+export function programValidationErrors({ programs = [], consensus }: Plan): ValidationError[] {
   const [first] = programs;
   if (!first) return [];
   const valueIn = ({ configPatch }: PlannedProgram, field: string) =>
     field
       .split(".")
       .reduce((part, key) => (isObject(part) ? (part[key] ?? null) : null), merge({ consensus }, configPatch));
-  return programs.flatMap((program): Objection[] => {
+  return programs.flatMap((program): ValidationError[] => {
     const { name, source, configPatch = {} } = program;
     const path = `programs.${name}.patch`;
     // Another executable may have fields that this one doesn't know.

@@ -7,10 +7,10 @@ import { keptWallets, logosChain } from "./chain.ts";
 import type { KeyRule } from "./dialect.ts";
 import { LOGOS_FAULTS } from "./faults.ts";
 import { logosTasks, prepareLogos } from "./files/prepare.ts";
-import { LOGOS_SETTINGS, logosRanges, settingsObjections } from "./files/settings.ts";
+import { LOGOS_SETTINGS, logosRanges, settingsValidationErrors } from "./files/settings.ts";
 import { LOGOS_KNOWN_FAULTS } from "./known-faults.ts";
-import { plannedKeyObjections } from "./planned-keys.ts";
-import { logosObjections, logosSuggestions } from "./restrictions.ts";
+import { plannedKeyValidationErrors } from "./planned-keys.ts";
+import { logosSuggestions, logosValidationErrors } from "./restrictions.ts";
 import { logosSource } from "./source.ts";
 import { LOGOS_GRAVE_ERRORS, LOGOS_SERVICE_ENDED, LOGOS_USUAL_ERRORS } from "./usual-errors.ts";
 
@@ -31,7 +31,11 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
     variedSettings: LOGOS_SETTINGS,
     safeRanges: logosRanges,
     knownFaults: LOGOS_KNOWN_FAULTS,
-    objections: (plan) => [...logosObjections(plan), ...plannedKeyObjections(plan), ...settingsObjections(plan)],
+    validationErrors: (plan) => [
+      ...logosValidationErrors(plan),
+      ...plannedKeyValidationErrors(plan),
+      ...settingsValidationErrors(plan),
+    ],
     suggestions: logosSuggestions,
     // Imported on demand, because the YAML parser is slow to load.
     secretsOf: async ({ nodeFiles }) =>

@@ -1,6 +1,6 @@
 import { epochSlots, type MiningSettings } from "../../model/node/chain-definition.ts";
-import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import type { NetworkPlan } from "../real/network.ts";
 import { unsupported } from "../real/restrictions.ts";
 import type { Dialect } from "./dialect.ts";
@@ -39,13 +39,13 @@ export function rewardRates(
   return { minimum_difficulty: difficulty, rate_num: claimsPerBlock * blocks, rate_den: rewards };
 }
 
-export function miningWarnings({ chain }: Plan, { layout }: Dialect, release: string): Objection[] {
+export function miningWarnings({ chain }: Plan, { layout }: Dialect, release: string): ValidationError[] {
   if (!chain?.mining || !layout.statesEconomy) return [];
   const message = `${release} derives the reward and the difficulty of mining itself, so they may differ from the plan's`;
   return [unsupported("chain.mining", message, "Don't let steps expect an exact reward.")];
 }
 
-export function miningObjections({ chain }: Plan, dialect: Dialect, release: string): Objection[] {
+export function miningValidationErrors({ chain }: Plan, dialect: Dialect, release: string): ValidationError[] {
   if (!chain?.mining || dialect.layout.hasRewards) return [];
   const hint = "Remove mining from chainWith, or use release 0.3.0 or later.";
   return [unsupported("chain.mining", `chainWith sets mining, but ${release} can't mine rewards`, hint)];

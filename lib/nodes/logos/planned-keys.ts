@@ -1,6 +1,6 @@
 import { leavesOf } from "../../core/canonical-json.ts";
-import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 
 /** Keys of the deployment file that the plan's deadlines and verdicts rely on, and what to do instead of a patch. */
 const PLANNED_KEYS: Readonly<Record<string, string>> = {
@@ -18,7 +18,7 @@ const PLANNED_KEYS: Readonly<Record<string, string>> = {
 };
 
 /** Refuses a deployment patch that changes what the plan states, because the run would be judged by the wrong values. */
-export function plannedKeyObjections({ chain }: Plan): Objection[] {
+export function plannedKeyValidationErrors({ chain }: Plan): ValidationError[] {
   const keys = new Set([...leavesOf(chain?.deploymentPatch)].flatMap(([path]) => path.split(".")));
   return Object.entries(PLANNED_KEYS)
     .filter(([key]) => keys.has(key))

@@ -1,17 +1,17 @@
 import * as v from "valibot";
 import { hasTrait } from "../../expectations/built-in.ts";
 import { readSubject } from "../../expectations/judging/threshold.ts";
-import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import { unsupported } from "../real/restrictions.ts";
 import type { Tracing } from "../real/tracing.ts";
-import { miningObjections, miningWarnings } from "./mining.ts";
+import { miningValidationErrors, miningWarnings } from "./mining.ts";
 import { type LogosProgram, PROGRAM } from "./program.ts";
 
 /** The features that a plan needs and this release lacks. */
 export interface ReleaseLimits {
-  readonly objections: readonly Objection[];
-  readonly warnings: readonly Objection[];
+  readonly validationErrors: readonly ValidationError[];
+  readonly warnings: readonly ValidationError[];
 }
 
 const NEWER = "use release 0.2.1 or later";
@@ -25,16 +25,16 @@ export function releaseLimits(
   const release = `${PROGRAM} ${program.version}`;
   // For a build from a checkout, its template shows whether it can mine.
   const own = "layout" in program.dialect && program.dialect;
-  const lacking = own ? miningObjections(plan, own, release) : [];
+  const lacking = own ? miningValidationErrors(plan, own, release) : [];
   const warnings = [...untriedWarnings(program, release), ...(own ? miningWarnings(plan, own, release) : [])];
-  if (program.metricsForm !== null) return { objections: lacking, warnings };
+  if (program.metricsForm !== null) return { validationErrors: lacking, warnings };
   const lack = `${release} accepts no known setting for pushing metrics over HTTP`;
-  const needs = [...thresholdObjections(plan, lack), ...urlObjections(plan, metricsUrl, lack)];
+  const needs = [...thresholdValidationErrors(plan, lack), ...urlValidationErrors(plan, metricsUrl, lack)];
   const warning = unsupported("nodeKind", `${lack}, so the run records none`, `To get the nodes' metrics, ${NEWER}.`);
-  return { objections: [...lacking, ...needs], warnings: needs.length === 0 ? [...warnings, warning] : warnings };
+  return { validationErrors: [...lacking, ...needs], warnings: needs.length === 0 ? [...warnings, warning] : warnings };
 }
 
-function untriedWarnings({ treatedAs }: Pick<LogosProgram, "treatedAs">, release: string): Objection[] {
+function untriedWarnings({ treatedAs }: Pick<LogosProgram, "treatedAs">, release: string): ValidationError[] {
   if (treatedAs === undefined) return [];
   const message = `${release} is untried: it accepts the files of ${treatedAs}, so the run treats it like that release`;
   return [unsupported("nodeKind", message, "nomos-run doctor --node-bin FILE shows where it differs.")];
@@ -42,7 +42,7 @@ function untriedWarnings({ treatedAs }: Pick<LogosProgram, "treatedAs">, release
 
 const thresholdsSchema = v.object({ limits: v.array(v.object({ subject: v.string() })) });
 
-function thresholdObjections({ expectations }: Plan, lack: string): Objection[] {
+function thresholdValidationErrors({ expectations }: Plan, lack: string): ValidationError[] {
   return expectations.flatMap(({ kind, name, options, custom }) => {
     if (!hasTrait("limitsFigures")({ kind, custom }) || !v.is(thresholdsSchema, options)) return [];
     return options.limits.flatMap(({ subject }, i) => {
@@ -54,7 +54,7 @@ function thresholdObjections({ expectations }: Plan, lack: string): Objection[] 
   });
 }
 
-function urlObjections({ observability }: Plan, url: string | undefined, lack: string): Objection[] {
+function urlValidationErrors({ observability }: Plan, url: string | undefined, lack: string): ValidationError[] {
   if (url === undefined) return [];
   const message = `the nodes should push their metrics to ${url}, but ${lack}`;
   return url === observability?.metricsOtlpIngestUrl

@@ -1,15 +1,21 @@
 import * as v from "valibot";
 import { transactionInclusion } from "../../expectations/transaction-inclusion.ts";
 import { counted } from "../../model/evidence/text.ts";
-import type { Fit, Objection } from "../../model/objection.ts";
 import type { Plan, PlannedPiece } from "../../model/plan.ts";
 import { namedValues } from "../../model/plan-wallets.ts";
 import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
+import type { Fit, ValidationError } from "../../model/validation-error.ts";
 import { figure } from "../../plan/shown.ts";
 import type { JsonObject } from "../../plan/written.ts";
 import { spaceRestarts } from "../../workloads/faults/checks/spacing.ts";
 import { MAX_INSCRIPTION_BYTES } from "../../workloads/traffic/inscriptions/options.ts";
-import { consensusObjections, MAX_NOTES, UNITS_PER_STAKE, UNITS_PER_TOKEN, unsupported } from "../real/restrictions.ts";
+import {
+  consensusValidationErrors,
+  MAX_NOTES,
+  UNITS_PER_STAKE,
+  UNITS_PER_TOKEN,
+  unsupported,
+} from "../real/restrictions.ts";
 
 /** Selects embedded nodes even if the environment names a real node's program. */
 const EMBEDDED = "--node-kind embedded";
@@ -30,28 +36,28 @@ const MAX_NAMED_SHARE = 0.01;
 const MAX_FUNDS_SHARE = 0.1;
 
 /** Finds the parts of a plan that `logos-blockchain-node` doesn't support. */
-export function logosObjections(plan: Plan): readonly Objection[] {
+export function logosValidationErrors(plan: Plan): readonly ValidationError[] {
   return [
-    ...roleObjections(plan),
-    ...consensusObjections(plan, "logos", 0.2),
-    ...genesisObjections(plan),
-    ...workloadObjections(plan),
+    ...roleValidationErrors(plan),
+    ...consensusValidationErrors(plan, "logos", 0.2),
+    ...genesisValidationErrors(plan),
+    ...workloadValidationErrors(plan),
   ];
 }
 
 /** Finds the parts of a plan that suit `logos-blockchain-node` badly. */
-export function logosSuggestions(plan: Plan): readonly Objection[] {
+export function logosSuggestions(plan: Plan): readonly ValidationError[] {
   return [...layoutSuggestions(plan), ...spaceRestarts(plan, RESTART_MS)];
 }
 
-function layoutSuggestions({ topology: { layout, nodes } }: Plan): Objection[] {
+function layoutSuggestions({ topology: { layout, nodes } }: Plan): ValidationError[] {
   if (layout === "full" || nodes.length <= 2) return [];
   const message = "the scenario names no layout, and logos nodes form a full mesh by themselves";
   const fits = [{ path: "topology.layout", to: "full", onlyDefault: true } as const];
   return [{ ...unsupported("topology.layout", message, "Call networkFull() or networkStar()."), fits }];
 }
 
-function* roleObjections({ topology: { nodes }, workloads }: Plan): Iterable<Objection> {
+function* roleValidationErrors({ topology: { nodes }, workloads }: Plan): Iterable<ValidationError> {
   const executors = nodes.filter(({ role }) => role === "executor").length;
   if (executors === 0) return;
   const message = `the plan has ${counted(executors, "executor")}, but logos nodes can only be validators`;
@@ -71,7 +77,7 @@ function withoutExecutors(plan: Plan): Plan {
   return { ...plan, topology: { ...plan.topology, nodes } };
 }
 
-function* genesisObjections(plan: Plan): Iterable<Objection> {
+function* genesisValidationErrors(plan: Plan): Iterable<ValidationError> {
   const {
     topology: { nodes },
     wallets,
@@ -112,19 +118,19 @@ function* genesisObjections(plan: Plan): Iterable<Objection> {
     const message = `the wallets hold ${figure(wallets.totalFunds)} tokens in total, but the limit for logos nodes is ${figure(MAX_FUNDS)}`;
     yield unsupported("wallets.totalFunds", message, `Use at most ${MAX_FUNDS} tokens.`);
   } else {
-    yield* fundsObjections(wallets.totalFunds, stake);
+    yield* fundsValidationErrors(wallets.totalFunds, stake);
   }
 }
 
 /**
  * Objects if the wallets weigh too much in the lottery. All stakes may be raised, since a test only needs their ratio.
  */
-function* fundsObjections(tokens: number, stake: number): Iterable<Objection> {
+function* fundsValidationErrors(tokens: number, stake: number): Iterable<ValidationError> {
   const weight = (tokens * UNITS_PER_TOKEN) / UNITS_PER_STAKE;
   if (weight <= stake * MAX_FUNDS_SHARE) return;
   const message = `the wallets' ${figure(tokens)} tokens weigh over ${100 * MAX_FUNDS_SHARE} % of the stake in the lottery of logos nodes, so healthy nodes could finalise different chains`;
   const most = Math.floor((stake * UNITS_PER_STAKE * MAX_FUNDS_SHARE) / UNITS_PER_TOKEN);
-  const objection = unsupported(
+  const validationError = unsupported(
     "wallets.totalFunds",
     message,
     `Use at most ${most} tokens, or raise the nodes' stakes.`,
@@ -135,7 +141,7 @@ function* fundsObjections(tokens: number, stake: number): Iterable<Objection> {
     return { ...plan, topology: { ...plan.topology, nodes } };
   };
   const fits = [{ path: "topology.stake", to: stake * factor, rewrite: { from: stake, apply } }];
-  yield { ...objection, needsOtherStakes: true, ...(weight <= stake * factor * MAX_FUNDS_SHARE && { fits }) };
+  yield { ...validationError, needsOtherStakes: true, ...(weight <= stake * factor * MAX_FUNDS_SHARE && { fits }) };
 }
 
 /** Returns the changes to as many wallets as the genesis holds, each with the same funds as before. */
@@ -155,7 +161,7 @@ function fewerWallets(plan: Plan): Fit[] {
   ];
 }
 
-function workloadObjections({ workloads }: Plan): Objection[] {
+function workloadValidationErrors({ workloads }: Plan): ValidationError[] {
   const hint = `Use inscriptionsWith(...) to write data to channels, or ${EMBEDDED}.`;
   return workloads.filter(isWorkloadThat("sendsBlobs")).map((workload) => {
     const path = `workloads.${workload.name}`;

@@ -4,7 +4,7 @@ import type { Variables } from "../real/ask-program.ts";
 import { nomosChain } from "./chain.ts";
 import { type Common, createNomosClient } from "./client.ts";
 import { nomosSource, nomosTasks, prepareNomos } from "./prepare.ts";
-import { nomosObjections, nomosSuggestions, REST_MS } from "./restrictions.ts";
+import { nomosSuggestions, nomosValidationErrors, REST_MS } from "./restrictions.ts";
 
 /**
  * Creates the node kind for `nomos-node` and `nomos-executor`, the real nodes of December 2025.
@@ -16,7 +16,7 @@ export function createNomosKind(env: Variables, path?: string): ChainKind {
     name: "nomos",
     chain: nomosChain,
     chainSettings: ["epoch"],
-    objections: nomosObjections,
+    validationErrors: nomosValidationErrors,
     suggestions: nomosSuggestions,
     program: {
       // Link faults aren't supported: in a test, a node never reconnected after a partition of 8 s.

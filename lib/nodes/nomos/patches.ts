@@ -1,12 +1,12 @@
 import { basename } from "node:path";
 import { boundNode } from "../../model/backend/binding.ts";
 import type { Executable } from "../../model/node/node-program.ts";
-import type { Objection } from "../../model/objection.ts";
 import type { Json, PlannedNode } from "../../model/plan.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import { merge } from "../merge.ts";
 import type { AskProgram } from "../real/ask-program.ts";
 import { sampleNetwork } from "../real/network.ts";
-import { type PatchTrial, patchObjections, SAMPLE_METRICS_URL } from "../real/patches.ts";
+import { type PatchTrial, patchValidationErrors, SAMPLE_METRICS_URL } from "../real/patches.ts";
 import type { Tracing } from "../real/tracing.ts";
 import { machineConfig } from "./config.ts";
 import { CONFIG_FILE, filesOf } from "./files.ts";
@@ -27,8 +27,11 @@ interface Programs {
 }
 
 /** Asks `nomos-node` and `nomos-executor` whether they accept the patches of these nodes. */
-export function nomosPatchObjections(nodes: readonly PlannedNode[], programs: Programs): Promise<readonly Objection[]> {
-  return patchObjections(nodes, (node) => trialOf(node, programs), HINT);
+export function nomosPatchValidationErrors(
+  nodes: readonly PlannedNode[],
+  programs: Programs,
+): Promise<readonly ValidationError[]> {
+  return patchValidationErrors(nodes, (node) => trialOf(node, programs), HINT);
 }
 
 function trialOf(node: PlannedNode, { tracing, executableOf, askAt }: Programs): PatchTrial {

@@ -6,7 +6,7 @@ import { askProgram, type Variables } from "../real/ask-program.ts";
 import { programSource } from "../real/source.ts";
 import { tracingOf } from "../real/tracing.ts";
 import { bindNomos } from "./bind.ts";
-import { nomosPatchObjections } from "./patches.ts";
+import { nomosPatchValidationErrors } from "./patches.ts";
 import { findInstallation, missingTasks, type NomosSettings } from "./program.ts";
 
 export function nomosSource(plan: Plan, env: Variables, path: string | undefined): ProgramSource {
@@ -34,7 +34,7 @@ export async function prepareNomos(
   const askAt = (program: string) => askProgram(program, settings.image, env);
   return {
     found: installation.found,
-    objections: await nomosPatchObjections(plan.topology.nodes, { tracing, executableOf, askAt }),
+    validationErrors: await nomosPatchValidationErrors(plan.topology.nodes, { tracing, executableOf, askAt }),
     executableOf,
     bind: (binding, context) =>
       bindNomos({ plan, installation, executableOf, tracing, samplingDelayMs }, binding, context),

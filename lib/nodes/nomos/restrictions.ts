@@ -1,8 +1,8 @@
-import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import { isExpectationThat } from "../../model/traits.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import { spaceRestarts } from "../../workloads/faults/checks/spacing.ts";
-import { BLEND_FROM, consensusObjections, unsupported } from "../real/restrictions.ts";
+import { BLEND_FROM, consensusValidationErrors, unsupported } from "../real/restrictions.ts";
 
 /**
  * How long a node must stay down. Peers keep a dead connection for up to 15 seconds. If the node returns sooner, they
@@ -18,16 +18,20 @@ const MISSING_COPIES_PERCENT = 10;
 const MAX_WALLETS = 10_000;
 
 /** Finds the parts of a plan that `nomos-node` and `nomos-executor` don't support. */
-export function nomosObjections(plan: Plan): readonly Objection[] {
-  return [...sizeObjections(plan), ...consensusObjections(plan, "nomos", 0.9), ...walletObjections(plan)];
+export function nomosValidationErrors(plan: Plan): readonly ValidationError[] {
+  return [
+    ...sizeValidationErrors(plan),
+    ...consensusValidationErrors(plan, "nomos", 0.9),
+    ...walletValidationErrors(plan),
+  ];
 }
 
 /** Finds the parts of a plan that suit these nodes badly. */
-export function nomosSuggestions(plan: Plan): readonly Objection[] {
+export function nomosSuggestions(plan: Plan): readonly ValidationError[] {
   return [...spaceRestarts(plan, RESTART_MS), ...shareSuggestions(plan)];
 }
 
-function shareSuggestions({ expectations }: Plan): Objection[] {
+function shareSuggestions({ expectations }: Plan): ValidationError[] {
   const judged = expectations.find(isExpectationThat("judgesBlobs"));
   if (judged?.options["maxBadSharesPercent"] !== 0) return [];
   const path = `expectations.${judged.name}.options.maxBadSharesPercent`;
@@ -37,13 +41,13 @@ function shareSuggestions({ expectations }: Plan): Objection[] {
   return [{ ...unsupported(path, message, hint), fits: [{ path, to: MISSING_COPIES_PERCENT, onlyDefault: true }] }];
 }
 
-function sizeObjections({ topology: { nodes } }: Plan): Objection[] {
+function sizeValidationErrors({ topology: { nodes } }: Plan): ValidationError[] {
   if (nodes.length < BLEND_FROM) return [];
   const message = `a network of ${nodes.length} nomos nodes needs Blend proofs to exchange blocks, and nomos-run can't provide them`;
   return [unsupported("topology", message, `Use at most ${BLEND_FROM - 1} nodes.`)];
 }
 
-function walletObjections({ wallets }: Plan): Objection[] {
+function walletValidationErrors({ wallets }: Plan): ValidationError[] {
   if (wallets.count <= MAX_WALLETS) return [];
   const message = `the plan has ${wallets.count} wallets, but the limit for nomos nodes is ${MAX_WALLETS}`;
   return [unsupported("wallets.count", message, `Use wallets(${MAX_WALLETS}) or fewer.`)];

@@ -1,7 +1,7 @@
 import { plainLine } from "../../model/logs/log-text.ts";
 import type { RenderedFile } from "../../model/node/node-program.ts";
-import type { Objection } from "../../model/objection.ts";
 import type { Json, PlannedNode } from "../../model/plan.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import { isObject } from "../merge.ts";
 import type { AskProgram } from "./ask-program.ts";
 import { refusalOf } from "./program.ts";
@@ -24,13 +24,13 @@ type Complain = (patch: Json) => Promise<string | null>;
  * Asks the nodes' programs to check the plan's configuration patches, and names the key that each refusal is about.
  * @throws CodedError NR-NODE-PROGRAM if a program doesn't answer
  */
-export async function patchObjections(
+export async function patchValidationErrors(
   nodes: readonly PlannedNode[],
   trialOf: (node: PlannedNode) => PatchTrial,
   hint: string,
-): Promise<readonly Objection[]> {
+): Promise<readonly ValidationError[]> {
   const patched = nodes.filter(({ configPatch }) => configPatch !== undefined);
-  const objections: Objection[] = [];
+  const validationErrors: ValidationError[] = [];
   // Large networks often give all nodes the same patch, and each question starts a process or a container.
   for (const alike of Map.groupBy(patched, ({ role, configPatch }) => JSON.stringify([role, configPatch])).values()) {
     const [first] = alike;
@@ -38,10 +38,10 @@ export async function patchObjections(
     if (!defect) continue;
     for (const { index, name } of alike) {
       const message = `nodeConfigPatch(${index}, ...) for ${name}: ${defect}`;
-      objections.push({ code: "NR-PLAN-VALUE", path: `topology.configPatch.${index}`, message, hint });
+      validationErrors.push({ code: "NR-PLAN-VALUE", path: `topology.configPatch.${index}`, message, hint });
     }
   }
-  return objections;
+  return validationErrors;
 }
 
 /** Returns what the program has against a patch, with the key that causes it; null if it accepts the patch. */

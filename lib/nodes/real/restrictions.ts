@@ -1,5 +1,5 @@
-import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 
 /** The node's units per token of the plan. A fee is about 1,200 units, and wallets have 100 tokens by default. */
 export const UNITS_PER_TOKEN = 100_000;
@@ -10,13 +10,17 @@ export const MAX_NOTES = 255;
 /** With fewer declared Blend providers than this, blocks spread by plain gossip, which needs no extra proofs. */
 export const BLEND_FROM = 30;
 
-/** Creates an objection to a part of the plan that the node kind doesn't support. */
-export function unsupported(path: string, message: string, hint: string): Objection {
+/** Creates a validation error to a part of the plan that the node kind doesn't support. */
+export function unsupported(path: string, message: string, hint: string): ValidationError {
   return { code: "NR-PLAN-NODE-KIND", path, message, hint };
 }
 
 /** Finds consensus settings that no real node supports. */
-export function* consensusObjections({ consensus }: Plan, kind: string, defaultF: number): Iterable<Objection> {
+export function* consensusValidationErrors(
+  { consensus }: Plan,
+  kind: string,
+  defaultF: number,
+): Iterable<ValidationError> {
   if (consensus.f === 1) {
     const message = `the active slot coefficient is 1, but ${kind} nodes need a value below 1`;
     yield unsupported("consensus.f", message, `Use their default of ${defaultF}, or another number below 1.`);

@@ -1,4 +1,4 @@
-import type { Objection } from "../../model/objection.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import type { Forecast } from "../../model/workload.ts";
 import { checkClock } from "../clock.ts";
 import { forecast as forecastOf } from "../forecast.ts";
@@ -24,11 +24,11 @@ import { tooShortToJudge } from "./window.ts";
 
 /** The result of all checks of a plan. */
 export interface Findings {
-  readonly objections: readonly Objection[];
+  readonly validationErrors: readonly ValidationError[];
   /** Settings that suit the nodes badly. They are fitted if that is allowed, and otherwise left alone. */
-  readonly suggestions: readonly Objection[];
-  readonly warnings: readonly Objection[];
-  /** Absent if the plan has objections. */
+  readonly suggestions: readonly ValidationError[];
+  readonly warnings: readonly ValidationError[];
+  /** Absent if the plan has validation errors. */
   readonly sound?: { readonly forecast: Forecast; readonly capabilities: readonly CapabilityRow[] };
 }
 
@@ -42,9 +42,9 @@ export function checkAll(
   writtenMs: ReadonlyMap<string, number>,
 ): Findings {
   const { plan, nodeKind, registry, wrong } = context;
-  const objections: Objection[] = [];
-  const find = (found: readonly Objection[]) => {
-    objections.push(...found);
+  const validationErrors: ValidationError[] = [];
+  const find = (found: readonly ValidationError[]) => {
+    validationErrors.push(...found);
     for (const { path } of found) wrong.add(path);
   };
   find(checkPlan(context));
@@ -60,11 +60,11 @@ export function checkAll(
   find(checkUnicode(context));
   const capabilities = capabilityMatrix(context);
   if (wrong.sound("deployer", "nodeKind")) find(checkCapabilities(context, capabilities, nodeControl));
-  if (!wrong.sound(...FORECAST_READS)) return { objections, suggestions: [], warnings: [] };
+  if (!wrong.sound(...FORECAST_READS)) return { validationErrors, suggestions: [], warnings: [] };
   const forecast = forecastOf(plan, nodeKind, registry);
   find(checkExpectations(context, forecast));
   const suggestions = [...(nodeKind.suggestions?.(plan) ?? []), ...tooShortToJudge(context, forecast)];
-  if (!wrong.isEmpty) return { objections, suggestions, warnings: [] };
+  if (!wrong.isEmpty) return { validationErrors, suggestions, warnings: [] };
   const warnings = [
     ...planWarnings(context, forecast, writtenMs),
     ...tooManyHops(context, forecast),
@@ -75,5 +75,5 @@ export function checkAll(
     ...limitsWithoutEffect(context),
     ...variablesWithoutEffect(context),
   ];
-  return { objections, suggestions, warnings, sound: { forecast, capabilities } };
+  return { validationErrors, suggestions, warnings, sound: { forecast, capabilities } };
 }

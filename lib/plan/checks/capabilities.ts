@@ -1,9 +1,9 @@
 import { CAPABILITIES, type Capability } from "../../model/backend/capability.ts";
-import type { Objection } from "../../model/objection.ts";
 import type { NodeLimits, Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { STEPS } from "../../model/steps.ts";
 import { kindName, runsIn } from "../../model/traits.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import { knownWorkloads } from "../pieces.ts";
 import { figure } from "../shown.ts";
 import type { Customs } from "../written.ts";
@@ -64,7 +64,7 @@ export function checkCapabilities(
   context: CheckContext,
   rows: readonly CapabilityRow[],
   nodeControl: boolean,
-): Objection[] {
+): ValidationError[] {
   return rows.flatMap((row) => {
     if (row.backend && row.nodeKind) return [];
     const users = row.neededBy.map((name) => ({ path: `workloads.${name}`, who: `the workload ${name} needs` }));
@@ -72,7 +72,7 @@ export function checkCapabilities(
       users.push({ path: "nodeControl", who: "node control needs" });
     }
     const { why, hint } = whyUnsupported(row, context);
-    return users.map(({ path, who }): Objection => {
+    return users.map(({ path, who }): ValidationError => {
       return { code: "NR-PLAN-CAPABILITY", path, message: `${who} ${row.capability}, ${why}`, hint };
     });
   });
@@ -109,7 +109,7 @@ export function limitsText({ memoryMiB, cpus }: NodeLimits): string {
 }
 
 /** Warns of limits that the backend can't enforce. */
-export function limitsWithoutEffect({ plan, deployer, registry }: CheckContext): Objection[] {
+export function limitsWithoutEffect({ plan, deployer, registry }: CheckContext): ValidationError[] {
   const { limits } = plan.topology;
   if (!limits || deployer.holdsLimits) return [];
   const others = [...registry.deployers.values()].filter((other) => other.holdsLimits);
@@ -119,7 +119,7 @@ export function limitsWithoutEffect({ plan, deployer, registry }: CheckContext):
 }
 
 /** Warns if the plan has `nodeEnv`, but the backend starts no processes for the nodes. */
-export function variablesWithoutEffect({ plan, deployer }: CheckContext): Objection[] {
+export function variablesWithoutEffect({ plan, deployer }: CheckContext): ValidationError[] {
   if (!plan.nodeEnv || !(runsIn(deployer.name, "virtual time") || deployer.attaches)) return [];
   const names = Object.keys(plan.nodeEnv).join(", ");
   const message = `the backend ${deployer.name} starts no process for a node, so the nodes don't get ${names}`;
@@ -127,7 +127,7 @@ export function variablesWithoutEffect({ plan, deployer }: CheckContext): Object
 }
 
 /** Warns if an OTLP ingest URL is set although the nodes don't push metrics. */
-export function ingestWithoutEffect({ plan, nodeKind }: CheckContext): Objection[] {
+export function ingestWithoutEffect({ plan, nodeKind }: CheckContext): ValidationError[] {
   if (plan.observability?.metricsOtlpIngestUrl === undefined || nodeKind.program.pushesMetrics) return [];
   const message = `${kindName(nodeKind.name)} nodes push no metrics, so the OTLP ingest URL has no effect`;
   const hint = "Let Prometheus scrape them, or use real nodes.";

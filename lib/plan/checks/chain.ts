@@ -2,8 +2,8 @@ import { formatDuration } from "../../core/duration.ts";
 import { counted } from "../../model/evidence/text.ts";
 import { type ChainDefinition, providersOf } from "../../model/node/chain-definition.ts";
 import { optionOf } from "../../model/node/node-settings.ts";
-import type { Fit, Objection } from "../../model/objection.ts";
 import { kindName, runsIn } from "../../model/traits.ts";
+import type { Fit, ValidationError } from "../../model/validation-error.ts";
 import type { CapabilityRow } from "./capabilities.ts";
 import type { CheckContext } from "./context.ts";
 
@@ -37,11 +37,11 @@ const WITHOUT_BLEND: Fit = {
 };
 
 /** Refuses the settings of `chainWith` that the nodes can't take. */
-export function checkChain(context: CheckContext): Objection[] {
+export function checkChain(context: CheckContext): ValidationError[] {
   return [...checkFeatures(context), ...checkSettings(context), ...checkGenesis(context)];
 }
 
-function checkSettings({ plan, nodeKind, wrong }: CheckContext): Objection[] {
+function checkSettings({ plan, nodeKind, wrong }: CheckContext): ValidationError[] {
   if (!wrong.sound("nodeKind")) return [];
   const taken = (nodeKind.chain && nodeKind.variedSettings) ?? {};
   // That option is refused itself, and the user didn't write the settings that it brings.
@@ -55,16 +55,16 @@ function checkSettings({ plan, nodeKind, wrong }: CheckContext): Objection[] {
   }));
 }
 
-function checkGenesis({ plan: { chain, snapshot } }: CheckContext): Objection[] {
+function checkGenesis({ plan: { chain, snapshot } }: CheckContext): ValidationError[] {
   if (chain?.genesisAgoMs === undefined || (chain.genesisInMs === undefined && !snapshot)) return [];
   const message = `genesisAgo sets the time of slot 0, but so does ${snapshot ? "the snapshot" : "genesisIn"}`;
   return [{ code: "NR-PLAN-VALUE", path: "chain.genesisAgoMs", message, hint: "Remove one of them." }];
 }
 
 /** Warns of values with which even healthy nodes of this kind fail. */
-export function outsideSafeRanges({ plan, nodeKind }: CheckContext): Objection[] {
+export function outsideSafeRanges({ plan, nodeKind }: CheckContext): ValidationError[] {
   const ranges = (nodeKind.chain && nodeKind.safeRanges?.(plan)) ?? [];
-  return ranges.flatMap(({ path, option, value, least = -Infinity, most = Infinity, risk }): Objection[] => {
+  return ranges.flatMap(({ path, option, value, least = -Infinity, most = Infinity, risk }): ValidationError[] => {
     if (value === undefined || (least <= value && value <= most)) return [];
     const text = path.endsWith("Ms") ? formatDuration : String;
     const limit = value < least ? `at least ${text(least)}` : `at most ${text(most)}`;
@@ -73,12 +73,12 @@ export function outsideSafeRanges({ plan, nodeKind }: CheckContext): Objection[]
   });
 }
 
-function checkFeatures({ plan, nodeKind, wrong }: CheckContext): Objection[] {
+function checkFeatures({ plan, nodeKind, wrong }: CheckContext): ValidationError[] {
   if (!plan.chain || !wrong.sound("nodeKind")) return [];
   const taken = nodeKind.chain ? ["genesisInMs", "genesisAgoMs", ...(nodeKind.chainSettings ?? [])] : [];
   const lacking = (Object.keys(LACKS) as Feature[])
     .filter((key) => plan.chain?.[key] !== undefined && !taken.includes(key))
-    .map((key): Objection => {
+    .map((key): ValidationError => {
       const [lack, option] = LACKS[key];
       return {
         code: "NR-PLAN-NODE-KIND",
@@ -97,7 +97,7 @@ function checkFeatures({ plan, nodeKind, wrong }: CheckContext): Objection[] {
 }
 
 /** Warns of providers that are too few for Blend. Without any, the scenario evidently means to declare them later. */
-export function blendWithoutEffect({ plan }: CheckContext): Objection[] {
+export function blendWithoutEffect({ plan }: CheckContext): ValidationError[] {
   const { length } = providersOf(plan);
   const least = plan.chain?.blend?.minProviders ?? 0;
   if (length === 0 || length >= least) return [];
@@ -106,7 +106,7 @@ export function blendWithoutEffect({ plan }: CheckContext): Objection[] {
 }
 
 /** Warns of faults that Blend evades. Nodes dial a provider at its address in the ledger, and in a pod no relay stands there. */
-export function blendAroundRelays({ plan, deployer }: CheckContext, rows: readonly CapabilityRow[]): Objection[] {
+export function blendAroundRelays({ plan, deployer }: CheckContext, rows: readonly CapabilityRow[]): ValidationError[] {
   const isRelayed = ({ capability, neededBy }: CapabilityRow) =>
     neededBy.length > 0 && capability.startsWith("link.") && deployer.relayed?.includes(capability);
   if (!plan.chain?.blend || !rows.some(isRelayed)) return [];

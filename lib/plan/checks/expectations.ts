@@ -1,6 +1,6 @@
-import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import type { AttachMeans, Forecast } from "../../model/workload.ts";
 import { available } from "../nearest.ts";
 import { builtInKind, type Kinds, knownExpectations, knownWorkloads, nodeKindOf } from "../pieces.ts";
@@ -28,33 +28,33 @@ const RESERVED = [
 ];
 
 /** Checks that custom workloads and expectations have unique names, different from built-in ones. */
-export function checkNames(document: WrittenDocument, registry: Kinds): Objection[] {
+export function checkNames(document: WrittenDocument, registry: Kinds): ValidationError[] {
   return [
     ...clashes("workload", document.workloads, [...registry.workloads.keys()]),
     ...clashes("expectation", document.expectations, RESERVED),
   ];
 }
 
-function clashes(noun: string, pieces: readonly WrittenPiece[], builtIn: readonly string[]): Objection[] {
+function clashes(noun: string, pieces: readonly WrittenPiece[], builtIn: readonly string[]): ValidationError[] {
   const taken = new Set(builtIn);
-  const objections: Objection[] = [];
+  const validationErrors: ValidationError[] = [];
   for (const { name } of pieces.filter((piece) => piece.custom)) {
     if (taken.has(name)) {
       const other = builtIn.includes(name) ? "a built-in" : "another";
       const message = `the ${noun} ${name} needs a unique name: ${other} ${noun} has the same name`;
       const hint = `Give it another name, such as my-${name}.`;
-      objections.push({ code: "NR-PLAN-DUPLICATE", path: `${noun}s.${name}`, message, hint });
+      validationErrors.push({ code: "NR-PLAN-DUPLICATE", path: `${noun}s.${name}`, message, hint });
     }
     taken.add(name);
   }
-  return objections;
+  return validationErrors;
 }
 
 /** Checks that each name passed to `without` is a known expectation that the scenario doesn't also request. */
-export function checkWithout(document: WrittenDocument, { expectations }: Kinds): Objection[] {
+export function checkWithout(document: WrittenDocument, { expectations }: Kinds): ValidationError[] {
   const asked = document.expectations.map((expectation) => expectation.name);
   const known = [...new Set([...expectations.keys(), ...asked])];
-  return document.without.flatMap((name): Objection[] => {
+  return document.without.flatMap((name): ValidationError[] => {
     const path = `without.${name}`;
     if (!known.includes(name)) {
       const message = `without(${shown(name)}): there is no such expectation`;
@@ -67,7 +67,10 @@ export function checkWithout(document: WrittenDocument, { expectations }: Kinds)
 }
 
 /** Runs the checks that each built-in expectation defines for its options. */
-export function checkExpectations({ plan, nodeKind, registry, wrong }: CheckContext, forecast: Forecast): Objection[] {
+export function checkExpectations(
+  { plan, nodeKind, registry, wrong }: CheckContext,
+  forecast: Forecast,
+): ValidationError[] {
   // Expectations may depend on the wallets and the whole list of workloads.
   if (!wrong.sound("wallets", "workloads")) return [];
   return knownExpectations(plan, registry)
@@ -90,7 +93,7 @@ export function planWarnings(context: CheckContext, forecast: Forecast, writtenM
   ];
 }
 
-function nothingJudged(plan: Plan): Objection[] {
+function nothingJudged(plan: Plan): ValidationError[] {
   if (plan.expectations.length > 0) return [];
   const message = "nothing is judged: every expectation is switched off, so the run always passes";
   const hint = "Remove a call to without, or add an expectation.";
@@ -98,9 +101,14 @@ function nothingJudged(plan: Plan): Objection[] {
 }
 
 /** Finds the parts of a plan that can't run, or aren't allowed, on an attached network. */
-export function attachObjections(plan: Plan, forecast: Forecast, means: AttachMeans, registry: Registry): Objection[] {
+export function attachValidationErrors(
+  plan: Plan,
+  forecast: Forecast,
+  means: AttachMeans,
+  registry: Registry,
+): ValidationError[] {
   const nodeKind = nodeKindOf(plan, registry);
-  const workloads = knownWorkloads(plan, registry).flatMap(({ piece, path, kind, options }): Objection[] => {
+  const workloads = knownWorkloads(plan, registry).flatMap(({ piece, path, kind, options }): ValidationError[] => {
     if (!kind.attach) return [];
     if (!means.allowWrites) {
       const [load = "writes"] = kind.describe(options, plan, forecast, nodeKind);
@@ -116,7 +124,7 @@ export function attachObjections(plan: Plan, forecast: Forecast, means: AttachMe
       : "Let the scenario start its own nodes, with nomos-run run, or remove the workload.";
     return [{ code: "NR-ATTACH-WALLETS", path, message, hint }];
   });
-  const expectations = plan.expectations.flatMap((piece): Objection[] => {
+  const expectations = plan.expectations.flatMap((piece): ValidationError[] => {
     const { name } = piece;
     const why = builtInKind(piece, registry.expectations)?.planning?.whyNotAttached?.(means);
     if (!why) return [];
@@ -128,19 +136,19 @@ export function attachObjections(plan: Plan, forecast: Forecast, means: AttachMe
 }
 
 /** Refuses the parts of a plan that need a blockchain, if the plan's nodes don't have one. */
-export function checkNoChain({ plan, registry }: CheckContext): Objection[] {
+export function checkNoChain({ plan, registry }: CheckContext): ValidationError[] {
   if (!plan.customNodeKind) return [];
-  const objection = (path: string, what: string): Objection => {
+  const validationError = (path: string, what: string): ValidationError => {
     const message = `${what} a blockchain, but ${plan.nodeKind} nodes have none`;
     return { code: "NR-PLAN-NO-CHAIN", path, message, hint: "Remove it, or use nodes with a blockchain." };
   };
   const workloads = knownWorkloads(plan, registry).flatMap(({ path, kind, options }) => {
-    const uses = kind.usesChain(options).map((use) => objection(use.path, use.message));
+    const uses = kind.usesChain(options).map((use) => validationError(use.path, use.message));
     return within(path, uses);
   });
   const expectations = plan.expectations
     .filter((piece) => builtInKind(piece, registry.expectations)?.needsChain)
-    .map(({ name }) => objection(`expectations.${name}`, `the expectation ${name} needs`));
-  const wallets = plan.wallets.count > 0 ? [objection("wallets", "wallets need")] : [];
+    .map(({ name }) => validationError(`expectations.${name}`, `the expectation ${name} needs`));
+  const wallets = plan.wallets.count > 0 ? [validationError("wallets", "wallets need")] : [];
   return [...workloads, ...expectations, ...wallets];
 }

@@ -1,9 +1,9 @@
 import { formatDuration } from "../../core/duration.ts";
 import { lateConflict, NATURAL_CONFLICT_LIMIT } from "../../model/evidence/judgement/natural-conflict.ts";
 import type { NodeKind } from "../../model/node/node-kind.ts";
-import type { Objection } from "../../model/objection.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import { isExpectationThat, runsIn } from "../../model/traits.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import type { Forecast } from "../../model/workload.ts";
 import { healthyNetwork } from "../forecast.ts";
 import { chance } from "../shown.ts";
@@ -84,7 +84,7 @@ export function lateBlocks(times: readonly SlowTime[], plan: Plan, nodeKind: Nod
 }
 
 /** Warns if the simulated network is so long that blocks arrive late without any fault. */
-export function tooManyHops({ plan, nodeKind, deployer }: CheckContext, { windowSlots }: Forecast): Objection[] {
+export function tooManyHops({ plan, nodeKind, deployer }: CheckContext, { windowSlots }: Forecast): ValidationError[] {
   const { slotMs } = plan.consensus;
   const crossingMs = mostHops(plan.topology) * HOP_MS;
   if (!runsIn(deployer.name, "virtual time") || plan.topology.layout !== "chain" || crossingMs < slotMs) return [];

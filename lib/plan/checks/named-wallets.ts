@@ -1,11 +1,11 @@
-import type { Objection } from "../../model/objection.ts";
 import { namedValues } from "../../model/plan-wallets.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import { MAX_NAMED_NOTES } from "../bounds.ts";
 import { figure } from "../shown.ts";
 import type { CheckContext } from "./context.ts";
 
 /** Checks that the nodes can have named wallets, and that their notes fit into any genesis. */
-export function checkNamedWallets({ plan: { wallets, nodeKind: kind }, nodeKind }: CheckContext): Objection[] {
+export function checkNamedWallets({ plan: { wallets, nodeKind: kind }, nodeKind }: CheckContext): ValidationError[] {
   const [first] = wallets.named ?? [];
   if (!first) return [];
   if (!nodeKind.chain?.namedWallets) {
@@ -14,13 +14,16 @@ export function checkNamedWallets({ plan: { wallets, nodeKind: kind }, nodeKind 
     return [{ code: "NR-PLAN-NODE-KIND", path: `wallets.named.${first.name}`, message, hint }];
   }
   const values = namedValues(wallets);
-  const objection = (message: string, hint: string): Objection[] => [
+  const validationError = (message: string, hint: string): ValidationError[] => [
     { code: "NR-PLAN-FUNDS", path: "wallets.named", message, hint },
   ];
   if (values.length > MAX_NAMED_NOTES) {
     const message = `the named wallets have ${figure(values.length)} notes, but the limit is ${figure(MAX_NAMED_NOTES)}`;
-    return objection(message, "Give them fewer notes, and split those in a step.");
+    return validationError(message, "Give them fewer notes, and split those in a step.");
   }
   if (Number.isSafeInteger(values.reduce((sum, value) => sum + value, 0))) return [];
-  return objection("the named wallets hold 2^53 units or more, so their sums wouldn't be exact", "Use smaller notes.");
+  return validationError(
+    "the named wallets hold 2^53 units or more, so their sums wouldn't be exact",
+    "Use smaller notes.",
+  );
 }

@@ -1,5 +1,5 @@
-import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import { MAX_LINKS, MAX_NODES } from "../bounds.ts";
 import { linkCount } from "../topology/topology.ts";
 import type { WrittenDocument } from "../written.ts";
@@ -8,7 +8,7 @@ import type { CheckContext } from "./context.ts";
 type Topology = WrittenDocument["topology"];
 
 /** Checks that there are nodes, and not more than any backend supports. */
-export function checkNodeCount(topology: Pick<Topology, "layout" | "validators" | "executors">): Objection[] {
+export function checkNodeCount(topology: Pick<Topology, "layout" | "validators" | "executors">): ValidationError[] {
   const { layout, validators, executors } = topology;
   const count = validators + executors;
   if (count === 0) {
@@ -29,7 +29,7 @@ export function checkNodeCount(topology: Pick<Topology, "layout" | "validators" 
 }
 
 /** Checks that the backend has addresses for all nodes. */
-export function checkBackendSize({ plan, deployer: { name, mostNodes } }: CheckContext): Objection[] {
+export function checkBackendSize({ plan, deployer: { name, mostNodes } }: CheckContext): ValidationError[] {
   const count = plan.topology.nodes.length + (plan.services?.length ?? 0);
   if (mostNodes === undefined || count <= mostNodes) return [];
   const message = `the network has ${count} nodes${plan.services ? " and services" : ""}, but the backend ${name} has only ${mostNodes} addresses on this machine`;
@@ -38,14 +38,14 @@ export function checkBackendSize({ plan, deployer: { name, mostNodes } }: CheckC
 }
 
 /** Checks that patches and stakes refer to existing nodes. */
-export function checkNodeIndices(topology: Topology): Objection[] {
+export function checkNodeIndices(topology: Topology): ValidationError[] {
   const count = topology.validators + topology.executors;
   const range = count === 1 ? "only node 0" : `nodes 0 to ${count - 1}`;
   const hint = countingHint(topology);
   const outOfRange = (field: string, call: string, byIndex: object) =>
     Object.keys(byIndex)
       .filter((index) => Number(index) >= count)
-      .map((index): Objection => {
+      .map((index): ValidationError => {
         const message = `${call}(${index}, ...): there is no node ${index}; the network has ${range}`;
         return { code: "NR-PLAN-NODE-INDEX", path: `topology.${field}.${index}`, message, hint };
       });
@@ -62,7 +62,7 @@ function countingHint({ validators }: Topology): string {
 }
 
 /** Finds configuration patches that the node kind refuses, except for errors that depend on node addresses. */
-export function checkPatches({ plan, nodeKind }: CheckContext): Objection[] {
+export function checkPatches({ plan, nodeKind }: CheckContext): ValidationError[] {
   const { checkPatch } = nodeKind.program;
   return plan.topology.nodes.flatMap(({ name, index, configPatch }) => {
     const defect = configPatch === undefined ? null : (checkPatch?.(configPatch) ?? null);
@@ -73,7 +73,7 @@ export function checkPatches({ plan, nodeKind }: CheckContext): Objection[] {
 }
 
 /** Checks that each wallet gets at least one token. */
-export function checkFunds(wallets: Plan["wallets"]): Objection[] {
+export function checkFunds(wallets: Plan["wallets"]): ValidationError[] {
   const { count, totalFunds } = wallets;
   if (totalFunds >= count) return [];
   const message = `${totalFunds} tokens are too few for ${count} wallets: each needs at least 1`;

@@ -1,11 +1,11 @@
 import { patched, patchMistakes } from "../../model/backend/pod-patch.ts";
-import type { Objection } from "../../model/objection.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import type { CheckContext } from "./context.ts";
 
 const MAIN = "node";
 
 /** Finds the parts of `podTemplate` that can't be merged, or that would leave a pod without its node. */
-export function checkPodTemplate({ plan }: CheckContext): readonly Objection[] {
+export function checkPodTemplate({ plan }: CheckContext): readonly ValidationError[] {
   const patch = plan.kubernetes?.podTemplate;
   if (patch === undefined) return [];
   const mistakes = patchMistakes(patch, "podTemplate");

@@ -1,25 +1,25 @@
 import { digestOf } from "../../core/canonical-json.ts";
 import type { PreparedProgram } from "../../model/node/node-program.ts";
-import type { Objection } from "../../model/objection.ts";
 import type { Plan, PlannedProgram } from "../../model/plan.ts";
 import { kindName, runsIn } from "../../model/traits.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import { DEFAULT_DEPLOYER } from "../choose.ts";
 import { unknownProgram } from "../topology/programs.ts";
 import type { CheckContext } from "./context.ts";
 
 /** Checks that the backend and the node kind can run the plan's programs, and that these differ. */
-export function checkPrograms(context: CheckContext): Objection[] {
+export function checkPrograms(context: CheckContext): ValidationError[] {
   const { plan, deployer, nodeKind } = context;
   const { programs = [], topology } = plan;
   const [first] = programs;
   if (!first) return [];
   if (deployer.attaches) {
     const hint = "Remove program(), or run the scenario on a network of its own.";
-    return [objection(first, "attached nodes are already up, so the run can't give them programs", hint)];
+    return [validationError(first, "attached nodes are already up, so the run can't give them programs", hint)];
   }
   if (!nodeKind.program.programSources) {
     const hint = "Use embedded or logos nodes, or remove program().";
-    return [objection(first, `${kindName(nodeKind.name)} nodes can't run programs by name`, hint)];
+    return [validationError(first, `${kindName(nodeKind.name)} nodes can't run programs by name`, hint)];
   }
   return [
     ...programs.flatMap((program) => checkSource(program, context)),
@@ -31,7 +31,7 @@ export function checkPrograms(context: CheckContext): Objection[] {
 }
 
 /** Refuses programs whose files have different names, but the same bytes. */
-export function checkBuilds({ programs = [] }: Plan, found: readonly PreparedProgram[] = []): Objection[] {
+export function checkBuilds({ programs = [] }: Plan, found: readonly PreparedProgram[] = []): ValidationError[] {
   return checkDistinct(programs, ({ name }) => {
     const { sha256, genesisDigest } = found.find(({ build }) => build.name === name)?.build ?? {};
     const inputs = genesisDigest ? ` and genesis inputs (${genesisDigest})` : "";
@@ -43,12 +43,12 @@ export function checkBuilds({ programs = [] }: Plan, found: readonly PreparedPro
 function checkDistinct(
   programs: readonly PlannedProgram[],
   contentOf: (program: PlannedProgram) => string | undefined,
-): Objection[] {
+): ValidationError[] {
   const known = programs.filter((program) => contentOf(program) !== undefined);
   const alike = Map.groupBy(known, (program) => digestOf([contentOf(program), program.configPatch ?? {}]));
   return [...alike.values()].flatMap(([first, ...twins]) =>
     twins.map((twin) =>
-      objection(
+      validationError(
         twin,
         `the programs ${first?.name} and ${twin.name} don't differ: both run ${contentOf(twin)} with the same configuration`,
         `Name another build with --node-bin ${twin.name}=FILE, or give one of them a patch.`,
@@ -57,11 +57,11 @@ function checkDistinct(
   );
 }
 
-function checkSource(program: PlannedProgram, { deployer, nodeKind }: CheckContext): Objection[] {
+function checkSource(program: PlannedProgram, { deployer, nodeKind }: CheckContext): ValidationError[] {
   const { name, source } = program;
   if (!source) return [];
   const refuse = (why: string, hint: string) => [
-    objection(program, `the program ${name} is the ${source.type} ${source.name}, but ${why}`, hint),
+    validationError(program, `the program ${name} is the ${source.type} ${source.name}, but ${why}`, hint),
   ];
   if (deployer.nodeKinds) {
     const hint = `Use --backend ${DEFAULT_DEPLOYER}, or let the programs differ only by a patch.`;
@@ -75,6 +75,6 @@ function checkSource(program: PlannedProgram, { deployer, nodeKind }: CheckConte
   return refuse("local processes can't use an image", `Use --backend compose, or name ${giveFile}`);
 }
 
-function objection({ name }: PlannedProgram, message: string, hint: string): Objection {
+function validationError({ name }: PlannedProgram, message: string, hint: string): ValidationError {
   return { code: "NR-PLAN-PROGRAM", path: `programs.${name}`, message, hint };
 }

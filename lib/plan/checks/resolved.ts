@@ -3,14 +3,14 @@ import { leavesOf } from "../../core/canonical-json.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
 import type { NodeKind } from "../../model/node/node-kind.ts";
-import type { Objection } from "../../model/objection.ts";
 import { fraction, type Plan, PlanSchema, wholeFromOne } from "../../model/plan.ts";
 import { kindName } from "../../model/traits.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import { MAX_WINDOW_SLOTS, MIN_OCCUPANCY, MIN_RUN_SLOTS } from "../bounds.ts";
 import { defaultConsensus, FAST_CONSENSUS } from "../choose.ts";
 import { longerDrive } from "../fit.ts";
 import { healthyNetwork, settleSlotsOf } from "../forecast.ts";
-import { wanted } from "../option-objections.ts";
+import { wanted } from "../option-errors.ts";
 import { checkOptions, knownWorkloads } from "../pieces.ts";
 import { within } from "../problem.ts";
 import { chance, shown } from "../shown.ts";
@@ -19,10 +19,10 @@ import { checkNamedWallets } from "./named-wallets.ts";
 import { checkFunds, checkNodeCount, checkPatches } from "./network.ts";
 
 /** Checks a resolved plan. Repeats some checks of `build()`, because flags and variables may have changed values. */
-export function checkPlan(context: CheckContext): Objection[] {
+export function checkPlan(context: CheckContext): ValidationError[] {
   const { plan, nodeKind, registry, wrong } = context;
   const hasKind = wrong.sound("profile", "nodeKind");
-  const consensus = hasKind ? [...checkConsensus(plan, nodeKind), ...(nodeKind.objections?.(plan) ?? [])] : [];
+  const consensus = hasKind ? [...checkConsensus(plan, nodeKind), ...(nodeKind.validationErrors?.(plan) ?? [])] : [];
   const known = [
     ...consensus,
     ...checkOptions(plan, "workloads", registry),
@@ -48,7 +48,7 @@ export function checkPlan(context: CheckContext): Objection[] {
 }
 
 /** @param hasBlocks false if the chain wouldn't produce blocks; checks that depend on blocks are then skipped */
-function checkWorkloads({ plan, nodeKind, registry, wrong }: CheckContext, hasBlocks: boolean): Objection[] {
+function checkWorkloads({ plan, nodeKind, registry, wrong }: CheckContext, hasBlocks: boolean): ValidationError[] {
   const written = { nodes: plan.topology.nodes, wallets: plan.wallets.count };
   const valid = knownWorkloads(plan, registry).filter(({ path }) => wrong.sound(path));
   return valid.flatMap(({ path, kind, options }) => {
@@ -63,32 +63,37 @@ function roles({ topology }: Plan): { validators: number; executors: number } {
   return { validators: topology.nodes.length - executors, executors };
 }
 
-function checkConsensus({ consensus, profile }: Plan, nodeKind: NodeKind): Objection[] {
+function checkConsensus({ consensus, profile }: Plan, nodeKind: NodeKind): ValidationError[] {
   const { slotMs, k, f } = consensus;
-  const objections: Objection[] = [];
+  const validationErrors: ValidationError[] = [];
   const step = nodeKind.chain?.slotStepMs ?? 1;
   const usual = defaultConsensus(nodeKind);
   if (!v.is(wholeFromOne, slotMs) || slotMs % step !== 0) {
     const slots = `slots of ${shown(slotMs)} ms, but ${kindName(nodeKind.name)} nodes need a multiple of ${step} ms`;
     if (profile === "fast" && slotMs === FAST_CONSENSUS.slotMs) {
       const hint = "Remove the profile, or use the node kind embedded.";
-      objections.push({ code: "NR-PLAN-PROFILE", path: "profile", message: `the profile fast has ${slots}`, hint });
+      validationErrors.push({
+        code: "NR-PLAN-PROFILE",
+        path: "profile",
+        message: `the profile fast has ${slots}`,
+        hint,
+      });
     } else {
       const hint = `Use a slot of ${nearestStep(slotMs, usual.slotMs, step)} ms.`;
-      objections.push({ code: "NR-PLAN-SLOT", path: "consensus.slotMs", message: `the plan has ${slots}`, hint });
+      validationErrors.push({ code: "NR-PLAN-SLOT", path: "consensus.slotMs", message: `the plan has ${slots}`, hint });
     }
   }
   if (!v.is(wholeFromOne, k)) {
     const message = `the security parameter must be a whole number of at least 1, not ${shown(k)}`;
     const hint = `Use ${usual.k}, the default, or another whole number.`;
-    objections.push({ code: "NR-PLAN-CONSENSUS", path: "consensus.k", message, hint });
+    validationErrors.push({ code: "NR-PLAN-CONSENSUS", path: "consensus.k", message, hint });
   }
   if (!v.is(fraction, f)) {
     const message = `the active slot coefficient must be above 0 and at most 1, not ${shown(f)}`;
     const hint = `Use ${usual.f}, the default, or another number in that range.`;
-    objections.push({ code: "NR-PLAN-CONSENSUS", path: "consensus.f", message, hint });
+    validationErrors.push({ code: "NR-PLAN-CONSENSUS", path: "consensus.f", message, hint });
   }
-  return objections;
+  return validationErrors;
 }
 
 /** Rounds a slot length to the nearest valid one. Falls back to the default if it isn't a positive number. */
@@ -98,7 +103,7 @@ function nearestStep(slotMs: number, usual: number, step: number): number {
 }
 
 /** Checks the types and ranges of the plan's other fields, which `--set` may have changed. */
-function checkShape(plan: Plan): Objection[] {
+function checkShape(plan: Plan): ValidationError[] {
   const { issues = [] } = v.safeParse(PlanSchema, plan);
   return issues.map((issue) => {
     const path = namedPath(plan, v.getDotPath(issue) ?? "");
@@ -115,7 +120,7 @@ function namedPath(plan: Plan, path: string): string {
   );
 }
 
-function checkRunLength({ plan, nodeKind, registry }: CheckContext): Objection[] {
+function checkRunLength({ plan, nodeKind, registry }: CheckContext): ValidationError[] {
   const { durationMs, consensus } = plan;
   const slots = Math.floor(durationMs / consensus.slotMs);
   if (slots < MIN_RUN_SLOTS) {
@@ -139,8 +144,8 @@ function checkRunLength({ plan, nodeKind, registry }: CheckContext): Objection[]
 }
 
 /** Refuses URLs with a password anywhere in a plan, because plans are printed and recorded. */
-export function checkUrlPasswords(plan: Plan): readonly Objection[] {
-  return [...leavesOf(plan)].flatMap(([path, value]): Objection[] => {
+export function checkUrlPasswords(plan: Plan): readonly ValidationError[] {
+  return [...leavesOf(plan)].flatMap(([path, value]): ValidationError[] => {
     if (typeof value !== "string" || withoutUrlPasswords(value) === value) return [];
     const message = `${path} is a URL with a password, but plans are printed and recorded`;
     return [{ code: "NR-PLAN-URL", path, message, hint: "Remove the user and password from the URL." }];
@@ -148,10 +153,10 @@ export function checkUrlPasswords(plan: Plan): readonly Objection[] {
 }
 
 /** Refuses text with an unpaired surrogate anywhere in a plan, because canonical JSON can't represent it. */
-export function checkUnicode({ plan, wrong }: CheckContext): Objection[] {
+export function checkUnicode({ plan, wrong }: CheckContext): ValidationError[] {
   // JSON escapes only unpaired surrogates like this, so most plans don't need the slower search below.
   if (!JSON.stringify(plan).includes("\\ud")) return [];
-  return [...leavesOf(plan)].flatMap(([path, value]): Objection[] => {
+  return [...leavesOf(plan)].flatMap(([path, value]): ValidationError[] => {
     if (typeof value !== "string" || value.isWellFormed() || !wrong.sound(path)) return [];
     const message = `${path} is ${shown(value)}, which is not valid Unicode`;
     return [{ code: "NR-PLAN-JSON", path, message, hint: "Remove the unpaired surrogate character." }];

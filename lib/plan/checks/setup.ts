@@ -1,8 +1,8 @@
-import type { Objection } from "../../model/objection.ts";
 import type { PlannedTask } from "../../model/plan.ts";
 import type { Task } from "../../model/task.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import { didYouMean } from "../nearest.ts";
-import { isSecret, meaningOf, objection, withoutSecrets } from "../task.ts";
+import { isSecret, meaningOf, validationError, withoutSecrets } from "../task.ts";
 import type { Customs, WrittenDocument } from "../written.ts";
 import type { CheckContext } from "./context.ts";
 
@@ -16,20 +16,20 @@ export function plannedSetup({ setup }: WrittenDocument, customs: Customs): Plan
 }
 
 /** Checks the names of tasks that run before deployment, and the options that are given. */
-export function checkSetup({ plan: { setup = [] }, customs, registry }: CheckContext): readonly Objection[] {
+export function checkSetup({ plan: { setup = [] }, customs, registry }: CheckContext): readonly ValidationError[] {
   const known = new Map([...registry.tasks, ...customs.tasks]);
   return setup.flatMap(({ task: name, options }, i) => {
     const task = known.get(name);
-    if (task) return optionObjections(task, options, `setup.${i}`);
+    if (task) return optionValidationErrors(task, options, `setup.${i}`);
     const hint = `${didYouMean(name, [...known.keys()])}This file, or nomos.tasks.ts next to it, can export custom tasks.`;
     return [{ code: "NR-TASK-UNKNOWN" as const, path: `setup.${i}`, message: `there is no task ${name}`, hint }];
   });
 }
 
-function optionObjections(task: Task, options: PlannedTask["options"], path: string): Objection[] {
+function optionValidationErrors(task: Task, options: PlannedTask["options"], path: string): ValidationError[] {
   const names = Object.keys(task.options);
   return Object.entries(options).flatMap(([name, written]) => {
-    const refuse = (message: string, hint: string, at = path): Objection[] => [
+    const refuse = (message: string, hint: string, at = path): ValidationError[] => [
       { code: "NR-TASK-OPTION", path: at, message, hint },
     ];
     const option = names.includes(name) ? task.options[name] : undefined;
@@ -45,7 +45,7 @@ function optionObjections(task: Task, options: PlannedTask["options"], path: str
       const hint = `Set ${option.variable ?? "the variable that the scenario reads"} instead.`;
       return refuse(message, hint, `${path}.options.${name}`);
     }
-    const wrong = value === null ? undefined : objection(option, value);
+    const wrong = value === null ? undefined : validationError(option, value);
     if (wrong === undefined) return [];
     const shown = secret ? "with this value" : JSON.stringify(value);
     return refuse(`task ${task.name} can't use ${name} ${shown}: it ${wrong}`, `${name} is: ${option.summary}.`);

@@ -1,7 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
-import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import type { Forecast } from "../../model/workload.ts";
 import { longerDrive } from "../fit.ts";
 import { runMs } from "../forecast.ts";
@@ -19,7 +19,7 @@ export function slotsToJudge(plan: Plan, forecast: Forecast, registry: Registry)
 }
 
 /** Suggests a longer drive if the plan's is too short to judge the pace of the chain. */
-export function tooShortToJudge({ plan, registry }: CheckContext, forecast: Forecast): Objection[] {
+export function tooShortToJudge({ plan, registry }: CheckContext, forecast: Forecast): ValidationError[] {
   const needed = slotsToJudge(plan, forecast, registry);
   if (forecast.windowSlots >= needed) return [];
   const enough = runMs(needed, plan, forecast);

@@ -19,13 +19,13 @@ type Located = Pick<ResolvedPlan, "plan" | "sources">;
  */
 export function checkPrepared(
   { plan, sources }: Located,
-  { found, programs, objections: own = [], warnings = [] }: PreparedNodes,
+  { found, programs, validationErrors: own = [], warnings = [] }: PreparedNodes,
 ): Problem[] {
-  const objections = [...own, ...checkBuilds(plan, programs), ...checkSnapshotVersion(plan, found)];
-  if (objections.length > 0)
+  const validationErrors = [...own, ...checkBuilds(plan, programs), ...checkSnapshotVersion(plan, found)];
+  if (validationErrors.length > 0)
     throw refusal(
       plan,
-      objections.map((one) => sources.locate(one)),
+      validationErrors.map((one) => sources.locate(one)),
     );
   return warnings.map((one) => sources.locate(one));
 }

@@ -1,6 +1,6 @@
 import type { NodeKind } from "../../model/node/node-kind.ts";
-import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import type { Inputs } from "../inputs.ts";
 
 const FLAGS = [
@@ -20,7 +20,7 @@ export function planNodeFolders(
   programs: Plan["programs"],
 ) {
   const fields: { nodeSource?: string; nodeFiles?: string } = {};
-  const objections: Objection[] = [];
+  const validationErrors: ValidationError[] = [];
   for (const [path, flag] of FLAGS) {
     const folder = settings[path];
     if (folder === undefined) continue;
@@ -28,14 +28,19 @@ export function planNodeFolders(
     sources.override(path, flag);
     if (program.programSources?.includes("checkout")) continue;
     const message = `${flag} is for logos nodes, but the plan has ${name} nodes`;
-    objections.push({ code: "NR-PLAN-NODE-KIND", path, message, hint: `Remove ${flag}, or use --node-kind logos.` });
+    validationErrors.push({
+      code: "NR-PLAN-NODE-KIND",
+      path,
+      message,
+      hint: `Remove ${flag}, or use --node-kind logos.`,
+    });
   }
   const { nodeTemplate } = settings;
-  if (nodeTemplate === undefined) return { fields, objections };
+  if (nodeTemplate === undefined) return { fields, validationErrors };
   sources.override("nodeTemplate", "--node-template");
   const hasTool = checkoutOf({ ...fields, programs }) !== undefined;
   if (!hasTool || fields.nodeFiles !== undefined) {
-    objections.push({
+    validationErrors.push({
       code: "NR-PLAN-NODE-KIND",
       path: "nodeTemplate",
       message: "--node-template is for a checkout's genesis tool, but no such tool makes the files of these nodes",
@@ -44,5 +49,5 @@ export function planNodeFolders(
         : "Give --node-source a built checkout, and --against too if you use it.",
     });
   }
-  return { fields: { ...fields, nodeTemplate }, objections };
+  return { fields: { ...fields, nodeTemplate }, validationErrors };
 }

@@ -1,8 +1,8 @@
 /** Resolves the programs that a scenario names: where each comes from, and which nodes start with it. */
 
-import type { Objection } from "../../model/objection.ts";
 import type { PlannedProgram, PlannedTask } from "../../model/plan.ts";
 import { kindName, nodeKindHas } from "../../model/traits.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import type { RosterEntry } from "../../model/workload.ts";
 import type { Inputs } from "../inputs.ts";
 import { available } from "../nearest.ts";
@@ -57,8 +57,12 @@ export function planPrograms(inputs: Inputs, nodeKind: string, roster: readonly 
     const program = written.find((one) => one.nodes.includes(node.name)) ?? written[0];
     return program ? { ...node, program: program.name } : node;
   });
-  const objections = [...checkFilled(inputs), ...checkNodes(written, nodes), ...checkKinds(written, nodeKind, inputs)];
-  return { programs, nodes, objections };
+  const validationErrors = [
+    ...checkFilled(inputs),
+    ...checkNodes(written, nodes),
+    ...checkKinds(written, nodeKind, inputs),
+  ];
+  return { programs, nodes, validationErrors };
 }
 
 /** Returns the folder of a release, relative to the home folder. */
@@ -80,21 +84,21 @@ export function withInstalls(own: readonly PlannedTask[], programs: readonly Pla
 }
 
 /** Objects to a name that none of the programs has. Returns nothing if one has it. */
-export function unknownProgram(name: string, programs: readonly { name: string }[] = [], path = ""): Objection[] {
+export function unknownProgram(name: string, programs: readonly { name: string }[] = [], path = ""): ValidationError[] {
   const known = programs.map((program) => program.name);
   if (known.includes(name)) return [];
   const hint = known.length > 0 ? available(name, known) : 'Name its programs: .program("old").program("new").';
   return [{ code: "NR-PLAN-PROGRAM", path, message: `the scenario has no program ${shown(name)}`, hint }];
 }
 
-function checkFilled({ document, settings: { programs = [] } }: Inputs): Objection[] {
+function checkFilled({ document, settings: { programs = [] } }: Inputs): ValidationError[] {
   return programs.flatMap(({ name }) => unknownProgram(name, document.programs, `programs.${name}`));
 }
 
-function checkNodes(programs: readonly WrittenProgram[], nodes: readonly RosterEntry[]): Objection[] {
+function checkNodes(programs: readonly WrittenProgram[], nodes: readonly RosterEntry[]): ValidationError[] {
   const given = new Map(nodes.map(({ name, program }) => [name, program]));
   return programs.flatMap(({ name, nodes: own }) =>
-    own.flatMap((node): Objection[] => {
+    own.flatMap((node): ValidationError[] => {
       const first = given.get(node);
       if (first === name) return [];
       const [why, hint] =
@@ -107,8 +111,8 @@ function checkNodes(programs: readonly WrittenProgram[], nodes: readonly RosterE
   );
 }
 
-function checkKinds(programs: readonly WrittenProgram[], nodeKind: string, inputs: Inputs): Objection[] {
-  return programs.flatMap(({ name, source }): Objection[] => {
+function checkKinds(programs: readonly WrittenProgram[], nodeKind: string, inputs: Inputs): ValidationError[] {
+  return programs.flatMap(({ name, source }): ValidationError[] => {
     const kind = source && kindOfSource(source, inputs);
     if (!source || kind === undefined || kind === nodeKind) return [];
     const message = `the program ${name} (${source.name}) is a ${kind} node, which can't share a chain with ${kindName(nodeKind)} nodes`;

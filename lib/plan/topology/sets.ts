@@ -97,7 +97,7 @@ function addAbsent(holder: Json | undefined, [key = "", ...rest]: readonly strin
 interface Place {
   readonly holder: Container;
   readonly key: string;
-  /** The path segments, with list elements named as in objections. */
+  /** The path segments, with list elements named as in validation errors. */
   readonly names: readonly string[];
 }
 

@@ -1,5 +1,5 @@
 import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
-import type { Objection } from "../../model/objection.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import { checkNames, checkWithout } from "../../plan/checks/expectations.ts";
 import { checkFunds, checkNodeCount, checkNodeIndices } from "../../plan/checks/network.ts";
 import { knownWorkloads } from "../../plan/pieces.ts";
@@ -13,7 +13,7 @@ import { BUILT_IN_WORKLOADS } from "./workloads.ts";
 export const BUILT_IN = { workloads: BUILT_IN_WORKLOADS, expectations: BUILT_IN_EXPECTATIONS };
 
 /** Finds the problems that a written plan has on every backend. Skips checks that rely on a refused value. */
-export function checkDocument(draft: Draft): Objection[] {
+export function checkDocument(draft: Draft): ValidationError[] {
   const { document } = draft;
   const { topology, wallets } = document;
   const accepted = (...paths: readonly string[]) => !paths.some((path) => draft.log.isRefused(path));
@@ -37,9 +37,9 @@ export function checkDocument(draft: Draft): Objection[] {
   ];
 }
 
-function checkNodeControl({ document, customWorkloads }: Draft): Objection[] {
+function checkNodeControl({ document, customWorkloads }: Draft): ValidationError[] {
   if (document.nodeControl) return [];
-  return document.workloads.flatMap(({ kind, name, custom }): Objection[] => {
+  return document.workloads.flatMap(({ kind, name, custom }): ValidationError[] => {
     const needs = customWorkloads.get(name)?.needs ?? [];
     const own = needs.length > 0 ? `the workload ${name} needs ${needs.join(", ")}` : undefined;
     const who = custom ? own : BUILT_IN_WORKLOADS.get(kind)?.controlsNodes;

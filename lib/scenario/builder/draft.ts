@@ -1,7 +1,7 @@
-import type { Objection } from "../../model/objection.ts";
 import type { Json } from "../../model/plan.ts";
 import type { ServiceCode } from "../../model/service.ts";
 import type { Task } from "../../model/task.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import { type Marks, NO_MARKS } from "../../plan/marks.ts";
 import type { Problem } from "../../plan/problem.ts";
 import { asText, shown } from "../../plan/shown.ts";
@@ -73,10 +73,13 @@ export class Draft {
     return new Part(this.log, path, at);
   }
 
-  /** Returns the plan. It is marked as refused if a call was refused or `objections` isn't empty. */
-  finish(objections: readonly Objection[]): WrittenPlan {
+  /** Returns the plan. It is marked as refused if a call was refused or `validationErrors` isn't empty. */
+  finish(validationErrors: readonly ValidationError[]): WrittenPlan {
     const sources = new Sources(this.log.sites);
-    const problems = [...this.log.problems, ...objections.map((objection) => sources.locate(objection))].sort(byPlace);
+    const problems = [
+      ...this.log.problems,
+      ...validationErrors.map((validationError) => sources.locate(validationError)),
+    ].sort(byPlace);
     const written = writtenPlan({
       document: structuredClone(this.document),
       sites: new Map(this.log.sites),
@@ -93,7 +96,7 @@ export class Draft {
     });
     if (problems.length === 0) return written;
     // The empty path is the scenario(...) call itself, where only the name can be wrong.
-    const wrong = [...[...this.log.refused].map((path) => path || "name"), ...objections.map(({ path }) => path)];
+    const wrong = [...[...this.log.refused].map((path) => path || "name"), ...validationErrors.map(({ path }) => path)];
     return refusedPlan(written, new RefusedPlan(this.#title, problems, { written, wrong }));
   }
 }

@@ -5,7 +5,7 @@ import type { Evidence } from "../../model/expectation.ts";
 import type { Json } from "../../model/plan.ts";
 import type { Judgement } from "../../model/verdict.ts";
 import { available } from "../../plan/nearest.ts";
-import { optionObjections } from "../../plan/option-objections.ts";
+import { optionValidationErrors } from "../../plan/option-errors.ts";
 import { readDuration, readName, readWhole } from "../../plan/read.ts";
 import { asText, shown } from "../../plan/shown.ts";
 import type { JsonObject } from "../../plan/written.ts";
@@ -29,7 +29,7 @@ export function setExpectation(draft: Draft, name: ExpectationName, options: obj
   for (const field of durations.filter((name) => given[name] !== undefined)) {
     part.child("options").set(usable, `${field}Ms`, readDuration(`${call} ${field}`, given[field]));
   }
-  for (const { path, message, hint } of optionObjections(schema, usable, "options")) {
+  for (const { path, message, hint } of optionValidationErrors(schema, usable, "options")) {
     part.child(path).refuse(`${call}: ${message}`, hint);
     const [, field = ""] = path.split(".");
     delete usable[field];

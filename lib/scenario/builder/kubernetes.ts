@@ -1,6 +1,6 @@
 import type { Duration } from "../../core/duration.ts";
 import { KUBERNETES_DEFAULTS, KubernetesSchema, type KubernetesSettings } from "../../model/backend/kubernetes.ts";
-import { optionObjections } from "../../plan/option-objections.ts";
+import { optionValidationErrors } from "../../plan/option-errors.ts";
 import { isNot, type Read, readDuration, readJson, refusal } from "../../plan/read.ts";
 import type { Draft } from "./draft.ts";
 import { type Limits, type MemorySize, memoryOf, takeLimits } from "./limits.ts";
@@ -70,7 +70,7 @@ export function takeKubernetes(draft: Draft, at: Site, options: KubernetesOption
   const given = part.options(CALL, options as Record<string, unknown>, OPTIONS);
   const settings: Record<string, unknown> = { ...draft.document.kubernetes };
   for (const key of PLAIN.filter((each) => given[each] !== undefined)) {
-    const [wrong] = optionObjections(KubernetesSchema, { ...KUBERNETES_DEFAULTS, [key]: given[key] }, "");
+    const [wrong] = optionValidationErrors(KubernetesSchema, { ...KUBERNETES_DEFAULTS, [key]: given[key] }, "");
     const read = wrong ? refusal(`${CALL}: ${wrong.message}`, wrong.hint) : readJson(`${CALL} ${key}`, given[key]);
     part.set(settings, key, read);
   }

@@ -1,8 +1,8 @@
 import validRange from "semver/ranges/valid.js";
 import { getOrMake } from "../../core/get-or-make.ts";
-import type { Objection } from "../../model/objection.ts";
 import { PROFILES } from "../../model/plan.ts";
 import { BACKEND_NAMES, NODE_KIND_NAMES } from "../../model/traits.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import { callStack, type Place } from "../../plan/call-site.ts";
 import { asTag, type LineSpan, MARKS_PATH, NEEDS, type RunCondition, type TestNeed } from "../../plan/marks.ts";
 import { available } from "../../plan/nearest.ts";
@@ -122,7 +122,7 @@ function readNames<Name extends string>(
 }
 
 /** Finds kinds of nodes that don't exist. A test that needs one would be skipped for ever. */
-export function checkMarks({ marks, customNodeKind }: Draft): Objection[] {
+export function checkMarks({ marks, customNodeKind }: Draft): ValidationError[] {
   const known = [...NODE_KIND_NAMES, ...(customNodeKind ? [customNodeKind.name] : [])];
   const conditions = [...[...marks.skips, ...marks.fails].map(({ when }) => when), ...marks.needs];
   return conditions

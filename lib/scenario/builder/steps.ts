@@ -1,5 +1,5 @@
-import type { Objection } from "../../model/objection.ts";
 import { STEPS } from "../../model/steps.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import { available } from "../../plan/nearest.ts";
 import { asText, shown } from "../../plan/shown.ts";
 import { FAULT_KINDS, type FaultMethod, type FaultName, faultMethod } from "../../workloads/faults/kinds.ts";
@@ -40,7 +40,7 @@ export function allowFaults(draft: Draft, methods: readonly FaultMethod[], at: S
 }
 
 /** Without the expectation `steps`, a run would pass although a step has failed. */
-export function checkStepsJudged({ document, steps }: Draft): Objection[] {
+export function checkStepsJudged({ document, steps }: Draft): ValidationError[] {
   if (!steps) return [];
   const code = "NR-PLAN-EXPECTATION";
   if (document.without.includes(STEPS)) {

@@ -3,7 +3,7 @@ import type { Duration } from "../../core/duration.ts";
 import type { Json } from "../../model/plan.ts";
 import { MAX_WALLETS, percent } from "../../plan/bounds.ts";
 import { callSite } from "../../plan/call-site.ts";
-import { optionObjections } from "../../plan/option-objections.ts";
+import { optionValidationErrors } from "../../plan/option-errors.ts";
 import { readDuration, readNotNegative, readPositive, readWhole } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
 import {
@@ -156,14 +156,14 @@ export class TransactionsBuilder extends WorkloadBuilder {
     part.set(read, "withinMs", readDuration("findLimit(...), within", within));
     if (warmUp !== undefined) part.set(read, "warmUpMs", readDuration("findLimit(...), warmUp", warmUp));
     if (part.isRefused) return this;
-    const objections = [
-      ...optionObjections(LimitOptionsSchema, read, "limit"),
-      ...optionObjections(RATE_UNIT, { per }, "limit"),
+    const validationErrors = [
+      ...optionValidationErrors(LimitOptionsSchema, read, "limit"),
+      ...optionValidationErrors(RATE_UNIT, { per }, "limit"),
     ];
-    for (const { path, message, hint } of objections) {
+    for (const { path, message, hint } of validationErrors) {
       this.optionsPart(at).child(path).refuse(`findLimit(...): ${message}`, hint);
     }
-    if (objections.length > 0) return this;
+    if (validationErrors.length > 0) return this;
     if (atLeast !== undefined && part.child("atLeast").take(readPositive("findLimit(...), atLeast", atLeast))) {
       setExpectation(this.draft, "transaction-limit", { atLeast }, at);
     }

@@ -62,11 +62,11 @@ export async function settingsRefusedBy(nodeKind: NodeKind, plan: Plan): Promise
   const varied = Object.entries((nodeKind.chain && nodeKind.variedSettings) ?? {});
   const refuses = async (some: typeof varied) => {
     const settings = Object.fromEntries(some.map(([name, [value]]) => [name, value]));
-    const { objections = [] } = await nodeKind.program.prepare({
+    const { validationErrors = [] } = await nodeKind.program.prepare({
       plan: { ...plan, chain: { ...plan.chain, settings } },
       runId: "",
     });
-    return objections.some(({ path }) => path === "chain.settings");
+    return validationErrors.some(({ path }) => path === "chain.settings");
   };
   if (!(await refuses(varied))) return [];
   const refused: string[] = [];

@@ -1,9 +1,9 @@
 import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
 import type { NodeKind } from "../../model/node/node-kind.ts";
-import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import type { WorkloadKind } from "../../model/workload.ts";
 import { durationToWrite } from "../../plan/fit.ts";
 import { within } from "../../plan/problem.ts";
@@ -90,7 +90,7 @@ function checkStopsAll(
   { faults }: ChaosOptions,
   { topology, chain }: Plan,
   { name, program }: NodeKind,
-): readonly Objection[] {
+): readonly ValidationError[] {
   if (!program.forgetsChain && !chain?.settings?.initialDownload) return [];
   const harm = program.forgetsChain
     ? `would lose the chain: ${name} nodes start again at the genesis, and fetch their blocks from a peer`
@@ -114,7 +114,7 @@ function describeRestarts({ minDelayMs, maxDelayMs, targetCooldownMs }: NonNulla
 function checkFirstRestart(
   { restart }: ChaosOptions,
   { durationMs, consensus, timeScale }: Plan,
-): readonly Objection[] {
+): readonly ValidationError[] {
   if (!restart) return [];
   const { minDelayMs } = restart;
   const allowance = healAllowanceMs(consensus.slotMs);
@@ -127,7 +127,7 @@ function checkFirstRestart(
 }
 
 /** Warns if so many faults will be skipped that the run will be inconclusive. */
-function skippedFaults({ foreseen }: PlannedChaos, plan: Plan): Objection[] {
+function skippedFaults({ foreseen }: PlannedChaos, plan: Plan): ValidationError[] {
   const judged = plan.expectations.find(isExpectationThat("countsSkippedFaults"));
   if (!judged) return [];
   const maxSkippedPercent = Number(judged.options["maxSkippedPercent"]);
@@ -142,7 +142,7 @@ function skippedFaults({ foreseen }: PlannedChaos, plan: Plan): Objection[] {
 }
 
 /** Warns if disk wipes destroy so many shares that blobs from early in the run can't be recovered. */
-function lostBlobs({ schedule }: PlannedChaos, plan: Plan): Objection[] {
+function lostBlobs({ schedule }: PlannedChaos, plan: Plan): ValidationError[] {
   const { da, expectations, workloads } = plan;
   const judged = expectations.find(isExpectationThat("judgesBlobs"));
   if (!da || !judged || !workloads.some(isWorkloadThat("sendsBlobs"))) return [];

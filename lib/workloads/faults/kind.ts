@@ -3,9 +3,9 @@ import type { Duration } from "../../core/duration.ts";
 import type { Random } from "../../core/random.ts";
 import type { Capability } from "../../model/backend/capability.ts";
 import type { NodeKind } from "../../model/node/node-kind.ts";
-import type { Objection } from "../../model/objection.ts";
 import type { Json, Plan, PlannedNode } from "../../model/plan.ts";
 import type { NodePrograms } from "../../model/programs.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import type { RosterEntry } from "../../model/workload.ts";
 import type { Read } from "../../plan/read.ts";
 import type { Act, LinkEffect } from "./act.ts";
@@ -135,11 +135,11 @@ export interface FaultKind<Options = unknown> {
   /** Returns how much extra time the targets need to recover, in ms. */
   backlogMs?(options: Options): number;
   /** Finds problems that don't depend on the backend. Node names and timing are already checked for all kinds. */
-  checkWritten?(options: Options, nodes: readonly RosterEntry[]): readonly Objection[];
+  checkWritten?(options: Options, nodes: readonly RosterEntry[]): readonly ValidationError[];
   /** Finds problems that depend on the resolved plan. */
-  check?(options: Options, plan: Plan): readonly Objection[];
+  check?(options: Options, plan: Plan): readonly ValidationError[];
   /** Returns warnings about settings that are valid but may give misleading results. */
-  warn?(options: Options, plan: Plan, nodeKind: NodeKind): readonly Objection[];
+  warn?(options: Options, plan: Plan, nodeKind: NodeKind): readonly ValidationError[];
   /** Describes the fault's magnitude for `nomos-run plan`, such as `300ms` or `20 %`. */
   size?(options: Options): string;
   /** Describes the targets for `nomos-run plan`, if a list of names isn't enough. */

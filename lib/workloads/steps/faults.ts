@@ -3,10 +3,10 @@ import { formatDuration } from "../../core/duration.ts";
 import { DISK_FAULTS } from "../../model/backend/capability.ts";
 import { foldFaults } from "../../model/evidence/folds/faults.ts";
 import { NO_LEADER } from "../../model/evidence/folds/leaders.ts";
-import type { Objection } from "../../model/objection.ts";
 import { programsIn } from "../../model/programs.ts";
 import { STEPS } from "../../model/steps.ts";
 import { isExpectationThat, kindName } from "../../model/traits.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import { checkCuts, checkSilence } from "../faults/checks/cuts.ts";
 import { checkNames } from "../faults/checks/faults.ts";
 import { missingFor, whyNoChange } from "../faults/fit.ts";
@@ -121,7 +121,7 @@ function withNames(value: unknown): unknown {
   return isStepNode(value) || isStepService(value) ? value.name : value;
 }
 
-function refuse([first]: readonly Objection[]): void {
+function refuse([first]: readonly ValidationError[]): void {
   if (first) throw wrongUse(first.message, first.hint);
 }
 
@@ -136,7 +136,7 @@ function drawFaults({ ctx }: StepTools, id: string, options: FaultOptions): read
   });
 }
 
-function tooLong({ ctx: { nodeKind, plan } }: StepTools, faults: readonly PlannedFault[]): readonly Objection[] {
+function tooLong({ ctx: { nodeKind, plan } }: StepTools, faults: readonly PlannedFault[]): readonly ValidationError[] {
   if (plan.expectations.some(isExpectationThat("expectsForks"))) return [];
   return [...checkSilence(faults, plan, nodeKind), ...checkCuts(faults, plan, nodeKind)];
 }

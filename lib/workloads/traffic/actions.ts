@@ -6,9 +6,9 @@ import { must } from "../../core/errors.ts";
 import { TaskSet } from "../../core/task-set.ts";
 import type { Action, Outcome, Placed } from "../../model/actions.ts";
 import { counted } from "../../model/evidence/text.ts";
-import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 import type { WrittenNetwork } from "../../model/workload.ts";
 import { positive } from "../../plan/bounds.ts";
 import { longerDrive } from "../../plan/fit.ts";
@@ -35,13 +35,13 @@ export function checkList(
   actions: readonly Placed[] | undefined,
   drawing: Readonly<Record<string, boolean>>,
   { nodes }: WrittenNetwork,
-): Objection[] {
+): ValidationError[] {
   if (!actions) return [];
-  const objections: Objection[] = [];
+  const validationErrors: ValidationError[] = [];
   for (const option of Object.keys(drawing).filter((name) => drawing[name])) {
     const message = `the option ${option} has no effect, because the workload sends only its list of actions`;
     const hint = "Remove that option, or remove the send() calls.";
-    objections.push({ code: "NR-PLAN-OPTION", path: `options.${option}`, message, hint });
+    validationErrors.push({ code: "NR-PLAN-OPTION", path: `options.${option}`, message, hint });
   }
   const known = nodes.map(({ name }) => name);
   let latest = 0;
@@ -49,19 +49,24 @@ export function checkList(
     const path = `options.actions.${i}`;
     if (node !== undefined && !known.includes(node)) {
       const message = `action ${i + 1} goes to ${shown(node)}, but there is no such node`;
-      objections.push({ code: "NR-PLAN-UNKNOWN", path, message, hint: available(node, known) });
+      validationErrors.push({ code: "NR-PLAN-UNKNOWN", path, message, hint: available(node, known) });
     }
     if (atMs < latest) {
       const message = `action ${i + 1} is due at ${formatDuration(atMs)}, but follows an action that is due at ${formatDuration(latest)}`;
-      objections.push({ code: "NR-PLAN-VALUE", path, message, hint: "Write the actions in the order of their times." });
+      validationErrors.push({
+        code: "NR-PLAN-VALUE",
+        path,
+        message,
+        hint: "Write the actions in the order of their times.",
+      });
     }
     latest = atMs;
   }
-  return objections;
+  return validationErrors;
 }
 
-/** Returns an objection if an action is due after the drive has ended. */
-export function checkTimes(actions: readonly Placed[], { durationMs }: Plan): Objection[] {
+/** Returns a validation error if an action is due after the drive has ended. */
+export function checkTimes(actions: readonly Placed[], { durationMs }: Plan): ValidationError[] {
   const i = actions.findLastIndex(({ atMs = 0 }) => atMs >= durationMs);
   const atMs = actions[i]?.atMs;
   if (atMs === undefined) return [];

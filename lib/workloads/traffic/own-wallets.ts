@@ -1,5 +1,5 @@
-import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
 
 /** Named wallets that belong to one workload, so that no other traffic spends their notes. */
 type OwnWallets = NonNullable<Plan["wallets"]["named"]>;
@@ -11,15 +11,19 @@ export function withOwnWallets(wallets: Plan["wallets"], own: OwnWallets): Plan[
 }
 
 /** Objects if a workload's wallets are missing, which only a change of the finished plan can cause. */
-export function missingWallets({ wallets: { named = [] } }: Plan, own: OwnWallets, workload: string): Objection[] {
+export function missingWallets(
+  { wallets: { named = [] } }: Plan,
+  own: OwnWallets,
+  workload: string,
+): ValidationError[] {
   const lacking = own.find((wallet) => !named.some(({ name, notes }) => name === wallet.name && notes.length > 0));
   if (!lacking) return [];
   const message = `the workload ${workload} needs a note in its wallet ${lacking.name}`;
   return [{ code: "NR-PLAN-FUNDS", path: "", message, hint: "Leave that wallet to the workload, which adds it." }];
 }
 
-/** The objection of a workload that sends what may harm a node. */
-export function onlyOwnNodes(workload: string): Objection[] {
+/** The validation error of a workload that sends what may harm a node. */
+export function onlyOwnNodes(workload: string): ValidationError[] {
   const message = `the workload ${workload} can crash or overload a node, so it only goes to nodes that the run starts`;
   const hint = "Let the scenario start its own nodes, with nomos-run run, or remove the workload.";
   return [{ code: "NR-ATTACH-WRITES", path: "", message, hint }];

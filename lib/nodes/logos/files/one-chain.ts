@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Objection } from "../../../model/objection.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import { unsupported } from "../../real/restrictions.ts";
 import { type Build, labelOf } from "../builds.ts";
 import { entriesOf, parseYaml, valueAt } from "../unknown/document.ts";
@@ -8,7 +8,7 @@ import type { ChainFiles } from "./definition.ts";
 const HINT = "Use programs of one chain, such as two releases from 0.3.1 to 0.3.6, or test each in its own run.";
 
 /** Refuses programs whose files show that they can't share a chain with the first. Only a run shows the rest. */
-export function chainObjections([first, ...others]: readonly Build[]): Objection[] {
+export function chainValidationErrors([first, ...others]: readonly Build[]): ValidationError[] {
   return others.flatMap((other) => {
     const reason = first && differenceOf(first.sample, other.sample);
     if (!reason) return [];

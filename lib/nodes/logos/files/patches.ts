@@ -1,10 +1,10 @@
 import { boundNode } from "../../../model/backend/binding.ts";
 import type { ChainDefinition } from "../../../model/node/chain-definition.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Json, Plan } from "../../../model/plan.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import { merge } from "../../merge.ts";
 import { sampleNetwork } from "../../real/network.ts";
-import { defectOf, patchObjections, SAMPLE_METRICS_URL } from "../../real/patches.ts";
+import { defectOf, patchValidationErrors, SAMPLE_METRICS_URL } from "../../real/patches.ts";
 import { refusalOf } from "../../real/program.ts";
 import { unsupported } from "../../real/restrictions.ts";
 import type { Tracing } from "../../real/tracing.ts";
@@ -22,7 +22,11 @@ const HINT =
 const nameOf = (build: Build) => (build.named ? labelOf(build) : PROGRAM);
 
 /** Asks a program whether it accepts its own patch, and those of the nodes that start with it. */
-export async function logosPatchObjections(plan: Plan, build: Build, tracing: Tracing): Promise<readonly Objection[]> {
+export async function logosPatchValidationErrors(
+  plan: Plan,
+  build: Build,
+  tracing: Tracing,
+): Promise<readonly ValidationError[]> {
   const { ask, metricsForm, named, sample } = build;
   const pushed = { ...tracing, ...(metricsForm && { metricsUrl: SAMPLE_METRICS_URL }) };
   const machine = machineConfig(boundNode(SAMPLE.binding, NAME), null, pushed, build);
@@ -30,7 +34,7 @@ export async function logosPatchObjections(plan: Plan, build: Build, tracing: Tr
   const trial = { program: nameOf(build), ask, args: START, files };
   const nodes = plan.topology.nodes.filter(({ program }) => program === named?.name);
   const ofNodes = [
-    ...(await patchObjections(nodes, () => trial, HINT)),
+    ...(await patchValidationErrors(nodes, () => trial, HINT)),
     ...(await settingsRefusal(plan, build, trial)),
   ];
   const own = plan.programs?.find(({ name }) => name === named?.name);
@@ -45,7 +49,7 @@ async function settingsRefusal(
   { chain }: Plan,
   build: Build,
   trial: Parameters<typeof defectOf>[1],
-): Promise<Objection[]> {
+): Promise<ValidationError[]> {
   if (!chain?.settings) return [];
   const patch = merge(timersConfig(chain.settings, build.dialect), returnConfig(chain.settings, build.dialect, []));
   const refusal = await refusalOf(build.ask, START, await trial.files(patch));
@@ -58,7 +62,7 @@ async function settingsRefusal(
  * Asks `logos-blockchain-node` whether it accepts the plan's deployment file. Its values limit each other, so they are
  * checked together. Otherwise every node would end at its start, which looks like a bug of the node.
  */
-export async function logosChainObjections(plan: Plan, build: Build): Promise<readonly Objection[]> {
+export async function logosChainValidationErrors(plan: Plan, build: Build): Promise<readonly ValidationError[]> {
   if (plan.nodeFiles !== undefined) return [];
   const { consensus, chain: { deploymentPatch, blend, ...plain } = {} } = plan;
   const { ask } = build;
@@ -90,18 +94,18 @@ export async function logosChainObjections(plan: Plan, build: Build): Promise<re
 }
 
 /** Asks a program whether it accepts the finished file of each node. The search for it has checked the first. */
-export async function finishedFileObjections(plan: Plan, build: Build): Promise<readonly Objection[]> {
+export async function finishedFileValidationErrors(plan: Plan, build: Build): Promise<readonly ValidationError[]> {
   if (plan.nodeFiles === undefined) return [];
   const { nodes } = plan.topology;
   const roles = Object.fromEntries(nodes.map(({ name, role }) => [name, role]));
   const sample = sampleNetwork(roles, { ...plan.consensus, chainStartMs: 0 });
   const chain = await build.define(sample.plan, sample.binding);
-  const objections: Objection[] = [];
+  const validationErrors: ValidationError[] = [];
   for (const { name, index } of nodes.slice(1)) {
     const refusal = await refusalOf(build.ask, START, chain.filesOf(name));
     if (refusal === null) continue;
     const message = `${labelOf(build)} rejects the file of node ${index + 1} (${name}) in ${plan.nodeFiles}: ${refusal}`;
-    objections.push({ code: "NR-NODE-CONFIG", path: "nodeFiles", message, hint: "Correct the file." });
+    validationErrors.push({ code: "NR-NODE-CONFIG", path: "nodeFiles", message, hint: "Correct the file." });
   }
-  return objections;
+  return validationErrors;
 }

@@ -1,8 +1,8 @@
 import { CodedError, must } from "../../../core/errors.ts";
 import { wallNow } from "../../../host/machine/system-clock.ts";
 import type { PreparedNodes, PrepareRequest } from "../../../model/node/node-program.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import { readEnvironment } from "../../../plan/environment.ts";
 import type { Variables } from "../../real/ask-program.ts";
 import { type Tracing, tracingOf } from "../../real/tracing.ts";
@@ -11,10 +11,10 @@ import type { KeyRule } from "../dialect.ts";
 import { findProgram } from "../program.ts";
 import { type ReleaseLimits, releaseLimits } from "../release-limits.ts";
 import { logosSource, usualPlace } from "../source.ts";
-import { finishedLimits, unknownBuildObjections } from "../unknown/limits.ts";
+import { finishedLimits, unknownBuildValidationErrors } from "../unknown/limits.ts";
 import { bindLogos } from "./bind.ts";
-import { chainObjections } from "./one-chain.ts";
-import { finishedFileObjections, logosChainObjections, logosPatchObjections } from "./patches.ts";
+import { chainValidationErrors } from "./one-chain.ts";
+import { finishedFileValidationErrors, logosChainValidationErrors, logosPatchValidationErrors } from "./patches.ts";
 
 /**
  * Finds each `logos-blockchain-node` of a plan.
@@ -41,7 +41,10 @@ export async function prepareLogos(
     // A fork digest covers the genesis, and so its time.
     keepsChainStart: builds.some(({ sample }) => sample.deployment.includes("fork_digest")),
     keyRule: first.dialect.keyRule,
-    objections: distinct([...chainObjections(builds), ...limits.flatMap(({ objections }) => objections)]),
+    validationErrors: distinct([
+      ...chainValidationErrors(builds),
+      ...limits.flatMap(({ validationErrors }) => validationErrors),
+    ]),
     warnings: distinct(limits.flatMap(({ warnings }) => warnings)),
     executableOf: ({ program }) => (builds.find(({ named }) => named?.name === program) ?? first).executable,
     bind: (binding, context) => bindLogos({ plan, builds, tracing }, binding, context),
@@ -49,17 +52,18 @@ export async function prepareLogos(
 }
 
 async function limitsOf(plan: Plan, build: Build, tracing: Tracing): Promise<ReleaseLimits> {
-  const { objections, warnings } = releaseLimits(plan, build, tracing);
-  const unknown = build.sample.genesisId === null ? unknownBuildObjections(plan, build.sample, labelOf(build)) : [];
-  const patches = await logosPatchObjections(plan, build, tracing);
-  const chain = await logosChainObjections(plan, build);
-  const files = await finishedFileObjections(plan, build);
-  return { objections: [...objections, ...unknown, ...patches, ...chain, ...files], warnings };
+  const { validationErrors, warnings } = releaseLimits(plan, build, tracing);
+  const unknown =
+    build.sample.genesisId === null ? unknownBuildValidationErrors(plan, build.sample, labelOf(build)) : [];
+  const patches = await logosPatchValidationErrors(plan, build, tracing);
+  const chain = await logosChainValidationErrors(plan, build);
+  const files = await finishedFileValidationErrors(plan, build);
+  return { validationErrors: [...validationErrors, ...unknown, ...patches, ...chain, ...files], warnings };
 }
 
-/** Several programs often have the same objection. */
-function distinct(objections: readonly Objection[]): Objection[] {
-  return [...new Map(objections.map((one) => [`${one.path} ${one.message}`, one])).values()];
+/** Several programs often have the same validation error. */
+function distinct(validationErrors: readonly ValidationError[]): ValidationError[] {
+  return [...new Map(validationErrors.map((one) => [`${one.path} ${one.message}`, one])).values()];
 }
 
 /** Returns the task that downloads a release, if the user named no program and this machine has none. */

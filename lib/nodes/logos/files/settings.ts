@@ -2,9 +2,9 @@
 
 import { epochSlots } from "../../../model/node/chain-definition.ts";
 import type { NodeSettings, SafeRange, VariedSettings } from "../../../model/node/node-settings.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Json, Plan } from "../../../model/plan.ts";
 import { runsIn } from "../../../model/traits.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import { merge } from "../../merge.ts";
 import { unsupported } from "../../real/restrictions.ts";
 import type { NodeDialect } from "../dialect.ts";
@@ -61,7 +61,7 @@ export function logosRanges(plan: Plan): readonly SafeRange[] {
   ];
 }
 
-export function settingsObjections({ chain, deployer, nodeFiles, snapshot, topology }: Plan): Objection[] {
+export function settingsValidationErrors({ chain, deployer, nodeFiles, snapshot, topology }: Plan): ValidationError[] {
   const settings = chain?.settings ?? {};
   const refuse = (names: readonly (keyof NodeSettings)[], why: string, hint: string) =>
     names

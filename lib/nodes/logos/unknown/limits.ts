@@ -3,8 +3,8 @@
 import * as v from "valibot";
 import { hex32Schema } from "../../../model/chain/json.ts";
 import { epochSlots } from "../../../model/node/chain-definition.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Json, Plan } from "../../../model/plan.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import { unsupported } from "../../real/restrictions.ts";
 import type { ChainFiles } from "../files/definition.ts";
 import { genesisRoots } from "../files/genesis.ts";
@@ -58,14 +58,14 @@ function piecesOf(plan: Plan, list: "workloads" | "expectations", wanted: string
 
 const partIf = (isUsed: unknown, ...part: Part): Part[] => (isUsed ? [part] : []);
 
-function refuse(parts: readonly Part[], reason: string, otherwise: string): Objection[] {
+function refuse(parts: readonly Part[], reason: string, otherwise: string): ValidationError[] {
   return parts.map(([path, name]) =>
     unsupported(path, `${name} can't work ${reason}`, `Remove that, or ${otherwise}.`),
   );
 }
 
 /** @param build names the program and its version */
-export function unknownBuildObjections(plan: Plan, { deployment }: ChainFiles, build: string): Objection[] {
+export function unknownBuildValidationErrors(plan: Plan, { deployment }: ChainFiles, build: string): ValidationError[] {
   const hashed = [
     ...piecesOf(plan, "workloads", "inscriptions"),
     ...partIf(plan.wallets.named, "wallets.named", "named wallets"),
@@ -81,7 +81,7 @@ export function unknownBuildObjections(plan: Plan, { deployment }: ChainFiles, b
     ...refuse(unset, `on ${build}, whose deployment file has no known key for it`, known),
     // With this code, a search skips a saved finding, and doesn't end with an error.
     ...refuse(snapshot, "with a genesis that nomos-run doesn't make", known).map(
-      (one): Objection => ({ ...one, code: "NR-SNAPSHOT-FIT" }),
+      (one): ValidationError => ({ ...one, code: "NR-SNAPSHOT-FIT" }),
     ),
   ];
 }
@@ -107,8 +107,8 @@ export function finishedLimits(plan: Plan, { deployment, startMs }: ChainFiles, 
   const unfunded = keys.every((key) => deployment.includes(key.public)) ? [] : funded;
   const checkout = "let a checkout make the files with --node-source";
   return {
-    objections: [
-      ...consensusObjections(plan, parseYaml(deployment, "the deployment file")),
+    validationErrors: [
+      ...consensusValidationErrors(plan, parseYaml(deployment, "the deployment file")),
       ...refuse(unfunded, "with --node-files, because their genesis lacks the run's wallets and stakes", checkout),
       ...refuse(fixed, "with --node-files, because they already define the chain", checkout),
     ],
@@ -116,7 +116,7 @@ export function finishedLimits(plan: Plan, { deployment, startMs }: ChainFiles, 
   };
 }
 
-function consensusObjections({ consensus }: Plan, file: Json): Objection[] {
+function consensusValidationErrors({ consensus }: Plan, file: Json): ValidationError[] {
   const ratio = valueAt(file, "slot_activation_coeff") ?? null;
   const slot = valueAt(file, "slot_duration_in_seconds") ?? valueAt(file, "slot_duration");
   const stated = [
@@ -136,7 +136,7 @@ function consensusObjections({ consensus }: Plan, file: Json): Objection[] {
 /** The run waits at least this long for the first block. */
 const PATIENCE_MS = 30_000;
 
-function timeWarnings(plan: Plan, startMs: number, nowMs: number): Objection[] {
+function timeWarnings(plan: Plan, startMs: number, nowMs: number): ValidationError[] {
   const warn = (effect: string) => {
     const message = `the genesis of --node-files is at ${new Date(startMs).toISOString()}, so ${effect}`;
     return [unsupported("nodeFiles", message, "Make the genesis just before the run, or use --node-source.")];

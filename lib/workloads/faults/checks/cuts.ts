@@ -1,8 +1,8 @@
 import { formatDuration } from "../../../core/duration.ts";
 import { longestSafePartition, partitionConflict } from "../../../model/evidence/judgement/partition.ts";
 import { hasOwnPace, type NodeKind } from "../../../model/node/node-kind.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Plan, PlannedNode } from "../../../model/plan.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import { deeperFinality } from "../../../plan/fit.ts";
 import { occupancyOf } from "../../../plan/forecast.ts";
 import { chance } from "../../../plan/shown.ts";
@@ -70,7 +70,7 @@ export function checkSilence(
   [fault]: readonly PlannedFault[],
   plan: Plan,
   { program: { longestSilenceMs } }: NodeKind,
-): Objection[] {
+): ValidationError[] {
   if (!fault || longestSilenceMs === undefined || hitsServices(fault, plan.topology.nodes)) return [];
   const { takesDown, links } = kindOf(fault);
   if (takesDown !== "frozen" && links?.effect(fault.options).loss !== 1) return [];
@@ -83,7 +83,7 @@ export function checkSilence(
 }
 
 /** Reports the first occurrence of a fault that outlasts finality or doesn't split the network at all. */
-export function checkCuts(occurrences: readonly PlannedFault[], plan: Plan, nodeKind: NodeKind): Objection[] {
+export function checkCuts(occurrences: readonly PlannedFault[], plan: Plan, nodeKind: NodeKind): ValidationError[] {
   const { nodes } = plan.topology;
   const seen = new Set<string>();
   for (const fault of occurrences.flatMap((one) => possibleFaults(one, nodes))) {
@@ -96,8 +96,8 @@ export function checkCuts(occurrences: readonly PlannedFault[], plan: Plan, node
       const message = `${fault.kind} has no effect: the sides stay connected, or the layout has no link between them`;
       return [{ code: "NR-PLAN-IMPOSSIBLE", path: "", message, hint: "Choose other sides, or another layout." }];
     }
-    const objections = checkFinality(fault, sides, plan, nodeKind);
-    if (objections.length > 0) return objections;
+    const validationErrors = checkFinality(fault, sides, plan, nodeKind);
+    if (validationErrors.length > 0) return validationErrors;
   }
   return [];
 }
@@ -118,7 +118,7 @@ function possibleFaults(fault: PlannedFault, nodes: readonly PlannedNode[]): rea
 }
 
 /** Refuses a split that lasts so long that its sides may finalise different blocks. */
-function checkFinality(fault: PlannedFault, sides: Sides, plan: Plan, nodeKind: NodeKind): Objection[] {
+function checkFinality(fault: PlannedFault, sides: Sides, plan: Plan, nodeKind: NodeKind): ValidationError[] {
   const { slotMs, k } = plan.consensus;
   const { ms, why = "", option = "forMs" } = apartBy(fault, plan);
   const slots = Math.ceil(ms / slotMs);
@@ -140,7 +140,7 @@ function checkFinality(fault: PlannedFault, sides: Sides, plan: Plan, nodeKind: 
     held <= (fault.restMs ?? 0) || !Number.isFinite(held)
       ? `No duration is safe: use ${remedies}.`
       : `Use at most ${safe} slots (${formatDuration(held)}), ${remedies}.`;
-  const objection = {
+  const validationError = {
     code: "NR-PLAN-PARTITION",
     path: option in (fault.options ?? {}) ? option : "",
     message,
@@ -149,5 +149,5 @@ function checkFinality(fault: PlannedFault, sides: Sides, plan: Plan, nodeKind: 
   // A split that outlasts even such a k was probably meant to test finality.
   const deeper = Array.from({ length: k * (MOST_K_FACTOR - 1) }, (_, more) => k + more + 1);
   const to = hasOwnPace(nodeKind) ? deeper.find((k) => slots <= longestSafePartition({ ...split, k })) : undefined;
-  return [to === undefined ? objection : { ...objection, fits: [deeperFinality(to)] }];
+  return [to === undefined ? validationError : { ...validationError, fits: [deeperFinality(to)] }];
 }

@@ -3,8 +3,8 @@ import { getOrMake } from "../../../core/get-or-make.ts";
 import type { LinkCondition } from "../../../model/conditions.ts";
 import { HEALING_SLOTS } from "../../../model/evidence/judgement/partition.ts";
 import type { NodeKind } from "../../../model/node/node-kind.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import { type Crossing, HOP_MS, lateBlocks, mostHops, slowestCrossing } from "../../../plan/checks/late-blocks.ts";
 import type { LinkEffect } from "../act.ts";
 import type { PlannedChaos } from "../foresee.ts";
@@ -59,7 +59,7 @@ function conditionsOf({ open }: Overlap, unknown: readonly string[], { topology 
 }
 
 /** Checks that overlapping delays don't add up to a slot or more. */
-export function checkOverlappingDelays(planned: PlannedChaos, plan: Plan): Objection[] {
+export function checkOverlappingDelays(planned: PlannedChaos, plan: Plan): ValidationError[] {
   const { slotMs } = plan.consensus;
   const all = plan.topology.nodes.map(({ name }) => name);
   const seen = new Set<string>();
@@ -80,7 +80,7 @@ export function checkOverlappingDelays(planned: PlannedChaos, plan: Plan): Objec
 }
 
 /** Warns if delays add up over the links of a star or a chain, so that blocks arrive too late for too long. */
-export function delaysOverHops(planned: PlannedChaos, plan: Plan, nodeKind: NodeKind): Objection[] {
+export function delaysOverHops(planned: PlannedChaos, plan: Plan, nodeKind: NodeKind): ValidationError[] {
   const { topology, consensus } = plan;
   const { slotMs } = consensus;
   // The worst target is one that blocks must pass.

@@ -1,6 +1,6 @@
 import { formatDuration } from "../../../core/duration.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import type { RosterEntry } from "../../../model/workload.ts";
 import { available } from "../../../plan/nearest.ts";
 import { shown } from "../../../plan/shown.ts";
@@ -17,7 +17,7 @@ export function checkFault(
   nodes: readonly RosterEntry[],
   limits: OutageLimits,
   services?: Plan["services"],
-): Objection[] {
+): ValidationError[] {
   const ofServices = checkServiceTargets(fault, services);
   const kind = kindOf(fault);
   if (ofServices && (ofServices.length > 0 || !kind.links)) return [...checkTimes(fault), ...ofServices];
@@ -37,7 +37,7 @@ export function heldMs(fault: FaultOptions | undefined): number {
   return fault && "forMs" in fault ? fault.forMs : 0;
 }
 
-function checkTimes(fault: FaultOptions): Objection[] {
+function checkTimes(fault: FaultOptions): ValidationError[] {
   const { kind, atMs, everyMs, minDelayMs, maxDelayMs } = fault;
   const code = "NR-PLAN-DELAYS";
   if (atMs === null && everyMs === null && minDelayMs === null && maxDelayMs === null && !fault.when) {
@@ -58,7 +58,7 @@ function checkTimes(fault: FaultOptions): Objection[] {
   return [{ code, path: "", message, hint }];
 }
 
-export function checkDelayOrder(minDelayMs: number, maxDelayMs: number): Objection[] {
+export function checkDelayOrder(minDelayMs: number, maxDelayMs: number): ValidationError[] {
   if (minDelayMs <= maxDelayMs) return [];
   const [min, max] = [formatDuration(minDelayMs), formatDuration(maxDelayMs)];
   const message = `minDelay ${min} is longer than maxDelay ${max}`;
@@ -71,7 +71,7 @@ export function checkNames(
   fault: FaultOptions,
   nodes: readonly RosterEntry[],
   services: Plan["services"] = [],
-): Objection[] {
+): ValidationError[] {
   const known = [...nodes, ...services].map(({ name }) => name);
   const { targets } = fault;
   const missing = [...new Set(writtenNames(fault))].filter((name) => !known.includes(name));
@@ -115,7 +115,7 @@ export function mayLoseQuorum(fault: Parameters<typeof kindOf>[0]): boolean {
   return !kindOf(fault).needs.includes("disk.wipe");
 }
 
-function checkQuorum(fault: FaultOptions, nodes: readonly RosterEntry[], limits: OutageLimits): Objection[] {
+function checkQuorum(fault: FaultOptions, nodes: readonly RosterEntry[], limits: OutageLimits): ValidationError[] {
   const { maxUnavailable, allowsQuorumLoss } = limits;
   const inTurn = kindOf(fault).inTurn?.(fault);
   const gone = mostTargets(fault.targets, nodes);

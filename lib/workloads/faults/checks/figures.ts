@@ -1,8 +1,8 @@
 import { formatDuration } from "../../../core/duration.ts";
 import type { NodeKind } from "../../../model/node/node-kind.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
 import { isExpectationThat, isWorkloadThat } from "../../../model/traits.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import { durationToWrite, longerDrive } from "../../../plan/fit.ts";
 import { within } from "../../../plan/problem.ts";
 import { stakeOf } from "../../../plan/topology/topology.ts";
@@ -27,13 +27,13 @@ const LISTED_PEERS = 5;
  * Finds the problems of faults in this plan: cuts that outlast finality, delays of a slot or more, faults that don't
  * fit into the run, and faults that need nodes before they join.
  */
-export function checkFaultFigures(planned: PlannedChaos, plan: Plan, nodeKind: NodeKind): Objection[] {
+export function checkFaultFigures(planned: PlannedChaos, plan: Plan, nodeKind: NodeKind): ValidationError[] {
   const { options, schedule, joins } = planned;
   const diverges = plan.expectations.some(isExpectationThat("expectsForks"));
   const cuts = (faults: readonly PlannedFault[]) =>
     diverges ? [] : [...checkSilence(faults, plan, nodeKind), ...checkCuts(faults, plan, nodeKind)];
   const random = schedule.filter((fault) => fault.options === undefined);
-  const objections = options.faults.flatMap((entry, i) => {
+  const validationErrors = options.faults.flatMap((entry, i) => {
     const occurrences = schedule.filter((fault) => fault.options === entry);
     const isService = hitsServices({ targets: writtenNames(entry) }, plan.topology.nodes);
     return within(`options.faults.${i}`, [
@@ -46,11 +46,11 @@ export function checkFaultFigures(planned: PlannedChaos, plan: Plan, nodeKind: N
     ]);
   });
   const together =
-    objections.length > 0 ? [] : [...checkOverlappingDelays(planned, plan), ...checkUpgrades(planned, plan)];
-  return [...within("options.restart", cuts(random)), ...objections, ...together, ...checkHolders(plan)];
+    validationErrors.length > 0 ? [] : [...checkOverlappingDelays(planned, plan), ...checkUpgrades(planned, plan)];
+  return [...within("options.restart", cuts(random)), ...validationErrors, ...together, ...checkHolders(plan)];
 }
 
-function checkFits(kind: string, occurrences: readonly PlannedFault[], plan: Plan): Objection[] {
+function checkFits(kind: string, occurrences: readonly PlannedFault[], plan: Plan): ValidationError[] {
   const code = "NR-PLAN-IMPOSSIBLE";
   const drive = formatDuration(plan.durationMs);
   const [first] = occurrences;
@@ -66,7 +66,7 @@ function checkFits(kind: string, occurrences: readonly PlannedFault[], plan: Pla
 }
 
 /** Checks that every link named by a fault exists in the layout. */
-function checkLinks(entry: ChaosOptions["faults"][number], plan: Plan): Objection[] {
+function checkLinks(entry: ChaosOptions["faults"][number], plan: Plan): ValidationError[] {
   const pairs = "links" in entry ? (entry.links ?? []) : [];
   const { layout, nodes } = plan.topology;
   const neighbours = new Map(nodes.map((node) => [node.name, node.neighbours]));
@@ -80,7 +80,7 @@ function checkLinks(entry: ChaosOptions["faults"][number], plan: Plan): Objectio
 }
 
 /** Finds faults that depend on a node that hasn't joined yet, either as a target or for the quorum. */
-function checkEarly(occurrences: readonly PlannedFault[], joins: PlannedChaos["joins"], plan: Plan): Objection[] {
+function checkEarly(occurrences: readonly PlannedFault[], joins: PlannedChaos["joins"], plan: Plan): ValidationError[] {
   const { nodes } = plan.topology;
   for (const fault of occurrences) {
     const absent = absentAt(joins, fault.at);
@@ -119,7 +119,7 @@ function hasNoTarget({ options, targets }: PlannedFault): boolean {
 }
 
 /** Checks that an executor and one member of each subnetwork run from the start, so blobs can be dispersed. */
-function checkHolders(plan: Plan): Objection[] {
+function checkHolders(plan: Plan): ValidationError[] {
   const { da, topology, workloads } = plan;
   const late = new Set(topology.nodes.flatMap(({ name, joinsLate }) => (joinsLate ? [name] : [])));
   if (!da || late.size === 0 || !workloads.some(isWorkloadThat("sendsBlobs"))) return [];

@@ -1,8 +1,8 @@
 import { formatDuration } from "../../../core/duration.ts";
 import { overlap, type Span } from "../../../model/evidence/span.ts";
 import { names } from "../../../model/evidence/text.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import { kindOf } from "../kinds.ts";
 import { type PlannedFault, stopsNodes } from "../schedule.ts";
 import { lastsMs, RETURN_MS } from "./cuts.ts";
@@ -15,7 +15,7 @@ export function missedShares(
   schedule: readonly PlannedFault[],
   wipes: readonly PlannedFault[],
   plan: Plan,
-): Objection[] {
+): ValidationError[] {
   const { da } = plan;
   if (!da || wipes.length === 0) return [];
   for (const fault of schedule) {

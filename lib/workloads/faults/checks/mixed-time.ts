@@ -1,8 +1,8 @@
 import { formatDuration } from "../../../core/duration.ts";
 import type { NodeKind } from "../../../model/node/node-kind.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
 import { isExpectationThat } from "../../../model/traits.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import { occupancyOf } from "../../../plan/forecast.ts";
 import { chance } from "../../../plan/shown.ts";
 import type { PlannedChaos } from "../foresee.ts";
@@ -14,7 +14,7 @@ const ENOUGH_BLOCKS = 5.3;
 const PAUSES_MS = Array.from({ length: 120 }, (_, i) => 5_000 * (i + 1));
 
 /** Warns if a rolling upgrade may be over before old and new nodes have exchanged a block. */
-export function briefUpgrades({ options, schedule }: PlannedChaos, plan: Plan, nodeKind: NodeKind): Objection[] {
+export function briefUpgrades({ options, schedule }: PlannedChaos, plan: Plan, nodeKind: NodeKind): ValidationError[] {
   const turns = schedule.filter(({ program }) => program !== undefined);
   const isJudged = plan.expectations.some(
     (one) => isExpectationThat("judgesVersions")(one) && one.options["minAccepted"] !== 0,

@@ -1,7 +1,7 @@
 import type { NodeKind } from "../../../model/node/node-kind.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
 import { kindName, runsIn } from "../../../model/traits.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import { faultHas } from "../kinds.ts";
 import { MOMENTS, type Moment, type Timed } from "../moments.ts";
 
@@ -17,7 +17,7 @@ export function momentsFor(kind: string, hit: Hit, plan: Plan, nodeKind: NodeKin
   return MOMENTS.filter((moment) => whyNever({ kind, when: moment }, hit, plan, nodeKind) === null);
 }
 
-export function checkMoment(fault: Timed, hit: Hit, plan: Plan, nodeKind: NodeKind): Objection[] {
+export function checkMoment(fault: Timed, hit: Hit, plan: Plan, nodeKind: NodeKind): ValidationError[] {
   const why = fault.when && whyNever(fault, hit, plan, nodeKind);
   if (!why) return [];
   const others = momentsFor(fault.kind, hit, plan, nodeKind);

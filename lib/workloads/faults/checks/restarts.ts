@@ -1,6 +1,6 @@
 import { formatDuration } from "../../../core/duration.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import type { RosterEntry } from "../../../model/workload.ts";
 import { within } from "../../../plan/problem.ts";
 import { figure } from "../../../plan/shown.ts";
@@ -30,7 +30,7 @@ export function checkChaos(
   options: ChaosOptions,
   nodes: readonly RosterEntry[],
   services?: Plan["services"],
-): Objection[] {
+): ValidationError[] {
   const { restart, faults } = options;
   if (!restart && faults.length === 0) {
     const hint = "Call restart(), partition() or another fault in chaosWith.";
@@ -42,7 +42,7 @@ export function checkChaos(
   ];
 }
 
-function checkDelays({ minDelayMs, maxDelayMs, targetCooldownMs }: RandomRestarts): Objection[] {
+function checkDelays({ minDelayMs, maxDelayMs, targetCooldownMs }: RandomRestarts): ValidationError[] {
   const order = checkDelayOrder(minDelayMs, maxDelayMs);
   if (targetCooldownMs >= minDelayMs) return order;
   const min = formatDuration(minDelayMs);
@@ -51,10 +51,10 @@ function checkDelays({ minDelayMs, maxDelayMs, targetCooldownMs }: RandomRestart
   return [...order, { code: "NR-PLAN-DELAYS", path: "targetCooldownMs", message, hint }];
 }
 
-function checkTargets(restart: RandomRestarts, nodes: readonly RosterEntry[]): Objection[] {
+function checkTargets(restart: RandomRestarts, nodes: readonly RosterEntry[]): ValidationError[] {
   if (nodes.length === 0 || chaosTargets(restart, nodes).length > 0) return [];
   const { includeValidators, includeExecutors } = restart;
-  const refuse = (message: string, hint: string): Objection[] => [
+  const refuse = (message: string, hint: string): ValidationError[] => [
     { code: "NR-PLAN-NO-TARGET", path: "", message, hint },
   ];
   if (!includeValidators && !includeExecutors) {

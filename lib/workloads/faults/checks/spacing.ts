@@ -1,8 +1,8 @@
 import * as v from "valibot";
 import { formatDuration } from "../../../core/duration.ts";
-import type { Fit, Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
 import { aNodeOf, isWorkloadThat } from "../../../model/traits.ts";
+import type { Fit, ValidationError } from "../../../model/validation-error.ts";
 import { longerDrive } from "../../../plan/fit.ts";
 import { within } from "../../../plan/problem.ts";
 import { kindOf } from "../kinds.ts";
@@ -17,7 +17,7 @@ import { heldMs } from "./faults.ts";
  * them, and be inconclusive.
  * @param restartMs the usual time from the stop of a node until it follows the chain again
  */
-export function spaceRestarts(plan: Plan, restartMs: number): Objection[] {
+export function spaceRestarts(plan: Plan, restartMs: number): ValidationError[] {
   const workload = plan.workloads.find(isWorkloadThat("injectsFaults"));
   const read = v.safeParse(ChaosOptionsSchema, workload?.options);
   if (!workload || !read.success) return [];
@@ -50,14 +50,14 @@ class Room {
     this.#restartMs = restartMs;
   }
 
-  forRandom({ minDelayMs, maxDelayMs, targetCooldownMs }: RandomRestarts): Objection[] {
+  forRandom({ minDelayMs, maxDelayMs, targetCooldownMs }: RandomRestarts): ValidationError[] {
     const needed = this.#restartMs;
     if (minDelayMs >= needed || maxDelayMs < minDelayMs) return [];
     const cooldown = targetCooldownMs < needed ? [{ path: "targetCooldownMs", to: needed }] : [];
     return [this.#tooClose(minDelayMs, needed, [...delays(minDelayMs, maxDelayMs, needed), ...cooldown])];
   }
 
-  forRepeated(fault: FaultOptions): Objection[] {
+  forRepeated(fault: FaultOptions): ValidationError[] {
     const { everyMs, minDelayMs, maxDelayMs } = fault;
     const needed = this.#cycleMs(fault);
     if (minDelayMs !== null && maxDelayMs !== null) {
@@ -69,7 +69,7 @@ class Room {
   }
 
   /** Moves the first single fault that is due while an earlier one's node must still rest and catch up. */
-  forSingle(faults: readonly FaultOptions[]): Objection[] {
+  forSingle(faults: readonly FaultOptions[]): ValidationError[] {
     if (this.#plan.topology.restMs === undefined) return [];
     const single = faults
       .flatMap((fault, index) => {
@@ -83,14 +83,14 @@ class Room {
       const before = single[place - 1];
       const needed = before ? this.#cycleMs(before.fault) : 0;
       if (!before || at >= before.at + needed) continue;
-      const objection = this.#tooClose(at - before.at, needed, [{ path: "atMs", to: before.at + needed }]);
-      return within(`options.faults.${index}`, [objection]);
+      const validationError = this.#tooClose(at - before.at, needed, [{ path: "atMs", to: before.at + needed }]);
+      return within(`options.faults.${index}`, [validationError]);
     }
     return [];
   }
 
   /** Suggests a drive that has room for one random restart with every seed, and for every restart of a sequence. */
-  inDrive(restart: RandomRestarts | null, schedule: readonly PlannedFault[]): Objection[] {
+  inDrive(restart: RandomRestarts | null, schedule: readonly PlannedFault[]): ValidationError[] {
     const { consensus, durationMs, nodeKind, topology } = this.#plan;
     const lastMs = (topology.restMs ?? 0) + healAllowanceMs(consensus.slotMs);
     const starts = new Map<string, number>();
@@ -112,7 +112,7 @@ class Room {
     return this.#restartMs + Math.max(0, heldMs(fault) - (this.#plan.topology.restMs ?? 0));
   }
 
-  #tooClose(gapMs: number, neededMs: number, fits: readonly Fit[]): Objection {
+  #tooClose(gapMs: number, neededMs: number, fits: readonly Fit[]): ValidationError {
     const { nodeKind } = this.#plan;
     const message = `restarts can be ${formatDuration(gapMs)} apart, but ${aNodeOf(nodeKind)} takes up to ${formatDuration(neededMs)} to come back`;
     const hint = `Leave at least ${formatDuration(neededMs)} between them.`;

@@ -1,8 +1,8 @@
 import { formatDuration } from "../../../core/duration.ts";
 import { unheardFork } from "../../../model/evidence/judgement/partition.ts";
 import type { NodeKind } from "../../../model/node/node-kind.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import { deeperFinality } from "../../../plan/fit.ts";
 import { occupancyOf } from "../../../plan/forecast.ts";
 import { chance } from "../../../plan/shown.ts";
@@ -14,7 +14,7 @@ import { quorumLostBy } from "./faults.ts";
 const LEAST_CHANCE = 0.005;
 
 /** Warns if a restarted node may finalise its own fork before its blocks reach its peers again. */
-export function unheardRestarts(schedule: readonly PlannedFault[], plan: Plan, nodeKind: NodeKind): Objection[] {
+export function unheardRestarts(schedule: readonly PlannedFault[], plan: Plan, nodeKind: NodeKind): ValidationError[] {
   const { consensus } = plan;
   const { nodes } = plan.topology;
   const unheardMs = nodeKind.chain?.unheardMs;

@@ -1,6 +1,6 @@
 import { formatDuration } from "../../../core/duration.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import { whyNoChange } from "../fit.ts";
 import type { PlannedChaos } from "../foresee.ts";
 import { kindOf } from "../kinds.ts";
@@ -8,7 +8,7 @@ import type { FaultOptions } from "../options.ts";
 import { firstPrograms, install, type PlannedFault } from "../schedule.ts";
 
 /** Finds the first upgrade or rollback that would change nothing. Later ones depend on it. */
-export function checkUpgrades({ options, schedule }: PlannedChaos, { topology }: Plan): Objection[] {
+export function checkUpgrades({ options, schedule }: PlannedChaos, { topology }: Plan): ValidationError[] {
   const programs = firstPrograms(topology.nodes);
   for (const fault of schedule) {
     const entry = fault.options;

@@ -3,9 +3,9 @@ import { formatDuration } from "../../../core/duration.ts";
 import { lossyChainConflict } from "../../../model/evidence/judgement/lossy-chain.ts";
 import { partitionConflict } from "../../../model/evidence/judgement/partition.ts";
 import type { NodeKind } from "../../../model/node/node-kind.ts";
-import type { Objection } from "../../../model/objection.ts";
 import { fraction, type Plan, type PlannedNode } from "../../../model/plan.ts";
 import { isExpectationThat } from "../../../model/traits.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import { occupancyOf } from "../../../plan/forecast.ts";
 import { isNot, type Read } from "../../../plan/read.ts";
 import { chance, figure } from "../../../plan/shown.ts";
@@ -60,7 +60,7 @@ const WARNED_FROM = 1e-3;
 const TO_CATCH_UP = { received: 2, sent: 1 };
 
 /** Warns if packet loss could isolate a node until both sides have made k blocks, as a long partition does. */
-function heavyLoss(fault: Options, plan: Plan, nodeKind: NodeKind): Objection[] {
+function heavyLoss(fault: Options, plan: Plan, nodeKind: NodeKind): ValidationError[] {
   const { slotMs, k } = plan.consensus;
   const worst = chanceApart(fault, plan, nodeKind);
   const overHops = chanceOverHops(fault, plan, nodeKind);

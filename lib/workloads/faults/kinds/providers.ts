@@ -9,9 +9,9 @@ import { providersOf } from "../../../model/node/chain-definition.ts";
 import type { Declaration } from "../../../model/node/node-client.ts";
 import type { Reply, ServiceClient } from "../../../model/node/node-services.ts";
 import type { NodeIdentity } from "../../../model/node/start-settings.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
 import type { RunContext } from "../../../model/run-context.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import type { Act } from "../act.ts";
 import { readNames } from "../fields.ts";
 import type { FaultKind, FaultTimes, Fields, OptionsOf } from "../kind.ts";
@@ -84,8 +84,8 @@ function kindOf(change: Change): FaultKind<Options> {
   };
 }
 
-function check({ verb }: Change, { targets, everyMs, minDelayMs }: Options, plan: Plan): Objection[] {
-  const refuse = (message: string, hint: string): Objection[] => [
+function check({ verb }: Change, { targets, everyMs, minDelayMs }: Options, plan: Plan): ValidationError[] {
+  const refuse = (message: string, hint: string): ValidationError[] => [
     { code: "NR-PLAN-IMPOSSIBLE", path: "", message, hint },
   ];
   if (!plan.chain?.blend) return refuse(`${verb} needs Blend`, "Add chainWith({ blend: {} }), and use logos nodes.");

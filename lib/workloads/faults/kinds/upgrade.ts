@@ -2,9 +2,9 @@ import * as v from "valibot";
 import type { Duration } from "../../../core/duration.ts";
 import { must } from "../../../core/errors.ts";
 import type { Look } from "../../../core/wait.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { NodePrograms } from "../../../model/programs.ts";
 import type { RunContext } from "../../../model/run-context.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import { positive } from "../../../plan/bounds.ts";
 import { available } from "../../../plan/nearest.ts";
 import { isNot, type Read, readFlag, readName } from "../../../plan/read.ts";
@@ -56,7 +56,7 @@ export const upgrade: FaultKind<Options> = {
   turns,
 
   checkWritten({ targets, rollback }, nodes) {
-    const refuse = (message: string, hint: string): Objection[] => [
+    const refuse = (message: string, hint: string): ValidationError[] => [
       { code: "NR-PLAN-NO-TARGET", path: "", message, hint },
     ];
     const pick = Array.isArray(targets) ? null : targets.pick;

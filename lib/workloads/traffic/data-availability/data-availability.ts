@@ -2,9 +2,9 @@ import * as v from "valibot";
 import { MAX_BLOB_BYTES } from "../../../model/chain/blob.ts";
 import { counted, duration } from "../../../model/evidence/text.ts";
 import type { NodeKind } from "../../../model/node/node-kind.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
 import { kindName } from "../../../model/traits.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import type { RosterEntry, WorkloadKind } from "../../../model/workload.ts";
 import { blockIntervalMs, healthyNetwork } from "../../../plan/forecast.ts";
 import { figure } from "../../../plan/shown.ts";
@@ -68,7 +68,7 @@ export const dataAvailability: WorkloadKind<DataAvailabilityOptions> = {
 };
 
 /** Checks that the network has an executor to disperse blobs. */
-function checkExecutors(nodes: readonly Pick<RosterEntry, "role">[]): Objection[] {
+function checkExecutors(nodes: readonly Pick<RosterEntry, "role">[]): ValidationError[] {
   if (nodes.some(({ role }) => role === "executor")) return [];
   const message = "only executors can disperse blobs, but the network has none";
   const hint = "Call executors(1) in topologyWith.";
@@ -76,7 +76,7 @@ function checkExecutors(nodes: readonly Pick<RosterEntry, "role">[]): Objection[
 }
 
 /** Checks that the channels can carry the blobs. */
-function checkBlobRate(options: DataAvailabilityOptions, plan: Plan, nodeKind: NodeKind): Objection[] {
+function checkBlobRate(options: DataAvailabilityOptions, plan: Plan, nodeKind: NodeKind): ValidationError[] {
   const { occupancy: p } = healthyNetwork(plan, nodeKind);
   const slots = Math.floor(plan.durationMs / plan.consensus.slotMs);
   const chain = {
@@ -100,9 +100,13 @@ function checkBlobRate(options: DataAvailabilityOptions, plan: Plan, nodeKind: N
 }
 
 /** Checks that blobs fit into requests, and that the drive is long enough for two of them. */
-function checkBlobs({ blobRate, blobSize }: DataAvailabilityOptions, plan: Plan, nodeKind: NodeKind): Objection[] {
+function checkBlobs(
+  { blobRate, blobSize }: DataAvailabilityOptions,
+  plan: Plan,
+  nodeKind: NodeKind,
+): ValidationError[] {
   const distance = blockIntervalMs(plan, nodeKind) / blobRate;
-  const found: Objection[] = [];
+  const found: ValidationError[] = [];
   if (blobSize > MAX_BLOB_BYTES) {
     const message = `a blob of ${blobSize} bytes doesn't fit into a request to a node`;
     const hint = `Use at most ${MAX_BLOB_BYTES} bytes.`;

@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import type { Objection } from "../../../model/objection.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import type { WorkloadKind } from "../../../model/workload.ts";
 import { blockIntervalMs } from "../../../plan/forecast.ts";
 import { figure } from "../../../plan/shown.ts";
@@ -20,7 +20,7 @@ export const inscriptions: WorkloadKind<InscriptionsOptions> = {
   check({ rate, per, channels }, plan, nodeKind) {
     const interval = blockIntervalMs(plan, nodeKind);
     const needed = channelsFor(ratePerBlock(rate, per, interval));
-    const found: Objection[] = [];
+    const found: ValidationError[] = [];
     const wanted = `${figure(rate)} ${rate === 1 ? "inscription" : "inscriptions"} per ${per}`;
     const need = rate === 1 ? "needs" : "need";
     if (channels !== null && channels < needed) {

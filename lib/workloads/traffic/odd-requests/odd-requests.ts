@@ -1,9 +1,9 @@
 import * as v from "valibot";
 import { ZERO_ID } from "../../../model/chain/types.ts";
 import { counted } from "../../../model/evidence/text.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { RequestMaterial, RouteSample } from "../../../model/odd-requests.ts";
 import { kindName } from "../../../model/traits.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import type { WorkloadKind } from "../../../model/workload.ts";
 import { available } from "../../../plan/nearest.ts";
 import { figure, shown } from "../../../plan/shown.ts";
@@ -41,7 +41,7 @@ export const oddRequests: WorkloadKind<OddRequestsOptions> = {
       return [{ code: "NR-PLAN-NODE-KIND", path: "", message, hint: "Use embedded or logos nodes." }];
     }
     const known = samples.map(routeName);
-    const unknownRoute = (route: string, path: string): Objection[] => {
+    const unknownRoute = (route: string, path: string): ValidationError[] => {
       if (known.includes(route)) return [];
       const message = `${kindName(plan.nodeKind)} nodes have no route ${shown(route)}`;
       return [{ code: "NR-PLAN-NODE-KIND", path, message, hint: available(route, known) }];
@@ -88,7 +88,7 @@ const PLACEHOLDERS: RequestMaterial = {
 /** Caches each route's requests, because shrinking validates long lists often and some samples must be signed. */
 const REQUESTS = new WeakMap<RouteSample, ReturnType<typeof oddRequestsTo>>();
 
-function unknownOddity(route: RouteSample, action: RequestAction, path: string): Objection[] {
+function unknownOddity(route: RouteSample, action: RequestAction, path: string): ValidationError[] {
   const all = REQUESTS.get(route) ?? oddRequestsTo(route, PLACEHOLDERS);
   REQUESTS.set(route, all);
   if (findRequest(all, action)) return [];

@@ -1,8 +1,8 @@
 import * as v from "valibot";
 import { formatDuration } from "../../../core/duration.ts";
 import { names } from "../../../model/evidence/text.ts";
-import type { Objection } from "../../../model/objection.ts";
 import { kindName } from "../../../model/traits.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import type { WorkloadKind } from "../../../model/workload.ts";
 import { blockIntervalMs } from "../../../plan/forecast.ts";
 import { figure } from "../../../plan/shown.ts";
@@ -46,7 +46,9 @@ export const operations: WorkloadKind<OperationsOptions> = {
       },
       network,
     ),
-    ...(actions ?? []).flatMap((action, i) => misfits(action).map((one) => objectionTo(i, "NR-PLAN-OPTION", one))),
+    ...(actions ?? []).flatMap((action, i) =>
+      misfits(action).map((one) => validationErrorTo(i, "NR-PLAN-OPTION", one)),
+    ),
   ],
 
   check(options, plan, nodeKind) {
@@ -56,13 +58,13 @@ export const operations: WorkloadKind<OperationsOptions> = {
       return [{ code: "NR-PLAN-NODE-KIND", path: "", message, hint: "Use embedded or logos nodes." }];
     }
     const { actions } = options;
-    const lacking = (option: "kinds" | "flaws", possible: readonly string[]): Objection[] => {
+    const lacking = (option: "kinds" | "flaws", possible: readonly string[]): ValidationError[] => {
       const hint = `Choose from: ${possible.join(", ")}.`;
       if (actions) {
         return actions.flatMap((action, i) => {
           const name = option === "kinds" ? action.kind : action.flaw;
           const message = `has the ${option === "kinds" ? "kind" : "flaw"} ${name}, which this chain of ${kindName(plan.nodeKind)} nodes can't carry`;
-          return name && !possible.includes(name) ? objectionTo(i, "NR-PLAN-NODE-KIND", { message, hint }) : [];
+          return name && !possible.includes(name) ? validationErrorTo(i, "NR-PLAN-NODE-KIND", { message, hint }) : [];
         });
       }
       const asked: readonly string[] = options[option] ?? [];
@@ -82,7 +84,7 @@ export const operations: WorkloadKind<OperationsOptions> = {
         ? checkTimes(actions, plan)
         : tooRare("options.rate", wanted, blockIntervalMs(plan, nodeKind) / options.rate, plan)),
       ...(actions ?? []).flatMap((action, i) =>
-        beyondLimits(action, limitsOf(options, chain.limits)).map((one) => objectionTo(i, "NR-PLAN-COUNT", one)),
+        beyondLimits(action, limitsOf(options, chain.limits)).map((one) => validationErrorTo(i, "NR-PLAN-COUNT", one)),
       ),
     ];
   },
@@ -112,10 +114,10 @@ export const operations: WorkloadKind<OperationsOptions> = {
   create: ({ name, options }) => new OperationsWorkload(name, v.parse(OperationsOptionsSchema, options)),
 };
 
-function objectionTo(
+function validationErrorTo(
   i: number,
-  code: Objection["code"],
-  { message, hint }: Pick<Objection, "message" | "hint">,
-): Objection {
+  code: ValidationError["code"],
+  { message, hint }: Pick<ValidationError, "message" | "hint">,
+): ValidationError {
   return { code, path: `options.actions.${i}`, message: `action ${i + 1} ${message}`, hint };
 }

@@ -1,7 +1,7 @@
 import { formatDuration } from "../../../core/duration.ts";
 import { MAX_BLOCK_TXS } from "../../../model/chain/encoding.ts";
-import type { Fit, Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
+import type { Fit, ValidationError } from "../../../model/validation-error.ts";
 import { durationToWrite } from "../../../plan/fit.ts";
 import { figure } from "../../../plan/shown.ts";
 import { tooRare } from "../too-rare.ts";
@@ -30,11 +30,11 @@ export function checkWallets(
   options: TransactionsOptions,
   wallets: number,
   blockIntervalMs: number | null,
-): Objection[] {
+): ValidationError[] {
   const stages = loadStages(options).filter(({ per }) => per === "block" || blockIntervalMs !== null);
   const perBlock = (stage: LoadStage) => ratePerBlock(peakRate(stage), stage.per, blockIntervalMs ?? Number.NaN);
   const users = options.users ?? wallets;
-  const refuse = (path: string, message: string, hint: string): Objection[] => [
+  const refuse = (path: string, message: string, hint: string): ValidationError[] => [
     { code: "NR-PLAN-WALLETS", path, message, hint },
   ];
   if (wallets === 0) {
@@ -65,7 +65,7 @@ export function checkWallets(
   return blockIntervalMs === null ? [] : stages.flatMap((stage) => tooFast(stage, perBlock(stage), options, wallets));
 }
 
-function tooFast(stage: LoadStage, perBlock: number, options: TransactionsOptions, wallets: number): Objection[] {
+function tooFast(stage: LoadStage, perBlock: number, options: TransactionsOptions, wallets: number): ValidationError[] {
   const users = options.users ?? wallets;
   const sustainable = sustainableTxRate(users);
   if (perBlock <= sustainable) return [];
@@ -121,7 +121,7 @@ function checkLimit(
   limit: LimitOptions,
   wallets: number,
   blockIntervalMs: number | null,
-): Objection[] {
+): ValidationError[] {
   const { per } = options;
   if (limit.to <= limit.from) {
     const message = `the search needs a range, but goes from ${figure(limit.from)} to ${figure(limit.to)} transactions per ${per}`;
@@ -142,9 +142,13 @@ function checkLimit(
 }
 
 /** Checks that the load fits into the chain's blocks and into the drive. */
-export function checkLoad(options: TransactionsOptions, plan: Plan, blockIntervalMs: number): readonly Objection[] {
+export function checkLoad(
+  options: TransactionsOptions,
+  plan: Plan,
+  blockIntervalMs: number,
+): readonly ValidationError[] {
   const stages = loadStages(options);
-  const crowded = stages.flatMap((stage): Objection[] => {
+  const crowded = stages.flatMap((stage): ValidationError[] => {
     const peak = ratePerBlock(peakRate(stage), stage.per, blockIntervalMs);
     if (peak <= MAX_BLOCK_TXS) return [];
     const message = `${figure(peak)} transactions per block don't fit: a block holds ${MAX_BLOCK_TXS}`;
@@ -164,7 +168,7 @@ function tooLongASearch(
   { per }: TransactionsOptions,
   { durationMs, consensus, timeScale }: Plan,
   blockIntervalMs: number,
-): Objection[] {
+): ValidationError[] {
   const { probes, totalMs } = limitTimes(limit, per, consensus.slotMs, blockIntervalMs);
   if (durationMs >= totalMs) return [];
   const written = Math.ceil(totalMs / timeScale / 60_000);
@@ -174,7 +178,7 @@ function tooLongASearch(
 }
 
 /** Refuses stages that the end of the drive would cut off. */
-function tooLong(stages: readonly LoadStage[], { durationMs, timeScale }: Plan): Objection[] {
+function tooLong(stages: readonly LoadStage[], { durationMs, timeScale }: Plan): ValidationError[] {
   const length = stages.reduce((sum, { forMs }) => sum + forMs, 0);
   // Allow 1 ms for rounding errors from the profile's time scale.
   if (length <= durationMs + 1) return [];

@@ -1,9 +1,9 @@
 import { must } from "../../../core/errors.ts";
 import type { NotePublicKey } from "../../../model/chain/types.ts";
-import type { Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
 import type { RunContext } from "../../../model/run-context.ts";
 import { isWorkloadThat } from "../../../model/traits.ts";
+import type { ValidationError } from "../../../model/validation-error.ts";
 import { figure } from "../../../plan/shown.ts";
 import type { TxSender } from "../senders.ts";
 import { enough, floored, rateFits } from "./checks.ts";
@@ -60,11 +60,11 @@ export function checkKeptWallets(
   plan: Plan,
   blockIntervalMs: number,
   canSign: boolean,
-): Objection[] {
+): ValidationError[] {
   const { nodeKind: kind, workloads } = plan;
   const wallets = plan.wallets.count;
   const spare = workloads.some(isWorkloadThat("injectsFaults")) ? FAULT_FACTOR : 1;
-  const found: Objection[] = [];
+  const found: ValidationError[] = [];
   const refuse = (path: string, message: string, hint: string) =>
     found.push({ code: "NR-PLAN-NODE-KIND", path, message, hint });
   if (options.invalid.percent > 0 && !canSign) {
@@ -78,7 +78,7 @@ export function checkKeptWallets(
   if (found.length > 0 || wallets === 0) return found;
   const users = options.users ?? wallets;
   if (users > wallets) return [];
-  return loadStages(options).flatMap((stage): Objection[] => {
+  return loadStages(options).flatMap((stage): ValidationError[] => {
     const peak = peakRate(stage);
     const perBlock = ratePerBlock(peak, stage.per, blockIntervalMs);
     const needed = Math.ceil(perBlock * SENDERS_PER_TX);

@@ -9,7 +9,7 @@ import { fraction } from "../../../../lib/nodes/logos/files/deployment.ts";
 import { filesOf } from "../../../../lib/nodes/logos/files/files.ts";
 import { returnConfig, timersConfig } from "../../../../lib/nodes/logos/files/settings.ts";
 import { createLogosKind } from "../../../../lib/nodes/logos/kind.ts";
-import { miningObjections } from "../../../../lib/nodes/logos/mining.ts";
+import { miningValidationErrors } from "../../../../lib/nodes/logos/mining.ts";
 import { chainEntries } from "../../../../lib/plan/describe/chain.ts";
 import { RefusedPlan } from "../../../../lib/plan/written.ts";
 import type { ChainOptions } from "../../../../lib/scenario/builder/chain.ts";
@@ -170,8 +170,12 @@ test("the settings of mining reach the deployment file, and an older release is 
     minimum_difficulty: 4,
     rate_num: 1,
   });
-  const [objection] = miningObjections(planned(options), must(dialectsOf("0.2.2")?.[0], "a dialect"), "0.2.2");
-  assert.equal(objection?.message, "chainWith sets mining, but 0.2.2 can't mine rewards");
+  const [validationError] = miningValidationErrors(
+    planned(options),
+    must(dialectsOf("0.2.2")?.[0], "a dialect"),
+    "0.2.2",
+  );
+  assert.equal(validationError?.message, "chainWith sets mining, but 0.2.2 can't mine rewards");
 });
 
 test("an operator's settings reach the files, and those of a later start only that one", () => {

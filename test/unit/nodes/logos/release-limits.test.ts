@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../../../lib/core/errors.ts";
-import type { Objection } from "../../../../lib/model/objection.ts";
+import type { ValidationError } from "../../../../lib/model/validation-error.ts";
 import { dialectsOf, type MetricsForm } from "../../../../lib/nodes/logos/dialect.ts";
 import { releaseLimits } from "../../../../lib/nodes/logos/release-limits.ts";
 import { tracingOf } from "../../../../lib/nodes/real/tracing.ts";
@@ -25,30 +25,30 @@ const demanding = () =>
 function limitsOf(written: ReturnType<typeof plain>, version: string, metricsForm: MetricsForm | null, env = {}) {
   const plan = plannedForRealNodes(written.build());
   const program = { path: "/node", version, dialect: must(dialectsOf(version)?.[0], "a dialect"), metricsForm };
-  const { objections, warnings } = releaseLimits(plan, program, tracingOf(readEnvironment(env), plan));
-  const shown = ({ path, message, hint }: Objection) => `${path}: ${message} | ${hint}`;
-  return { objections: objections.map(shown), warnings: warnings.map(shown) };
+  const { validationErrors, warnings } = releaseLimits(plan, program, tracingOf(readEnvironment(env), plan));
+  const shown = ({ path, message, hint }: ValidationError) => `${path}: ${message} | ${hint}`;
+  return { validationErrors: validationErrors.map(shown), warnings: warnings.map(shown) };
 }
 
 test("a program that pushes metrics and pays for inscriptions can run a plan that needs both", () => {
-  assert.deepEqual(limitsOf(demanding(), "0.3.6", "mapping"), { objections: [], warnings: [] });
+  assert.deepEqual(limitsOf(demanding(), "0.3.6", "mapping"), { validationErrors: [], warnings: [] });
 });
 
 test("a program that can't push metrics causes only a warning if the plan needs none", () => {
   assert.deepEqual(limitsOf(plain(), "0.2.0", null), {
-    objections: [],
+    validationErrors: [],
     warnings: [`nodeKind: ${LACK}, so the run records none | To get the nodes' metrics, use release 0.2.1 or later.`],
   });
 });
 
 test("each part of a plan that needs what the release lacks is refused", () => {
   assert.deepEqual(limitsOf(demanding(), "0.2.0", null), {
-    objections: [
+    validationErrors: [
       `expectations.thresholds.options.limits.1: the threshold on max(mempool_transactions_pending) needs the nodes' metrics, but ${LACK} | Remove the threshold, or use release 0.2.1 or later.`,
       `observability.metricsOtlpIngestUrl: the nodes should push their metrics to ${URL}, but ${LACK} | Remove the URL, or use release 0.2.1 or later.`,
     ],
     warnings: [],
   });
-  const { objections } = limitsOf(plain(), "0.2.0", null, { NOMOS_OTLP_METRICS_ENDPOINT: URL });
-  assert.match(objections.join(), /\| Unset NOMOS_OTLP_METRICS_ENDPOINT, or /);
+  const { validationErrors } = limitsOf(plain(), "0.2.0", null, { NOMOS_OTLP_METRICS_ENDPOINT: URL });
+  assert.match(validationErrors.join(), /\| Unset NOMOS_OTLP_METRICS_ENDPOINT, or /);
 });

@@ -9,7 +9,7 @@ import { SAMPLE } from "../../../../lib/nodes/logos/program.ts";
 import { findCheckout } from "../../../../lib/nodes/logos/unknown/checkout.ts";
 import { parseYaml, valueAt, withValues, writeYaml } from "../../../../lib/nodes/logos/unknown/document.ts";
 import { readFinished } from "../../../../lib/nodes/logos/unknown/finished.ts";
-import { finishedLimits, unknownBuildObjections } from "../../../../lib/nodes/logos/unknown/limits.ts";
+import { finishedLimits, unknownBuildValidationErrors } from "../../../../lib/nodes/logos/unknown/limits.ts";
 import { fillTemplate } from "../../../../lib/nodes/logos/unknown/template.ts";
 import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { standInCheckout } from "../../../support/checkout.ts";
@@ -60,7 +60,9 @@ test("a folder that isn't a checkout is refused with what it lacks", (t) => {
 
 test("inscriptions are refused only if the build hashes its genesis in an unknown way", () => {
   const refusals = (deployment: string) =>
-    unknownBuildObjections(PLAN, { deployment, genesisId: null, filesOf: () => [] }, "0.9.0").map((one) => one.message);
+    unknownBuildValidationErrors(PLAN, { deployment, genesisId: null, filesOf: () => [] }, "0.9.0").map(
+      (one) => one.message,
+    );
   assert.deepEqual(refusals(RECORDED), []);
   assert.deepEqual(refusals(RECORDED.replace(/("body_root": ")\w{8}/, "$1ffffffff")), [
     "inscriptions can't work on 0.9.0, whose transactions have an unknown form",
@@ -91,9 +93,9 @@ test("finished files keep their keys, lose other hosts and folders, and must agr
   assert.deepEqual(others, [RECORDED, '"Stake": !Zk "abcd"\n']);
 
   const startMs = must(chain.startMs, "the start");
-  const { objections, warnings } = finishedLimits(PLAN, chain, startMs);
+  const { validationErrors, warnings } = finishedLimits(PLAN, chain, startMs);
   assert.deepEqual(
-    [...objections, ...warnings].map(({ path }) => path),
+    [...validationErrors, ...warnings].map(({ path }) => path),
     ["consensus.k", "consensus.f", "consensus.slotMs", "workloads.transactions", "workloads.inscriptions"],
   );
   assert.match(finishedLimits(PLAN, chain, startMs + 86_400_000).warnings[0]?.message ?? "", /skip empty epochs/);
@@ -103,7 +105,7 @@ test("a snapshot, and a setting that the template lacks, are refused so that a s
   const chain = { settings: { learningRate: 0, uncleWindow: 3 } };
   const plan = { ...PLAN, chain, snapshot: { path: "saved", digest: "", version: "0.9.0" } };
   const files = { deployment: RECORDED.replace("learning_rate", "pace"), genesisId: null, filesOf: () => [] };
-  const [setting, snapshot, ...rest] = unknownBuildObjections(plan, files, "0.9.0");
+  const [setting, snapshot, ...rest] = unknownBuildValidationErrors(plan, files, "0.9.0");
   assert.deepEqual([setting?.path, snapshot?.code, rest], ["chain.settings", "NR-SNAPSHOT-FIT", []]);
 });
 

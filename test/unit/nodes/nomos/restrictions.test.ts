@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { builtIn } from "../../../../lib/cli/registry.ts";
-import { nomosObjections } from "../../../../lib/nodes/nomos/restrictions.ts";
+import { nomosValidationErrors } from "../../../../lib/nodes/nomos/restrictions.ts";
 import { readEnvironment } from "../../../../lib/plan/environment.ts";
 import { resolve } from "../../../../lib/plan/resolve.ts";
 import { RefusedPlan } from "../../../../lib/plan/written.ts";
@@ -18,7 +18,7 @@ test("planning rejects each setting that the December 2025 nodes don't support",
     .build();
   const { plan } = resolve(written, { drawnSeed: "much", deployer: "local" }, registry);
   const { consensus, ...rest } = plan;
-  const refused = nomosObjections({ ...rest, consensus: { ...consensus, f: 1 } });
+  const refused = nomosValidationErrors({ ...rest, consensus: { ...consensus, f: 1 } });
   assert.deepEqual(
     refused.map(({ path }) => path),
     ["topology", "consensus.f", "consensus.tieBreak", "wallets.count"],

@@ -7,7 +7,7 @@ import { must } from "../../../../../lib/core/errors.ts";
 import { NO_GENESIS } from "../../../../../lib/model/chain/genesis.ts";
 import type { Plan } from "../../../../../lib/model/plan.ts";
 import { logosChain } from "../../../../../lib/nodes/logos/chain.ts";
-import { settingsObjections } from "../../../../../lib/nodes/logos/files/settings.ts";
+import { settingsValidationErrors } from "../../../../../lib/nodes/logos/files/settings.ts";
 import { createLogosKind } from "../../../../../lib/nodes/logos/kind.ts";
 import { SAMPLE } from "../../../../../lib/nodes/logos/program.ts";
 import { logosProtocol } from "../../../../../lib/nodes/logos/protocol.ts";
@@ -46,7 +46,7 @@ async function prepare(plan: Plan, env = {}) {
     const [own = "", deployment = ""] = rendered.files.map(({ content }) => String(content));
     return { ...rendered, own, deployment };
   };
-  return { kind, prepared, render, refusals: prepared.objections?.map(({ message }) => message) };
+  return { kind, prepared, render, refusals: prepared.validationErrors?.map(({ message }) => message) };
 }
 
 function fromCheckout(t: TestContext, changes: Parameters<typeof standInCheckout>[1]): Plan {
@@ -121,7 +121,7 @@ test("a checkout gets the plan's settings and is judged by them, whether a flag 
   ] as const) {
     const { render, refusals } = await prepare(plan);
     const file = parseYaml((await render()).deployment, "the deployment file");
-    assert.deepEqual([refusals, settingsObjections(plan)], [[], []]);
+    assert.deepEqual([refusals, settingsValidationErrors(plan)], [[], []]);
     assert.deepEqual(
       [valueAt(file, "learning_rate"), valueAt(file, "uncle_reference_window_in_block")],
       [rate, window],

@@ -5,7 +5,7 @@ import type { Json, Plan } from "./plan.ts";
  * A problem found in a plan, before it is traced to a line, flag or variable. `path` is the dotted path of the field:
  * within a workload or expectation if that reports it, otherwise within the plan.
  */
-export interface Objection {
+export interface ValidationError {
   readonly code: ErrorCode;
   readonly path: string;
   /** What is wrong, including the value and the limit. */
@@ -20,7 +20,7 @@ export interface Objection {
 
 /** A change that adapts a plan to its nodes. */
 export interface Fit {
-  /** Dotted path of the field. It starts where the objection's path does, unless `fromRoot` is set. */
+  /** Dotted path of the field. It starts where the validation error's path does, unless `fromRoot` is set. */
   readonly path: string;
   readonly fromRoot?: true;
   readonly to: Json;
@@ -28,7 +28,7 @@ export interface Fit {
   readonly onlyDefault?: true;
   /** Set if the change is allowed only where no line, flag or variable has set the field. */
   readonly onlyImplied?: true;
-  /** The reason to show for the change, if the message of its objection doesn't suit. */
+  /** The reason to show for the change, if the message of its validation error doesn't suit. */
   readonly reason?: string;
   /** Set if the change alters the load, which a scenario that judges throughput doesn't allow. */
   readonly changesLoad?: true;

@@ -1,9 +1,9 @@
 import * as v from "valibot";
-import type { Objection } from "../model/objection.ts";
+import type { ValidationError } from "../model/validation-error.ts";
 import { shown } from "./shown.ts";
 
-/** Checks options against a schema and returns one objection per issue. `path` is the options' path in the plan. */
-export function optionObjections(schema: v.GenericSchema, options: unknown, path: string): Objection[] {
+/** Checks options against a schema and returns one validation error per issue. `path` is the options' path in the plan. */
+export function optionValidationErrors(schema: v.GenericSchema, options: unknown, path: string): ValidationError[] {
   const { issues = [] } = v.safeParse(schema, options);
   return issues.map((issue) => {
     const field = v.getDotPath(issue) ?? "";
