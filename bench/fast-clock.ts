@@ -75,24 +75,24 @@ async function searchWith(name: string, program: string) {
   return { trialsPerHour: (3_600 * trials) / seconds, repeats, verdicts, cpuSeconds, runnerShare };
 }
 
-/** Returns the mean and the standard error of some figures, over runs of a healthy network. */
-async function figuresOn(clock: string) {
+/** Returns the mean and the standard error of some metrics, over runs of a healthy network. */
+async function metricsOn(clock: string) {
   const command = [EXECUTABLE, here("fast-clock/healthy.scenario.ts"), "--clock", clock, "--jobs", "auto"];
   const { reports } = await measured(clock, [...command, "--repeat", values.runs]);
   const rows = reports.map(({ expectations }) => {
-    const figure = (check: string, name: string) =>
+    const metric = (check: string, name: string) =>
       Number(expectations.find(({ kind }) => kind === check)?.figures[name]);
     return {
-      blocksPerSlot: figure("liveness", "blocks") / figure("liveness", "slots"),
-      lostToForks: figure("propagation", "blocksLost") / figure("propagation", "blocks"),
-      inclusionMs: figure("transaction-inclusion", "inclusionP50Ms"),
+      blocksPerSlot: metric("liveness", "blocks") / metric("liveness", "slots"),
+      lostToForks: metric("propagation", "blocksLost") / metric("propagation", "blocks"),
+      inclusionMs: metric("transaction-inclusion", "inclusionP50Ms"),
     };
   });
-  const figures = (["blocksPerSlot", "lostToForks", "inclusionMs"] as const).map((name) => {
+  const metrics = (["blocksPerSlot", "lostToForks", "inclusionMs"] as const).map((name) => {
     const all = rows.map((row) => row[name]);
     return [name, { mean: meanOf(all), error: Math.sqrt(squaresOf(all) / (all.length - 1) / all.length) }];
   });
-  return { passed: reports.filter(({ verdict }) => verdict === "passed").length, ...Object.fromEntries(figures) };
+  return { passed: reports.filter(({ verdict }) => verdict === "passed").length, ...Object.fromEntries(metrics) };
 }
 
 const PARTS: Readonly<Record<string, () => Promise<unknown>>> = {
@@ -114,7 +114,7 @@ const PARTS: Readonly<Record<string, () => Promise<unknown>>> = {
     for (const spinner of spinners) spinner.kill();
     return runs.map(({ reports }) => reports[0]?.verdict);
   },
-  agreement: async () => ({ real: await figuresOn("real"), fast: await figuresOn("fast") }),
+  agreement: async () => ({ real: await metricsOn("real"), fast: await metricsOn("fast") }),
 };
 
 for (const name of positionals.length > 0 ? positionals : Object.keys(PARTS)) {

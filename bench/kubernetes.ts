@@ -23,22 +23,22 @@ const { values, positionals } = parseArgs({
 const parts = positionals.length > 0 ? positionals : PARTS;
 if (!parts.every((part) => PARTS.includes(part))) throw new Error(`the parts are ${PARTS.join(", ")}`);
 
-const figures: Record<string, object> = {};
+const metrics: Record<string, object> = {};
 if (parts.includes("watch")) {
   const { measureWatch } = await import("./kubernetes/watch.ts");
-  figures["watch"] = await measureWatch(Number(values.seconds));
+  metrics["watch"] = await measureWatch(Number(values.seconds));
 }
 if (parts.some((part) => part !== "watch")) {
   await withCluster(async () => {
     if (parts.includes("ready")) {
       const { measureReady } = await import("./kubernetes/ready.ts");
-      figures["ready"] = await measureReady(Number(values.rounds));
+      metrics["ready"] = await measureReady(Number(values.rounds));
     }
     if (parts.includes("requests")) {
       const { measureRequests } = await import("./kubernetes/requests.ts");
-      figures["requests"] = await measureRequests(values.baseline);
+      metrics["requests"] = await measureRequests(values.baseline);
     }
   });
 }
-console.log(JSON.stringify(figures));
+console.log(JSON.stringify(metrics));
 process.exit();

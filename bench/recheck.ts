@@ -208,14 +208,14 @@ try {
   const page = await measure(EXECUTABLE, ["report", folder]);
   const { verdict, expectations } = JSON.parse(recheck.output) as RunReport;
   const judged = Object.fromEntries(expectations.map(({ expectation, summary }) => [expectation, summary]));
-  const figures = ({ seconds, megabytes }: Measured) => ({ seconds, megabytes });
+  const metrics = ({ seconds, megabytes }: Measured) => ({ seconds, megabytes });
   console.log(
     JSON.stringify(
       {
         events: EVENTS,
-        recheck: figures(recheck),
-        report: figures(page),
-        bare: figures(bare),
+        recheck: metrics(recheck),
+        report: metrics(page),
+        bare: metrics(bare),
         limits: LIMITS,
         verdict,
         judged,

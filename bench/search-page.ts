@@ -75,15 +75,15 @@ try {
 
   const path = resolve(values.to ?? join(cwd, "page.html"));
   writeFileSync(path, page);
-  const figures = {
+  const metrics = {
     trials,
     bytes: Buffer.byteLength(page),
     recordBytes: JSON.stringify(record).length,
     writeMs: Math.round((user + system) / 1_000),
     drawMs: Math.round(await drawingMs(browser, pathToFileURL(path).href)),
   };
-  console.log(JSON.stringify(figures));
-  process.exitCode = figures.bytes < LIMITS.bytes && figures.drawMs < LIMITS.drawMs ? 0 : 1;
+  console.log(JSON.stringify(metrics));
+  process.exitCode = metrics.bytes < LIMITS.bytes && metrics.drawMs < LIMITS.drawMs ? 0 : 1;
 } finally {
   await browser.close();
   rmSync(cwd, { recursive: true, force: true });

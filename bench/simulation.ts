@@ -26,7 +26,7 @@ const { values } = parseArgs({
 });
 
 /** A run's resource usage and verdict. */
-interface Figures {
+interface Metrics {
   readonly verdict: RunReport["verdict"];
   readonly why: string;
   readonly seconds: number;
@@ -57,7 +57,7 @@ export default scenario("chaos")
   return path;
 }
 
-async function measure(folder: string, file: string, seed: string): Promise<Figures> {
+async function measure(folder: string, file: string, seed: string): Promise<Metrics> {
   const out = mkdtempSync(join(folder, "out-"));
   const started = performance.now();
   const child = spawn(EXECUTABLE, [file, "--deployer", "sim", "--seed", seed, "--reporter", "json", "--out", out], {
@@ -78,13 +78,13 @@ async function measure(folder: string, file: string, seed: string): Promise<Figu
 }
 
 /** Cost of booting a star of this many validators, up to its first common block. */
-interface BootFigures {
+interface BootMetrics {
   readonly nodes: number;
   readonly processorSeconds: number;
   readonly peakMb: number;
 }
 
-async function measureBoot(folder: string, nodes: number): Promise<BootFigures> {
+async function measureBoot(folder: string, nodes: number): Promise<BootMetrics> {
   const path = join(folder, `star-${nodes}.scenario.ts`);
   writeFileSync(
     path,
@@ -99,16 +99,16 @@ export default scenario("star")
   const child = spawn(EXECUTABLE, args, { stdio: ["ignore", "pipe", "inherit"] });
   const closed = once(child, "close");
   let text = "";
-  let figures: BootFigures | undefined;
+  let metrics: BootMetrics | undefined;
   for await (const part of child.stdout.setEncoding("utf8")) {
     text += part;
-    if (figures || !text.includes("baseline: done")) continue;
-    figures = { nodes, processorSeconds: processorSeconds(child.pid ?? 0), peakMb: peakMbOf(child.pid ?? 0) };
+    if (metrics || !text.includes("baseline: done")) continue;
+    metrics = { nodes, processorSeconds: processorSeconds(child.pid ?? 0), peakMb: peakMbOf(child.pid ?? 0) };
     child.kill("SIGINT");
   }
   await closed;
-  if (!figures) throw new Error(`a star of ${nodes} nodes did not start:\n${text}`);
-  return figures;
+  if (!metrics) throw new Error(`a star of ${nodes} nodes did not start:\n${text}`);
+  return metrics;
 }
 
 /** Returns the processor time that a process has used so far. Linux counts it in hundredths of a second. */
@@ -141,7 +141,7 @@ const folder = realpathSync(mkdtempSync(join(tmpdir(), "nomos-run-bench-")));
 const rounded = (value: number) => Number(value.toFixed(2));
 try {
   const small = chaosFile(folder, 5);
-  const runs: Figures[] = [];
+  const runs: Metrics[] = [];
   const seeds = Number(values.seeds);
   for (let i = 0; i < seeds; i++) {
     const run = await measure(folder, small, `bench-${i}`);
@@ -152,9 +152,9 @@ try {
   const nodes = Number(values.nodes);
   const large = nodes > 0 ? await measure(folder, chaosFile(folder, nodes), "bench") : null;
   if (large && large.verdict !== "passed") console.error(`${nodes} nodes: ${large.verdict}, ${large.why}`);
-  const boot: BootFigures[] = [];
+  const boot: BootMetrics[] = [];
   for (const star of values.boot.split(",").map(Number)) if (star > 0) boot.push(await measureBoot(folder, star));
-  const figures = {
+  const metrics = {
     fiveNodes: {
       runs: runs.length,
       passed: runs.filter(({ verdict }) => verdict === "passed").length,
@@ -167,7 +167,7 @@ try {
     ...(large ? { large: { nodes, ...large, seconds: rounded(large.seconds) } } : {}),
     ...(boot.length > 0 ? { boot } : {}),
   };
-  console.log(JSON.stringify(figures, null, 2));
+  console.log(JSON.stringify(metrics, null, 2));
   if ([...runs, ...(large ? [large] : [])].some(({ verdict }) => verdict !== "passed")) process.exitCode = 1;
 } finally {
   rmSync(folder, { recursive: true, force: true });

@@ -65,12 +65,12 @@ async function waitDelays(out: string): Promise<number[]> {
 const folder = mkdtempSync(join(tmpdir(), "nomos-run-bench-"));
 try {
   writeFileSync(join(folder, "short.scenario.ts"), FIVE_SECONDS);
-  const figures = {
+  const metrics = {
     emptyNode: summary(timed(process.execPath, ["-e", ""], folder)),
     simulatedRun: summary(timed(EXECUTABLE, ["short.scenario.ts", "--deployer", "sim"], folder)),
     waitOnProcesses: summary(await waitDelays(folder)),
   };
-  console.log(JSON.stringify(figures, null, 2));
+  console.log(JSON.stringify(metrics, null, 2));
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }

@@ -89,9 +89,9 @@ export async function measureReady(count: number) {
     rmSync(cwd, { recursive: true });
   }
   const median = (all: number[]) => all.toSorted((a, b) => a - b)[Math.floor(all.length / 2)] ?? Number.NaN;
-  const figures = {
+  const metrics = {
     afterWatchMs: { median: median(rounds.map(({ afterWatchMs }) => afterWatchMs)), limit: 1_000 },
     toHelm: { median: median(rounds.map(({ oursMs, helmMs }) => oursMs / helmMs)), limit: 1 },
   };
-  return { nodes: NODES, rounds, ...figures };
+  return { nodes: NODES, rounds, ...metrics };
 }

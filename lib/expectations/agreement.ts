@@ -29,7 +29,7 @@ import { hasSteps } from "../model/steps.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { deeperFinality } from "../plan/fit.ts";
 import { healthyNetwork } from "../plan/forecast.ts";
-import { chance, figure } from "../plan/shown.ts";
+import { chance, metric } from "../plan/shown.ts";
 import { inWindow, listed, notJudged, undecided } from "./judging/findings.ts";
 import { lateIn, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
@@ -62,7 +62,7 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
       const other = tieBreak === "first-seen" && !hasOwnPace(nodeKind) ? ', or tieBreak("smaller-id")' : "";
       const message =
         `healthy nodes of this network disagree about a final block in ${chance(forecast.naturalConflict)} of such runs ` +
-        `(k ${figure(k)}, ties by ${tieBreak}), which fails agreement`;
+        `(k ${metric(k)}, ties by ${tieBreak}), which fails agreement`;
       const fitted = enough <= MOST_FITTED_K ? { fits: [deeperFinality(enough)] } : {};
       const advice = Number.isFinite(enough) ? `Use securityParam(${enough})` : "No security parameter is high enough";
       return [{ code: "NR-PLAN-FORKS", path: "consensus.k", message, hint: `${advice}${other}.`, ...fitted }];

@@ -32,7 +32,7 @@ const PERCENTILES = { P50: "p50", P95: "p95", P99: "p99", Max: "max" };
 const nodesOf = ({ nodes }: Options, { topology }: Plan) => nodes ?? topology.nodes.slice(0, 1).map(({ name }) => name);
 const casesOf = ({ endpoints }: Options) =>
   endpoints.flatMap((endpoint) => (Object.keys(PHASES) as Phase[]).map((phase) => ({ endpoint, phase })));
-const figuresOf = (options: Options) =>
+const metricsOf = (options: Options) =>
   casesOf(options).flatMap((one) =>
     Object.entries(PERCENTILES).map(([word, over]) => ({
       ...one,
@@ -112,21 +112,21 @@ export const bench: BuiltInExpectation<typeof schema> = {
       .filter((one) => one.outcome === outcome)
       .sort((a, b) => b.p95 - a.p95)
       .map(({ text }) => text);
-    const figures = figuresOf(options).map((one) => {
+    const metrics = metricsOf(options).map((one) => {
       const perNode = of(one).flatMap(({ samplesMs }) => aggregate(one.over, samplesMs) ?? []);
       return [one.name, aggregate("max", perNode)];
     });
     return {
       outcome,
       summary: `at worst, ${findings[0]}${limitText(options)}`,
-      figures: Object.fromEntries(figures),
+      figures: Object.fromEntries(metrics),
       limits: { p95Ms: options.p95Ms },
       findings: listed(findings),
     };
   }),
 
   results: {
-    figures: (options) => figuresOf(options).map(({ name }) => name),
+    figures: (options) => metricsOf(options).map(({ name }) => name),
 
     margins(judgement) {
       const limited = Object.keys(judgement.figures).filter((name) => name.endsWith("P95Ms"));

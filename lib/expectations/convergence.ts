@@ -136,7 +136,7 @@ export const convergence: BuiltInExpectation<typeof schema> = {
 
   results: {
     figures: () => ["faults", "overtaken", "converged", "late", "slowestMs", "stale", "longestLagMs"],
-    figureBrokenBy: { "not-converged": "slowestMs", "node-fell-behind": "longestLagMs" },
+    metricBrokenBy: { "not-converged": "slowestMs", "node-fell-behind": "longestLagMs" },
     margins: marginsOf([
       ["slowestMs", "at most", "withinMs", "lag"],
       ["longestLagMs", "at most", "lagMs"],

@@ -4,7 +4,7 @@ import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../model/evidence/folds/start.
 import { Timeline } from "../model/evidence/folds/timeline.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
 import { Excuses } from "../model/evidence/judgement/excuses.ts";
-import { LATENCY_FIGURES, latencyFigures } from "../model/evidence/latency.ts";
+import { LATENCY_METRICS, latencyMetrics } from "../model/evidence/latency.ts";
 import { counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
@@ -20,7 +20,7 @@ import {
   isReadBack,
   judgeSamples,
   readLateness,
-  shareFigures,
+  shareMetrics,
 } from "./judging/blob-fate.ts";
 import { outsideOutages } from "./judging/fault-times.ts";
 import { conclude, inWindow, listed, percentOf, percentText } from "./judging/findings.ts";
@@ -80,7 +80,7 @@ export const dataAvailability: BuiltInExpectation<typeof schema> = {
       "readBack",
       "readPercent",
       "badShares",
-      ...LATENCY_FIGURES,
+      ...LATENCY_METRICS,
       "sharesGood",
       "sharesMissing",
       "sharesCorrupt",
@@ -90,7 +90,7 @@ export const dataAvailability: BuiltInExpectation<typeof schema> = {
       "sampledOutOfReach",
       "survivorSets",
     ],
-    figureBrokenBy: { "blobs-not-included": "includedPercent", "blobs-not-read": "readPercent" },
+    metricBrokenBy: { "blobs-not-included": "includedPercent", "blobs-not-read": "readPercent" },
     margins: marginsOf([
       ["includedPercent", "at least", "minIncludedPercent", "lost-blobs"],
       ["readPercent", "at least", "minReadPercent", "lost-blobs"],
@@ -183,8 +183,8 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
       readBack: read.length,
       readPercent,
       badShares: bad.length,
-      ...latencyFigures(included.map(latencyOf)),
-      ...shareFigures(asked),
+      ...latencyMetrics(included.map(latencyOf)),
+      ...shareMetrics(asked),
       ...samples.figures,
     },
     limits: { ...limits, maxMissedOrLatePercent: MAX_UNHEALTHY_PERCENT },

@@ -8,7 +8,7 @@ import { judgeViolations, kindsBy } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { closeLedger, compareBeforeStop, watchLedger } from "./ledger/audit.ts";
 
-const FIGURES = [
+const METRICS = [
   "nodes",
   "looks",
   "blocks",
@@ -41,7 +41,7 @@ export const ledger: BuiltInExpectation<typeof noOptions> = {
 
   results: {
     hasKnownFaults: true,
-    figures: () => FIGURES,
+    figures: () => METRICS,
     kindsOfFinding: kindsBy("problem"),
   },
 };
@@ -52,7 +52,7 @@ function judge(evidence: Evidence): Judgement {
     .filter((event) => event.type === "ledger.violated")
     .map(({ kind, text, node, fields, t }): Finding => ({ kind, text, node, atMs: t, fields }));
   const compared = events.findLast((event) => event.type === "ledger.compared");
-  const figures = compared ? Object.fromEntries(FIGURES.map((name) => [name, compared[name]])) : {};
+  const figures = compared ? Object.fromEntries(METRICS.map((name) => [name, compared[name]])) : {};
   if (violations.length === 0 && !compared?.nodes) {
     const [silent] = compared?.unanswered ?? [];
     const unread =

@@ -119,7 +119,7 @@ export const liveness: BuiltInExpectation<typeof schema> = {
       ...["slots", "blocks", "blocksUnseen", "expectedBlocks", "longestGap", "powerAtHalfSpeed"],
       ...["proposals", "expectedProposals"],
     ],
-    figureBrokenBy: { "gap-too-long": "longestGap", "too-few-blocks": "blocks" },
+    metricBrokenBy: { "gap-too-long": "longestGap", "too-few-blocks": "blocks" },
     margins: marginsOf([
       ["longestGap", "at most", "longestGap", "gaps"],
       ["blocks", "at least", "minimumBlocks", "gaps"],

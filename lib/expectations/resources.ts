@@ -22,7 +22,7 @@ const schema = v.strictObject({
 });
 type Options = v.InferOutput<typeof schema>;
 
-/** The measures that can be limited, with their option, their name in figures and their unit in messages. */
+/** The measures that can be limited, with their option, their name in metrics and their unit in messages. */
 const MEASURES = [
   { option: "maxCpuPercent", name: "cpuPercent", unit: "% of a core" },
   { option: "maxResidentMiB", name: "residentMiB", unit: "MiB resident" },

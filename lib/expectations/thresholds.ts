@@ -5,7 +5,7 @@ import type { Window } from "../model/evidence/folds/window.ts";
 import { atTime } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Json } from "../model/plan.ts";
-import type { Detail, Figure, Outcome, Topic } from "../model/verdict.ts";
+import type { Detail, Metric, Outcome, Topic } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
 import { demandsLoad } from "./judging/demands-load.ts";
 import { inWindow, listed, summarise, worstOutcome } from "./judging/findings.ts";
@@ -40,7 +40,7 @@ import { hopelessLimit } from "./transactions/healthy-latency.ts";
 const subject = v.pipe(v.string(), v.minLength(1));
 const op = v.picklist(COMPARISONS);
 
-/** Limits on figures of other expectations and on metrics. */
+/** Limits on metrics of other expectations and on metrics. */
 const schema = v.strictObject({
   limits: v.optional(
     v.array(
@@ -58,19 +58,19 @@ interface Checked {
   readonly outcome: Outcome;
   /** What was found, such as `it was 7s`. */
   readonly text: string;
-  readonly value: Figure;
+  readonly value: Metric;
   /** Describes the worst samples; absent if the check passed. */
   readonly worst?: string;
 }
 
-/** Functions that return the samples behind an expectation's latency figures, by kind. */
+/** Functions that return the samples behind an expectation's latency metrics, by kind. */
 export type Latencies = ReadonlyMap<string, (evidence: Evidence, window: Window) => readonly Sample[]>;
 
 /**
- * Expects that figures of other expectations, metrics of nodes and of custom workloads or expectations, and the nodes'
+ * Expects that metrics of other expectations, metrics of nodes and of custom workloads or expectations, and the nodes'
  * resource use stay within the scenario's limits.
- * @param factories expectations whose figures can be limited, by kind
- * @param latencies the samples behind the percentiles among these figures
+ * @param factories expectations whose metrics can be limited, by kind
+ * @param latencies the samples behind the percentiles among these metrics
  */
 export function createThresholds(
   factories: Known,
@@ -178,7 +178,7 @@ function topicOf(subject: string): Topic | undefined {
 
 /**
  * Returns true if threshold `i` limits a time that scales with the slot length. That is unknown for custom
- * expectations, so their figures don't count.
+ * expectations, so their metrics don't count.
  */
 function scalesWithSlots(limits: Json | undefined, i: number, factories: Known): boolean {
   const limit = Array.isArray(limits) ? (limits[i] as { readonly subject?: Json } | undefined) : undefined;
@@ -201,7 +201,7 @@ type Subject<Kind> = Extract<ThresholdSubject, { kind: Kind }>;
 function check(limit: ThresholdLimit, context: Context): Checked {
   const subject = readSubject(limit.subject);
   if ("message" in subject) return undecided(subject.message);
-  if (subject.kind === "figure") return checkFigure(limit, subject, context);
+  if (subject.kind === "figure") return checkMetric(limit, subject, context);
   const isOwn = subject.kind === "sample";
   const checked = isOwn ? checkSamples(limit, subject, context) : checkNodes(limit, subject, context);
   // The samples that were never recorded may have broken the limit.
@@ -213,7 +213,7 @@ function check(limit: ThresholdLimit, context: Context): Checked {
     : checked;
 }
 
-function checkFigure(limit: ThresholdLimit, { expectation, figure }: Subject<"figure">, context: Context): Checked {
+function checkMetric(limit: ThresholdLimit, { expectation, figure }: Subject<"figure">, context: Context): Checked {
   const { evidence, window, latencies } = context;
   const judged = evidence.judgementOf(expectation);
   if (!judged) return undecided("the plan has no such expectation");
@@ -263,7 +263,7 @@ function checkValue(
   return { outcome, text, value, worst: `the worst were ${furthest}` };
 }
 
-function undecided(why: string, value: Figure = null): Checked {
+function undecided(why: string, value: Metric = null): Checked {
   return { outcome: "inconclusive", text: why, value };
 }
 

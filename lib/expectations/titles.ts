@@ -333,7 +333,7 @@ const OF_CHECKS: Readonly<
   },
 };
 
-/** Names the failure of a built-in check that no violation describes. Any other finding is a figure with a limit. */
+/** Names the failure of a built-in check that no violation describes. Any other finding is a metric with a limit. */
 export function nameFailure(check: string, finding: string, events: readonly RunEvent[]): Named {
   const title = finding === "" ? `the check ${check} fails` : `the figure "${finding}" breaks its limit`;
   return asNamed(OF_CHECKS[check]?.(finding, events)) ?? { title };

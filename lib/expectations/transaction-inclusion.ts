@@ -4,7 +4,7 @@ import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../model/evidence/folds/start.
 import { foldTransactions, type TxLife } from "../model/evidence/folds/transactions.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
 import { Excuses } from "../model/evidence/judgement/excuses.ts";
-import { LATENCY_FIGURES, latencyFigures } from "../model/evidence/latency.ts";
+import { LATENCY_METRICS, latencyMetrics } from "../model/evidence/latency.ts";
 import { counted } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
@@ -103,7 +103,7 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
       "lossesAllowed",
       "lossesNotAllowed",
       "inAbandonedBlocks",
-      ...LATENCY_FIGURES,
+      ...LATENCY_METRICS,
       "invalid",
       "invalidRefused",
       "invalidTaken",
@@ -111,7 +111,7 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
       "invalidIncluded",
       "invalidNotRefused",
     ],
-    figureBrokenBy: { "transactions-not-included": "includedPercent", "transactions-refused": "refusedPercent" },
+    metricBrokenBy: { "transactions-not-included": "includedPercent", "transactions-refused": "refusedPercent" },
     margins: marginsOf([
       ["includedPercent", "at least", "minIncludedPercent", "lost-transactions"],
       ["refusedPercent", "at most", "maxRefusedPercent", "refusals"],
@@ -133,7 +133,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const includedPercent = percentOf(included.length, accepted.length);
   const refusedPercent = percentOf(refused.length, Math.max(1, started.length));
   const unhealthy = unhealthyGenerators(planned.paced, window.slotMs, maxMissedOrLatePercent, evidence.events);
-  const latencies = latencyFigures(included.map(latencyOf), limits.p95Ms ? [95] : []);
+  const latencies = latencyMetrics(included.map(latencyOf), limits.p95Ms ? [95] : []);
   const slow = slowness(included, latencies, limits);
   const forged = judgeInvalid(evidence, all, window);
   const chain = foldChain(evidence.events, window.closedSeq);
@@ -173,7 +173,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const failed = broken.length > 0 || losses.outcome === "failed";
   const repaired = repairs.facts === "" ? [] : [repairs.facts];
   const facts = [inclusion, refusal, ...repaired, ...planned.facts, ...slow.map(({ text }) => text), ...forged.facts];
-  // A failure names only the limits that broke. The figures have the rest.
+  // A failure names only the limits that broke. The metrics have the rest.
   const summary = (
     failed
       ? [...broken.map(({ text }) => text), ...(losses.outcome === "failed" ? [losses.summary, ...repaired] : [])]

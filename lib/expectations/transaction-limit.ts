@@ -16,7 +16,7 @@ import type { Evidence } from "../model/expectation.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Judgement, Outcome } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
-import { figure } from "../plan/shown.ts";
+import { metric } from "../plan/shown.ts";
 import { type LimitOptions, type RateUnit, transactionsIn } from "../workloads/traffic/transactions/options.ts";
 import { inWindow, listed, percentText, summarise, undecided } from "./judging/findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
@@ -49,9 +49,9 @@ export const transactionLimit: BuiltInExpectation<typeof schema> = {
       const search = searchIn(plan, options);
       if (search === null) return ["no search to judge"];
       const { withinMs, per, atLeast } = search;
-      const least = atLeast === null ? "" : `, at least ${figure(atLeast)} per ${per}`;
+      const least = atLeast === null ? "" : `, at least ${metric(atLeast)} per ${per}`;
       return [
-        `the highest rate at which ${figure(search.percentile)} % are included within ${formatDuration(withinMs)}, known to ${figure(100 * search.precision)} % with ${figure(100 * search.confidence)} % confidence${least}`,
+        `the highest rate at which ${metric(search.percentile)} % are included within ${formatDuration(withinMs)}, known to ${metric(100 * search.precision)} % with ${metric(100 * search.confidence)} % confidence${least}`,
       ];
     },
 
@@ -64,8 +64,8 @@ export const transactionLimit: BuiltInExpectation<typeof schema> = {
       }
       const { per, atLeast } = search;
       if (atLeast === null || atLeast <= search.to) return [];
-      const message = `the search tries ${figure(search.to)} transactions per ${per} at most, so it can't show that ${figure(atLeast)} are sustained`;
-      const hint = `Extend the search to ${figure(atLeast)} or more, or lower atLeast to ${figure(search.to)}.`;
+      const message = `the search tries ${metric(search.to)} transactions per ${per} at most, so it can't show that ${metric(atLeast)} are sustained`;
+      const hint = `Extend the search to ${metric(atLeast)} or more, or lower atLeast to ${metric(search.to)}.`;
       return [{ code: "NR-PLAN-EXPECTATION", path: "options.atLeast", message, hint }];
     },
 
@@ -93,7 +93,7 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   const probes = foldProbes(evidence.events, window, search);
   const interval = limitInterval(search, probes);
   const { outcome, why } = outcomeOf(interval, probes, search);
-  const aim = `${figure(percentile)} % included within ${formatDuration(withinMs)}`;
+  const aim = `${metric(percentile)} % included within ${formatDuration(withinMs)}`;
   return {
     ...summarise(outcome, [why, `${aim}, ${probes.length} rates tried`]),
     figures: { low: interval.low, high: interval.high, per, closed: interval.closed, probes: probes.length },
@@ -111,11 +111,11 @@ function outcomeOf(
   const { low, high, closed, contradictory } = interval;
   const between = `${boundsText(low, high)} transactions per ${per}`;
   if (contradictory) {
-    const why = `${figure(low ?? 0)} transactions per ${per} were sustained and ${figure(high ?? 0)} were not: the network changed in between`;
+    const why = `${metric(low ?? 0)} transactions per ${per} were sustained and ${metric(high ?? 0)} were not: the network changed in between`;
     return { outcome: "inconclusive", why };
   }
   if (atLeast !== null && high !== null && high <= atLeast) {
-    return { outcome: "failed", why: `${between}, but at least ${figure(atLeast)} are required` };
+    return { outcome: "failed", why: `${between}, but at least ${metric(atLeast)} are required` };
   }
   if (atLeast !== null && low !== null && low >= atLeast) return { outcome: "passed", why: between };
   if (closed && atLeast === null) return { outcome: "passed", why: between };
@@ -124,10 +124,10 @@ function outcomeOf(
 
 function boundsText(low: number | null, high: number | null): string {
   if (low === null)
-    return high === null ? "the search found no bound for the limit in" : `the limit lies below ${figure(high)}`;
+    return high === null ? "the search found no bound for the limit in" : `the limit lies below ${metric(high)}`;
   return high === null
-    ? `the limit lies above ${figure(low)}`
-    : `the limit lies between ${figure(low)} and ${figure(high)}`;
+    ? `the limit lies above ${metric(low)}`
+    : `the limit lies between ${metric(low)} and ${metric(high)}`;
 }
 
 /** Explains why the search did not find the limit precisely enough. */
@@ -142,12 +142,12 @@ function whyInconclusive(
     ({ generatorPercent, outcome }) => outcome === "undecided" && generatorPercent > MAX_UNHEALTHY_PERCENT,
   );
   if (probes.length === 0) return "the run ended while the first rate was being tried";
-  if (late) return `the generator could not sustain ${figure(late.rate)} per ${per}`;
+  if (late) return `the generator could not sustain ${metric(late.rate)} per ${per}`;
   const stuck = probes.find(({ event }) => !event.drained);
-  if (stuck) return `the network did not recover from ${figure(stuck.rate)} per ${per}, so no other rate was tried`;
-  if (low === null) return `not even ${figure(search.from)}, the lowest rate, was shown to be sustained`;
+  if (stuck) return `the network did not recover from ${metric(stuck.rate)} per ${per}, so no other rate was tried`;
+  if (low === null) return `not even ${metric(search.from)}, the lowest rate, was shown to be sustained`;
   if (high === null)
-    return `${figure(search.to)}, the highest rate, was not shown to overload the network; search up to a higher rate`;
+    return `${metric(search.to)}, the highest rate, was not shown to overload the network; search up to a higher rate`;
   return nextRate(search, probes) === null
     ? "the rates within this range were inconclusive; search with a lower precision"
     : "the drive ended before the search did";
@@ -159,7 +159,7 @@ function finding({ event, rate, of, inTime, generatorPercent, outcome }: ProbeEv
       ? ""
       : `, the generator itself was late with ${percentText(generatorPercent)} of the transactions`;
   const drained = event.drained ? "" : ", and the network did not recover";
-  return `${figure(rate)} per ${per}: ${outcome}, ${inTime} of ${of} in time${late}${drained}`;
+  return `${metric(rate)} per ${per}: ${outcome}, ${inTime} of ${of} in time${late}${drained}`;
 }
 
 /** The result of trying one rate during a search. */

@@ -6,7 +6,7 @@ import type { Evidence } from "../model/expectation.ts";
 import { fullOccupancy } from "../model/stake.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
-import { figure } from "../plan/shown.ts";
+import { metric } from "../plan/shown.ts";
 import { intendedWithin, loadStages } from "../workloads/traffic/transactions/load.ts";
 import { RATE_UNIT, transactionsIn } from "../workloads/traffic/transactions/options.ts";
 import { inWindow, summarise, undecided } from "./judging/findings.ts";
@@ -35,7 +35,7 @@ export const transactionThroughput: BuiltInExpectation<typeof schema> = {
 
   planning: {
     describe({ atLeast, per }) {
-      return [`at least ${figure(atLeast)} transactions included per ${per}, on average over the drive`];
+      return [`at least ${metric(atLeast)} transactions included per ${per}, on average over the drive`];
     },
 
     object({ atLeast, per }, plan, { blockIntervalMs }) {
@@ -49,13 +49,13 @@ export const transactionThroughput: BuiltInExpectation<typeof schema> = {
       const unitMs = per === "second" ? 1_000 : blockIntervalMs;
       const sent = (intendedWithin(stages, plan.durationMs, blockIntervalMs) * unitMs) / plan.durationMs;
       if (sent >= atLeast) return [];
-      const message = `the plan sends only ${figure(sent)} transactions per ${per} on average, so ${figure(atLeast)} can't be included`;
+      const message = `the plan sends only ${metric(sent)} transactions per ${per} on average, so ${metric(atLeast)} can't be included`;
       return [
         {
           code,
           path: "options.atLeast",
           message,
-          hint: `Raise the transaction rate, or set atLeast below ${figure(sent)}.`,
+          hint: `Raise the transaction rate, or set atLeast below ${metric(sent)}.`,
         },
       ];
     },
@@ -83,7 +83,7 @@ function judge(evidence: Evidence, window: Window, { atLeast, per }: Options): J
   const included = sent.filter(({ block }) => block !== null && block.t <= ended.t).length;
   const unsent = sent.filter(({ missedByGenerator }) => missedByGenerator).length;
   const rate = rateOf(included);
-  const facts = `${counted(included, "transaction")} included during the drive, ${figure(rate)} per ${per} (at least ${figure(atLeast)} needed)`;
+  const facts = `${counted(included, "transaction")} included during the drive, ${metric(rate)} per ${per} (at least ${metric(atLeast)} needed)`;
   // The network might have reached the rate if the generator had sent everything on time.
   const doubtful = rate < atLeast && rateOf(included + unsent) >= atLeast;
   const late = lateIn({ from: began.t, to: ended.t }, (1 - rate / atLeast) * (ended.t - began.t));

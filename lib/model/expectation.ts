@@ -65,7 +65,7 @@ export type AsWritten = (durationMs: number) => number;
 export type Trait =
   /** The check detects a slow or stuck network, which may be a symptom of another check's failure. */
   | "seesSymptoms"
-  /** The check reports whether the run reached a state. With `hasSeveralStates`, each of its figures is one state. */
+  /** The check reports whether the run reached a state. With `hasSeveralStates`, each of its metrics is one state. */
   | "namesStates"
   | "hasSeveralStates"
   | "forbidsExits"
@@ -167,12 +167,12 @@ interface Observing<Options> {
 
 /** The parts of a check that reports, thresholds and searches use to read its judgement. */
 interface Results<Options> {
-  /** Returns the names of its numeric figures, which thresholds can limit. */
+  /** Returns the names of its numeric metrics, which thresholds can limit. */
   figures?(options: Options): readonly string[];
-  /** Pairs the figures of a judgement with their limits. Absent if the expectation has no numeric limits. */
+  /** Pairs the metrics of a judgement with their limits. Absent if the expectation has no numeric limits. */
   margins?(judgement: Judgement): readonly Margin[];
-  /** The figure whose limit each kind of violation breaks, so that the page of one broken limit doesn't describe another. */
-  readonly figureBrokenBy?: Readonly<Record<string, string>>;
+  /** The metric whose limit each kind of violation breaks, so that the page of one broken limit doesn't describe another. */
+  readonly metricBrokenBy?: Readonly<Record<string, string>>;
   /** Further topics in which to look for the culprits of a failure, besides the topics of its margins. */
   readonly topics?: readonly Topic[];
   /**

@@ -12,7 +12,7 @@ export function worstVerdict(verdicts: readonly Verdict[]): Verdict {
   return VERDICTS_WORST_FIRST.find((verdict) => verdicts.includes(verdict)) ?? "passed";
 }
 
-export type Figure = string | number | boolean | null;
+export type Metric = string | number | boolean | null;
 
 /** An expectation's judgement, with everything that a reader needs to check it. */
 export interface Judgement {
@@ -23,9 +23,9 @@ export interface Judgement {
   /** The reason for an inconclusive outcome, if the summary says more. Searches group judgements by it. */
   readonly doubt?: string | undefined;
   /** The numbers that were judged. Thresholds can limit them. */
-  readonly figures: Readonly<Record<string, Figure>>;
-  /** What the figures were compared with. */
-  readonly limits: Readonly<Record<string, Figure>>;
+  readonly figures: Readonly<Record<string, Metric>>;
+  /** What the metrics were compared with. */
+  readonly limits: Readonly<Record<string, Metric>>;
   /** Lines that name the violations, with their nodes, blocks and transactions, the worst first: the counted causes, and at most 20 more. */
   readonly findings: readonly string[];
   /** Those of these lines that outputs treat in their own way, as values. */
@@ -52,7 +52,7 @@ export type OwnJudgement = Pick<Judgement, "outcome" | "summary"> & Partial<Judg
 export type Detail =
   /** The machine's trouble, or a counted cause. The run adds both to what the expectation has found. */
   | { readonly kind: "machine" | "cause"; readonly text: string }
-  /** A result that the summary repeats, or the samples behind it. `said` follows the name of the figure. */
+  /** A result that the summary repeats, or the samples behind it. `said` follows the name of the metric. */
   | { readonly kind: "result" | "samples"; readonly text: string; readonly figure: string; readonly said: string };
 
 /** A known bug that occurred in a run. */
@@ -81,10 +81,10 @@ export interface Finding {
   readonly lateByMs?: number | undefined;
   /** How often it happened; once by default. */
   readonly count?: number | undefined;
-  readonly fields: Readonly<Record<string, Figure>>;
+  readonly fields: Readonly<Record<string, Metric>>;
 }
 
-/** The section of a run's history in which to look for the cause of a figure. */
+/** The section of a run's history in which to look for the cause of a metric. */
 export type Topic =
   | "slow-transactions"
   | "lost-transactions"
@@ -100,7 +100,7 @@ export type Topic =
   | "contradictions"
   | "unhealed-faults";
 
-/** A measured figure together with its limit. */
+/** A measured metric together with its limit. */
 export interface Margin {
   readonly figure: string;
   readonly value: number;

@@ -5,7 +5,7 @@ import type { Plan, PlannedNode, PlannedPiece } from "./plan.ts";
 import type { RunContext } from "./run-context.ts";
 import type { ValidationError } from "./validation-error.ts";
 
-/** The predicted behaviour of a run, shared by all plan checks. Block figures are 0 if there is no blockchain. */
+/** The predicted behaviour of a run, shared by all plan checks. Block metrics are 0 if there is no blockchain. */
 export interface Forecast {
   /** Probability that a slot extends the chain when all nodes are up. */
   readonly p: number;

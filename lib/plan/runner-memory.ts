@@ -3,7 +3,7 @@ import type { Registry } from "../model/registry.ts";
 import type { ValidationError } from "../model/validation-error.ts";
 import { knownWorkloads } from "./pieces.ts";
 import type { ResolvedPlan } from "./resolve.ts";
-import { figure, shown } from "./shown.ts";
+import { metric, shown } from "./shown.ts";
 import { RefusedPlan } from "./written.ts";
 
 const MIB = 2 ** 20;
@@ -77,5 +77,5 @@ export function withinMemory(resolved: ResolvedPlan, registry: Registry, limitOf
 }
 
 export function bytesText(bytes: number): string {
-  return bytes < 1_024 * MIB ? `${Math.round(bytes / MIB)} MiB` : `${figure(bytes / 1_024 / MIB)} GiB`;
+  return bytes < 1_024 * MIB ? `${Math.round(bytes / MIB)} MiB` : `${metric(bytes / 1_024 / MIB)} GiB`;
 }

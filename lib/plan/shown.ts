@@ -26,7 +26,7 @@ function kindOfObject(value: object): string {
 }
 
 /** Formats a number for display. Integers are shown in full, and other numbers with three significant digits. */
-export function figure(value: number): string {
+export function metric(value: number): string {
   if (Number.isInteger(value)) return String(value);
   return String(Number(value.toPrecision(3)));
 }

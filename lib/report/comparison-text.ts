@@ -2,7 +2,7 @@ import { few } from "../expectations/diagnosis/words.ts";
 import { counted } from "../model/evidence/text.ts";
 import { type Change, type Comparison, FEWEST_RUNS, isOneSided, newlyFails, outcomeOf } from "./comparison.ts";
 import { cellOf } from "./differences.ts";
-import { valueText } from "./figures.ts";
+import { valueText } from "./metrics.ts";
 import { printable } from "./printable.ts";
 import { paintFor, type Screen, tableText, wrap } from "./screen.ts";
 
@@ -26,7 +26,7 @@ function noteOf({ outcome, tolerance }: Change, comparison: Comparison): string 
   return outcome === "same" ? "" : outcome;
 }
 
-/** Returns a row for each figure: its name, both values, the change, and what the change means. */
+/** Returns a row for each metric: its name, both values, the change, and what the change means. */
 export function changeRows(comparison: Comparison): string[][] {
   return comparison.changes.map((change) => {
     const { name, before, after, unit, percent, tolerance } = change;

@@ -1,4 +1,4 @@
-/** Compares the key figures of runs with those of a baseline, and tells a regression from noise. */
+/** Compares the key metrics of runs with those of a baseline, and tells a regression from noise. */
 
 import { getOrMake } from "../core/get-or-make.ts";
 import { meanOf, squaresOf, studentTail } from "../core/statistics/student.ts";
@@ -7,14 +7,14 @@ import { hasSteps } from "../model/steps.ts";
 import type { Verdict } from "../model/verdict.ts";
 import { areAlike, mostAlike, sharedLevels, type TestIdentity } from "../scenario/suite/identity.ts";
 import { type Difference, documentDifferences } from "./differences.ts";
-import type { KeyFigure } from "./figures.ts";
+import type { KeyMetric } from "./metrics.ts";
 
 /** The parts of a run that a comparison needs. */
 export interface Sample {
   readonly runId: string;
   readonly plan: Plan;
   readonly verdict: Verdict;
-  readonly figures: readonly KeyFigure[];
+  readonly figures: readonly KeyMetric[];
   /** The test that the run belongs to; absent if the plan has no file. */
   readonly test?: RecordedTest | undefined;
 }
@@ -24,14 +24,14 @@ interface RecordedTest extends TestIdentity {
   readonly digest: string | null;
 }
 
-/** The percentage by which each figure may get worse. A figure without a tolerance is shown, but not judged. */
-export type Tolerances = Readonly<Partial<Record<KeyFigure["id"], number>>>;
+/** The percentage by which each metric may get worse. A metric without a tolerance is shown, but not judged. */
+export type Tolerances = Readonly<Partial<Record<KeyMetric["id"], number>>>;
 
-/** The change of one figure. Its values are the means of each side's runs, and null if no run has the figure. */
-export interface Change extends Pick<KeyFigure, "id" | "name" | "unit" | "better"> {
+/** The change of one metric. Its values are the means of each side's runs, and null if no run has the metric. */
+export interface Change extends Pick<KeyMetric, "id" | "name" | "unit" | "better"> {
   readonly before: number | null;
   readonly after: number | null;
-  /** Null if a value is missing, or if the figure rose from 0. */
+  /** Null if a value is missing, or if the metric rose from 0. */
   readonly percent: number | null;
   readonly tolerance: number | null;
   /** The probability that chance alone makes a change this large. Null if there are too few runs to tell. */
@@ -75,7 +75,7 @@ export function compareRuns(before: readonly Sample[], after: readonly Sample[],
   const compared = groups.map((group, i) => {
     const baseline = matches[i];
     const [old, runs] = [baseline?.runs ?? [], group.runs];
-    const figures = new Map([...old, ...runs].flatMap((run) => run.figures.map((figure) => [figure.id, figure])));
+    const figures = new Map([...old, ...runs].flatMap((run) => run.figures.map((metric) => [metric.id, metric])));
     return {
       title: titleOf(group, groups),
       runs: { before: old.map(({ runId }) => runId), after: runs.map(({ runId }) => runId) },
@@ -96,12 +96,12 @@ function failed(side: readonly Sample[]): number {
 }
 
 /**
- * Returns false if a figure says nothing about which run is better. A longer run has more blocks, whatever its pace, and
+ * Returns false if a metric says nothing about which run is better. A longer run has more blocks, whatever its pace, and
  * the fast clock leaves out waits for a CPU or the disk.
  */
-export function hasDirection(figure: string, before: Plan, after: Plan): boolean {
+export function hasDirection(metric: string, before: Plan, after: Plan): boolean {
   if (before.clock !== after.clock) return false;
-  return figure !== "blocks" || (!hasSteps(before) && !hasSteps(after) && before.durationMs === after.durationMs);
+  return metric !== "blocks" || (!hasSteps(before) && !hasSteps(after) && before.durationMs === after.durationMs);
 }
 
 /** Returns true if only one side has runs of the plan. */
@@ -114,7 +114,7 @@ export function newlyFails({ runs, failed }: Comparison): boolean {
   return runs.before.length > 0 && failed.before === 0 && failed.after > 0;
 }
 
-/** Returns `inconclusive` if no figure with a tolerance could be compared. */
+/** Returns `inconclusive` if no metric with a tolerance could be compared. */
 export function outcomeOf(comparisons: readonly Comparison[]): "passed" | "failed" | "inconclusive" {
   const changes = comparisons.flatMap((comparison) => comparison.changes);
   if (comparisons.some(newlyFails) || changes.some(({ outcome }) => outcome === "regressed")) return "failed";
@@ -195,19 +195,19 @@ function titleOf({ plan, test }: Group, groups: readonly Group[]): string {
   return shown.length === 0 ? plan.name : `${plan.name} [${shown.join(" ")}]`;
 }
 
-/** A figure's value in one run. */
+/** A metric's value in one run. */
 interface Value {
   readonly seed: string;
   readonly value: number;
 }
 
 function changeOf(
-  figure: KeyFigure,
+  metric: KeyMetric,
   old: readonly Sample[],
   runs: readonly Sample[],
   tolerance: number | null,
 ): Change {
-  const { id, name, unit, better } = figure;
+  const { id, name, unit, better } = metric;
   const valuesIn = (side: readonly Sample[]): Value[] =>
     side.flatMap(({ plan, figures }) =>
       figures.filter((one) => one.id === id).map(({ value }) => ({ ...plan, value })),
@@ -234,14 +234,14 @@ function changeOf(
 }
 
 /**
- * The least standard deviation between seeds that the tests assume, as a share of the figure. The slowest transactions
+ * The least standard deviation between seeds that the tests assume, as a share of the metric. The slowest transactions
  * and recoveries take whole slots, so five seeds often agree closely although a sixth would differ by a quarter.
  */
 const LEAST_NOISE = { blocks: 0.01, throughput: 0.01, p50: 0.02, p95: 0.12, p99: 0.12, recovery: 0.12, steps: 0.02 };
 
 /**
  * Returns the smallest probability of three one-sided t-tests, which estimate the noise in different ways. They use
- * logarithms, because the noise of these figures grows with their size.
+ * logarithms, because the noise of these metrics grows with their size.
  */
 function chanceOf(before: readonly Value[], after: readonly Value[], leastNoise: number): number {
   const hasZero = [...before, ...after].some(({ value }) => value <= 0);

@@ -139,7 +139,7 @@ function commandSuites(result: CommandResult): Suite[] {
   ];
 }
 
-/** Returns a suite for each plan that was compared, with a case for each figure that has a tolerance. */
+/** Returns a suite for each plan that was compared, with a case for each metric that has a tolerance. */
 function baselineSuites(comparisons: readonly Comparison[]): Suite[] {
   const isOpen = comparisons.length > 0 && outcomeOf(comparisons) === "inconclusive";
   const suites = comparisons.flatMap((comparison) => {

@@ -1,6 +1,6 @@
 import type { RunEvent } from "../model/events/events.ts";
 import { standingOf } from "../model/standing.ts";
-import type { Figure, Judgement, Verdict } from "../model/verdict.ts";
+import type { Judgement, Metric, Verdict } from "../model/verdict.ts";
 import type { JudgedExpectation } from "../runner/record/judged.ts";
 import type { RunReport } from "../runner/record/run-report.ts";
 import { type MarkedEnd, markedText, stateOf } from "../scenario/suite/outcome.ts";
@@ -19,7 +19,7 @@ export interface RecheckReport extends Judged, Pick<RunReport, "runId" | "name">
   readonly recorded: Omit<Judged, "expectations">;
   /** Reasons for outcomes that differ from the recorded ones. */
   readonly reasons: readonly Reason[];
-  /** One line for each outcome, figure and limit that has changed since the run. */
+  /** One line for each outcome, metric and limit that has changed since the run. */
   readonly changed: readonly string[];
   /** The standing checks of this version for which the run of another version gathered no evidence. */
   readonly notJudged?: readonly string[];
@@ -55,7 +55,7 @@ export function recheckText(written: RecheckReport, events: readonly RunEvent[],
 }
 
 /**
- * Lists the differences between two judgements of a run: for each expectation its outcome, then its limits and figures.
+ * Lists the differences between two judgements of a run: for each expectation its outcome, then its limits and metrics.
  */
 export function judgementChanges(before: RunReport["expectations"], after: RunReport["expectations"]): string[] {
   const names = new Set([...after, ...before].map(({ expectation }) => expectation));
@@ -72,8 +72,8 @@ export function judgementChanges(before: RunReport["expectations"], after: RunRe
 }
 
 function differences(title: string, before: Judgement["figures"], after: Judgement["figures"]): string[] {
-  // Figures aren't rounded here, because two different ones could then look the same.
-  const text = (value: Figure | undefined) => String(value ?? "none");
+  // Metrics aren't rounded here, because two different ones could then look the same.
+  const text = (value: Metric | undefined) => String(value ?? "none");
   return [...new Set([...Object.keys(before), ...Object.keys(after)])]
     .filter((name) => before[name] !== after[name])
     .map((name) => `${title}${name} was ${text(before[name])}, now ${text(after[name])}`);

@@ -25,7 +25,7 @@ export interface RunHeader {
   readonly forecast?: Forecast | undefined;
   /** The folder that the command runs in. Paths within it are shown relative to it. */
   readonly cwd?: string | undefined;
-  /** True if every event, finding and raw figure is to be shown. */
+  /** True if every event, finding and raw metric is to be shown. */
   readonly verbose?: boolean | undefined;
   /** The command line that repeats the run. */
   readonly command?: string | undefined;

@@ -1,9 +1,9 @@
 import { isAbsolute, relative, sep } from "node:path";
 import { counted } from "../model/evidence/text.ts";
 import type { Standing } from "../model/standing.ts";
-import type { Figure, Verdict } from "../model/verdict.ts";
+import type { Metric, Verdict } from "../model/verdict.ts";
 import { codeFrame } from "./code-frame.ts";
-import type { KeyFigure } from "./figures.ts";
+import type { KeyMetric } from "./metrics.ts";
 import { printable, printableOutput } from "./printable.ts";
 import type { Remark } from "./remarks.ts";
 import type { Failure, Row } from "./results.ts";
@@ -27,7 +27,7 @@ export const STYLES = {
 export interface View {
   readonly paint: Paint;
   readonly columns: number;
-  /** True if nothing is cut, and raw figures are shown. */
+  /** True if nothing is cut, and raw metrics are shown. */
   readonly verbose: boolean;
   readonly cwd: string | undefined;
   /** The word by which commands find the run. */
@@ -52,7 +52,7 @@ export interface SharedRow extends Row {
   readonly mostLines: number;
 }
 
-/** Renders one line for each row. With `verbose`, the whole summary and the raw figures follow. */
+/** Renders one line for each row. With `verbose`, the whole summary and the raw metrics follow. */
 export function rowLines(rows: readonly (Row | SharedRow)[], view: View): string[] {
   const { paint, columns, verbose } = view;
   const nameOf = ({ name }: Row) => (verbose ? printable(name) : fit(printable(name), Math.floor(columns / 3)));
@@ -97,21 +97,21 @@ export function remarkLines(remarks: readonly Remark[], most: number, view: View
   return counts === "" ? lines : [...lines, paint("yellow", `  … ${counts}: nomos-run recheck ${run}`)];
 }
 
-function rawText(prefix: string, figures: Readonly<Record<string, Figure>> = {}): string[] {
-  const entries = Object.entries(figures).map(([name, value]) => `${name} ${rawValue(value)}`);
+function rawText(prefix: string, metrics: Readonly<Record<string, Metric>> = {}): string[] {
+  const entries = Object.entries(metrics).map(([name, value]) => `${name} ${rawValue(value)}`);
   return entries.length === 0 ? [] : [prefix + entries.join(", ")];
 }
 
-function rawValue(value: Figure): string {
+function rawValue(value: Metric): string {
   if (value === null) return "none";
   if (typeof value !== "number" || Number.isInteger(value)) return String(value);
   return Math.abs(value) >= 0.001 ? String(Number(value.toFixed(3))) : value.toExponential(1);
 }
 
-/** Renders the key figures as a table: names above, values below. A narrow screen gets several such pairs. */
-export function figureLines(figures: readonly KeyFigure[], { paint, columns }: View): string[] {
+/** Renders the key metrics as a table: names above, values below. A narrow screen gets several such pairs. */
+export function metricLines(metrics: readonly KeyMetric[], { paint, columns }: View): string[] {
   const pairs: { names: string; values: string }[] = [];
-  for (const { name, text } of figures) {
+  for (const { name, text } of metrics) {
     const last = pairs.at(-1);
     const start = Math.max(last?.names.length ?? 0, last?.values.length ?? 0) + 3;
     if (last && start + Math.max(name.length, text.length) <= columns - 2) {

@@ -12,7 +12,7 @@ import type { Place } from "../plan/call-site.ts";
 import type { JudgedExpectation } from "../runner/record/judged.ts";
 import type { ReportedError, RunReport } from "../runner/record/run-report.ts";
 import { messageLines } from "./error-text.ts";
-import { headlineLimits, labelOf, limitSentence, limitsOf } from "./figures.ts";
+import { headlineLimits, labelOf, limitSentence, limitsOf } from "./metrics.ts";
 import { type Remark, remarksOf } from "./remarks.ts";
 import { type WorkloadProblem, workloadProblems } from "./workload-problems.ts";
 
@@ -114,7 +114,7 @@ function judgementFailure(judged: JudgedExpectation, trouble: readonly string[])
   return { outcome, title: `${expectation}: ${headline}`, expectation, quoted, source, findings };
 }
 
-/** Words a finding with the name of its figure instead of the identifier. */
+/** Words a finding with the name of its metric instead of the identifier. */
 function inWords({ figure, said }: Extract<Detail, { figure: string }>, judged: JudgedExpectation): string {
   return labelOf(figure, judged).name + said;
 }

@@ -13,7 +13,7 @@ import { STYLES } from "./result-lines.ts";
 import { fit, paintFor, type Screen, tableText } from "./screen.ts";
 import { testCounts, testsOf } from "./suite/tests.ts";
 
-/** The key figures that the summary shows for each run: title, expectation kind, figure name and unit. */
+/** The key metrics that the summary shows for each run: title, expectation kind, metric name and unit. */
 const HEADLINES = [
   ["blocks", "liveness", "blocks", ""],
   ["longest gap", "liveness", "longestGap", ""],
@@ -25,8 +25,8 @@ const HEADLINES = [
 /** Returns what a summary shows of a run. */
 export function highlightsOf(report: RunReport): Omit<Ended, "test" | "folder" | "fields" | "command"> {
   const { expectations, name, title = name, tags, verdict, why, seed } = report;
-  const headlines = HEADLINES.flatMap(([title, kind, figure, unit]) => {
-    const value = expectations.find((one) => one.kind === kind)?.figures[figure];
+  const headlines = HEADLINES.flatMap(([title, kind, metric, unit]) => {
+    const value = expectations.find((one) => one.kind === kind)?.figures[metric];
     return typeof value === "number" ? [[title, `${value}${unit}`] as const] : [];
   });
   // Virtual time begins in 1970.

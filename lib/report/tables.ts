@@ -1,15 +1,15 @@
 import { blockOf, type History, latencyOf, type Scheduled } from "../expectations/diagnosis/history.ts";
 import type { RunEvent } from "../model/events/events.ts";
-import type { Figure } from "../model/verdict.ts";
+import type { Metric } from "../model/verdict.ts";
 import { printable } from "./printable.ts";
 
 /** Rows of a run for a spreadsheet or a program. Times are in ms on the run's clock. */
 export interface Table {
   readonly columns: readonly string[];
-  readonly rows: readonly (readonly Figure[])[];
+  readonly rows: readonly (readonly Metric[])[];
 }
 
-type Columns<Item> = Readonly<Record<string, (item: Item) => Figure | undefined>>;
+type Columns<Item> = Readonly<Record<string, (item: Item) => Metric | undefined>>;
 
 function table<Item>(items: readonly Item[], columns: Columns<Item>): Table {
   const cells = Object.values(columns);
@@ -17,8 +17,8 @@ function table<Item>(items: readonly Item[], columns: Columns<Item>): Table {
 }
 
 /** Returns a column for each of the named fields. */
-function fields<Name extends string>(...names: readonly Name[]): Columns<Readonly<Record<Name, Figure>>> {
-  return Object.fromEntries(names.map((name) => [name, (item: Readonly<Record<Name, Figure>>) => item[name]]));
+function fields<Name extends string>(...names: readonly Name[]): Columns<Readonly<Record<Name, Metric>>> {
+  return Object.fromEntries(names.map((name) => [name, (item: Readonly<Record<Name, Metric>>) => item[name]]));
 }
 
 function scheduled(history: History): Columns<Scheduled> {
@@ -66,7 +66,7 @@ export const TABLES: Readonly<Record<string, (history: History, events: readonly
   }),
 };
 
-function samplesOf(event: RunEvent): Readonly<Record<string, Figure>> {
+function samplesOf(event: RunEvent): Readonly<Record<string, Metric>> {
   switch (event.type) {
     case "chain.view":
       return { height: event.height, finalHeight: event.libHeight };
@@ -88,7 +88,7 @@ export function csvOf({ columns, rows }: Table): string {
   return [columns, ...rows].map((row) => `${row.map(csvCell).join(",")}\r\n`).join("");
 }
 
-function csvCell(value: Figure): string {
+function csvCell(value: Metric): string {
   if (typeof value !== "string") return String(value ?? "");
   // A spreadsheet would evaluate text that starts with one of these characters as a formula.
   const text = printable(value).replace(/^(?=\s*[=+@-])/, "'");

@@ -12,15 +12,15 @@ import { fieldLabel, fittedTexts } from "../plan/fit.ts";
 import { nodesText } from "../plan/topology/check-program.ts";
 import type { RunReport } from "../runner/record/run-report.ts";
 import { countsAs, markedEnd, markedText } from "../scenario/suite/outcome.ts";
-import { keyFigures, labelOf } from "./figures.ts";
 import { keptAddresses } from "./kept-addresses.ts";
+import { keyMetrics, labelOf } from "./metrics.ts";
 import { printable } from "./printable.ts";
 import { PAGE_FILE, type RunHeader } from "./reporter.ts";
 import {
   ALL,
   failureLines,
-  figureLines,
   isQuiet,
+  metricLines,
   remarkLines,
   rowLines,
   STYLES,
@@ -69,7 +69,7 @@ export function viewOf(
 }
 
 /**
- * Renders the end of a run so that it fits one screen: a line for each expectation, the key figures, the failures, the
+ * Renders the end of a run so that it fits one screen: a line for each expectation, the key metrics, the failures, the
  * verdict, and the command to type next.
  */
 export function verdictBlock(
@@ -80,7 +80,7 @@ export function verdictBlock(
 ): string {
   const view = viewOf(header, screen);
   const results = resultsOf(report, events);
-  const figures = figureLines(keyFigures(report, events), view);
+  const metrics = metricLines(keyMetrics(report, events), view);
   const verdict = verdictLines(report, results, events, view);
   const versions = versionTexts(events);
   const addresses = report.kept ? keptAddresses(header.folder, header.plan) : [];
@@ -93,7 +93,7 @@ export function verdictBlock(
     const failures = explanations(results, layout, view);
     const parts = [
       [...overview(results.rows, layout, view), ...remarkLines(results.remarks, mostRemarks(layout), view)],
-      figures,
+      metrics,
       ...failures,
       factLines(report, { versions, addresses }, header, layout, view),
       verdict,

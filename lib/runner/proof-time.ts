@@ -12,7 +12,7 @@ import type { NodeClient } from "../model/node/node-client.ts";
 import type { Fitted, PlannedPiece } from "../model/plan.ts";
 import { isWorkloadThat } from "../model/traits.ts";
 import { knownExpectations, knownWorkloads } from "../plan/pieces.ts";
-import { figure } from "../plan/shown.ts";
+import { metric } from "../plan/shown.ts";
 import type { Network, Run } from "./run.ts";
 
 /** The quickest of these proofs counts, because whatever else the machine does can only slow one down. */
@@ -56,13 +56,13 @@ export async function fitToProofs(run: Run, network: Network): Promise<void> {
     knownExpectations(plan, registry).some(({ kind, options }) => kind.planning?.judgesThroughput?.(options)) ||
     loads.some(({ piece }) => sources.overrideOf(ratePath(piece)) !== undefined);
   if (isMeant) {
-    const text = `${reason}. Busy provers delay the nodes' own blocks; they carry ${figure(100 * share)} % of this load`;
+    const text = `${reason}. Busy provers delay the nodes' own blocks; they carry ${metric(100 * share)} % of this load`;
     return recorder.emit("warning", { text });
   }
   for (const { piece } of loads) {
     if (listedActions(piece.options)) continue;
     const rate = Number(piece.options["rate"]);
-    const [from, to] = hasStages(piece) ? ["100 %", `${figure(100 * share)} %`] : [rate, Number(figure(rate * share))];
+    const [from, to] = hasStages(piece) ? ["100 %", `${metric(100 * share)} %`] : [rate, Number(metric(rate * share))];
     recorder.emit("load.fitted", { workload: piece.name, share, path: ratePath(piece), from, to, reason });
   }
 }

@@ -4,14 +4,14 @@ import type { Judgement } from "../model/verdict.ts";
 import { shown } from "../plan/shown.ts";
 
 const EXAMPLE = '{ outcome: "passed", summary: "all reads were answered" }';
-const FIGURE = "a number, a text, true, false or null";
+const METRIC = "a number, a text, true, false or null";
 
 /** The requirement for a field. Of a list or a record, the second text is for its entries. */
 const FORMS: Readonly<Record<string, readonly [whole: string, entry?: string]>> = {
   outcome: ['"passed", "failed" or "inconclusive"'],
   summary: ["a text"],
-  figures: ["an object", FIGURE],
-  limits: ["an object", FIGURE],
+  figures: ["an object", METRIC],
+  limits: ["an object", METRIC],
   findings: ["a list of texts", "a text"],
 };
 

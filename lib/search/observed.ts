@@ -19,6 +19,6 @@ export interface Observed {
   /** The code of the first error that ended the run. */
   readonly error: string | null;
   readonly facts: readonly Fact[];
-  /** The figures that vary from run to run, by name. */
+  /** The metrics that vary from run to run, by name. */
   readonly figures: Readonly<Record<string, number>>;
 }

@@ -5,7 +5,7 @@ import { few } from "../expectations/diagnosis/words.ts";
 import { readEventsSoFar } from "../host/run-folder/event-file.ts";
 import { counted } from "../model/evidence/text.ts";
 import { type Comparison, compareRuns, outcomeOf, type Sample, type Tolerances } from "../report/comparison.ts";
-import { keyFigures, stepsTime } from "../report/figures.ts";
+import { keyMetrics, stepsTime } from "../report/metrics.ts";
 import { printable } from "../report/printable.ts";
 import { readReport } from "../runner/record/run-report.ts";
 import { hasLastingName } from "../scenario/suite/identity.ts";
@@ -26,7 +26,7 @@ export interface StoredSample extends Sample {
 }
 
 /**
- * Reads the key figures of runs. Leaves out runs that broke off, because their figures cover only a part of the plan.
+ * Reads the key metrics of runs. Leaves out runs that broke off, because their metrics cover only a part of the plan.
  * @throws CodedError NR-EVIDENCE-*, NR-PLAN-LOCK-*
  */
 export function samplesOf({ folders, isRun }: Side, warn: Warn): StoredSample[] {
@@ -43,11 +43,11 @@ export function samplesOf({ folders, isRun }: Side, warn: Warn): StoredSample[] 
     const { scenario, scenarioDigest: digest } = lock.environment;
     const [, file = scenario, name = "default"] = /^(.*\.(?:[cm]?[jt]s|feature))#([^/]+)$/s.exec(scenario ?? "") ?? [];
     const test = file === undefined ? undefined : { file, name, title: report.title ?? lock.plan.name, digest };
-    // A committed baseline may omit the large event file. It then has fewer figures.
+    // A committed baseline may omit the large event file. It then has fewer metrics.
     const stream = join(folder, "events.ndjson");
     const events = existsSync(stream) ? readEventsSoFar(stream).events : [];
     return [
-      { folder, runId, verdict, test, plan: lock.plan, figures: [...keyFigures(report, events), ...stepsTime(report)] },
+      { folder, runId, verdict, test, plan: lock.plan, figures: [...keyMetrics(report, events), ...stepsTime(report)] },
     ];
   });
   if (left.length > 0 && !isRun) {

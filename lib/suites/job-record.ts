@@ -17,17 +17,17 @@ import type { Skipped } from "../scenario/suite/test.ts";
 
 export const JOB_FILE = "last-command.json";
 
-const figure = v.nullable(v.number());
+const metric = v.nullable(v.number());
 const sides = <Side extends v.GenericSchema>(side: Side) => v.object({ before: side, after: side });
 const change = v.object({
   id: v.picklist(["blocks", "throughput", "p50", "p95", "p99", "recovery", "steps"]),
   name: v.string(),
   unit: v.picklist(["ms", "%", "MiB", "slots", "tx/s", "tx/block", ""]),
   better: v.picklist(["higher", "lower"]),
-  ...sides(figure).entries,
-  percent: figure,
-  tolerance: figure,
-  chance: figure,
+  ...sides(metric).entries,
+  percent: metric,
+  tolerance: metric,
+  chance: metric,
   outcome: v.picklist(["regressed", "worse", "noise", "tolerated", "same", "better", "new", "neutral"]),
 });
 const difference = v.pipe(

@@ -12,12 +12,12 @@ test("a run on real processes includes every transaction and reads every blob ba
     .withRunDuration("40s")
     .build();
   const run = await runLocally(plan, { seed: "processes", profile: "fast" });
-  const figuresOf = (kind: string) => run.expectations.find((one) => one.kind === kind)?.figures ?? {};
-  const transactions = figuresOf("transaction-inclusion");
+  const metricsOf = (kind: string) => run.expectations.find((one) => one.kind === kind)?.figures ?? {};
+  const transactions = metricsOf("transaction-inclusion");
   assert.ok(Number(transactions.accepted) > 0, run.why);
   assert.equal(transactions.includedPercent, 100);
   assert.equal(transactions.refused, 0);
-  const blobs = figuresOf("data-availability");
+  const blobs = metricsOf("data-availability");
   assert.equal(blobs.inscribed, blobs.channels);
   assert.equal(blobs.includedPercent, 100);
   assert.equal(blobs.readBack, blobs.included);

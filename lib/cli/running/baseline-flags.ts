@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import { invalidFlag, valueError } from "../../core/refusals.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
 import type { Tolerances } from "../../report/comparison.ts";
-import type { KeyFigure } from "../../report/figures.ts";
+import type { KeyMetric } from "../../report/metrics.ts";
 import type { Baseline } from "../../suites/baseline.ts";
 import { baselineOf, type Side, type StoredSample, samplesOf } from "../../suites/baseline.ts";
 import { madeAt, storedIn } from "../../suites/recorded/stored-runs.ts";
@@ -12,13 +12,13 @@ import type { CliContext } from "../context.ts";
 import { notes } from "../notes.ts";
 import { findRunFolder, outFolder } from "../recorded/run-places.ts";
 
-const FIGURES: readonly KeyFigure["id"][] = ["blocks", "throughput", "p50", "p95", "p99", "recovery", "steps"];
+const METRICS: readonly KeyMetric["id"][] = ["blocks", "throughput", "p50", "p95", "p99", "recovery", "steps"];
 
 /** The tolerance of `--baseline` without `--tolerance`, in per cent. */
 const DEFAULT_TOLERANCE = 10;
 
 function forAll(percent: number): Tolerances {
-  return Object.fromEntries(FIGURES.map((id) => [id, percent]));
+  return Object.fromEntries(METRICS.map((id) => [id, percent]));
 }
 
 /** Reads `--tolerance 10%` and `--tolerance p99=30%`; undefined if there is none. @throws CodedError NR-CLI-VALUE */
@@ -28,8 +28,8 @@ export function readTolerances(args: Arguments): Tolerances | undefined {
     if (percent === undefined) {
       throw invalidFlag("--tolerance", written, "Write a percentage, for all figures or for one: 10%, or p99=30%.");
     }
-    const id = FIGURES.find((each) => each === name);
-    if (name !== undefined && !id) throw valueError(`--tolerance has no figure ${name}`, nearestOrAll(name, FIGURES));
+    const id = METRICS.find((each) => each === name);
+    if (name !== undefined && !id) throw valueError(`--tolerance has no figure ${name}`, nearestOrAll(name, METRICS));
     return { id, percent: Number(percent) };
   });
   if (given.length === 0) return undefined;

@@ -13,11 +13,11 @@ import type { Victim } from "./victims.ts";
 export interface BrokenMetric {
   readonly metric: MetricHistory;
   readonly limit: MetricLimit;
-  /** True if the figure was too high, and false if it was too low. */
+  /** True if the metric was too high, and false if it was too low. */
   readonly isTooHigh: boolean;
 }
 
-/** Returns the limits on metrics whose figures in this judgement are beyond them. */
+/** Returns the limits on metrics whose metrics in this judgement are beyond them. */
 export function brokenMetrics(
   { figures }: Pick<Judgement, "figures">,
   { metrics = [] }: Pick<History, "metrics">,

@@ -29,15 +29,15 @@ export interface Tally {
   readonly topic: Topic | "samples";
   /** The metric and its limit, if the topic is `samples`. */
   readonly broken?: BrokenMetric;
-  /** The figure and its limit; null if the topic has none. */
+  /** The metric and its limit; null if the topic has none. */
   readonly margin: Margin | null;
   /** The latency, lag or gap above which one counts; null if the limit is on something else. */
   readonly above: number | null;
-  /** The figure that a healthy network reaches, in ms, if even that misses the limit; else null. */
+  /** The metric that a healthy network reaches, in ms, if even that misses the limit; else null. */
   readonly healthyMs: number | null;
   /** The worst comes first. */
   readonly culprits: readonly Culprit[];
-  /** The one victim whose size is the figure, as for a maximum. It is the example to show, whatever its cause. */
+  /** The one victim whose size is the metric, as for a maximum. It is the example to show, whatever its cause. */
   readonly extreme?: string | undefined;
 }
 
@@ -91,7 +91,7 @@ function offenderOf({ node, atMs }: Finding, { end }: History): readonly Victim[
     : [{ cause: "broke-rule", node, fault: null, at: atMs ?? end, subject: node, size: 0 }];
 }
 
-/** Pairs the figures of a recorded judgement with their limits. */
+/** Pairs the metrics of a recorded judgement with their limits. */
 export function marginsIn(judged: Judged): readonly Margin[] {
   return BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.margins?.(judged) ?? [];
 }
@@ -102,7 +102,7 @@ export function marginsIn(judged: Judged): readonly Margin[] {
  */
 export function talliesOf(judged: Judged, history: () => History): readonly Tally[] {
   const hasFailed = judged.outcome === "failed";
-  // A figure that kept its limit has no share in a failure.
+  // A metric that kept its limit has no share in a failure.
   const margins = tight(marginsIn(judged)).filter((margin) => !hasFailed || usedBy(margin) >= 1);
   const own = (hasFailed && BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.topics) || [];
   const topics = new Set([...own, ...margins.flatMap(({ topic }) => topic ?? [])]);
@@ -124,7 +124,7 @@ function sampleTallies(judged: Judged, history: History): readonly Tally[] {
 
 /** The topics whose victims have a size, which an upper limit restricts. */
 const SIZED: ReadonlySet<Topic> = new Set(["slow-transactions", "slow-blobs", "gaps", "lag"]);
-/** If a limit was only nearly missed, whatever is above this share of the figure counts. */
+/** If a limit was only nearly missed, whatever is above this share of the metric counts. */
 const NEARLY = 0.99;
 
 function tally(topic: Topic, margin: Margin | null, history: History): Tally {
@@ -133,9 +133,9 @@ function tally(topic: Topic, margin: Margin | null, history: History): Tally {
   const healthyMs = limited && topic !== "gaps" ? healthyLatencyMs(limited.figure, history) : null;
   const isHopeless = limited !== null && healthyMs !== null && limited.limit < healthyMs && usedBy(limited) >= 1;
   const victims = VICTIMS[topic](history, above);
-  const atFigure = limited ? victims.filter(({ size }) => size >= Math.floor(limited.value)) : [];
-  const isMaximum = limited !== null && topic !== "gaps" && atFigure.every(({ size }) => size < limited.value + 1);
-  const extreme = isMaximum ? atFigure[0]?.subject : undefined;
+  const atMetric = limited ? victims.filter(({ size }) => size >= Math.floor(limited.value)) : [];
+  const isMaximum = limited !== null && topic !== "gaps" && atMetric.every(({ size }) => size < limited.value + 1);
+  const extreme = isMaximum ? atMetric[0]?.subject : undefined;
   if (!isHopeless) return { topic, margin, above, healthyMs: null, culprits: culpritsAmong(victims), extreme };
   // The limit would have failed anyway, so faults and nodes count only for what is slow by any measure.
   const slow = slowAbove(null, history);

@@ -48,9 +48,9 @@ export interface MetricHistory {
 
 /** A threshold on a metric. */
 export interface MetricLimit {
-  /** The name of its figure, such as `p99(reads.readMs)`. */
+  /** The name of its metric, such as `p99(reads.readMs)`. */
   readonly subject: string;
-  /** The function that reduces the samples to that figure, such as `p99`. */
+  /** The function that reduces the samples to that metric, such as `p99`. */
   readonly over: string;
   /** The only node that it applies to; null if it applies to all. */
   readonly node: string | null;

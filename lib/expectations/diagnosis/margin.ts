@@ -1,9 +1,9 @@
 import type { Margin } from "../../model/verdict.ts";
 
-/** A figure is close to its limit once it uses up this fraction of its allowance. */
+/** A metric is close to its limit once it uses up this fraction of its allowance. */
 const NEAR = 0.9;
 
-/** Returns the fraction of its allowance that a figure uses up. A result above 1 means that it violates its limit. */
+/** Returns the fraction of its allowance that a metric uses up. A result above 1 means that it violates its limit. */
 export function usedBy({ figure, value, side, limit }: Margin): number {
   // For a minimum percentage, the allowance is the distance from the limit to 100.
   const [used, allowed] =

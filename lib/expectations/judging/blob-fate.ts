@@ -6,7 +6,7 @@ import { GRACES } from "../../model/evidence/graces.ts";
 import type { Lateness } from "../../model/evidence/judgement/excuses.ts";
 import { atTime, counted, names } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
-import type { Figure } from "../../model/verdict.ts";
+import type { Metric } from "../../model/verdict.ts";
 import { lateIn } from "./lateness.ts";
 import { foldWipes, type Wipe } from "./wipes.ts";
 
@@ -70,10 +70,10 @@ export function explainBadShares(blobs: readonly BlobLife[]): readonly string[] 
 const OUTCOMES = ["good", "missing", "corrupt", "unreachable"] as const;
 
 /**
- * Counts the shares of all holders as figures of a judgement: `sharesGood`, `sharesMissing`, `sharesCorrupt` and
+ * Counts the shares of all holders as metrics of a judgement: `sharesGood`, `sharesMissing`, `sharesCorrupt` and
  * `sharesUnreachable`. `shares of <node>` has the same counts for each holder, in words.
  */
-export function shareFigures(blobs: readonly BlobLife[]): Readonly<Record<string, Figure>> {
+export function shareMetrics(blobs: readonly BlobLife[]): Readonly<Record<string, Metric>> {
   const holders = blobs.flatMap(({ read }) => read?.holders ?? []);
   const count = (list: readonly Holder[], outcome: Holder["outcome"]) =>
     list.filter((holder) => holder.outcome === outcome).length;
@@ -91,7 +91,7 @@ export function shareFigures(blobs: readonly BlobLife[]): Readonly<Record<string
 
 type Sample = EventOf<"blob.sampled">;
 
-/** Faults can leave many different sets of surviving holders, so the figures list only the most frequent ones. */
+/** Faults can leave many different sets of surviving holders, so the metrics list only the most frequent ones. */
 const LISTED_SETS = 8;
 
 /**

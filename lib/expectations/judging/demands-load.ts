@@ -1,6 +1,6 @@
 import { readSubject, type ThresholdLimit } from "./threshold.ts";
 
-/** The figures that count how much of the traffic got through, by expectation. */
+/** The metrics that count how much of the traffic got through, by expectation. */
 const COUNTS: Readonly<Record<string, readonly string[]>> = {
   "transaction-inclusion": ["planned", "started", "accepted", "included", "final"],
   "data-availability": ["planned", "sent", "dispersed", "included", "readBack"],

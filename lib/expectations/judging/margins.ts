@@ -1,9 +1,9 @@
 import type { Judgement, Margin, Topic } from "../../model/verdict.ts";
 
-/** Pairs a figure with its limit, both by name. */
+/** Pairs a metric with its limit, both by name. */
 export type Bound = readonly [figure: string, side: Margin["side"], limit: string, topic?: Topic | undefined];
 
-/** Returns an expectation's `margins` function. It skips bounds whose figure or limit isn't a number. */
+/** Returns an expectation's `margins` function. It skips bounds whose metric or limit isn't a number. */
 export function marginsOf(bounds: readonly Bound[]): (judgement: Judgement) => readonly Margin[] {
   return ({ figures, limits }) =>
     bounds.flatMap(([figure, side, name, topic]) => {

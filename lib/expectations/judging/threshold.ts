@@ -24,7 +24,7 @@ export function percentOf(over: string): number | null {
 
 /** The value that a threshold limits. */
 export type ThresholdSubject =
-  /** A figure of another expectation. */
+  /** A metric of another expectation. */
   | { readonly kind: "figure"; readonly expectation: string; readonly figure: string }
   /** A metric from every node's `/metrics`, with its labels. */
   | { readonly kind: "metric"; readonly over: string; readonly metric: string }
@@ -36,7 +36,7 @@ export type ThresholdSubject =
 const CALL = /^([\w.]+)\(\s*(.+?)\s*\)$/;
 const METRIC = /^[a-zA-Z_:][\w:]*(?:\{[^}]*\})?$/;
 const MEMBER = /^([A-Za-z0-9][\w-]*)\.(\w+)$/;
-const FIGURE = /^([A-Za-z0-9][\w-]*)\.([^()<>=]*[^()<>=\s])$/;
+const METRIC = /^([A-Za-z0-9][\w-]*)\.([^()<>=]*[^()<>=\s])$/;
 const FORM = /^\s*(.+?)\s*(<=|>=|<|>|==)\s*(-?\d+(?:\.\d+)?)\s*((?:ms|s|m|h)(?:[\d.]+(?:ms|s|m))*)?\s*$/;
 const MALFORMED: ThresholdRefusal = {
   message: "is not a threshold",
@@ -52,7 +52,7 @@ interface ThresholdRefusal {
 export const COMPARISONS = ["<", "<=", ">", ">=", "=="] as const;
 
 /**
- * Matches the suffix `on NODE`. It applies only to functions and latencies, because other figures may have "on" in
+ * Matches the suffix `on NODE`. It applies only to functions and latencies, because other metrics may have "on" in
  * their names.
  */
 const ON_NODE = /(?<=\)|\.(?:inclusion|arrival)\w+Ms) +on +(\S+)$/;
@@ -76,7 +76,7 @@ export function readSubject(written: string): ThresholdSubject | ThresholdRefusa
   const text = written.replace(ON_NODE, "");
   const [, over = "", argument = ""] = CALL.exec(text) ?? [];
   if (over === "") {
-    const [, expectation = "", figure = ""] = FIGURE.exec(text) ?? [];
+    const [, expectation = "", figure = ""] = METRIC.exec(text) ?? [];
     return figure === "" ? MALFORMED : { kind: "figure", expectation, figure };
   }
   const [, piece = "", member = ""] = MEMBER.exec(argument) ?? [];
@@ -141,8 +141,8 @@ export function worstValue(values: readonly number[], op: ThresholdLimit["op"]):
 }
 
 /**
- * Returns the percentile that a latency figure stands for, such as 99.9 for `inclusionP999Ms`. Returns null for the
- * maximum, and undefined for all other figures.
+ * Returns the percentile that a latency metric stands for, such as 99.9 for `inclusionP999Ms`. Returns null for the
+ * maximum, and undefined for all other metrics.
  */
 export function latencyPercent(figure: string): number | null | undefined {
   const [, latency, whole, rest] = LATENCY.exec(figure) ?? [];
@@ -150,10 +150,10 @@ export function latencyPercent(figure: string): number | null | undefined {
   return whole === undefined ? null : Number(`${whole}.${rest}`);
 }
 
-/** Matches a percentile of a latency, or its maximum, which every expectation with that latency has as a figure. */
+/** Matches a percentile of a latency, or its maximum, which every expectation with that latency has as a metric. */
 const LATENCY = /^(inclusion|arrival)(?:Max|P(\d\d)(\d*))Ms$/;
 
-/** Expectations by kind, with their figures. */
+/** Expectations by kind, with their metrics. */
 export type Known = ReadonlyMap<string, Pick<ExpectationKind, "options" | "planning" | "results">>;
 
 /**
@@ -167,7 +167,7 @@ export function whyUnknown(
   metrics: readonly string[] | undefined,
 ): ThresholdRefusal | undefined {
   if ("message" in subject) return subject;
-  if (subject.kind === "figure") return whyNoFigure(subject, plan, factories);
+  if (subject.kind === "figure") return whyNoMetric(subject, plan, factories);
   if (subject.kind === "sample") return whyNoSample(subject, plan);
   if (subject.kind === "usage") return undefined;
   const name = parseSelector(subject.metric)?.name ?? subject.metric;
@@ -175,7 +175,7 @@ export function whyUnknown(
   return notFound(`refers to the metric ${name}, which no node exports`, name, metrics);
 }
 
-function whyNoFigure(
+function whyNoMetric(
   { expectation, figure }: Extract<ThresholdSubject, { kind: "figure" }>,
   plan: Plan,
   factories: Known,
@@ -190,7 +190,7 @@ function whyNoFigure(
     const hint = `Add the expectation ${expectation} to the scenario. It currently has ${names.join(", ")}.`;
     return { message, hint };
   }
-  // The figures of a custom expectation are only known at run time.
+  // The metrics of a custom expectation are only known at run time.
   const factory = piece.custom ? undefined : factories.get(piece.kind);
   const figures = factory && (factory.results?.figures?.(v.parse(factory.options, piece.options)) ?? []);
   if (!figures || figures.includes(figure)) return undefined;

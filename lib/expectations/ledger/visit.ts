@@ -4,7 +4,7 @@ import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import type { BlockFeed } from "../../model/feed.ts";
 import type { ChainLedger, LedgerReader } from "../../model/node/chain-ledger.ts";
 import type { CallOptions } from "../../model/node/node-client.ts";
-import type { Figure, Finding } from "../../model/verdict.ts";
+import type { Finding, Metric } from "../../model/verdict.ts";
 import type { Sightings } from "./sightings.ts";
 import type { BlockPlace, ModelState } from "./state.ts";
 
@@ -42,7 +42,7 @@ export function findingOn(
   kind: string,
   text: string,
   block: BlockPlace,
-  fields: Readonly<Record<string, Figure>> = {},
+  fields: Readonly<Record<string, Metric>> = {},
 ): Finding {
   return { kind, text: `${name} ${text}`, node: name, fields: { block: block.id, height: block.height, ...fields } };
 }

@@ -17,25 +17,25 @@ export interface Pace {
 /** A run is 95 % certain to meet a wait that is expected this many times in it. */
 const CERTAIN = 3;
 
-/** Returns the percentile in the name of a time until inclusion: 100 for its maximum, undefined for other figures. */
-function percentIn(figure: string): number | undefined {
-  const name = figure.slice(figure.lastIndexOf(".") + 1);
+/** Returns the percentile in the name of a time until inclusion: 100 for its maximum, undefined for other metrics. */
+function percentIn(metric: string): number | undefined {
+  const name = metric.slice(metric.lastIndexOf(".") + 1);
   const percent = name.startsWith("inclusion") ? latencyPercent(name) : undefined;
   return percent === null ? 100 : percent;
 }
 
 /** Names the percentile of a time until inclusion: `median`, `p95` or `maximum`. */
-function latencyName(figure: string): string {
-  const percent = percentIn(figure);
+function latencyName(metric: string): string {
+  const percent = percentIn(metric);
   return percent === 50 ? "median" : percent === 100 ? "maximum" : `p${percent}`;
 }
 
 /**
- * Returns a percentile of the time until inclusion in a network without faults or delays, in ms; null if the figure is
+ * Returns a percentile of the time until inclusion in a network without faults or delays, in ms; null if the metric is
  * no such time. A message waits for the start of the next slot, and then for a slot that has a leader.
  */
-export function healthyLatencyMs(figure: string, { slotMs, occupancy, driveSlots }: Pace): number | null {
-  const percent = percentIn(figure);
+export function healthyLatencyMs(metric: string, { slotMs, occupancy, driveSlots }: Pace): number | null {
+  const percent = percentIn(metric);
   if (percent === undefined || occupancy <= 0) return null;
   // A short run may never meet the rare waits that make up a high percentile.
   const slower = Math.max(1 - percent / 100, Math.min(1 / 2, CERTAIN / driveSlots));
@@ -47,21 +47,21 @@ export function healthyLatencyMs(figure: string, { slotMs, occupancy, driveSlots
 /** The advised limit leaves this much room for chance, and for the time until a block is seen. */
 const HEADROOM = 2;
 
-/** Warns about an upper limit on a figure if a healthy network can't keep it. @param path the limit's path in the plan */
+/** Warns about an upper limit on a metric if a healthy network can't keep it. @param path the limit's path in the plan */
 export function hopelessLimit(
-  figure: string,
+  metric: string,
   limitMs: number,
   path: string,
   { consensus: { slotMs }, timeScale }: Plan,
   { p, driveSlots }: Forecast,
 ): readonly ValidationError[] {
-  const healthyMs = healthyLatencyMs(figure, { slotMs, occupancy: p, driveSlots });
+  const healthyMs = healthyLatencyMs(metric, { slotMs, occupancy: p, driveSlots });
   if (healthyMs === null || limitMs >= healthyMs) return [];
   const advised = formatDuration(100 * Math.ceil((HEADROOM * healthyMs) / timeScale / 100));
   const hint = `Use a limit such as ${advised}, or shorter slots.`;
-  return [{ code: "NR-PLAN-EXPECTATION", path, message: hopelessText(figure, limitMs, slotMs, healthyMs), hint }];
+  return [{ code: "NR-PLAN-EXPECTATION", path, message: hopelessText(metric, limitMs, slotMs, healthyMs), hint }];
 }
 
-export function hopelessText(figure: string, limitMs: number, slotMs: number, healthyMs: number): string {
-  return `slots of ${duration(slotMs)} can't give a ${latencyName(figure)} of ${duration(limitMs)} until inclusion: even a healthy network needs about ${seconds(healthyMs)}`;
+export function hopelessText(metric: string, limitMs: number, slotMs: number, healthyMs: number): string {
+  return `slots of ${duration(slotMs)} can't give a ${latencyName(metric)} of ${duration(limitMs)} until inclusion: even a healthy network needs about ${seconds(healthyMs)}`;
 }

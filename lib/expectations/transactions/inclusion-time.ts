@@ -6,14 +6,14 @@ import { names } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
-import type { Figure, Outcome } from "../../model/verdict.ts";
+import type { Metric, Outcome } from "../../model/verdict.ts";
 import type { Forecast } from "../../model/workload.ts";
 import type { Bound } from "../judging/margins.ts";
 import { judgePercentile, type Sample } from "../judging/percentiles.ts";
 import { hopelessLimit } from "./healthy-latency.ts";
 import { txName } from "./transaction-fate.ts";
 
-/** Percentiles of the time until inclusion that a plan can limit: option, figure, name and percent. */
+/** Percentiles of the time until inclusion that a plan can limit: option, metric, name and percent. */
 const PERCENTILES = [
   ["p50Ms", "inclusionP50Ms", "p50", 50],
   ["p90Ms", "inclusionP90Ms", "p90", 90],
@@ -45,7 +45,7 @@ export function limitTexts(limits: Limits): readonly string[] {
 }
 
 /** Checks each latency percentile that has a limit. */
-export function slowness(included: readonly TxLife[], latencies: Readonly<Record<string, Figure>>, limits: Limits) {
+export function slowness(included: readonly TxLife[], latencies: Readonly<Record<string, Metric>>, limits: Limits) {
   const samples = included.map(latencyOf);
   return limited(limits).map(({ limit, figure, name, percent, ms }) => {
     const allowedCount = (1 - (percent ?? 100) / 100) * included.length;

@@ -5,7 +5,7 @@ import type { Window } from "../../model/evidence/folds/window.ts";
 import { atTime, counted, names } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import { isWorkloadThat } from "../../model/traits.ts";
-import type { Figure } from "../../model/verdict.ts";
+import type { Metric } from "../../model/verdict.ts";
 import { TransactionsOptionsSchema } from "../../workloads/traffic/transactions/options.ts";
 
 /** The part of a judgement that covers deliberately invalid transactions. */
@@ -14,7 +14,7 @@ export interface InvalidJudgement {
   /** Why this part is inconclusive; null if it is conclusive, or if no invalid transactions were planned. */
   readonly undecided: string | null;
   readonly facts: readonly string[];
-  readonly figures: Readonly<Record<string, Figure>>;
+  readonly figures: Readonly<Record<string, Metric>>;
   readonly findings: readonly string[];
 }
 

@@ -16,7 +16,7 @@ export class NodeMemory {
     if (bytes > (this.#peaks.get(node) ?? 0)) this.#peaks.set(node, bytes);
   }
 
-  /** Returns the memory figures of a node that used far more than each peer. Null otherwise, or if it has no peers. */
+  /** Returns the memory metrics of a node that used far more than each peer. Null otherwise, or if it has no peers. */
   outgrown(node: string): EventData<"node.outgrew"> | null {
     const bytes = this.#peaks.get(node) ?? 0;
     const peerBytes = Math.max(0, ...[...this.#peaks].flatMap(([other, peak]) => (other === node ? [] : peak)));

@@ -20,8 +20,8 @@ export function checkOpenFiles(nodes: number): void {
   } catch (error) {
     // File descriptors are allocated lowest first, so the last one is just below the limit.
     const limit = Math.max(0, ...files) + 1;
-    const figures = `${limit}, but a run with ${nodes} nodes needs ${limit - files.length + needed}`;
-    throw openFilesError(error, `the limit of open files of this process is ${figures}`) ?? error;
+    const metrics = `${limit}, but a run with ${nodes} nodes needs ${limit - files.length + needed}`;
+    throw openFilesError(error, `the limit of open files of this process is ${metrics}`) ?? error;
   } finally {
     for (const file of files) closeSync(file);
   }

@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import type { Figure, Finding } from "../verdict.ts";
+import type { Finding, Metric } from "../verdict.ts";
 
 const condition = v.union([
   v.string(),
@@ -44,7 +44,7 @@ export type BuildFault = KnownFault & Required<Pick<KnownFault, "confirmedIn">>;
 /** Returns true if a finding meets every condition of a known bug. */
 export function recognises({ kind, where, anyOf = [{}] }: KnownFault, finding: Finding): boolean {
   if (kind !== finding.kind) return false;
-  const fields: Readonly<Record<string, Figure | undefined>> = { node: finding.node, ...finding.fields };
+  const fields: Readonly<Record<string, Metric | undefined>> = { node: finding.node, ...finding.fields };
   const holds = (conditions: KnownFault["where"]) =>
     Object.entries(conditions).every(
       ([name, condition]) => Object.hasOwn(fields, name) && meets(fields[name], condition),
@@ -52,7 +52,7 @@ export function recognises({ kind, where, anyOf = [{}] }: KnownFault, finding: F
   return holds(where) && anyOf.some(holds);
 }
 
-function meets(value: Figure | undefined, condition: FieldCondition): boolean {
+function meets(value: Metric | undefined, condition: FieldCondition): boolean {
   if (condition === null || typeof condition !== "object") return value === condition;
   if ("pattern" in condition) {
     return typeof value === "string" && new RegExp(condition.pattern, condition.flags).test(value);

@@ -5,7 +5,7 @@ import type { Plan, PlannedPiece } from "../../model/plan.ts";
 import { namedValues } from "../../model/plan-wallets.ts";
 import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
 import type { Fit, ValidationError } from "../../model/validation-error.ts";
-import { figure } from "../../plan/shown.ts";
+import { metric } from "../../plan/shown.ts";
 import type { JsonObject } from "../../plan/written.ts";
 import { spaceRestarts } from "../../workloads/faults/checks/spacing.ts";
 import { MAX_INSCRIPTION_BYTES } from "../../workloads/traffic/inscriptions/options.ts";
@@ -105,17 +105,17 @@ function* genesisValidationErrors(plan: Plan): Iterable<ValidationError> {
   }
   const stake = nodes.reduce((sum, node) => sum + node.stake, 0);
   if (stake > MAX_STAKE) {
-    const message = `the total stake is ${figure(stake)}, but the limit for logos nodes is ${figure(MAX_STAKE)}`;
+    const message = `the total stake is ${metric(stake)}, but the limit for logos nodes is ${metric(MAX_STAKE)}`;
     yield unsupported("topology.stake", message, "Use smaller stakes: only their ratio matters.");
   }
   const units = named.reduce((sum, value) => sum + value, 0);
   if (units > stake * UNITS_PER_STAKE * MAX_NAMED_SHARE) {
-    const message = `the named wallets hold ${figure(units)} units, which is over ${100 * MAX_NAMED_SHARE} % of the nodes' stake, and all notes of logos nodes enter the lottery`;
-    const hint = `Give them at most ${figure(stake * UNITS_PER_STAKE * MAX_NAMED_SHARE)} units, or raise the nodes' stakes.`;
+    const message = `the named wallets hold ${metric(units)} units, which is over ${100 * MAX_NAMED_SHARE} % of the nodes' stake, and all notes of logos nodes enter the lottery`;
+    const hint = `Give them at most ${metric(stake * UNITS_PER_STAKE * MAX_NAMED_SHARE)} units, or raise the nodes' stakes.`;
     yield unsupported("wallets.named", message, hint);
   }
   if (wallets.totalFunds > MAX_FUNDS) {
-    const message = `the wallets hold ${figure(wallets.totalFunds)} tokens in total, but the limit for logos nodes is ${figure(MAX_FUNDS)}`;
+    const message = `the wallets hold ${metric(wallets.totalFunds)} tokens in total, but the limit for logos nodes is ${metric(MAX_FUNDS)}`;
     yield unsupported("wallets.totalFunds", message, `Use at most ${MAX_FUNDS} tokens.`);
   } else {
     yield* fundsValidationErrors(wallets.totalFunds, stake);
@@ -128,7 +128,7 @@ function* genesisValidationErrors(plan: Plan): Iterable<ValidationError> {
 function* fundsValidationErrors(tokens: number, stake: number): Iterable<ValidationError> {
   const weight = (tokens * UNITS_PER_TOKEN) / UNITS_PER_STAKE;
   if (weight <= stake * MAX_FUNDS_SHARE) return;
-  const message = `the wallets' ${figure(tokens)} tokens weigh over ${100 * MAX_FUNDS_SHARE} % of the stake in the lottery of logos nodes, so healthy nodes could finalise different chains`;
+  const message = `the wallets' ${metric(tokens)} tokens weigh over ${100 * MAX_FUNDS_SHARE} % of the stake in the lottery of logos nodes, so healthy nodes could finalise different chains`;
   const most = Math.floor((stake * UNITS_PER_STAKE * MAX_FUNDS_SHARE) / UNITS_PER_TOKEN);
   const validationError = unsupported(
     "wallets.totalFunds",

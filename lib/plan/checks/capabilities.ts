@@ -5,7 +5,7 @@ import { STEPS } from "../../model/steps.ts";
 import { kindName, runsIn } from "../../model/traits.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
 import { knownWorkloads } from "../pieces.ts";
-import { figure } from "../shown.ts";
+import { metric } from "../shown.ts";
 import type { Customs } from "../written.ts";
 import type { CheckContext } from "./context.ts";
 
@@ -103,8 +103,8 @@ function useInstead(noun: string, others: readonly { readonly name: string }[], 
 
 /** Formats limits for display: `512 MiB of memory, 0.5 processors`. */
 export function limitsText({ memoryMiB, cpus }: NodeLimits): string {
-  const memory = memoryMiB === undefined ? [] : [`${figure(memoryMiB)} MiB of memory`];
-  const processors = cpus === undefined ? [] : [`${figure(cpus)} ${cpus === 1 ? "CPU" : "CPUs"}`];
+  const memory = memoryMiB === undefined ? [] : [`${metric(memoryMiB)} MiB of memory`];
+  const processors = cpus === undefined ? [] : [`${metric(cpus)} ${cpus === 1 ? "CPU" : "CPUs"}`];
   return [...memory, ...processors].join(", ");
 }
 

@@ -1,7 +1,7 @@
 import { namedValues } from "../../model/plan-wallets.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
 import { MAX_NAMED_NOTES } from "../bounds.ts";
-import { figure } from "../shown.ts";
+import { metric } from "../shown.ts";
 import type { CheckContext } from "./context.ts";
 
 /** Checks that the nodes can have named wallets, and that their notes fit into any genesis. */
@@ -18,7 +18,7 @@ export function checkNamedWallets({ plan: { wallets, nodeKind: kind }, nodeKind 
     { code: "NR-PLAN-FUNDS", path: "wallets.named", message, hint },
   ];
   if (values.length > MAX_NAMED_NOTES) {
-    const message = `the named wallets have ${figure(values.length)} notes, but the limit is ${figure(MAX_NAMED_NOTES)}`;
+    const message = `the named wallets have ${metric(values.length)} notes, but the limit is ${metric(MAX_NAMED_NOTES)}`;
     return validationError(message, "Give them fewer notes, and split those in a step.");
   }
   if (Number.isSafeInteger(values.reduce((sum, value) => sum + value, 0))) return [];

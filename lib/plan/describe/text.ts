@@ -14,7 +14,7 @@ import { knownExpectations, knownWorkloads, nodeKindOf } from "../pieces.ts";
 import { problemText } from "../problem.ts";
 import type { ResolvedPlan } from "../resolve.ts";
 import { bytesText, NOTABLE_BYTES, runnerBytes } from "../runner-memory.ts";
-import { chance, figure, wrapped } from "../shown.ts";
+import { chance, metric, wrapped } from "../shown.ts";
 import { stakeOf } from "../topology/topology.ts";
 import { chainEntries } from "./chain.ts";
 import { programEntries } from "./programs.ts";
@@ -29,7 +29,7 @@ type Entry = readonly [label: string, texts: readonly string[]];
 export function describePlan(resolved: ResolvedPlan, registry: Registry, found?: FoundProgram): string {
   const { plan, digest, warnings } = resolved;
   const by = overrides(resolved);
-  const scaled = `durations, scaled by ${figure(plan.timeScale)} for the profile ${plan.profile}`;
+  const scaled = `durations, scaled by ${metric(plan.timeScale)} for the profile ${plan.profile}`;
   const lines = [
     `${plan.name} on ${plan.deployer}${by("deployer")}, node kind ${kindName(plan.nodeKind)}${by("nodeKind")}`,
     `seed ${plan.seed}${by("seed")}, digest ${digest}`,
@@ -115,7 +115,7 @@ function networkEntries(resolved: ResolvedPlan): Entry[] {
     const parts = {
       slotMs: `slot ${formatDuration(slotMs)}`,
       k: `k ${k}`,
-      f: `f ${figure(f)}`,
+      f: `f ${metric(f)}`,
       tieBreak: `ties by ${tieBreak}`,
     };
     const texts = Object.entries(parts).map(([key, text]) => `${text}${by(`consensus.${key}`)}`);
@@ -147,7 +147,7 @@ const STAKES_LISTED = 8;
 function stakes(nodes: readonly PlannedNode[]): string {
   const total = stakeOf(nodes);
   const most = [...nodes].sort((a, b) => b.stake - a.stake).slice(0, STAKES_LISTED);
-  const listed = most.map((node) => `${node.name} ${figure((100 * node.stake) / total)} %`).join(", ");
+  const listed = most.map((node) => `${node.name} ${metric((100 * node.stake) / total)} %`).join(", ");
   return nodes.length > most.length ? `${listed}, and ${nodes.length - most.length} with less` : listed;
 }
 
@@ -192,7 +192,7 @@ function forecastEntries(resolved: ResolvedPlan): Entry[] {
   if (plan.customNodeKind) return [["run", [drive]]];
   const blocks: Entry = [
     "blocks",
-    [`p ${figure(forecast.p)} a slot: one every ${formatDuration(forecast.blockIntervalMs)}, ${finality}`],
+    [`p ${metric(forecast.p)} a slot: one every ${formatDuration(forecast.blockIntervalMs)}, ${finality}`],
   ];
   if (hasSteps(plan)) return [blocks, ["run", [hasLoad(plan) ? `${drive}, then ${settle}` : drive]]];
   const shortest = shortestRunMs(plan, forecast);

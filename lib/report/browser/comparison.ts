@@ -4,7 +4,7 @@ import uPlot from "uplot";
 import type { Change, Lines, PageData, RunData } from "../page/data.ts";
 import { type Chart, colour, LINE, peakOf, STEPS } from "./charts.ts";
 import { box, h, section, table } from "./dom.ts";
-import { type Board, board, figureOf, plot } from "./plot.ts";
+import { type Board, board, metricOf, plot } from "./plot.ts";
 import type { TimeAxis } from "./time-axis.ts";
 
 export const LETTERS = ["A", "B"];
@@ -23,7 +23,7 @@ function judged({ isBetter }: Change): string {
   return isBetter === null ? "" : isBetter ? "better" : "worse";
 }
 
-/** Shows how the key figures changed from A to B. */
+/** Shows how the key metrics changed from A to B. */
 export function keyChanges({ changes }: PageData): HTMLElement {
   const tiles = changes
     .filter(({ isKey }) => isKey)
@@ -82,9 +82,9 @@ export function overlaid({ runs }: PageData, axis: TimeAxis): Board {
     return { ...chart, data: uPlot.join(runs.map(of)), series, limits: [] };
   }).filter((chart) => peakOf(chart) > 0);
   return board(axis, (within) => {
-    const figures = charts.map((chart) => ({ chart, figure: figureOf(chart.title) }));
-    within.replaceChildren(box("beside", ...figures.map(({ figure }) => figure)));
-    return figures.map(({ chart, figure }) =>
+    const metrics = charts.map((chart) => ({ chart, figure: metricOf(chart.title) }));
+    within.replaceChildren(box("beside", ...metrics.map(({ figure }) => figure)));
+    return metrics.map(({ chart, figure }) =>
       plot(chart, figure, { height: 150, peak: peakOf(chart), axis, bands: [] }),
     );
   });

@@ -1,5 +1,5 @@
 import { shortId } from "../../expectations/diagnosis/words.ts";
-import type { RunData, ShownFigure } from "../page/data.ts";
+import type { RunData, ShownMetric } from "../page/data.ts";
 import type { TextPart } from "../page/mentions.ts";
 
 /** Content of an element. Strings are never parsed as HTML. */
@@ -128,8 +128,8 @@ export function list(texts: readonly string[], links: Links): HTMLElement {
   return h("ul", {}, ...texts.map((text) => h("li", {}, ...linked(text, links))));
 }
 
-/** Shows how much of its allowance a figure uses up. */
-export function gauge({ used, isBroken }: NonNullable<ShownFigure["limit"]>): HTMLElement {
+/** Shows how much of its allowance a metric uses up. */
+export function gauge({ used, isBroken }: NonNullable<ShownMetric["limit"]>): HTMLElement {
   const bar = h("span", { className: isBroken ? "failed" : "passed", style: `width: ${100 * used}%` });
   return h("span", { className: "gauge", role: "img", ariaLabel: `${Math.round(100 * used)} % of the allowance` }, bar);
 }

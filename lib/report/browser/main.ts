@@ -7,7 +7,7 @@ import { allChanges, keyChanges, LETTERS, overlaid } from "./comparison.ts";
 import { box, h, type Links, note, type Summary, section, type View, viewOf } from "./dom.ts";
 import { logsView } from "./logs.ts";
 import { lookUpView } from "./look-up.ts";
-import { findings, keyFigures, verdict } from "./overview.ts";
+import { findings, keyMetrics, verdict } from "./overview.ts";
 import { steps } from "./steps.ts";
 import { expectations, facts, faults, gaps, nodes, reasons, stages } from "./summaries.ts";
 import { TimeAxis } from "./time-axis.ts";
@@ -47,7 +47,7 @@ function columnOf(index: number) {
   return {
     axis,
     head: viewOf(verdict, links, h("header", {})),
-    tiles: viewOf(keyFigures, links, h("section", { className: "tiles", ariaLabel: "Key figures" })),
+    tiles: viewOf(keyMetrics, links, h("section", { className: "tiles", ariaLabel: "Key figures" })),
     aside: viewOf(findings, links, h("aside", { className: "card" })),
     chart: explainingView(axis, links),
     sections: [

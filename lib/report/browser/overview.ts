@@ -1,6 +1,6 @@
 /* The parts of the first screen. */
 
-import type { Progress, ShownFailure, ShownFigure } from "../page/data.ts";
+import type { Progress, ShownFailure, ShownMetric } from "../page/data.ts";
 import { box, gauge, h, type Links, linked, list, note, type Summary, state } from "./dom.ts";
 import { codeOf, factsOf } from "./steps.ts";
 
@@ -28,7 +28,7 @@ function progressOf({ text, time }: Progress): HTMLElement {
   return box("sentence", text, h("progress", { ...done, ariaLabel: "Progress" }));
 }
 
-function tile({ name, text, limit }: ShownFigure): HTMLElement {
+function tile({ name, text, limit }: ShownMetric): HTMLElement {
   return box(
     `card tile ${limit?.isBroken ? "broken" : ""}`,
     h("div", { className: "dim", title: name }, name),
@@ -37,7 +37,7 @@ function tile({ name, text, limit }: ShownFigure): HTMLElement {
   );
 }
 
-export const keyFigures: Summary = (run) => run.keyFigures.map(tile);
+export const keyMetrics: Summary = (run) => run.keyMetrics.map(tile);
 
 /** Maximum number of causes that get a bar. */
 const MOST_BARS = 5;

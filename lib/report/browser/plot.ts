@@ -41,11 +41,11 @@ export interface PlotOptions {
 }
 
 /** Creates the frame of a chart. {@link plot} draws into it once it is on the page. */
-export function figureOf(title: string, ...above: readonly Node[]): HTMLElement {
+export function metricOf(title: string, ...above: readonly Node[]): HTMLElement {
   return h("figure", {}, box("heading", h("figcaption", {}, title), box("legend")), ...above);
 }
 
-export function plot(chart: Chart, figure: HTMLElement, options: PlotOptions): uPlot {
+export function plot(chart: Chart, metric: HTMLElement, options: PlotOptions): uPlot {
   const { name, unit, data, series, isMetric } = chart;
   const floor = floorOf(chart);
   const span = options.peak - floor || 1;
@@ -62,7 +62,7 @@ export function plot(chart: Chart, figure: HTMLElement, options: PlotOptions): u
   const { from, to } = onTime ? options.axis.range : bins;
   const drawn = new uPlot(
     {
-      width: figure.clientWidth,
+      width: metric.clientWidth,
       height: options.height,
       padding: [4, MARGIN, 0, 0],
       scales: { x: { time: false, range: [from, to] }, y: { range: [bottom, top] } },
@@ -87,13 +87,13 @@ export function plot(chart: Chart, figure: HTMLElement, options: PlotOptions): u
       legend: {
         live: false,
         markers: { width: 0, fill: (_plot, i) => series[i - 1]?.stroke as string },
-        mount: (_plot, legend) => figure.querySelector(".legend")?.append(legend),
+        mount: (_plot, legend) => metric.querySelector(".legend")?.append(legend),
       },
       cursor: { y: false, drag: { setScale: false, x: false }, ...onTime?.cursor },
       hooks: { ...onTime?.hooks, setCursor: [(self) => showValues(self, tip, text)] },
     },
     data,
-    figure,
+    metric,
   );
   const limits = chart.limits
     .filter(({ value }) => value <= top)

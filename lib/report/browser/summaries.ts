@@ -1,4 +1,4 @@
-import type { ShownFigure } from "../page/data.ts";
+import type { ShownMetric } from "../page/data.ts";
 import {
   box,
   brief,
@@ -33,14 +33,14 @@ export const expectations: Summary = (run, links) =>
       list(findings, links),
       box(
         "beside",
-        ...Object.entries({ Figures: figures, Limits: limits })
+        ...Object.entries({ Metrics: figures, Limits: limits })
           .filter(([, entries]) => entries.length > 0)
           .map(([title, entries]) => box("", h("h3", {}, title), pairs(entries))),
       ),
     ),
   );
 
-function nearness({ name, text, limit }: ShownFigure): HTMLElement {
+function nearness({ name, text, limit }: ShownMetric): HTMLElement {
   return box("dim margin", ...(limit ? [gauge(limit), `${name}: ${text}, ${limit.text}`] : []));
 }
 

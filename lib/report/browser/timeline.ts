@@ -2,7 +2,7 @@ import type { RunData } from "../page/data.ts";
 import { type Chart, chartsOf, peakOf } from "./charts.ts";
 import { box, h, type Links, note, seconds, section, type View } from "./dom.ts";
 import { bandsOf, faultLabels, nodeLanes, stepLanes } from "./lanes.ts";
-import { board, figureOf, gutter, MARGIN, plot } from "./plot.ts";
+import { board, gutter, MARGIN, metricOf, plot } from "./plot.ts";
 import type { TimeAxis } from "./time-axis.ts";
 
 const KEY =
@@ -12,7 +12,7 @@ const FIRST_LANES = 5;
 
 function labelled(chart: Chart, run: RunData, axis: TimeAxis, within: HTMLElement, links: Links): HTMLElement {
   const width = within.clientWidth - gutter() - MARGIN;
-  return figureOf(chart.title, ...(chart.name === "histogram" ? [] : faultLabels(run, axis, width, links)));
+  return metricOf(chart.title, ...(chart.name === "histogram" ? [] : faultLabels(run, axis, width, links)));
 }
 
 /** Creates the chart that explains the verdict, above the steps and the lanes of the nodes that matter most. */
@@ -28,7 +28,7 @@ export function explainingView(axis: TimeAxis, links: Links): View {
     ];
     if (!chart) {
       const labels = faultLabels(run, axis, within.clientWidth - gutter() - MARGIN, links);
-      within.replaceChildren(figureOf(`State of each node from 0 to ${seconds(axis.end)}`, ...labels), ...lanes);
+      within.replaceChildren(metricOf(`State of each node from 0 to ${seconds(axis.end)}`, ...labels), ...lanes);
       return [];
     }
     const figure = labelled(chart, run, axis, within, links);
@@ -68,7 +68,7 @@ export function timelineView(axis: TimeAxis, links: Links, others: () => readonl
     // The bands of the other charts show the gaps, and the table of nodes shows their blocks.
     const charts = chartsOf(run).filter(({ name }) => name !== "gaps" && name !== "leaders");
     const beside = others().flatMap(chartsOf);
-    const figures = charts.map((chart) => ({ chart, figure: labelled(chart, run, axis, within, links) }));
+    const metrics = charts.map((chart) => ({ chart, figure: labelled(chart, run, axis, within, links) }));
     const labels = faultLabels(run, axis, within.clientWidth - gutter() - MARGIN, links);
     const lanes = box(
       "lanes",
@@ -77,9 +77,9 @@ export function timelineView(axis: TimeAxis, links: Links, others: () => readonl
       ...stepLanes(run, axis, 8),
       nodeLanes(run, axis, links),
     );
-    within.replaceChildren(lanes, ...figures.map(({ figure }) => figure));
+    within.replaceChildren(lanes, ...metrics.map(({ figure }) => figure));
     const bands = [...run.history.gaps.map(({ from, to }) => ({ from, to, colour: "#8882" })), ...bandsOf(run)];
-    return figures.map(({ chart, figure }) => {
+    return metrics.map(({ chart, figure }) => {
       const isAlike = ({ name, title }: Chart) =>
         chart.isMetric || chart.name === "histogram" ? title === chart.title : name === chart.name;
       const alike = [chart, ...beside.filter(isAlike)];

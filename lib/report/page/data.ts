@@ -12,7 +12,7 @@ export interface PageData {
   readonly runs: readonly RunData[];
   /** The fields in which two plans differ, with both values. */
   readonly differences: readonly (readonly string[])[];
-  /** The figures that both runs have. */
+  /** The metrics that both runs have. */
   readonly changes: readonly Change[];
   /** Set while the page should listen to its server for updates. */
   readonly isLive?: boolean;
@@ -27,7 +27,7 @@ export interface RunData {
   readonly why: string;
   /** The description of the test. */
   readonly description: readonly { readonly name: string; readonly text: string; readonly detail: string }[];
-  readonly keyFigures: readonly ShownFigure[];
+  readonly keyMetrics: readonly ShownMetric[];
   /** Set while a live page follows the run. */
   readonly progress?: Progress;
   readonly failure: ShownFailure | null;
@@ -53,11 +53,11 @@ export interface RunData {
   readonly shortenedLogs: readonly string[];
 }
 
-/** A figure in words, with its unit. */
-export interface ShownFigure {
+/** A metric in words, with its unit. */
+export interface ShownMetric {
   readonly name: string;
   readonly text: string;
-  /** `used` is the fraction of the allowance that the figure uses up, at most 1. */
+  /** `used` is the fraction of the allowance that the metric uses up, at most 1. */
   readonly limit?: { readonly text: string; readonly used: number; readonly isBroken: boolean };
 }
 
@@ -68,8 +68,8 @@ export interface ShownExpectation {
   readonly findings: readonly string[];
   /** Its known bugs and warnings. */
   readonly remarks: readonly string[];
-  /** The figures that have a limit. */
-  readonly margins: readonly ShownFigure[];
+  /** The metrics that have a limit. */
+  readonly margins: readonly ShownMetric[];
   readonly figures: Pairs;
   readonly limits: Pairs;
 }
@@ -99,7 +99,7 @@ export interface Progress {
   readonly time: { readonly leftMs: number; readonly wholeMs: number } | null;
 }
 
-/** A figure of two runs. */
+/** A metric of two runs. */
 export interface Change {
   readonly name: string;
   readonly before: string;

@@ -6,7 +6,7 @@ import { isWorkloadThat, kindName } from "../../model/traits.ts";
 import type { RunRecord } from "../../runner/start.ts";
 import { loadStages } from "../../workloads/traffic/transactions/load.ts";
 import { transactionsIn } from "../../workloads/traffic/transactions/options.ts";
-import { valueText } from "../figures.ts";
+import { valueText } from "../metrics.ts";
 import type { RunHeader } from "../reporter.ts";
 import type { RunData } from "./data.ts";
 

@@ -5,7 +5,7 @@ import type { RunEvent } from "../../model/events/events.ts";
 import { STARVED_PERCENT } from "../../model/evidence/folds/intervals.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
-import { brokenLimits, limitsOf, type ShownLimit, valueText } from "../figures.ts";
+import { brokenLimits, limitsOf, type ShownLimit, valueText } from "../metrics.ts";
 import type { Limit, Series } from "./data.ts";
 
 /** Above this line, the machine is too busy for a verdict. */
@@ -41,7 +41,7 @@ export function plannedLines(
   events: readonly RunEvent[],
 ): readonly Limit[] {
   const thresholds = thresholdsOf(plan);
-  // A limit is paired with a figure, and any value will do for a line that isn't broken.
+  // A limit is paired with a metric, and any value will do for a line that isn't broken.
   const names = [
     ...LATENCY_BOUNDS.map(([figure]) => figure),
     "residentMiB",
@@ -72,7 +72,7 @@ function placeOf(
   events: readonly RunEvent[],
 ): Place | null {
   const total = (chart: "transactions" | "blobs", name: string) => series[chart].values[name]?.at(-1) ?? 0;
-  // A threshold names a figure after its expectation.
+  // A threshold names a metric after its expectation.
   const id = figure.split(".").at(-1);
   if (topic === "slow-transactions" && unit === "ms") return { chart: "latency", value: limit, isAlwaysShown: true };
   if (id === "rate" && value > 0)

@@ -34,7 +34,7 @@ export interface Section {
   readonly isBad?: boolean;
 }
 
-/** A figure of the first screen. */
+/** A metric of the first screen. */
 export interface Tile {
   readonly name: string;
   readonly text: string;

@@ -4,7 +4,7 @@ import { brokenMetrics, limitsTotal, samplesUnder } from "../../expectations/dia
 import type { History, MetricHistory, MetricLimit } from "../../expectations/diagnosis/history.ts";
 import type { TimedSample } from "../../model/evidence/folds/samples.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
-import { labelOf, valueText } from "../figures.ts";
+import { labelOf, valueText } from "../metrics.ts";
 import { type Limit, type MetricChart, MOST_LINES } from "./data.ts";
 
 /** A line keeps one sample in each cell of this grid, because more would overlap. */

@@ -20,7 +20,7 @@ import { linesOf, plannedLines, STARVATION } from "./limits.ts";
 import { metricCharts } from "./metric-charts.ts";
 import { seriesOf } from "./series.ts";
 import { sentenceOf, shownFailure, warningsAbout } from "./shown-failure.ts";
-import { shownExpectations, tilesOf, worstFirst } from "./shown-figures.ts";
+import { shownExpectations, tilesOf, worstFirst } from "./shown-metrics.ts";
 import { stepsOf } from "./shown-steps.ts";
 import { rowOf } from "./tx-rows.ts";
 
@@ -69,7 +69,7 @@ export function runData(record: RunRecord, registry: Registry): RunData {
       name: (report && !isUnfinished(report) && report.title) || plan.name,
       why: sentenceOf(record, failures, trouble),
       description: descriptionOf(shown, history),
-      keyFigures: tilesOf(record, history, series),
+      keyMetrics: tilesOf(record, history, series),
       failure: report && shownFailure(record, failures, reasons, warnings, history),
       focus: { ...focus, charts: explainingCharts(focus, limits) },
       limits,

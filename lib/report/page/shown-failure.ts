@@ -7,11 +7,11 @@ import { commonestWarnings } from "../../expectations/diagnosis/warnings.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { RunRecord } from "../../runner/start.ts";
 import { warningReasons } from "../explanation.ts";
-import { headlineLimits, limitSentence } from "../figures.ts";
+import { headlineLimits, limitSentence } from "../metrics.ts";
 import type { Failure } from "../results.ts";
 import { firstClauses, shortIds } from "../shorten.ts";
 import type { RunData, ShownFailure } from "./data.ts";
-import { worstFirst } from "./shown-figures.ts";
+import { worstFirst } from "./shown-metrics.ts";
 import { keptLines } from "./shown-steps.ts";
 
 /** The things that the causes of these topics have harmed. The causes of other topics are told in sentences. */

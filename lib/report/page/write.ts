@@ -8,7 +8,7 @@ import { printable } from "../printable.ts";
 import { PAGE_FILE } from "../reporter.ts";
 import { pageHtml } from "./html.ts";
 import { runData } from "./run-data.ts";
-import { changesOf } from "./shown-figures.ts";
+import { changesOf } from "./shown-metrics.ts";
 
 /**
  * Writes the HTML report of one run, or a comparison of two, and resolves with its path.

@@ -31,7 +31,7 @@ export class BenchBuilder {
     return this.#set({ samples }, callSite(this.samples));
   }
 
-  /** Limits the p95 of every node, endpoint and phase. `expectThreshold` limits single figures. */
+  /** Limits the p95 of every node, endpoint and phase. `expectThreshold` limits single metrics. */
   p95(p95: Duration): this {
     return this.#set({ p95 }, callSite(this.p95));
   }

@@ -84,7 +84,7 @@ export class ExpectationCalls {
   }
 
   /**
-   * Adds a limit on a measured value: a figure of another expectation, by its name in reports; a metric from every node's
+   * Adds a limit on a measured value: a metric of another expectation, by its name in reports; a metric from every node's
    * `/metrics`, or the resource usage of its process, both sampled once a second; or a metric that a custom workload
    * records with `ctx.metric`. Functions reduce samples to one value: `min`, `max`, `mean`, `last`, and percentiles such as
    * `p95` or `p99.5`; for nodes also `increase`, for custom metrics also `count` and `sum`.

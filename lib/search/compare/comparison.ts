@@ -25,7 +25,7 @@ import {
 } from "../triage/observations.ts";
 import { failedToStart } from "../triage/start-failure.ts";
 import { asError, hasEndedEarly, type StoppingRule, type Trial } from "../trial.ts";
-import { compareFigures, figuresOf, type Pair } from "./figures.ts";
+import { compareMetrics, metricsOf, type Pair } from "./metrics.ts";
 import { isBlind, probeScenarios } from "./probes.ts";
 import { type Builds, Scenarios } from "./scenarios.ts";
 import { Seen } from "./seen.ts";
@@ -50,7 +50,7 @@ interface Options extends FindingsOptions {
 /** A larger sample would mostly have trials that the old build never runs, which prove nothing. */
 const MAX_SAMPLED = 11;
 const MIXED_EVERY = 3;
-/** Each build runs each probe at least this often, and up to this often while a figure seems to have changed or samples are missing. */
+/** Each build runs each probe at least this often, and up to this often while a metric seems to have changed or samples are missing. */
 const PROBE_RUNS = { least: 2, most: 8 };
 /** The trial number for findings from the comparison's own scenarios. */
 const NO_TRIAL = 0;
@@ -170,13 +170,13 @@ export class Comparison {
       this.queue.spawn(this.#measure("confirm", scenario, "old", times(1)));
   }
 
-  /** Compares the answers of both builds in the probes, whose runs also give pairs of figures. */
+  /** Compares the answers of both builds in the probes, whose runs also give pairs of metrics. */
   async #probe(): Promise<void> {
     const run = (purpose: Purpose, runs: number) =>
       this.#probes.flatMap((scenario) =>
         (["new", "old"] as const).map((side) => this.#measure(purpose, scenario, side, times(runs))),
       );
-    const suspectsFigure = () => compareFigures(this.pairs).some(({ outcome }) => outcome === "unconfirmed");
+    const suspectsMetric = () => compareMetrics(this.pairs).some(({ outcome }) => outcome === "unconfirmed");
     await Promise.all(run("confirm", PROBE_RUNS.least));
     // A crash that both builds have now and then may have ended the first runs.
     for (const scenario of this.#probes) {
@@ -185,7 +185,7 @@ export class Comparison {
         Number(tries < PROBE_RUNS.most && isBlind(runsOf("new"), runsOf("old")));
       await this.#measure("confirm", scenario, "new", until);
     }
-    for (let runs = PROBE_RUNS.least + 1; runs <= PROBE_RUNS.most && suspectsFigure(); runs++)
+    for (let runs = PROBE_RUNS.least + 1; runs <= PROBE_RUNS.most && suspectsMetric(); runs++)
       await Promise.all(run("difference", runs));
   }
 
@@ -344,7 +344,7 @@ export class Comparison {
     return this.#probes.map((probe) => ({ mine: table.resultsOf(probe, "new"), old: table.resultsOf(probe, "old") }));
   }
 
-  /** The figures of each run of the old build, with those of the same scenario on the new one. */
+  /** The metrics of each run of the old build, with those of the same scenario on the new one. */
   get pairs(): Pair[] {
     const { table } = this.queue;
     const own = [this.#calm, ...this.#probes].map((scenario) => ({ scenario, runs: table.resultsOf(scenario, "new") }));
@@ -354,7 +354,7 @@ export class Comparison {
     }));
     return [...own, ...sampled].flatMap(({ scenario, runs }) =>
       table.resultsOf(scenario, "old").flatMap((other, i) => {
-        const [old, mine] = [figuresOf(other), figuresOf(runs[i])];
+        const [old, mine] = [metricsOf(other), metricsOf(runs[i])];
         return old && mine && other.run?.clock === runs[i]?.run?.clock ? { old, new: mine } : [];
       }),
     );

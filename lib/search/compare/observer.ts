@@ -5,12 +5,12 @@ import type { ProcessUsage } from "../../model/backend/cluster.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import { keyFigures } from "../../report/figures.ts";
+import { keyMetrics } from "../../report/metrics.ts";
 import type { RunReport } from "../../runner/record/run-report.ts";
 import type { Fact, Observed } from "../../search/observed.ts";
 import { UNCHANGED } from "../../workloads/traffic/odd-requests/options.ts";
 import { type Answer, joinFacts, shapeOf } from "./answers.ts";
-import type { FigureName } from "./figures.ts";
+import type { MetricName } from "./metrics.ts";
 import { relationsIn } from "./relations.ts";
 import { askOnce, Sampler } from "./sampler.ts";
 
@@ -53,9 +53,9 @@ export class ComparisonObserver {
     const repairs = events.filter(
       (event) => event.type === "peer.redialled" || (event.type === "operation.offered" && event.handedOver),
     );
-    const figures: Partial<Record<FigureName, number | undefined>> = {
+    const metrics: Partial<Record<MetricName, number | undefined>> = {
       ...(this.#first && this.#last && costsBetween(this.#first, this.#last)),
-      "inclusion time": keyFigures(report, events).find(({ id }) => id === "p50")?.value,
+      "inclusion time": keyMetrics(report, events).find(({ id }) => id === "p50")?.value,
       repairs: repairs.length,
     };
     return {
@@ -63,7 +63,7 @@ export class ComparisonObserver {
       error: report.errors[0]?.code ?? null,
       facts: joinFacts(facts),
       figures: Object.fromEntries(
-        Object.entries(figures).filter((entry): entry is [string, number] => Number.isFinite(entry[1])),
+        Object.entries(metrics).filter((entry): entry is [string, number] => Number.isFinite(entry[1])),
       ),
     };
   }
@@ -87,8 +87,8 @@ async function takeSample({ cluster, feed }: RunContext): Promise<Sample> {
   return { height, slot, usage };
 }
 
-/** Returns the costs between two samples. A figure that the backend can't measure is NaN. */
-function costsBetween(first: Sample, last: Sample): Partial<Record<FigureName, number>> {
+/** Returns the costs between two samples. A metric that the backend can't measure is NaN. */
+function costsBetween(first: Sample, last: Sample): Partial<Record<MetricName, number>> {
   const blocks = last.height - first.height;
   if (blocks < MIN_BLOCKS) return {};
   const lived = [...last.usage].flatMap(([life, after]) => {

@@ -5,7 +5,7 @@ import { counted } from "../../model/evidence/text.ts";
 import { VERDICTS_WORST_FIRST, type Verdict } from "../../model/verdict.ts";
 import { isAccepted } from "../triage/observations.ts";
 import { ChangedCodeSchema, joinChangedCode } from "./changed-code.ts";
-import { compareFigures } from "./figures.ts";
+import { compareMetrics } from "./metrics.ts";
 import { STATES, type State } from "./suspect.ts";
 
 export type { State };
@@ -29,7 +29,7 @@ const EntrySchema = v.object({
 });
 export type Entry = v.InferOutput<typeof EntrySchema>;
 
-const figures = v.record(v.string(), v.number());
+const metrics = v.record(v.string(), v.number());
 export const OutcomeSchema = v.object({
   /** The old build as the user named it, and the versions and checksums of both. */
   against: v.string(),
@@ -37,11 +37,11 @@ export const OutcomeSchema = v.object({
   /** Set if both builds have one checksum. A build that failed unnoticed can cause that. */
   isSameFile: v.optional(v.boolean()),
   accept: v.array(v.string()),
-  /** All entries except those for figures, which are computed from `pairs`. */
+  /** All entries except those for metrics, which are computed from `pairs`. */
   entries: v.array(EntrySchema),
   /** The names of the faults with a single cause that the old build has shown. */
   oldFaults: v.optional(v.array(v.string())),
-  pairs: v.array(v.object({ old: figures, new: figures })),
+  pairs: v.array(v.object({ old: metrics, new: metrics })),
   /** The ways in which both builds have worked together. */
   together: v.array(v.string()),
   /** The number of runs in addition to the trials. */
@@ -66,9 +66,9 @@ export function distinct(entries: readonly Entry[]): Entry[] {
   return sorted.filter((entry, i) => sorted.findIndex(({ name }) => name === entry.name) === i);
 }
 
-/** Groups all entries by state, including the changed figures and the accepted changes. */
+/** Groups all entries by state, including the changed metrics and the accepted changes. */
 export function entriesOf({ entries, pairs, accept }: Outcome): Record<State, Entry[]> {
-  const changed = compareFigures(pairs)
+  const changed = compareMetrics(pairs)
     .filter(({ outcome }) => outcome === "differs" || outcome === "unconfirmed")
     .map(
       ({ name, before, after, pairs: count, outcome }): Entry => ({
@@ -135,7 +135,7 @@ export function comparedVerdict(outcome: Outcome, named = ({ name }: Entry) => n
     const counts = rest.flatMap((state) => (entries[state].length > 0 ? `${entries[state].length} ${state}` : []));
     const nouns = {
       difference: entries.differs.length,
-      // A few pairs of figures often differ by chance.
+      // A few pairs of metrics often differ by chance.
       "unconfirmed change": entries.unconfirmed.filter((entry) => outcome.entries.includes(entry)).length,
       "open lead": entries["open lead"].length,
     };

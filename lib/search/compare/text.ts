@@ -8,7 +8,7 @@ import { neverReached } from "../generate/coverage.ts";
 import { code, prose } from "../triage/markdown.ts";
 import { isAccepted } from "../triage/observations.ts";
 import { changedCodeText } from "./changed-code.ts";
-import { compareFigures } from "./figures.ts";
+import { compareMetrics } from "./metrics.ts";
 import { comparedVerdict, type Entry, entriesOf, type Outcome, type State } from "./outcome.ts";
 
 type Searched = Pick<ExploreResult, "trials" | "themes">;
@@ -86,11 +86,11 @@ function changedSection({ changed }: Outcome): string[] {
 }
 
 export function uncompared({ pairs, uncompared: answers, unsampled = 0 }: Outcome): string[] {
-  const few = compareFigures(pairs).filter(({ outcome }) => outcome === "too few runs");
-  const figures = pairs.length === 0 ? "all figures" : few.map(({ name }) => name).join(", ");
+  const few = compareMetrics(pairs).filter(({ outcome }) => outcome === "too few runs");
+  const metrics = pairs.length === 0 ? "all figures" : few.map(({ name }) => name).join(", ");
   return [
     ...(unsampled > 0 ? [`the values of ${counted(unsampled, "probe")} (no samples from both builds)`] : []),
-    ...(figures ? [`${figures} (too few runs)`] : []),
+    ...(metrics ? [`${metrics} (too few runs)`] : []),
     ...(answers > 0
       ? [`${counted(answers, "answer")} of the new build (the old build had no time for their trials)`]
       : []),
@@ -118,7 +118,7 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
     ];
     return [`### ${HEADINGS[state]}`, items.join("\n")];
   });
-  const table = compareFigures(pairs).map(
+  const table = compareMetrics(pairs).map(
     ({ name, before, after, pairs: count, outcome: result }) =>
       `| ${name} | ${before} | ${after} | ${count} | ${result} |`,
   );

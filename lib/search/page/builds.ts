@@ -1,6 +1,6 @@
 /** Puts the old build and the new one side by side. */
 import { type Content, html, state, table } from "../../report/page/markup.ts";
-import { compareFigures } from "../compare/figures.ts";
+import { compareMetrics } from "../compare/metrics.ts";
 import { entriesOf, type Outcome, type State } from "../compare/outcome.ts";
 import { COLOURS, type LinkTo } from "./findings.ts";
 
@@ -35,9 +35,9 @@ export function changesTable(outcome: Outcome, linkTo: LinkTo): Content {
   ];
 }
 
-export function figuresTable({ pairs }: Outcome): Content {
+export function metricsTable({ pairs }: Outcome): Content {
   const percent = (share: number) => `${Math.round(100 * Math.abs(share))} %`;
-  const rows = compareFigures(pairs).map(({ name, before, after, change, noise, pairs: count, outcome }) => [
+  const rows = compareMetrics(pairs).map(({ name, before, after, change, noise, pairs: count, outcome }) => [
     name,
     before,
     after,

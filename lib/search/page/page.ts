@@ -6,7 +6,7 @@ import { type Content, type Dashboard, dashboard, Html, html, list, state, table
 import type { JoinedSearch } from "../store/shard-results.ts";
 import { HARMS } from "../triage/harm.ts";
 import { nextSteps } from "./advice.ts";
-import { changesTable, figuresTable } from "./builds.ts";
+import { changesTable, metricsTable } from "./builds.ts";
 import { charts, trendOf } from "./charts.ts";
 import { type Gap, gapsOf, grid } from "./coverage.ts";
 import { type Finding, findingsList, findingsOf, type LinkTo } from "./findings.ts";
@@ -55,7 +55,7 @@ export function searchHtml(search: JoinedSearch, { linkTo, runningAt, isLive = f
   const [first, ...others] = [
     // Without a new finding, the table explains a comparison's verdict.
     ...(findings[0]?.state === "new" ? [found, changes] : [changes, found]),
-    { title: "Figures", content: comparison && figuresTable(comparison) },
+    { title: "Figures", content: comparison && metricsTable(comparison) },
     {
       title: "Trials over time",
       content: course ?? html`<p>An earlier version stored this search without its trials.</p>`,

@@ -13,7 +13,7 @@ import { fingerprint, wholeWords } from "../../model/evidence/text.ts";
 import type { UsualError } from "../../model/node/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Finding } from "../../model/verdict.ts";
-import { brokenEnd, labelOf } from "../../report/figures.ts";
+import { brokenEnd, labelOf } from "../../report/metrics.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { busyBefore, cluesOf } from "../generate/actions.ts";
 import { type Failure, identityOf, type Trace, violationsOf } from "./failure.ts";

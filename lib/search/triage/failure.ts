@@ -5,7 +5,7 @@ import { ownFingerprint } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import { isExpectationThat } from "../../model/traits.ts";
 import type { Finding } from "../../model/verdict.ts";
-import { brokenLimits, unequalFigures } from "../../report/figures.ts";
+import { brokenLimits, unequalMetrics } from "../../report/metrics.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import type { RunReport } from "../../runner/record/run-report.ts";
 import { type ActionClues, cluesOf } from "../generate/actions.ts";
@@ -16,7 +16,7 @@ import { NOTICE_MS, type Story } from "./story.ts";
 export interface Failure {
   /** The name of the expectation, or of a workload that threw. */
   readonly expectation: string;
-  /** The kind of finding, such as the figure that broke its limit. Empty if the expectation has only one. */
+  /** The kind of finding, such as the metric that broke its limit. Empty if the expectation has only one. */
   readonly finding: string;
   /** The finding's name in earlier versions, which knew no variants of it. Their runs and saved scenarios still use it. */
   readonly formerly?: string | undefined;
@@ -192,7 +192,7 @@ export function failuresOf(
             expectation: one.expectation,
             finding,
             summary,
-            ...(brokenLimits(one).length === 0 && unequalFigures(one).includes(finding) && { formerly: "" }),
+            ...(brokenLimits(one).length === 0 && unequalMetrics(one).includes(finding) && { formerly: "" }),
             ...(finding === check?.name && { formerly: check.byLine }),
           };
         },
@@ -226,12 +226,12 @@ export function violationsOf(
   finding: string,
   recorded: Pick<Evidence, "plan" | "events">,
 ): readonly Finding[] {
-  const { kindsOfFinding, figureBrokenBy = {} } = BUILT_IN_EXPECTATIONS.get(judged.kind)?.results ?? {};
+  const { kindsOfFinding, metricBrokenBy = {} } = BUILT_IN_EXPECTATIONS.get(judged.kind)?.results ?? {};
   const all = unexplained(judged, recorded);
   if (kindsOfFinding)
     return all.filter((one) => kindsOfFinding({ ...judged, violations: [one] }, recorded).includes(finding));
   const limit = brokenLimits(judged).find(({ name }) => name === finding);
-  const ofLimit = all.filter(({ kind }) => limit && (figureBrokenBy[kind] ?? limit.figure) === limit.figure);
+  const ofLimit = all.filter(({ kind }) => limit && (metricBrokenBy[kind] ?? limit.figure) === limit.figure);
   return ofLimit.length > 0 ? ofLimit : all;
 }
 
@@ -239,6 +239,6 @@ function findingsOf(judged: JudgedExpectation, recorded: Pick<Evidence, "plan" |
   const { kind, figures, limits } = judged;
   const forbidden = Object.keys(limits).filter((name) => limits[name] === 0 && Number(figures[name]) > 0);
   const own = BUILT_IN_EXPECTATIONS.get(kind)?.results?.kindsOfFinding?.(judged, recorded);
-  const found = own ?? [...brokenLimits(judged).map(({ name }) => name), ...unequalFigures(judged), ...forbidden];
+  const found = own ?? [...brokenLimits(judged).map(({ name }) => name), ...unequalMetrics(judged), ...forbidden];
   return found.length === 0 ? [""] : [...new Set(found)];
 }

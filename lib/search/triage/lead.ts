@@ -189,7 +189,7 @@ function ofWarning(expectation: string, finding: Finding, recorded: Recorded): L
   return [{ id, title, kind: kind ?? "warning", expectation, text, count, atMs }];
 }
 
-/** Turns an undecided check into a lead. Its id omits the summary, whose figures differ from run to run. */
+/** Turns an undecided check into a lead. Its id omits the summary, whose metrics differ from run to run. */
 function ofDoubt(one: Doubt): Lead {
   const doubt = isExcused(one) ? "it fails, but the machine had trouble" : (one.doubt ?? "it can't decide");
   return {

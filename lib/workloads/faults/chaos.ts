@@ -9,7 +9,7 @@ import { durationToWrite } from "../../plan/fit.ts";
 import { within } from "../../plan/problem.ts";
 import { delaysOverHops } from "./checks/delays.ts";
 import { heldMs, stopsAll } from "./checks/faults.ts";
-import { checkFaultFigures } from "./checks/figures.ts";
+import { checkFaultMetrics } from "./checks/metrics.ts";
 import { missedShares } from "./checks/missed-shares.ts";
 import { briefUpgrades } from "./checks/mixed-time.ts";
 import { checkChaos } from "./checks/restarts.ts";
@@ -48,8 +48,8 @@ export const chaos: WorkloadKind<ChaosOptions> = {
     const found = checkChaos(options, plan.topology.nodes, plan.services);
     const ofKind = checkStopsAll(options, plan, nodeKind);
     if (found.length + ofKind.length > 0) return [...found, ...ofKind];
-    const figures = checkFaultFigures(chaosIn(plan, options), plan, nodeKind);
-    return figures.length > 0 ? figures : checkFirstRestart(options, plan);
+    const metrics = checkFaultMetrics(chaosIn(plan, options), plan, nodeKind);
+    return metrics.length > 0 ? metrics : checkFirstRestart(options, plan);
   },
 
   warn(options, plan, nodeKind) {

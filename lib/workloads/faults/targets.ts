@@ -2,7 +2,7 @@ import * as v from "valibot";
 import type { Random } from "../../core/random.ts";
 import { fraction } from "../../model/plan.ts";
 import type { RosterEntry } from "../../model/workload.ts";
-import { figure } from "../../plan/shown.ts";
+import { metric } from "../../plan/shown.ts";
 import { stakeOf } from "../../plan/topology/topology.ts";
 
 /** The target selectors that take no node names or numbers. */
@@ -77,7 +77,7 @@ export function keepsQuorum(alive: number, total: number): boolean {
 
 /** Formats the share of the total stake that `some` of the nodes hold, such as `60 %`. */
 export function stakePercent(some: readonly RosterEntry[], nodes: readonly RosterEntry[]): string {
-  return `${figure((100 * stakeOf(some)) / stakeOf(nodes))} %`;
+  return `${metric((100 * stakeOf(some)) / stakeOf(nodes))} %`;
 }
 
 /** Returns the nodes that a selector may pick, in network order. */

@@ -7,7 +7,7 @@ import { must } from "../../../lib/core/errors.ts";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import type { EventOf, EventType } from "../../../lib/model/events/events.ts";
-import { showFigure, valueText } from "../../../lib/report/figures.ts";
+import { showMetric, valueText } from "../../../lib/report/metrics.ts";
 import { latestRun, nomosRun, readEvents, scenario, scratch, start } from "../../support/program.ts";
 import { launch, open, PATIENCE_MS, pageOf, part, rowsOf } from "./page.ts";
 
@@ -33,12 +33,12 @@ test("the HTML report of a chaos run works in a browser", async (t) => {
 
   await t.test("the report shows the same values as the recorded events", async () => {
     assert.equal(await page.locator("h1").innerText(), "passed chaos");
-    const figures = all("expectation.judged").flatMap((one) =>
-      [...Object.entries(one.figures), ...Object.entries(one.limits)].map(([id, value]) => showFigure(id, value, one)),
+    const metrics = all("expectation.judged").flatMap((one) =>
+      [...Object.entries(one.figures), ...Object.entries(one.limits)].map(([id, value]) => showMetric(id, value, one)),
     );
     assert.deepEqual(
       await part(page, "Expectations").locator("dt, dd").allTextContents(),
-      figures.flatMap(({ name, text }) => [name, text]),
+      metrics.flatMap(({ name, text }) => [name, text]),
     );
     const latencies = chain
       .flatMap(({ txs, t: seen }) => txs.filter((tx) => due.has(tx)).map((tx) => seen - (due.get(tx) ?? 0)))

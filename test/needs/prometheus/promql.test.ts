@@ -38,8 +38,8 @@ test("Prometheus scrapes the run, and answers queries from an expectation and fr
     prometheus.child.kill("SIGKILL");
     await prometheus.finished;
     assert.equal(code, 0, stdout + stderr);
-    const figures = Object.assign({}, ...readReport(latestRun(cwd)).expectations.map((one) => one.figures));
-    assert.ok(figures.nomos_run_node_height > 10 && figures.infoIdleP50Ms > 0, stdout);
+    const metrics = Object.assign({}, ...readReport(latestRun(cwd)).expectations.map((one) => one.figures));
+    assert.ok(metrics.nomos_run_node_height > 10 && metrics.infoIdleP50Ms > 0, stdout);
     const observed = readEvents(latestRun(cwd)).find((event) => event.type === "observation");
     assert.match(String(observed?.data["said"]), /^queried,42,Prometheus at \S+ gave no result: .*parse error/);
     const stricter = await nomosRun(

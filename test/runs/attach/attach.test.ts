@@ -158,12 +158,12 @@ describe("attach", { concurrency: 2 }, () => {
         { cwd, env },
       );
       // On a busy machine a generator may fall behind, but everything that it sent must have succeeded.
-      const figures = (kind: string) =>
+      const metrics = (kind: string) =>
         readReport(latestRun(cwd)).expectations.find((each) => each.expectation === kind)?.figures ?? {};
-      const { accepted, included, refused } = figures("transaction-inclusion");
+      const { accepted, included, refused } = metrics("transaction-inclusion");
       assert.ok(Number(accepted) > 5, load.stdout + load.stderr);
       assert.deepEqual([included, refused], [accepted, 0]);
-      if (round === 1) assert.ok(Number(figures("data-availability")["readBack"]) > 5, load.stdout);
+      if (round === 1) assert.ok(Number(metrics("data-availability")["readBack"]) > 5, load.stdout);
     }
     const killed = network.nodes[1];
     process.kill(killed?.pid ?? 0, "SIGKILL");

@@ -45,10 +45,10 @@ export default scenario("${name}").topologyWith((t) => t.networkFull().validator
     for (const round of [1, 2]) {
       const load = await run("attach", "load.scenario.ts", "--run", network.run, "--allow-writes");
       assert.equal(load.code, 0, `round ${round}: ${load.stdout}${load.stderr}`);
-      const figures = readReport(latestRun(cwd)).expectations.find(
+      const metrics = readReport(latestRun(cwd)).expectations.find(
         ({ expectation }) => expectation === "transaction-inclusion",
       )?.figures;
-      assert.ok(Number(figures?.["included"]) > 5, load.stdout);
+      assert.ok(Number(metrics?.["included"]) > 5, load.stdout);
     }
 
     const nodes = network.nodes.flatMap(({ name, api }) => ["--node", `${name}=${api}`]);

@@ -38,7 +38,7 @@ function quick(t: TestContext, name?: string, body?: string): string {
 /** Returns a call that adds a workload with this code. */
 const workload = (act: string) => `.withWorkload({ name: "own", async start(ctx) { ${act} } })`;
 
-/** Adds an expectation whose figure changes if a single event is missing. */
+/** Adds an expectation whose metric changes if a single event is missing. */
 const COUNTS_EVENTS = `.withExpectation({ name: "own", judge: ({ events }) =>
   ({ outcome: "passed", summary: "counted", figures: { events: events.length }, limits: {}, findings: [] }) })`;
 

@@ -4,7 +4,7 @@ import { transactionBytes } from "./hashes.ts";
 import { signaturesIn } from "./proofs.ts";
 import type { Operation, Transaction } from "./types.ts";
 
-/** Each operation's gas and proof size in bytes. These figures reproduce the fees in the recordings. */
+/** Each operation's gas and proof size in bytes. These metrics reproduce the fees in the recordings. */
 const COSTS: Record<Operation["opcode"], { gas: number; proof: number }> = {
   0: { gas: isChanged("cheaper-transfer") ? 500 : isChanged("dearer-transfer") ? 700 : 590, proof: 128 },
   16: { gas: 0, proof: 2 },

@@ -37,8 +37,8 @@ function runWith(verdict: Verdict): RunReport {
 }
 
 function sample(runId: string, value: number): Sample {
-  const figure = { id: "p50", name: "p50 latency", unit: "ms", better: "lower", text: "", value } as const;
-  return { runId, plan: header.plan, verdict: "passed", figures: [figure] };
+  const metric = { id: "p50", name: "p50 latency", unit: "ms", better: "lower", text: "", value } as const;
+  return { runId, plan: header.plan, verdict: "passed", figures: [metric] };
 }
 
 /** Draws what a command did, and notes the verdict that each part deserves. */

@@ -9,7 +9,7 @@ import { registry, STANDING_CHECKS } from "./registry.ts";
 import { problemsOf, scenarioFolder } from "./scenario-files.ts";
 
 /** A hint names the plan's own expectations first. */
-const WITH_FIGURES = [...new Set([...STANDING_CHECKS, ...BUILT_IN_EXPECTATIONS.keys()])].filter(
+const WITH_METRICS = [...new Set([...STANDING_CHECKS, ...BUILT_IN_EXPECTATIONS.keys()])].filter(
   (name) => name !== "thresholds",
 );
 
@@ -288,7 +288,7 @@ const cases: readonly Case[] = [
       ".expectThreshold('transaction-inclusion.inclusionP99Ms < 10s')",
     ],
     problems: [
-      `:6 NR-PLAN-EXPECTATION livenes.blocks > 3 can't be checked: the plan has no expectation livenes | Did you mean liveness? Available: ${WITH_FIGURES.join(", ")}.`,
+      `:6 NR-PLAN-EXPECTATION livenes.blocks > 3 can't be checked: the plan has no expectation livenes | Did you mean liveness? Available: ${WITH_METRICS.join(", ")}.`,
       ":7 NR-PLAN-EXPECTATION agreement.highest > 3 can't be checked: agreement has no figure highest | Did you mean highestFinal? Available: naturalConflict, nodes, highestFinal, lowestFinal, firstConflict.",
       `:8 NR-PLAN-EXPECTATION max(mempool_pending) < 3 refers to the metric mempool_pending, which no node exports | Did you mean tx_mempool_pending_items? Available: ${METRIC_NAMES.join(", ")}.`,
       ":9 NR-PLAN-EXPECTATION max(reads.writeMs) < 3s refers to the metric writeMs, which reads doesn't declare | Available: readMs, failures.",

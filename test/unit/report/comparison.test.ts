@@ -5,7 +5,7 @@ import { studentTail } from "../../../lib/core/statistics/student.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
 import { compareRuns, outcomeOf, type Sample } from "../../../lib/report/comparison.ts";
 import { comparisonTables, comparisonVerdict } from "../../../lib/report/comparison-text.ts";
-import { type KeyFigure, stepsTime } from "../../../lib/report/figures.ts";
+import { type KeyMetric, stepsTime } from "../../../lib/report/metrics.ts";
 import { standInPlan } from "../deployers/processes/stand-in/kind.ts";
 import { paper, report } from "./fixture.ts";
 
@@ -16,13 +16,13 @@ const TEN = { p50: 10, throughput: 10 };
 
 let made = 0;
 /** Returns a run for each value, with the seeds `<seed>-0`, `<seed>-1` ... */
-function runs(seed: string, values: readonly number[], plan: Plan = PLAN, figure: Omit<KeyFigure, "value"> = P50) {
+function runs(seed: string, values: readonly number[], plan: Plan = PLAN, metric: Omit<KeyMetric, "value"> = P50) {
   return values.map(
     (value, i): Sample => ({
       runId: `run-${made++}`,
       verdict: "passed",
       plan: { ...plan, seed: `${seed}-${i}` },
-      figures: [{ ...figure, value }],
+      figures: [{ ...metric, value }],
     }),
   );
 }

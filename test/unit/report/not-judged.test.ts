@@ -8,7 +8,7 @@ import { commandResult } from "../../../lib/report/command-result.ts";
 import { reasonsFor } from "../../../lib/report/explanation.ts";
 import { createGithubReporter } from "../../../lib/report/github.ts";
 import { createJunitReporter } from "../../../lib/report/junit.ts";
-import { shownExpectations } from "../../../lib/report/page/shown-figures.ts";
+import { shownExpectations } from "../../../lib/report/page/shown-metrics.ts";
 import { recheckText } from "../../../lib/report/recheck-text.ts";
 import { resultsOf } from "../../../lib/report/results.ts";
 import { heightOf } from "../../../lib/report/shorten.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import test from "node:test";
 import type { RunEvent } from "../../../lib/model/events/events.ts";
 import { withQuoted } from "../../../lib/model/evidence/stream/migration.ts";
-import { brokenLimits, limitSentence, showFigure } from "../../../lib/report/figures.ts";
+import { brokenLimits, limitSentence, showMetric } from "../../../lib/report/metrics.ts";
 import { heightOf, shortIds } from "../../../lib/report/shorten.ts";
 import { verdictBlock } from "../../../lib/report/verdict-block.ts";
 import type { JudgedExpectation } from "../../../lib/runner/record/judged.ts";
@@ -146,7 +146,7 @@ test("an inconclusive run names the machine's problems first, and a workload tha
 
 test("figures get names and units, and a broken limit enough digits to differ from its value", () => {
   const shown = (id: string, value: number, kind: string) => {
-    const { name, text } = showFigure(id, value, { kind, figures: {} });
+    const { name, text } = showMetric(id, value, { kind, figures: {} });
     return `${name}: ${text}`;
   };
   assert.equal(shown("inclusionP999Ms", 12_965, "transaction-inclusion"), "p99.9 latency: 13s");

@@ -3,7 +3,7 @@ import type { Plan } from "../../../model/plan.ts";
 import type { ValidationError } from "../../../model/validation-error.ts";
 import type { RosterEntry } from "../../../model/workload.ts";
 import { within } from "../../../plan/problem.ts";
-import { figure } from "../../../plan/shown.ts";
+import { metric } from "../../../plan/shown.ts";
 import { stakeOf } from "../../../plan/topology/topology.ts";
 import type { ChaosOptions, RandomRestarts } from "../options.ts";
 import { keepsQuorum } from "../targets.ts";
@@ -75,7 +75,7 @@ function checkTargets(restart: RandomRestarts, nodes: readonly RosterEntry[]): V
   const total = stakeOf(nodes);
   const best = total - included.reduce((least, node) => Math.min(least, node.stake), total);
   return refuse(
-    `no node can be restarted: at most ${figure((100 * best) / total)} % of the stake would stay up, but more than half must`,
+    `no node can be restarted: at most ${metric((100 * best) / total)} % of the stake would stay up, but more than half must`,
     nodes.length < 3 ? "Use at least 3 nodes." : "Spread the stake over more nodes.",
   );
 }

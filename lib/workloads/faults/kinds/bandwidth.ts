@@ -4,7 +4,7 @@ import type { Look } from "../../../core/wait.ts";
 import type { LinkCondition } from "../../../model/conditions.ts";
 import type { RunContext } from "../../../model/run-context.ts";
 import { isNot, type Read } from "../../../plan/read.ts";
-import { figure } from "../../../plan/shown.ts";
+import { metric } from "../../../plan/shown.ts";
 import type { LinkEffect } from "../act.ts";
 import { LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { FaultKind, Fields, OptionsOf } from "../kind.ts";
@@ -46,7 +46,7 @@ export const bandwidth: FaultKind<Options> = {
   needs: ["link.bandwidth"],
   takesDown: false,
   links,
-  size: ({ rateKbit }) => `${figure(rateKbit)} kbit/s`,
+  size: ({ rateKbit }) => `${metric(rateKbit)} kbit/s`,
   draw: ({ random, targets, forMs }) => ({ targets, forMs, rateKbit: random.pick([64, 256, 1_000]) }),
   act: (options, targets, linkFaults) => linksAct(links, options, targets, linkFaults, { look: lookAtLines }),
 };

@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import { figure } from "../../../plan/shown.ts";
+import { metric } from "../../../plan/shown.ts";
 import { stakeOf } from "../../../plan/topology/topology.ts";
 import type { Act } from "../act.ts";
 import { readNames } from "../fields.ts";
@@ -32,7 +32,7 @@ export const join: FaultKind<OptionsOf<typeof fields>> = {
     const total = stakeOf(nodes);
     const early = total - stakeOf(candidates(targets, nodes));
     if (keepsQuorum(early, total)) return [];
-    const message = `only ${figure((100 * early) / total)} % of the stake is up before the late nodes join, but more than half must be`;
+    const message = `only ${metric((100 * early) / total)} % of the stake is up before the late nodes join, but more than half must be`;
     return [{ code: "NR-PLAN-QUORUM", path: "", message, hint: "Let fewer nodes join late, or add nodes." }];
   },
 

@@ -8,7 +8,7 @@ import { isExpectationThat } from "../../../model/traits.ts";
 import type { ValidationError } from "../../../model/validation-error.ts";
 import { occupancyOf } from "../../../plan/forecast.ts";
 import { isNot, type Read } from "../../../plan/read.ts";
-import { chance, figure } from "../../../plan/shown.ts";
+import { chance, metric } from "../../../plan/shown.ts";
 import type { LinkEffect } from "../act.ts";
 import { LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { FaultKind, Fields, OptionsOf } from "../kind.ts";
@@ -43,7 +43,7 @@ export const loss: FaultKind<Options> = {
     options.loss < 1 && !namesService(options, plan) && plan.expectations.some(isExpectationThat("forbidsForks"))
       ? heavyLoss(options, plan, nodeKind)
       : [],
-  size: (options) => `${figure(100 * options.loss)} %`,
+  size: (options) => `${metric(100 * options.loss)} %`,
   draw: ({ random, targets, forMs }) => ({ targets, forMs, loss: random.pick([0.1, 0.3, 0.5, 0.8]) }),
   act: (options, targets, linkFaults) =>
     linksAct(links, options, targets, linkFaults, createLossObserver(linkFaults, options.oneWay)),
@@ -71,9 +71,9 @@ function heavyLoss(fault: Options, plan: Plan, nodeKind: NodeKind): ValidationEr
       ? `${worst.node} catches up with the others in only ${chance(worst.catchesUp)} of the slots`
       : `losses add up over the ${plan.topology.nodes.length - 1} links of the chain`;
   const message =
-    `a loss of ${figure(100 * fault.loss)} % for ${Math.ceil(fault.forMs / slotMs)} slots (${formatDuration(fault.forMs)}) can split the network like a partition: ` +
+    `a loss of ${metric(100 * fault.loss)} % for ${Math.ceil(fault.forMs / slotMs)} slots (${formatDuration(fault.forMs)}) can split the network like a partition: ` +
     `${why}, and agreement fails in about ${chance(risk)} of such runs (k ${k})`;
-  const hint = `Use a loss of at most ${figure(mostLoss(fault, plan, nodeKind))}, a shorter duration, more links, a larger securityParam, or expectDivergence().`;
+  const hint = `Use a loss of at most ${metric(mostLoss(fault, plan, nodeKind))}, a shorter duration, more links, a larger securityParam, or expectDivergence().`;
   return [{ code: "NR-PLAN-PARTITION", path: "loss", message, hint }];
 }
 

@@ -7,7 +7,7 @@ import { kindName } from "../../../model/traits.ts";
 import type { ValidationError } from "../../../model/validation-error.ts";
 import type { RosterEntry, WorkloadKind } from "../../../model/workload.ts";
 import { blockIntervalMs, healthyNetwork } from "../../../plan/forecast.ts";
-import { figure } from "../../../plan/shown.ts";
+import { metric } from "../../../plan/shown.ts";
 import { tooRare } from "../too-rare.ts";
 import {
   channelsFor,
@@ -59,7 +59,7 @@ export const dataAvailability: WorkloadKind<DataAvailabilityOptions> = {
     return [
       `${channelsOpened(options)} channels (${headroom} of them spare), ${options.blobRate} blobs of ${options.blobSize} bytes per block ` +
         `across all channels, about ${count} during the run`,
-      `on ${kindName(plan.nodeKind)} nodes the channels carry up to ${figure(most)} blobs per block`,
+      `on ${kindName(plan.nodeKind)} nodes the channels carry up to ${metric(most)} blobs per block`,
     ];
   },
 
@@ -88,12 +88,12 @@ function checkBlobRate(options: DataAvailabilityOptions, plan: Plan, nodeKind: N
   const sustainable = sustainableBlobRate(options, chain);
   if (options.blobRate <= sustainable) return [];
   const message =
-    `${figure(options.blobRate)} ${options.blobRate === 1 ? "blob per block is" : "blobs per block are"} more than ` +
+    `${metric(options.blobRate)} ${options.blobRate === 1 ? "blob per block is" : "blobs per block are"} more than ` +
     `${counted(channelsOpened(options), "channel")} can carry: ` +
     (chain.predictableIds
-      ? `each can have at most ${options.pipeline} pending messages, which allows ${figure(sustainable)} over ${slots} slots`
-      : `each carries one blob in ${duration(serialBlobMs(chain))}, which allows ${figure(sustainable)}`);
-  const hint = `Use channelRate(${channelsFor(options, chain)}), or blobRate(${figure(sustainable)}).`;
+      ? `each can have at most ${options.pipeline} pending messages, which allows ${metric(sustainable)} over ${slots} slots`
+      : `each carries one blob in ${duration(serialBlobMs(chain))}, which allows ${metric(sustainable)}`);
+  const hint = `Use channelRate(${channelsFor(options, chain)}), or blobRate(${metric(sustainable)}).`;
   // More channels would keep the rate, but real nodes need more CPU for each, and would starve a small machine.
   const fits = [{ path: "options.blobRate", to: sustainable, changesLoad: true } as const];
   return [{ code: "NR-PLAN-BLOB-RATE", path: "options.blobRate", message, hint, ...(sustainable > 0 && { fits }) }];

@@ -2,7 +2,7 @@ import * as v from "valibot";
 import type { ValidationError } from "../../../model/validation-error.ts";
 import type { WorkloadKind } from "../../../model/workload.ts";
 import { blockIntervalMs } from "../../../plan/forecast.ts";
-import { figure } from "../../../plan/shown.ts";
+import { metric } from "../../../plan/shown.ts";
 import { tooRare } from "../too-rare.ts";
 import { ratePerBlock, ratePerMs } from "../transactions/load.ts";
 import { channelCount, channelsFor, type InscriptionsOptions, InscriptionsOptionsSchema } from "./options.ts";
@@ -21,7 +21,7 @@ export const inscriptions: WorkloadKind<InscriptionsOptions> = {
     const interval = blockIntervalMs(plan, nodeKind);
     const needed = channelsFor(ratePerBlock(rate, per, interval));
     const found: ValidationError[] = [];
-    const wanted = `${figure(rate)} ${rate === 1 ? "inscription" : "inscriptions"} per ${per}`;
+    const wanted = `${metric(rate)} ${rate === 1 ? "inscription" : "inscriptions"} per ${per}`;
     const need = rate === 1 ? "needs" : "need";
     if (channels !== null && channels < needed) {
       const message = `${wanted} ${need} ${needed} channels, not ${channels}: each waits until its last message is in a block`;
@@ -52,7 +52,7 @@ export const inscriptions: WorkloadKind<InscriptionsOptions> = {
     const count = Math.ceil(plan.durationMs * ratePerMs(rate, per, interval));
     const used = channelCount(options, interval);
     return [
-      `${figure(rate)} ${rate === 1 ? "inscription" : "inscriptions"} of ${size} bytes per ${per} on ${used} channels, ${count} in total`,
+      `${metric(rate)} ${rate === 1 ? "inscription" : "inscriptions"} of ${size} bytes per ${per} on ${used} channels, ${count} in total`,
     ];
   },
 

@@ -6,7 +6,7 @@ import { kindName } from "../../../model/traits.ts";
 import type { ValidationError } from "../../../model/validation-error.ts";
 import type { WorkloadKind } from "../../../model/workload.ts";
 import { available } from "../../../plan/nearest.ts";
-import { figure, shown } from "../../../plan/shown.ts";
+import { metric, shown } from "../../../plan/shown.ts";
 import { checkList, checkTimes, describeList } from "../actions.ts";
 import { missingWallets, onlyOwnNodes } from "../own-wallets.ts";
 import { findRequest, oddRequestsTo } from "./oddities.ts";
@@ -65,7 +65,7 @@ export const oddRequests: WorkloadKind<OddRequestsOptions> = {
     const routes = routesOf(options, chain?.routes?.() ?? []);
     const hasFatal = routes.some(({ isFatal }) => isFatal);
     return [
-      `${figure(options.rate)} odd ${options.rate === 1 ? "request" : "requests"} per second to ${counted(routes.length, "route")}`,
+      `${metric(options.rate)} odd ${options.rate === 1 ? "request" : "requests"} per second to ${counted(routes.length, "route")}`,
       ...(hasFatal ? ["after the drive, requests that are known to end a node, which is then started again"] : []),
     ];
   },

@@ -5,7 +5,7 @@ import { kindName } from "../../../model/traits.ts";
 import type { ValidationError } from "../../../model/validation-error.ts";
 import type { WorkloadKind } from "../../../model/workload.ts";
 import { blockIntervalMs } from "../../../plan/forecast.ts";
-import { figure } from "../../../plan/shown.ts";
+import { metric } from "../../../plan/shown.ts";
 import { checkList, checkTimes, describeList } from "../actions.ts";
 import { missingWallets, onlyOwnNodes } from "../own-wallets.ts";
 import { tooRare } from "../too-rare.ts";
@@ -75,7 +75,7 @@ export const operations: WorkloadKind<OperationsOptions> = {
       const to = asked.filter((name) => possible.includes(name));
       return [{ code: "NR-PLAN-NODE-KIND", path, message, hint, ...(to.length > 0 && { fits: [{ path, to }] }) }];
     };
-    const wanted = `${figure(options.rate)} operations per block`;
+    const wanted = `${metric(options.rate)} operations per block`;
     return [
       ...lacking("kinds", carried(KINDS, chain.features)),
       ...lacking("flaws", carried(FLAW_KINDS, chain.features)),
@@ -100,12 +100,12 @@ export const operations: WorkloadKind<OperationsOptions> = {
     if (actions) return describeList(actions, operationInWords);
     const kinds = kindsOf(options, chain?.operations?.(plan).features ?? []);
     return [
-      `${figure(rate)} ${rate === 1 ? "operation" : "operations"} per block: ${kinds.join(", ")}`,
+      `${metric(rate)} ${rate === 1 ? "operation" : "operations"} per block: ${kinds.join(", ")}`,
       ...(flaws && kinds.includes("wrong") ? [`wrong transactions have the flaws ${flaws.join(", ")}`] : []),
       ...(options.uneven
         ? ["the seed makes some kinds of operation, nodes and ages of inputs much likelier than others"]
         : []),
-      ...(maxBytes === null ? [] : [`valid messages have at most ${figure(maxBytes)} bytes`]),
+      ...(maxBytes === null ? [] : [`valid messages have at most ${metric(maxBytes)} bytes`]),
       ...idle.map(({ atMs, forMs }) => `idle at ${formatDuration(atMs)} for ${formatDuration(forMs)}`),
     ];
   },

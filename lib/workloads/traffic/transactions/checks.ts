@@ -3,7 +3,7 @@ import { MAX_BLOCK_TXS } from "../../../model/chain/encoding.ts";
 import type { Plan } from "../../../model/plan.ts";
 import type { Fit, ValidationError } from "../../../model/validation-error.ts";
 import { durationToWrite } from "../../../plan/fit.ts";
-import { figure } from "../../../plan/shown.ts";
+import { metric } from "../../../plan/shown.ts";
 import { tooRare } from "../too-rare.ts";
 import {
   BUSY_BLOCKS,
@@ -70,13 +70,13 @@ function tooFast(stage: LoadStage, perBlock: number, options: TransactionsOption
   const sustainable = sustainableTxRate(users);
   if (perBlock <= sustainable) return [];
   const peak = peakRate(stage);
-  const rate = `${figure(peak)} transactions per ${stage.per}${stage.per === "second" ? ` (${figure(perBlock)} per block)` : ""}`;
+  const rate = `${metric(peak)} transactions per ${stage.per}${stage.per === "second" ? ` (${metric(perBlock)} per block)` : ""}`;
   const where = stage.path === "rate" ? "" : `stage ${Number(stage.path.split(".")[1]) + 1}: `;
   const method = stage.path !== "rate" ? "a rate of " : stage.per === "second" ? "ratePerSecond(" : "rate(";
   const most = `${method}${floored((sustainable * peak) / perBlock)}${stage.path === "rate" ? ")" : " at most"}`;
   const message =
     `${where}${users} wallets can't send ${rate}: ` +
-    `each is busy for ${BUSY_BLOCKS} blocks (${MEAN_INCLUSION_BLOCKS} until inclusion, ${REUSE_DEPTH_BLOCKS} more before it sends again), which allows ${figure(sustainable)}${stage.per === "second" ? " per block" : ""}`;
+    `each is busy for ${BUSY_BLOCKS} blocks (${MEAN_INCLUSION_BLOCKS} until inclusion, ${REUSE_DEPTH_BLOCKS} more before it sends again), which allows ${metric(sustainable)}${stage.per === "second" ? " per block" : ""}`;
   const hint = `Use ${enough(usersFor(perBlock), options, wallets)}, or ${most}.`;
   const fits = rateFits(stage, { users: usersFor(perBlock), rate: (sustainable * peak) / perBlock }, options, wallets);
   return [{ code: "NR-PLAN-TX-RATE", path: `options.${stage.path}`, message, hint, ...(fits && { fits }) }];
@@ -124,7 +124,7 @@ function checkLimit(
 ): ValidationError[] {
   const { per } = options;
   if (limit.to <= limit.from) {
-    const message = `the search needs a range, but goes from ${figure(limit.from)} to ${figure(limit.to)} transactions per ${per}`;
+    const message = `the search needs a range, but goes from ${metric(limit.from)} to ${metric(limit.to)} transactions per ${per}`;
     const hint = "Make `to` larger than `from`.";
     return [{ code: "NR-PLAN-VALUE", path: "options.limit.to", message, hint }];
   }
@@ -135,8 +135,8 @@ function checkLimit(
   const most = floored(triableRate(limit, per, users, blockIntervalMs));
   const lower = most > limit.from ? `, or to: ${most}` : "";
   const message =
-    `${users} wallets are too few for a search up to ${figure(limit.to)} transactions per ${per}: ` +
-    `each wallet can be busy for ${formatDuration(limit.withinMs)} (${figure(limit.withinMs / blockIntervalMs)} blocks) until inclusion and ${REUSE_DEPTH_BLOCKS} more blocks`;
+    `${users} wallets are too few for a search up to ${metric(limit.to)} transactions per ${per}: ` +
+    `each wallet can be busy for ${formatDuration(limit.withinMs)} (${metric(limit.withinMs / blockIntervalMs)} blocks) until inclusion and ${REUSE_DEPTH_BLOCKS} more blocks`;
   const hint = `Use ${enough(needed, options, wallets)}${lower}, or a shorter time limit (within).`;
   return [{ code: "NR-PLAN-TX-RATE", path: "options.limit.to", message, hint }];
 }
@@ -151,7 +151,7 @@ export function checkLoad(
   const crowded = stages.flatMap((stage): ValidationError[] => {
     const peak = ratePerBlock(peakRate(stage), stage.per, blockIntervalMs);
     if (peak <= MAX_BLOCK_TXS) return [];
-    const message = `${figure(peak)} transactions per block don't fit: a block holds ${MAX_BLOCK_TXS}`;
+    const message = `${metric(peak)} transactions per block don't fit: a block holds ${MAX_BLOCK_TXS}`;
     const hint = `Use a rate of at most ${MAX_BLOCK_TXS}${stage.per === "block" ? "" : " per block"}.`;
     return [{ code: "NR-PLAN-IMPOSSIBLE", path: `options.${stage.path}`, message, hint }];
   });

@@ -4,7 +4,7 @@ import type { Plan } from "../../../model/plan.ts";
 import type { RunContext } from "../../../model/run-context.ts";
 import { isWorkloadThat } from "../../../model/traits.ts";
 import type { ValidationError } from "../../../model/validation-error.ts";
-import { figure } from "../../../plan/shown.ts";
+import { metric } from "../../../plan/shown.ts";
 import type { TxSender } from "../senders.ts";
 import { enough, floored, rateFits } from "./checks.ts";
 import { loadStages, peakRate, ratePerBlock, SENDERS_PER_TX } from "./load.ts";
@@ -84,7 +84,7 @@ export function checkKeptWallets(
     const needed = Math.ceil(perBlock * SENDERS_PER_TX);
     if (users >= needed) return [];
     const most = floored((keptTxRate(users) * peak) / perBlock);
-    const message = `${figure(peak)} ${peak === 1 ? "transaction" : "transactions"} per ${stage.per} ${peak === 1 ? "needs" : "need"} ${needed} wallets, but only ${users} take part: each waits until its last transaction is in a block`;
+    const message = `${metric(peak)} ${peak === 1 ? "transaction" : "transactions"} per ${stage.per} ${peak === 1 ? "needs" : "need"} ${needed} wallets, but only ${users} take part: each waits until its last transaction is in a block`;
     const hint = `Use ${enough(needed, options, wallets)}, or at most ${most} per ${stage.per}.`;
     const fits = rateFits(
       stage,

@@ -5,7 +5,7 @@ import type { Plan } from "../../../model/plan.ts";
 import { nodeKindHas } from "../../../model/traits.ts";
 import type { WorkloadKind } from "../../../model/workload.ts";
 import { blockIntervalMs } from "../../../plan/forecast.ts";
-import { figure } from "../../../plan/shown.ts";
+import { metric } from "../../../plan/shown.ts";
 import { onlyOwnNodes } from "../own-wallets.ts";
 import { checkLoad, checkWallets } from "./checks.ts";
 import { checkKeptWallets, keptTxRate } from "./kept-wallets.ts";
@@ -61,7 +61,7 @@ export const transactions: WorkloadKind<TransactionsOptions> = {
   describe(options, plan, { blockIntervalMs }, nodeKind) {
     const wallets = options.users ?? plan.wallets.count;
     const most = nodeKind.chain?.keptWallets ? keptTxRate(wallets) : sustainableTxRate(wallets);
-    const carried = `from ${wallets} wallets, which can sustain up to ${figure(most)} per block`;
+    const carried = `from ${wallets} wallets, which can sustain up to ${metric(most)} per block`;
     const stages = loadStages(options);
     if (options.limit !== null)
       return [...searchText(options.limit, options, plan, blockIntervalMs, carried), ...contentOf(options)];
@@ -100,27 +100,27 @@ function searchText(
 ): string[] {
   const { probes, samples, warmUpMs, totalMs } = limitTimes(limit, per, consensus.slotMs, blockIntervalMs);
   return [
-    `searches for the highest rate, from ${figure(limit.from)} to ${figure(limit.to)} transactions per ${per} ${by}`,
+    `searches for the highest rate, from ${metric(limit.from)} to ${metric(limit.to)} transactions per ${per} ${by}`,
     `at most ${probes} rates, each with a warm-up of ${duration(warmUpMs)} and ${samples} counted slots: up to ${duration(totalMs)} in all`,
   ];
 }
 
 function contentOf({ othersPercent, groups, invalid }: TransactionsOptions): string[] {
   const lines = groups.map(
-    (group) => `${figure(group.othersPercent)} % of the transfers of ${group.users} wallets go to others`,
+    (group) => `${metric(group.othersPercent)} % of the transfers of ${group.users} wallets go to others`,
   );
   const rest = groups.length > 0 ? " of the rest" : "";
-  if (othersPercent > 0) lines.push(`${figure(othersPercent)} % of the transfers${rest} go to other wallets`);
+  if (othersPercent > 0) lines.push(`${metric(othersPercent)} % of the transfers${rest} go to other wallets`);
   const { percent, kinds } = invalid;
   if (percent > 0)
-    lines.push(`${figure(percent)} % of the transactions are invalid, cycling through: ${kinds.join(", ")}`);
+    lines.push(`${metric(percent)} % of the transactions are invalid, cycling through: ${kinds.join(", ")}`);
   return lines;
 }
 
 /** Returns text such as `5 transactions per block (2.26 per second)`, with both ends of a changing rate. */
 function ratesText({ rate, to, per }: LoadStage, blockIntervalMs: number, more = ""): string {
   const range = (from: number, until: number) =>
-    from === until ? figure(from) : `${figure(from)} to ${figure(until)}`;
+    from === until ? metric(from) : `${metric(from)} to ${metric(until)}`;
   const other =
     per === "block"
       ? `${range(1_000 * ratePerMs(rate, per, blockIntervalMs), 1_000 * ratePerMs(to, per, blockIntervalMs))} per second`

@@ -8,7 +8,7 @@ import { examplesOf, outputsOf, taskPages } from "../extract.ts";
 /** A page that runs the folder `tests` tells its reader to save the file under this name. */
 const IN_FOLDER = "tests/sync.scenario.ts";
 
-/** Figures, ids and line breaks may change with any detail of the nodes, so only the words are compared. */
+/** Metrics, ids and line breaks may change with any detail of the nodes, so only the words are compared. */
 function wordsOf(text: string): string {
   return text.replace(/[\w.]*\d[\w.]*/g, "#").replace(/\s+/g, " ");
 }

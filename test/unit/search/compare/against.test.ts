@@ -4,7 +4,7 @@ import { join } from "node:path";
 import test from "node:test";
 import { randomStream } from "../../../../lib/core/random.ts";
 import { routeIn } from "../../../../lib/search/compare/answers.ts";
-import { compareFigures } from "../../../../lib/search/compare/figures.ts";
+import { compareMetrics } from "../../../../lib/search/compare/metrics.ts";
 import { oldBuildNamed } from "../../../../lib/search/compare/old-build.ts";
 import { comparedVerdict, type Entry, joinOutcomes, type Outcome } from "../../../../lib/search/compare/outcome.ts";
 import { comparisonPage } from "../../../../lib/search/compare/text.ts";
@@ -29,7 +29,7 @@ test("doubled CPU time per block is reported as a difference, but noise isn't", 
   const noisy = (cost: number) => ({ "CPU per block": cost * (0.85 + 0.3 * random.float()) });
   const differs = (factor: number, count: number) => {
     const costs = Array.from({ length: count }, () => random.int(20, 400));
-    const [change] = compareFigures(costs.map((cost) => ({ old: noisy(cost), new: noisy(factor * cost) })));
+    const [change] = compareMetrics(costs.map((cost) => ({ old: noisy(cost), new: noisy(factor * cost) })));
     return change?.outcome === "differs";
   };
   for (const count of [4, 8, 30])
@@ -43,7 +43,7 @@ test("doubled CPU time per block is reported as a difference, but noise isn't", 
 
 test("a doubled figure is unconfirmed, and not within noise, while its pairs are too few to prove it", () => {
   const pairs = [160, 240, 180, 220].map((cost) => ({ old: { "CPU per block": 100 }, new: { "CPU per block": cost } }));
-  assert.equal(compareFigures(pairs)[0]?.outcome, "unconfirmed");
+  assert.equal(compareMetrics(pairs)[0]?.outcome, "unconfirmed");
 });
 
 function outcomeWith(entries: Entry[], more: Partial<Outcome> = {}): Outcome {

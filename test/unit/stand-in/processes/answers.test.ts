@@ -40,7 +40,7 @@ function sameShape(actual: unknown, expected: unknown, path = "answer"): void {
   for (const [key, value] of others) sameShape((actual as Record<string, unknown>)[key], value, `${path}.${key}`);
 }
 
-const withoutFigures = (text: string) => text.replace(/\d+/g, "0");
+const withoutMetrics = (text: string) => text.replace(/\d+/g, "0");
 
 /** Formats JSON with the same whitespace as the recorded requests, because error messages include column numbers. */
 const spaced = (value: unknown): string => {
@@ -95,7 +95,7 @@ function compare(reply: Reply, entry: Recorded): void {
   const answer: FileValue = JSON.parse(reply.text);
   sameShape(answer, entry.json);
   const { message } = (entry.json ?? {}) as { message?: string };
-  if (message) assert.equal(withoutFigures(answer.message), withoutFigures(message));
+  if (message) assert.equal(withoutMetrics(answer.message), withoutMetrics(message));
 }
 
 test("the API responds to each recorded request like the real node", async (t) => {

@@ -27,7 +27,7 @@ const LISTED_PEERS = 5;
  * Finds the problems of faults in this plan: cuts that outlast finality, delays of a slot or more, faults that don't
  * fit into the run, and faults that need nodes before they join.
  */
-export function checkFaultFigures(planned: PlannedChaos, plan: Plan, nodeKind: NodeKind): ValidationError[] {
+export function checkFaultMetrics(planned: PlannedChaos, plan: Plan, nodeKind: NodeKind): ValidationError[] {
   const { options, schedule, joins } = planned;
   const diverges = plan.expectations.some(isExpectationThat("expectsForks"));
   const cuts = (faults: readonly PlannedFault[]) =>

@@ -4,29 +4,29 @@ import { foldFaults } from "../model/evidence/folds/faults.ts";
 import { latencyOf } from "../model/evidence/folds/start.ts";
 import { foldTransactions } from "../model/evidence/folds/transactions.ts";
 import { findWindow } from "../model/evidence/folds/window.ts";
-import { latencyFigures } from "../model/evidence/latency.ts";
+import { latencyMetrics } from "../model/evidence/latency.ts";
 import { isSteps } from "../model/steps.ts";
 import { isExpectationThat } from "../model/traits.ts";
-import type { Detail, Figure, Margin } from "../model/verdict.ts";
+import type { Detail, Margin, Metric } from "../model/verdict.ts";
 import type { JudgedExpectation } from "../runner/record/judged.ts";
 import type { RunReport } from "../runner/record/run-report.ts";
 
-/** The unit of a figure's raw value. It is empty for counts and for texts. */
+/** The unit of a metric's raw value. It is empty for counts and for texts. */
 export type Unit = "ms" | "%" | "MiB" | "slots" | "tx/s" | "tx/block" | "";
 
-/** A figure or a limit as people read it. */
-export interface ShownFigure {
+/** A metric or a limit as people read it. */
+export interface ShownMetric {
   /** The identifier in `run.json`, such as `inclusionP95Ms`. */
   readonly id: string;
   /** Plain words, such as `p95 latency`. */
   readonly name: string;
   readonly unit: Unit;
-  readonly value: Figure;
+  readonly value: Metric;
   /** The value with its unit, such as `7.67s`. */
   readonly text: string;
 }
 
-/** The judgement that holds a figure. Some identifiers mean different things in different expectations. */
+/** The judgement that holds a metric. Some identifiers mean different things in different expectations. */
 type Owner = Pick<JudgedExpectation, "kind" | "figures">;
 
 /** Names that don't follow from the identifier. A key with a kind before it applies only to that expectation. */
@@ -66,8 +66,8 @@ const SUFFIXES = [
   ["MiB", "MiB"],
 ] as const;
 
-/** Returns the name and the unit of a figure or a limit. An unknown identifier is split into words. */
-export function labelOf(id: string, owner?: Owner): Pick<ShownFigure, "name" | "unit"> {
+/** Returns the name and the unit of a metric or a limit. An unknown identifier is split into words. */
+export function labelOf(id: string, owner?: Owner): Pick<ShownMetric, "name" | "unit"> {
   if (owner && hasTrait("limitsFigures")(owner)) return thresholdLabel(id);
   // These identifiers are queries and patterns that the user wrote.
   if (!/^[a-z][A-Za-z0-9]*$/.test(id) || (owner && hasTrait("runsQueries")(owner))) return { name: id, unit: "" };
@@ -84,8 +84,8 @@ export function labelOf(id: string, owner?: Owner): Pick<ShownFigure, "name" | "
   return { name: `${wordsOf(rank)} ${measure === "arrival" ? "block propagation" : latency}`, unit };
 }
 
-/** A threshold's figure is named after its subject, and its limit after the subject and the comparison. */
-function thresholdLabel(id: string): Pick<ShownFigure, "name" | "unit"> {
+/** A threshold's metric is named after its subject, and its limit after the subject and the comparison. */
+function thresholdLabel(id: string): Pick<ShownMetric, "name" | "unit"> {
   const [, subject = id, op = ""] = /^(.*?)( (?:[<>]=?|==))?$/s.exec(id) ?? [];
   const [, over, kind, figure, node = ""] = /^(?:([\w.]+)\(\s*)?([\w-]+)\.(\w+)\s*\)?( +on +\S+)?$/.exec(subject) ?? [];
   if (kind === undefined || figure === undefined) return { name: id, unit: "" };
@@ -110,7 +110,7 @@ function wordsOf(identifier: string): string {
 }
 
 /** Formats a value with its unit, to about three digits. */
-export function valueText(value: Figure, unit: Unit, digits = 3): string {
+export function valueText(value: Metric, unit: Unit, digits = 3): string {
   if (value === null) return "none";
   if (typeof value === "boolean") return value ? "yes" : "no";
   if (typeof value === "string") return value;
@@ -127,20 +127,20 @@ function rounded(value: number, digits: number): string {
   return String(Math.abs(value) >= 10 ** digits ? Math.round(value) : Number(value.toPrecision(digits)));
 }
 
-/** Returns a figure or a limit with its name and its formatted value. */
-export function showFigure(id: string, value: Figure, owner?: Owner): ShownFigure {
+/** Returns a metric or a limit with its name and its formatted value. */
+export function showMetric(id: string, value: Metric, owner?: Owner): ShownMetric {
   const { name, unit } = labelOf(id, owner);
   return { id, name, unit, value, text: valueText(value, unit) };
 }
 
-/** One of the few figures that sum up a run. */
-export interface KeyFigure extends ShownFigure {
+/** One of the few metrics that sum up a run. */
+export interface KeyMetric extends ShownMetric {
   readonly id: "blocks" | "throughput" | "p50" | "p95" | "p99" | "recovery" | "steps";
   readonly value: number;
   readonly better: "higher" | "lower";
 }
 
-const KEY_FIGURES = [
+const KEY_METRICS = [
   ["blocks", "blocks", "", "higher"],
   ["throughput", "throughput", "tx/s", "higher"],
   ["p50", "p50 latency", "ms", "lower"],
@@ -150,14 +150,14 @@ const KEY_FIGURES = [
 ] as const;
 
 /**
- * Returns those key figures that a run has. Throughput is the included transactions per second of the drive. Recovery
+ * Returns those key metrics that a run has. Throughput is the included transactions per second of the drive. Recovery
  * is the longest time from the end of a fault until the nodes shared a chain, or else until the fault had healed.
  * @param events without them, p95 is known only if it had a limit, and recovery only if convergence was judged
  */
-export function keyFigures(
+export function keyMetrics(
   { expectations, stages }: Pick<RunReport, "expectations" | "stages">,
   events: readonly RunEvent[] = [],
-): readonly KeyFigure[] {
+): readonly KeyMetric[] {
   const of = (kind: string, id: string) => {
     const value = expectations.find((judged) => judged.kind === kind)?.figures[id];
     return typeof value === "number" ? value : undefined;
@@ -173,14 +173,14 @@ export function keyFigures(
     p99: of("transaction-inclusion", "inclusionP99Ms"),
     recovery: of("convergence", "faults") === undefined ? healingIn(events) : of("convergence", "slowestMs"),
   };
-  return KEY_FIGURES.flatMap(([id, name, unit, better]) => {
+  return KEY_METRICS.flatMap(([id, name, unit, better]) => {
     const value = values[id];
     return value === undefined ? [] : [{ id, name, unit, value, text: valueText(value, unit), better }];
   });
 }
 
 /** Returns the time that a run's steps took. Steps that didn't pass have ended early, so their time says nothing. */
-export function stepsTime({ expectations, stages }: Pick<RunReport, "expectations" | "stages">): readonly KeyFigure[] {
+export function stepsTime({ expectations, stages }: Pick<RunReport, "expectations" | "stages">): readonly KeyMetric[] {
   const value = stages.find(({ stage }) => stage === "drive")?.ms;
   if (value === undefined || !expectations.some((one) => isSteps(one) && one.outcome === "passed")) return [];
   return [{ id: "steps", name: "time of the steps", unit: "ms", value, text: valueText(value, "ms"), better: "lower" }];
@@ -198,7 +198,7 @@ function p95In(events: readonly RunEvent[]): number | undefined {
   const included = foldTransactions(events, search.window.closedSeq).filter(
     ({ invalid, startedAt, block }) => invalid === null && startedAt !== null && block !== null,
   );
-  const p95 = latencyFigures(included.map(latencyOf), [95])["inclusionP95Ms"];
+  const p95 = latencyMetrics(included.map(latencyOf), [95])["inclusionP95Ms"];
   return typeof p95 === "number" ? p95 : undefined;
 }
 
@@ -214,8 +214,8 @@ function healingIn(events: readonly RunEvent[]): number | undefined {
   return times.length === 0 ? undefined : times.reduce((longest, ms) => Math.max(longest, ms));
 }
 
-/** A figure beside its limit. */
-export interface ShownLimit extends Margin, Pick<ShownFigure, "name" | "unit"> {
+/** A metric beside its limit. */
+export interface ShownLimit extends Margin, Pick<ShownMetric, "name" | "unit"> {
   /** The value and the limit with their unit. They have enough digits to differ, unless they are equal. */
   readonly valueText: string;
   readonly limitText: string;
@@ -246,15 +246,15 @@ export function brokenLimits(judged: JudgedExpectation): readonly ShownLimit[] {
   });
 }
 
-/** Returns the way in which a figure has left its range. Undefined unless it has limits on both sides. */
+/** Returns the way in which a metric has left its range. Undefined unless it has limits on both sides. */
 export function brokenEnd(judged: JudgedExpectation, figure: string): "too high" | "too low" | undefined {
   const broken = brokenLimits(judged).find(({ name }) => name === figure);
   if (!broken || !limitsOf(judged).some(({ name, side }) => name === figure && side !== broken.side)) return undefined;
   return broken.side === "at most" ? "too high" : "too low";
 }
 
-/** Returns the names of the figures that differ from their `==` limits, which have no margin. */
-export function unequalFigures(judged: JudgedExpectation): readonly string[] {
+/** Returns the names of the metrics that differ from their `==` limits, which have no margin. */
+export function unequalMetrics(judged: JudgedExpectation): readonly string[] {
   if (!BUILT_IN_EXPECTATIONS.has(judged.kind)) return [];
   return Object.entries(judged.figures)
     .filter(([id, value]) => typeof value === "number" && value !== (judged.limits[`${id} ==`] ?? value))
@@ -268,7 +268,7 @@ export function headlineLimits(judged: JudgedExpectation): readonly ShownLimit[]
   return hasTrait("limitsFigures")(judged) && judged.details?.some(isOmitted) ? [] : broken;
 }
 
-/** Words a figure and its limit: `p95 latency was 7.67s, limit 6s`. */
+/** Words a metric and its limit: `p95 latency was 7.67s, limit 6s`. */
 export function limitSentence(shown: ShownLimit): string {
   const { name, unit, side, limitText } = shown;
   const limit = `${side === "at most" ? "limit" : "minimum"} ${limitText}`;

@@ -1,18 +1,18 @@
-/* The figures of the page, in the words that the terminal uses too. */
+/* The metrics of the page, in the words that the terminal uses too. */
 
 import type { History } from "../../expectations/diagnosis/history.ts";
 import { usedBy } from "../../expectations/diagnosis/margin.ts";
 import { foldSteps } from "../../model/evidence/folds/steps.ts";
-import type { Figure } from "../../model/verdict.ts";
+import type { Metric } from "../../model/verdict.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import type { RunRecord } from "../../runner/start.ts";
 import { hasDirection } from "../comparison.ts";
-import { brokenLimits, type KeyFigure, keyFigures, labelOf, limitsOf, showFigure, valueText } from "../figures.ts";
+import { brokenLimits, type KeyMetric, keyMetrics, labelOf, limitsOf, showMetric, valueText } from "../metrics.ts";
 import { remarksOf, remarkText } from "../remarks.ts";
 import type { Row } from "../results.ts";
-import type { Change, Pairs, Series, ShownExpectation, ShownFigure } from "./data.ts";
+import type { Change, Pairs, Series, ShownExpectation, ShownMetric } from "./data.ts";
 
-/** The first screen has room for this many figures in a row. */
+/** The first screen has room for this many metrics in a row. */
 const MOST_TILES = 7;
 const OUTCOMES = ["failed", "inconclusive", "passed", "not judged"] as const;
 
@@ -21,7 +21,7 @@ export function worstFirst({ report }: RunRecord): readonly JudgedExpectation[] 
   return OUTCOMES.flatMap((wanted) => report?.expectations.filter(({ outcome }) => outcome === wanted) ?? []);
 }
 
-function marginsOf(judged: JudgedExpectation): readonly ShownFigure[] {
+function marginsOf(judged: JudgedExpectation): readonly ShownMetric[] {
   const broken = brokenLimits(judged);
   return limitsOf(judged).map((margin) => ({
     name: margin.name,
@@ -38,9 +38,9 @@ function marginsOf(judged: JudgedExpectation): readonly ShownFigure[] {
 export function shownExpectations(rows: readonly Row[]): readonly ShownExpectation[] {
   const sorted = OUTCOMES.flatMap((wanted) => rows.filter(({ outcome }) => outcome === wanted));
   return sorted.map(({ name, outcome, text, judged }) => {
-    const worded = (values: Readonly<Record<string, Figure>> = {}): Pairs =>
+    const worded = (values: Readonly<Record<string, Metric>> = {}): Pairs =>
       Object.entries(values)
-        .map(([id, value]) => showFigure(id, value, judged))
+        .map(([id, value]) => showMetric(id, value, judged))
         .map((figure) => [figure.name, figure.text]);
     return {
       name,
@@ -55,15 +55,15 @@ export function shownExpectations(rows: readonly Row[]): readonly ShownExpectati
   });
 }
 
-function keyFiguresOf({ report, events }: RunRecord): readonly KeyFigure[] {
-  return report && "stages" in report ? keyFigures(report, events) : [];
+function keyMetricsOf({ report, events }: RunRecord): readonly KeyMetric[] {
+  return report && "stages" in report ? keyMetrics(report, events) : [];
 }
 
-/** Returns the figures of the first screen: the key figures with their limits, after any others that broke a limit. */
-export function tilesOf(record: RunRecord, history: History, series: Series): readonly ShownFigure[] {
+/** Returns the metrics of the first screen: the key metrics with their limits, after any others that broke a limit. */
+export function tilesOf(record: RunRecord, history: History, series: Series): readonly ShownMetric[] {
   const margins = worstFirst(record).flatMap(marginsOf);
-  const judged = keyFiguresOf(record).map(
-    ({ name, text }): ShownFigure => margins.find((margin) => margin.name === name) ?? { name, text },
+  const judged = keyMetricsOf(record).map(
+    ({ name, text }): ShownMetric => margins.find((margin) => margin.name === name) ?? { name, text },
   );
   const key = judged.length > 0 ? judged : countsOf(history, series);
   const broken = margins.filter((margin) => margin.limit?.isBroken && !key.includes(margin)).slice(0, 2);
@@ -73,13 +73,13 @@ export function tilesOf(record: RunRecord, history: History, series: Series): re
   const spare = key.filter(({ limit }) => !limit?.isBroken).toReversed();
   const dropped = spare.slice(0, Math.max(0, steps.length + broken.length + key.length - MOST_TILES));
   const tiles = [...steps, ...broken, ...key.filter((figure) => !dropped.includes(figure))];
-  // A run without traffic has few key figures.
+  // A run without traffic has few key metrics.
   const more = countsOf(history, series).filter(({ name }) => !tiles.some((tile) => tile.name === name));
   return [...tiles, ...more.slice(0, Math.max(0, 4 - tiles.length))];
 }
 
-/** Returns figures that need no judgement, so a run in progress has them too. */
-function countsOf({ blocks, nodes, end }: History, { transactions, percentiles }: Series): readonly ShownFigure[] {
+/** Returns metrics that need no judgement, so a run in progress has them too. */
+function countsOf({ blocks, nodes, end }: History, { transactions, percentiles }: Series): readonly ShownMetric[] {
   const up = nodes.filter(({ absences }) => !absences.some(({ cause, to }) => cause !== "clock" && to >= end));
   const chain = blocks.filter(({ isCanonical }) => isCanonical);
   const [offered, included] = ["offered", "included"].map((name) => transactions.values[name]?.at(-1) ?? 0);
@@ -98,7 +98,7 @@ function countsOf({ blocks, nodes, end }: History, { transactions, percentiles }
   ];
 }
 
-/** Returns how the numeric figures that both runs have changed, the key figures first. */
+/** Returns how the numeric metrics that both runs have changed, the key metrics first. */
 export function changesOf(first: RunRecord, second: RunRecord): readonly Change[] {
   const later = new Map(numbersOf(second).map((figure) => [figure.name, figure.value]));
   return numbersOf(first).flatMap(({ id, name, unit, value: before, better, isKey }) => {
@@ -121,5 +121,5 @@ function numbersOf(record: RunRecord) {
       return { id, name: `${judged.expectation}: ${name}`, unit, value, better, isKey: false };
     }),
   );
-  return [...keyFiguresOf(record).map((figure) => ({ ...figure, isKey: true })), ...others];
+  return [...keyMetricsOf(record).map((figure) => ({ ...figure, isKey: true })), ...others];
 }

@@ -1,4 +1,4 @@
-/** Compares the figures that vary from run to run. Each pair of runs has the same scenario and seed. */
+/** Compares the metrics that vary from run to run. Each pair of runs has the same scenario and seed. */
 
 import { meanOf, squaresOf, studentTail } from "../../core/statistics/student.ts";
 import { NOISE_CHANCE } from "../../report/comparison.ts";
@@ -6,9 +6,9 @@ import { wasJudged } from "../triage/observations.ts";
 import { hasEndedEarly, type Trial } from "../trial.ts";
 
 /**
- * The compared figures. `least` is added to both values, so that a rise from zero to very little gives a small ratio.
+ * The compared metrics. `least` is added to both values, so that a rise from zero to very little gives a small ratio.
  */
-const FIGURES = {
+const METRICS = {
   "CPU per block": { unit: " ms", least: 1 },
   memory: { unit: " MiB", least: 1 },
   "disk per block": { unit: " KiB", least: 1 },
@@ -16,16 +16,16 @@ const FIGURES = {
   "inclusion time": { unit: " ms", least: 100 },
   repairs: { unit: "", least: 1 },
 } as const;
-export type FigureName = keyof typeof FIGURES;
+export type MetricName = keyof typeof METRICS;
 
-/** The figures of a run on the old build, and of one on the new build. */
+/** The metrics of a run on the old build, and of one on the new build. */
 export interface Pair {
   readonly old: Readonly<Record<string, number>>;
   readonly new: Readonly<Record<string, number>>;
 }
 
-/** Returns the figures of a run, if it was judged to its end. */
-export function figuresOf(trial: Trial | undefined): Pair["old"] | undefined {
+/** Returns the metrics of a run, if it was judged to its end. */
+export function metricsOf(trial: Trial | undefined): Pair["old"] | undefined {
   return trial && wasJudged(trial) && !hasEndedEarly(trial) ? trial.run?.observed?.figures : undefined;
 }
 
@@ -37,7 +37,7 @@ const MIN_FACTOR = 1.2;
 /** A change that noise explains less often than this is listed as unconfirmed, until more pairs decide it. */
 const SUSPECT_CHANCE = 0.05;
 
-export interface FigureChange {
+export interface MetricChange {
   readonly name: string;
   readonly pairs: number;
   /** The means of both sides, with their unit. */
@@ -49,10 +49,10 @@ export interface FigureChange {
   readonly outcome: "differs" | "unconfirmed" | "within noise" | "too few runs";
 }
 
-/** Applies a two-sided t-test to the log ratios. The false-alarm probability is divided among the figures. */
-export function compareFigures(all: readonly Pair[]): FigureChange[] {
-  const figures = Object.entries(FIGURES);
-  return figures.flatMap(([name, { unit, least }]) => {
+/** Applies a two-sided t-test to the log ratios. The false-alarm probability is divided among the metrics. */
+export function compareMetrics(all: readonly Pair[]): MetricChange[] {
+  const metrics = Object.entries(METRICS);
+  return metrics.flatMap(([name, { unit, least }]) => {
     const pairs = all.flatMap(({ old: { [name]: a }, new: { [name]: b } }) =>
       a === undefined || b === undefined ? [] : { a, b },
     );
@@ -63,7 +63,7 @@ export function compareFigures(all: readonly Pair[]): FigureChange[] {
     const chance = 2 * studentTail((shift * Math.sqrt(logs.length)) / deviation, logs.length - 1);
     const isSuspect = chance < SUSPECT_CHANCE && shift >= Math.log(MIN_FACTOR);
     const isEnough = pairs.length >= MIN_PAIRS;
-    const ifSuspect = isEnough && figures.length * chance < NOISE_CHANCE ? "differs" : "unconfirmed";
+    const ifSuspect = isEnough && metrics.length * chance < NOISE_CHANCE ? "differs" : "unconfirmed";
     const mean = (side: "a" | "b") => Number(meanOf(pairs.map((pair) => pair[side])).toPrecision(3)) + unit;
     return {
       name,
