@@ -151,7 +151,7 @@ function keepsTies({ consensus }: Plan): boolean {
 }
 
 function makesFaults({ workloads }: Plan): boolean {
-  return workloads.some((piece) => piece.custom || isWorkloadThat("injectsFaults")(piece));
+  return workloads.some((component) => component.custom || isWorkloadThat("injectsFaults")(component));
 }
 
 /** Formats a time in slots: `5.2 slots`. */

@@ -4,7 +4,7 @@ import type { Evidence, ExpectationKind } from "../model/expectation.ts";
 import { runsIn } from "../model/traits.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { builtInKind } from "../plan/pieces.ts";
+import { builtInKind } from "../plan/components.ts";
 import { inWindow, notJudged } from "./judging/findings.ts";
 import { judgeViolations, kindsBy, merged } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
@@ -77,7 +77,7 @@ function judge(evidence: Evidence, window: Window, kinds: ReadonlyMap<string, Ex
   }
   // A node that has left the others neglects every duty, and a search would count each as a bug of its own.
   const graver = plan.expectations
-    .filter((piece) => builtInKind(piece, kinds)?.traits?.includes("seesSymptoms"))
+    .filter((component) => builtInKind(component, kinds)?.traits?.includes("seesSymptoms"))
     .find(({ name }) => found.length > 0 && evidence.judgementOf(name)?.outcome === "failed");
   if (graver) return notJudged(`${graver.name} has already failed`, figures);
   return judgeViolations(evidence, {

@@ -206,7 +206,7 @@ function check(limit: ThresholdLimit, context: Context): Checked {
   const checked = isOwn ? checkSamples(limit, subject, context) : checkNodes(limit, subject, context);
   // The samples that were never recorded may have broken the limit.
   const recorder = subject.kind === "usage" ? context.evidence.plan.expectations.find(measuresNodes) : undefined;
-  const observer = isOwn ? subject.piece : (recorder?.name ?? "thresholds");
+  const observer = isOwn ? subject.component : (recorder?.name ?? "thresholds");
   const hasStopped = context.evidence.events.some((event) => event.type === "warning" && event.observer === observer);
   return hasStopped && checked.outcome === "passed"
     ? undecided(`${observer} stopped observing early`, checked.value)
@@ -233,14 +233,18 @@ function checkMetric(limit: ThresholdLimit, { expectation, figure }: Subject<"fi
 }
 
 /** Checks a metric that a custom workload or expectation recorded. All of its samples count, even outside the window. */
-function checkSamples(limit: ThresholdLimit, { over, piece, metric }: Subject<"sample">, context: Context): Checked {
+function checkSamples(
+  limit: ThresholdLimit,
+  { over, component, metric }: Subject<"sample">,
+  context: Context,
+): Checked {
   const samples = context.evidence.events
     .filter((event) => event.type === "metric.recorded")
-    .filter(({ by, name, node }) => by === piece && name === metric && appliesTo(limit, node))
+    .filter(({ by, name, node }) => by === component && name === metric && appliesTo(limit, node))
     .map(({ value, node, t }) => ({ value, of: node === undefined ? atTime(t) : `on ${node} ${atTime(t)}` }));
   const values = samples.map((one) => one.value);
   const value = aggregate(over, values);
-  if (value === null) return undecided(`${piece} recorded no samples`);
+  if (value === null) return undecided(`${component} recorded no samples`);
   return checkValue(limit, value, percentOf(over), samples, context);
 }
 

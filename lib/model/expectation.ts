@@ -3,7 +3,7 @@ import type { RunningNode } from "./backend/cluster.ts";
 import type { RunEvent } from "./events/events.ts";
 import type { KnownFault } from "./node/known-fault.ts";
 import type { NodeKind } from "./node/node-kind.ts";
-import type { Json, Plan, PlannedPiece } from "./plan.ts";
+import type { Json, Plan, PlannedComponent } from "./plan.ts";
 import type { RunContext } from "./run-context.ts";
 import type { ValidationError } from "./validation-error.ts";
 import type { Judgement, Margin, OwnJudgement, Topic } from "./verdict.ts";
@@ -124,7 +124,7 @@ interface Planning<Options> {
   /** Values for options that are missing from older plans, where today's defaults would change their verdicts. */
   readonly formerly?: Readonly<Record<string, Json>>;
   /** Returns true if the option at this dotted path is a wall-clock duration, which profiles don't scale. */
-  isMachineTime?(options: PlannedPiece["options"], path: string): boolean;
+  isMachineTime?(options: PlannedComponent["options"], path: string): boolean;
   /** Returns why it can't judge an attached network, or null if it can. The text follows the expectation's name. */
   whyNotAttached?(means: AttachMeans): string | null;
   /** Returns why an option can't change after the run; null if it can. @param path the option's path */

@@ -116,7 +116,7 @@ const da = v.object({
 });
 
 /** A workload or expectation with its resolved options. */
-const piece = v.object({
+const component = v.object({
   /** The name of its kind, such as `transactions`, `chaos` or `liveness`. */
   kind: v.string(),
   /** Name in reports and in `--set`. Unique within the plan. */
@@ -127,7 +127,7 @@ const piece = v.object({
   /** True if the scenario file defines it. Then it can only be created again from that file. */
   custom: v.boolean(),
 });
-export type PlannedPiece = v.InferOutput<typeof piece>;
+export type PlannedComponent = v.InferOutput<typeof component>;
 
 /** A task that runs before deployment. */
 const plannedTask = v.object({
@@ -217,8 +217,8 @@ export const PlanSchema = v.object({
   da: v.nullable(da),
   /** The programs that run beside the nodes. */
   services: v.optional(v.array(plannedService)),
-  workloads: v.array(piece),
-  expectations: v.array(piece),
+  workloads: v.array(component),
+  expectations: v.array(component),
   /** The faults that the scenario lists with `knownBug`. Those of the nodes' kind are no part of a plan. */
   knownFaults: v.optional(v.array(KnownFaultSchema)),
   /** Set if known bugs fail the run like new ones. */

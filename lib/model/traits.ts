@@ -45,7 +45,7 @@ type Table = Readonly<Record<string, readonly string[]>>;
 type TraitOf<T extends Table> = T[keyof T][number];
 
 /** A workload or an expectation. A custom one has no traits, even if it has the name of a built-in one. */
-interface Piece {
+interface Component {
   readonly kind: string;
   readonly custom?: boolean;
 }
@@ -54,11 +54,11 @@ function has(table: Table, name: string, trait: string): boolean {
   return Object.hasOwn(table, name) && table[name]?.includes(trait) === true;
 }
 
-export function isExpectationThat(trait: TraitOf<typeof EXPECTATIONS>): (piece: Piece) => boolean {
+export function isExpectationThat(trait: TraitOf<typeof EXPECTATIONS>): (component: Component) => boolean {
   return ({ kind, custom }) => !custom && has(EXPECTATIONS, kind, trait);
 }
 
-export function isWorkloadThat(trait: TraitOf<typeof WORKLOADS>): (piece: Piece) => boolean {
+export function isWorkloadThat(trait: TraitOf<typeof WORKLOADS>): (component: Component) => boolean {
   return ({ kind, custom }) => !custom && has(WORKLOADS, kind, trait);
 }
 

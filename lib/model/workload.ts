@@ -1,7 +1,7 @@
 import type * as v from "valibot";
 import type { Capability } from "./backend/capability.ts";
 import type { NodeKind } from "./node/node-kind.ts";
-import type { Plan, PlannedNode, PlannedPiece } from "./plan.ts";
+import type { Plan, PlannedComponent, PlannedNode } from "./plan.ts";
 import type { RunContext } from "./run-context.ts";
 import type { ValidationError } from "./validation-error.ts";
 
@@ -104,6 +104,6 @@ export interface WorkloadKind<Options = unknown> {
   /** Returns the workload's schedule, for `nomos-run plan --json`. */
   timetable?(options: Options, plan: Plan): readonly object[];
   /** Returns the expectations that a plan gets with this workload, unless it switches them off by name. */
-  expectations(options: Options): readonly Pick<PlannedPiece, "kind" | "name" | "options">[];
-  create(piece: PlannedPiece, plan: Plan): Workload;
+  expectations(options: Options): readonly Pick<PlannedComponent, "kind" | "name" | "options">[];
+  create(component: PlannedComponent, plan: Plan): Workload;
 }

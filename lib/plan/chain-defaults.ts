@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import type { NodeKind } from "../model/node/node-kind.ts";
 import { type Plan, PlanSchema } from "../model/plan.ts";
-import { builtInKind, type Kinds } from "./pieces.ts";
+import { builtInKind, type Kinds } from "./components.ts";
 import type { Sources } from "./sources.ts";
 import type { WrittenDocument } from "./written.ts";
 
@@ -13,15 +13,17 @@ export function withChainDefaults(
 ): Plan {
   // `--set` may have put anything into the plan, which the checks report later.
   if (!v.is(PlanSchema, plan)) return plan;
-  const expectations = plan.expectations.map((piece) => {
+  const expectations = plan.expectations.map((component) => {
     const isSet = (option: string) =>
-      document.expectations.some(({ name, options }) => name === piece.name && option in options) ||
-      sources.overrideOf(`expectations.${piece.name}.options.${option}`) !== undefined;
+      document.expectations.some(({ name, options }) => name === component.name && option in options) ||
+      sources.overrideOf(`expectations.${component.name}.options.${option}`) !== undefined;
     const defaults = Object.entries(
-      builtInKind(piece, registry.expectations)?.planning?.defaults?.(plan, nodeKind) ?? {},
+      builtInKind(component, registry.expectations)?.planning?.defaults?.(plan, nodeKind) ?? {},
     );
     const open = defaults.filter(([option]) => !isSet(option));
-    return open.length === 0 ? piece : { ...piece, options: { ...piece.options, ...Object.fromEntries(open) } };
+    return open.length === 0
+      ? component
+      : { ...component, options: { ...component.options, ...Object.fromEntries(open) } };
   });
   return { ...plan, expectations };
 }

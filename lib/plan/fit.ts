@@ -7,8 +7,8 @@ import { hasOwnPace } from "../model/node/node-kind.ts";
 import type { Fitted, Json, Plan } from "../model/plan.ts";
 import type { Fit, ValidationError } from "../model/validation-error.ts";
 import type { CheckContext } from "./checks/context.ts";
+import { knownExpectations } from "./components.ts";
 import type { Inputs } from "./inputs.ts";
-import { knownExpectations } from "./pieces.ts";
 import { replaceField } from "./topology/sets.ts";
 
 /** Returns the fit that lengthens the drive to at least this, in whole seconds. */

@@ -5,7 +5,7 @@ import type { Plan, PlannedNode } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { hasLoad, hasSteps } from "../model/steps.ts";
 import type { Forecast } from "../model/workload.ts";
-import { knownExpectations } from "./pieces.ts";
+import { knownExpectations } from "./components.ts";
 import { stakeOf } from "./topology/topology.ts";
 
 /** Besides k blocks for finality, the last message needs one to include it and a spare in case of a reorg. */

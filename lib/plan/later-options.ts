@@ -1,7 +1,7 @@
 import * as v from "valibot";
-import type { Plan, PlannedPiece } from "../model/plan.ts";
+import type { Plan, PlannedComponent } from "../model/plan.ts";
+import { builtInKind, checkOptions, type Kinds, scaleDurations } from "./components.ts";
 import type { SetField } from "./inputs.ts";
-import { builtInKind, checkOptions, type Kinds, scaleDurations } from "./pieces.ts";
 import type { Problem } from "./problem.ts";
 import { shown } from "./shown.ts";
 import { Sources } from "./sources.ts";
@@ -13,31 +13,31 @@ import { RefusedPlan } from "./written.ts";
 export function withLaterOptions(plan: Plan, registry: Kinds): Plan {
   return {
     ...plan,
-    workloads: plan.workloads.map((piece) =>
-      completed(piece, registry.workloads.get(piece.kind)?.options, {}, plan.timeScale),
+    workloads: plan.workloads.map((component) =>
+      completed(component, registry.workloads.get(component.kind)?.options, {}, plan.timeScale),
     ),
-    expectations: plan.expectations.map((piece) => {
-      const kind = registry.expectations.get(piece.kind);
-      return completed(piece, kind?.options, kind?.planning?.formerly ?? {}, 1);
+    expectations: plan.expectations.map((component) => {
+      const kind = registry.expectations.get(component.kind);
+      return completed(component, kind?.options, kind?.planning?.formerly ?? {}, 1);
     }),
   };
 }
 
 /** @param formerly values that differ from today's defaults, so old runs keep their verdicts */
 function completed(
-  piece: PlannedPiece,
+  component: PlannedComponent,
   schema: v.GenericSchema | undefined,
   formerly: JsonObject,
   timeScale: number,
-): PlannedPiece {
-  const complete = schema && !piece.custom && v.safeParse(schema, piece.options);
-  if (!complete || !complete.success) return piece;
+): PlannedComponent {
+  const complete = schema && !component.custom && v.safeParse(schema, component.options);
+  if (!complete || !complete.success) return component;
   const later = Object.entries({ ...(complete.output as JsonObject), ...formerly }).filter(
-    ([name]) => !Object.hasOwn(piece.options, name),
+    ([name]) => !Object.hasOwn(component.options, name),
   );
-  if (later.length === 0) return piece;
+  if (later.length === 0) return component;
   const { options } = scaleDurations(Object.fromEntries(later), timeScale);
-  return { ...piece, options: { ...piece.options, ...options } };
+  return { ...component, options: { ...component.options, ...options } };
 }
 
 /**
@@ -60,8 +60,8 @@ export function withOtherLimits(plan: Plan, sets: readonly SetField[], registry:
       continue;
     }
     const path = option[0] === "options" ? option.slice(1) : option;
-    const piece = plan.expectations.find((one, i) => one.name === name || String(i) === name);
-    const fixed = piece && builtInKind(piece, registry.expectations)?.planning?.whyFixed?.(path);
+    const component = plan.expectations.find((one, i) => one.name === name || String(i) === name);
+    const fixed = component && builtInKind(component, registry.expectations)?.planning?.whyFixed?.(path);
     if (fixed) refuse(`: ${fixed.message}`, fixed.hint);
     else taken.push({ ...set, path: ["expectations", name, "options", ...path].join(".") });
   }

@@ -15,12 +15,12 @@ import type { CheckContext } from "./checks/context.ts";
 import { plannedSetup } from "./checks/setup.ts";
 import { type Choice, choose, type ResolvedConsensus, resolveConsensus } from "./choose.ts";
 import { withClock } from "./clock.ts";
+import { ComponentResolver, knownWorkloads } from "./components.ts";
 import { NO_ENVIRONMENT } from "./environment.ts";
 import { nextFits, withFits } from "./fit.ts";
 import type { Inputs, Settings } from "./inputs.ts";
 import { kubernetesSettings } from "./kubernetes.ts";
 import type { Marks } from "./marks.ts";
-import { knownWorkloads, PieceResolver } from "./pieces.ts";
 import { type Problem, WrongParts } from "./problem.ts";
 import { withPublicValues } from "./public-network.ts";
 import { withRetiredFaults } from "./retired-faults.ts";
@@ -177,11 +177,11 @@ function withWrittenDurations(
   writtenMs: ReadonlyMap<string, number>,
 ): ValidationError {
   if (plan.timeScale === 1) return validationError;
-  const piece = `${validationError.path.split(".", 2).join(".")}.`;
+  const component = `${validationError.path.split(".", 2).join(".")}.`;
   const words = validationError.message.split(/[\s,:()]/);
   const scaled = [...writtenMs].flatMap(([path, ms]) => {
     const to = formatDuration(ms * plan.timeScale);
-    const isNamed = ms !== 0 && (path === "durationMs" || path.startsWith(piece)) && words.includes(to);
+    const isNamed = ms !== 0 && (path === "durationMs" || path.startsWith(component)) && words.includes(to);
     return isNamed ? `${formatDuration(ms)} to ${to}` : [];
   });
   if (scaled.length === 0) return validationError;
@@ -235,13 +235,13 @@ function draftPlan(
   for (const key of OBSERVABILITY_URLS) {
     if (environment.values[key] !== undefined) observability[key] = environment.values[key];
   }
-  const pieces = new PieceResolver(registry, timeScale);
-  const workloads = pieces.workloads(document);
-  const expectations = pieces.expectations(document, workloads, !nodeKind.service);
+  const components = new ComponentResolver(registry, timeScale);
+  const workloads = components.workloads(document);
+  const expectations = components.expectations(document, workloads, !nodeKind.service);
   // The duration of steps is only a limit, which a profile has no reason to shorten.
   const isLimit = hasSteps(document);
   const asWritten = document.durationMs ?? (isLimit ? DEFAULT_STEPS_MS : DEFAULT_RUN_MS);
-  if (!isLimit) pieces.writtenMs.set("durationMs", asWritten);
+  if (!isLimit) components.writtenMs.set("durationMs", asWritten);
   if (settings.durationMs !== undefined) sources.override("durationMs", "--duration");
   // Custom nodes connect to each other on their own; a layout only matters for a blockchain.
   const layout = nodeKind.service || topology.startedBySteps ? "full" : topology.layout;
@@ -287,8 +287,8 @@ function draftPlan(
   if (settings.clock) sources.override("clock", "--clock");
   return {
     plan: withNodeEnv(withClock(plan, settings.clock), { ...document.nodeEnv, ...settings.nodeEnv }),
-    validationErrors: [...pieces.validationErrors, ...named.validationErrors, ...folders.validationErrors],
-    writtenMs: pieces.writtenMs,
+    validationErrors: [...components.validationErrors, ...named.validationErrors, ...folders.validationErrors],
+    writtenMs: components.writtenMs,
   };
 }
 

@@ -1,7 +1,7 @@
 import { formatDuration } from "../core/duration.ts";
 import type { Registry } from "../model/registry.ts";
 import type { ValidationError } from "../model/validation-error.ts";
-import { knownWorkloads } from "./pieces.ts";
+import { knownWorkloads } from "./components.ts";
 import type { ResolvedPlan } from "./resolve.ts";
 import { metric, shown } from "./shown.ts";
 import { RefusedPlan } from "./written.ts";

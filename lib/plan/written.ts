@@ -53,7 +53,7 @@ export interface Customs {
 }
 
 /** A workload or expectation as the author wrote it: no defaults, and unscaled durations in ms. */
-export interface WrittenPiece {
+export interface WrittenComponent {
   readonly kind: string;
   readonly name: string;
   readonly options: JsonObject;
@@ -103,8 +103,8 @@ export interface WrittenDocument {
   readonly allowed?: readonly Capability[];
   readonly observability: Observability;
   readonly kubernetes?: Partial<KubernetesSettings>;
-  readonly workloads: readonly WrittenPiece[];
-  readonly expectations: readonly WrittenPiece[];
+  readonly workloads: readonly WrittenComponent[];
+  readonly expectations: readonly WrittenComponent[];
   /** Tasks to run before deployment, by name, with options as text. */
   readonly setup: readonly { readonly task: string; readonly options: Readonly<Record<string, string>> }[];
   /** Expectations switched off, by name. */

@@ -21,29 +21,29 @@ export function contextFor(
   run: Run,
   network: Network,
   driveEnds: number,
-  piece: string,
+  component: string,
   signal: AbortSignal,
   isSteps = false,
 ): RunContext {
   const { clock, fetch, nodeKind, plan, recorder, runId } = run;
   const { chainStart, cluster, feed, health, wallets } = network;
-  const own = [...plan.workloads, ...plan.expectations].filter(({ name }) => name === piece);
+  const own = [...plan.workloads, ...plan.expectations].filter(({ name }) => name === component);
   const declared = own.flatMap(({ metrics }) => metrics ?? []);
-  const isObserver = own.length === 0 && piece === run.observer?.name;
+  const isObserver = own.length === 0 && component === run.observer?.name;
   const custom = own.every((each) => each.custom) && !isSteps && !isObserver;
-  const isWorkload = plan.workloads.some(({ name }) => name === piece);
+  const isWorkload = plan.workloads.some(({ name }) => name === component);
   const queryUrl = plan.observability?.metricsQueryUrl;
   let shell: RunContext["$"] | undefined;
   return {
     // Custom code gets a copy, so that it can't change the plan that expectations are judged against.
     plan: custom ? copyOf(plan) : plan,
-    events: custom ? customEvents(piece, recorder) : recorder,
+    events: custom ? customEvents(component, recorder) : recorder,
     ...(!custom && { recorded: recorder.events }),
     nodeKind: runningKind(nodeKind, network.access),
     wallAtStart: run.wallAtStart,
     chainStart,
     driveEnds,
-    ...(custom ? guardListeners(network, { name: piece, isWorkload }, recorder) : { cluster, feed }),
+    ...(custom ? guardListeners(network, { name: component, isWorkload }, recorder) : { cluster, feed }),
     health,
     wallets,
     signal,
@@ -67,13 +67,13 @@ export function contextFor(
     ...signingAhead(run),
     metric: (name, value, node) => {
       if (!declared.includes(name))
-        throw new TypeError(`ctx.metric(${shown(name)}): ${undeclared(piece, name, declared)}`);
+        throw new TypeError(`ctx.metric(${shown(name)}): ${undeclared(component, name, declared)}`);
       if (!Number.isFinite(value)) {
         throw new TypeError(`ctx.metric(${shown(name)}, ${shown(value)}): a sample must be a finite number`);
       }
-      recorder.emit("metric.recorded", { by: piece, name, value, ...(node !== undefined && { node }) });
+      recorder.emit("metric.recorded", { by: component, name, value, ...(node !== undefined && { node }) });
     },
-    random: (name) => randomStream(plan.seed, piece, name),
+    random: (name) => randomStream(plan.seed, component, name),
   };
 }
 
@@ -90,9 +90,9 @@ function signingAhead({ signAhead, teardown }: Run): Pick<RunContext, "signAhead
   };
 }
 
-function undeclared(piece: string, name: string, declared: readonly string[]): string {
-  if (declared.length === 0) return `${piece} declares no metrics; add metrics: [${shown(name)}]`;
-  return `${piece} declares no such metric. ${nearestOrAll(String(name), declared)}`;
+function undeclared(component: string, name: string, declared: readonly string[]): string {
+  if (declared.length === 0) return `${component} declares no metrics; add metrics: [${shown(name)}]`;
+  return `${component} declares no such metric. ${nearestOrAll(String(name), declared)}`;
 }
 
 /** Events that custom code may emit. Only the run itself may record the others. */
@@ -105,12 +105,12 @@ const CUSTOM_EVENTS: Readonly<Partial<Record<EventType, v.GenericSchema>>> = {
  * Returns a sink for the events of a custom workload or expectation. It refuses data that would read back differently,
  * because a recheck would mistake such a line for tampering.
  */
-function customEvents(piece: string, events: EventSink): EventSink {
+function customEvents(component: string, events: EventSink): EventSink {
   return {
     emit<T extends EventType>(type: T, data: EventData<T>): void {
       const refuse = (why: string) =>
-        new CodedError("NR-RUN-EMIT", `ctx.events.emit(${shown(type)}) of ${piece}: ${why}`, {
-          hint: `Write emit("observation", { by: "${piece}", data: { ... } }); record samples with ctx.metric(name, value).`,
+        new CodedError("NR-RUN-EMIT", `ctx.events.emit(${shown(type)}) of ${component}: ${why}`, {
+          hint: `Write emit("observation", { by: "${component}", data: { ... } }); record samples with ctx.metric(name, value).`,
         });
       const schema = Object.hasOwn(CUSTOM_EVENTS, type) ? CUSTOM_EVENTS[type] : undefined;
       if (!schema) throw refuse(`custom code may emit only ${Object.keys(CUSTOM_EVENTS).join(" and ")}`);

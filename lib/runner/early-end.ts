@@ -5,7 +5,7 @@ import { Excuses } from "../model/evidence/judgement/excuses.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Finding } from "../model/verdict.ts";
 import { pollUnitMs } from "../plan/clock.ts";
-import { knownExpectations } from "../plan/pieces.ts";
+import { knownExpectations } from "../plan/components.ts";
 import type { Network, Run, SoughtFailure } from "./run.ts";
 import { evidenceSoFar } from "./stages/watch-suspects.ts";
 import type { Window } from "./window.ts";
@@ -85,7 +85,7 @@ async function soughtFailure(
   signal: AbortSignal,
 ): Promise<string> {
   const { clock, plan, registry } = run;
-  const watched = knownExpectations(plan, registry).find(({ piece }) => piece.name === sought.expectation);
+  const watched = knownExpectations(plan, registry).find(({ component }) => component.name === sought.expectation);
   const hasItsWay = (violation: Finding) => sought.way === undefined || nameViolation(violation)?.way === sought.way;
   const isShown = ({ kind, options }: NonNullable<typeof watched>) => {
     const soFar = evidenceSoFar(run, network);

@@ -10,7 +10,7 @@ type Sources = Pick<RunContext, "cluster" | "feed">;
  */
 export function guardListeners(
   { cluster, feed }: Sources,
-  piece: { readonly name: string; readonly isWorkload: boolean },
+  component: { readonly name: string; readonly isWorkload: boolean },
   events: EventSink,
 ): Sources {
   let hasThrown = false;
@@ -23,11 +23,17 @@ export function guardListeners(
         if (hasThrown) return;
         hasThrown = true;
         const { text, ...place } = ownError(thrown, "its listener threw: ");
-        if (piece.isWorkload) {
-          events.emit("workload.ended", { workload: piece.name, outcome: "failed", why: text, figures: {}, ...place });
+        if (component.isWorkload) {
+          events.emit("workload.ended", {
+            workload: component.name,
+            outcome: "failed",
+            why: text,
+            figures: {},
+            ...place,
+          });
         } else {
-          const said = `expectation ${piece.name} missed evidence: ${text}`;
-          events.emit("warning", { text: said, gaveUp: true, observer: piece.name });
+          const said = `expectation ${component.name} missed evidence: ${text}`;
+          events.emit("warning", { text: said, gaveUp: true, observer: component.name });
         }
       }
     };

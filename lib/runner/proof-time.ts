@@ -9,9 +9,9 @@ import { BLOCK_PROOFS, COSTLY_PROOF_MS, MOST_PROVING } from "../model/evidence/f
 import { counted, duration } from "../model/evidence/text.ts";
 import { providersOf } from "../model/node/chain-definition.ts";
 import type { NodeClient } from "../model/node/node-client.ts";
-import type { Fitted, PlannedPiece } from "../model/plan.ts";
+import type { Fitted, PlannedComponent } from "../model/plan.ts";
 import { isWorkloadThat } from "../model/traits.ts";
-import { knownExpectations, knownWorkloads } from "../plan/pieces.ts";
+import { knownExpectations, knownWorkloads } from "../plan/components.ts";
 import { metric } from "../plan/shown.ts";
 import type { Network, Run } from "./run.ts";
 
@@ -20,13 +20,13 @@ const TRIALS = 4;
 /** Transactions keep this share of the cores, even if the proofs of blocks need all the rest. */
 const LEAST_CORES = 0.1;
 
-const proves = (piece: PlannedPiece) =>
-  (["pays", "inscribes", "sendsOperations"] as const).some((trait) => isWorkloadThat(trait)(piece));
+const proves = (component: PlannedComponent) =>
+  (["pays", "inscribes", "sendsOperations"] as const).some((trait) => isWorkloadThat(trait)(component));
 
 /** Times a proof, and lowers the rates of the workloads to what the provers carry. Warns where a rate must stay. */
 export async function fitToProofs(run: Run, network: Network): Promise<void> {
   const { deployer, forecast, plan, recorder, registry, sources } = run;
-  const loads = knownWorkloads(plan, registry).filter(({ piece }) => proves(piece));
+  const loads = knownWorkloads(plan, registry).filter(({ component }) => proves(component));
   // The nodes of a foreign network have other keys, and other machines.
   if (deployer.attaches || (loads.length === 0 && providersOf(plan).length === 0)) return;
   const ms = await timeProof(run, network);
@@ -54,21 +54,24 @@ export async function fitToProofs(run: Run, network: Network): Promise<void> {
   const isMeant =
     run.isStrict ||
     knownExpectations(plan, registry).some(({ kind, options }) => kind.planning?.judgesThroughput?.(options)) ||
-    loads.some(({ piece }) => sources.overrideOf(ratePath(piece)) !== undefined);
+    loads.some(({ component }) => sources.overrideOf(ratePath(component)) !== undefined);
   if (isMeant) {
     const text = `${reason}. Busy provers delay the nodes' own blocks; they carry ${metric(100 * share)} % of this load`;
     return recorder.emit("warning", { text });
   }
-  for (const { piece } of loads) {
-    if (listedActions(piece.options)) continue;
-    const rate = Number(piece.options["rate"]);
-    const [from, to] = hasStages(piece) ? ["100 %", `${metric(100 * share)} %`] : [rate, Number(metric(rate * share))];
-    recorder.emit("load.fitted", { workload: piece.name, share, path: ratePath(piece), from, to, reason });
+  for (const { component } of loads) {
+    if (listedActions(component.options)) continue;
+    const rate = Number(component.options["rate"]);
+    const [from, to] = hasStages(component)
+      ? ["100 %", `${metric(100 * share)} %`]
+      : [rate, Number(metric(rate * share))];
+    recorder.emit("load.fitted", { workload: component.name, share, path: ratePath(component), from, to, reason });
   }
 }
 
-const hasStages = ({ options: { stages } }: PlannedPiece) => Array.isArray(stages) && stages.length > 0;
-const ratePath = (piece: PlannedPiece) => `workloads.${piece.name}.options.${hasStages(piece) ? "stages" : "rate"}`;
+const hasStages = ({ options: { stages } }: PlannedComponent) => Array.isArray(stages) && stages.length > 0;
+const ratePath = (component: PlannedComponent) =>
+  `workloads.${component.name}.options.${hasStages(component) ? "stages" : "rate"}`;
 
 /** Returns the changes that a run made to its plan's rates. */
 export function fittedLoads(events: readonly RunEvent[]): Fitted[] {

@@ -21,8 +21,8 @@ import { problemLine } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import { checkPrepared } from "../plan/topology/check-program.ts";
 import type { TaskPlace } from "../tasks/prepare.ts";
+import type { CustomComponents } from "./components.ts";
 import type { PausedNetwork } from "./paused-network.ts";
-import type { CustomPieces } from "./pieces.ts";
 import type { Conducted } from "./record/judged.ts";
 import { Recorder } from "./record/recorder.ts";
 import { StageRunner, stageDeadlines } from "./stage-runner.ts";
@@ -39,7 +39,7 @@ export interface RunOptions
     "plan" | "digest" | "forecast" | "warnings" | "sources" | "marks" | "isStrict" | "fittedToMachine"
   > {
   readonly runId: string;
-  readonly customs: CustomPieces;
+  readonly customs: CustomComponents;
   readonly registry: Registry;
   readonly nodeKind: NodeKind;
   /** The nodes, if their program was looked for before the run. */

@@ -65,7 +65,7 @@ export function stepHost(run: Run, network: Network, driveEnds: number, signal: 
 
 /** Returns true if a workload beside the steps may start and stop nodes. */
 function mayControl({ plan, registry }: Run): boolean {
-  const others = plan.workloads.filter((piece) => !isSteps(piece));
+  const others = plan.workloads.filter((component) => !isSteps(component));
   return others.some(({ custom, kind }) => custom || registry.workloads.get(kind)?.controlsNodes !== undefined);
 }
 

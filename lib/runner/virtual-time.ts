@@ -1,7 +1,7 @@
 import { AsyncLocalStorage, createHook } from "node:async_hooks";
 import { CodedError } from "../core/errors.ts";
 import type { SimulatedTime, Standstill } from "../model/backend/deployer.ts";
-import type { CustomPieces } from "./pieces.ts";
+import type { CustomComponents } from "./components.ts";
 import type { RunReport } from "./record/run-report.ts";
 import type { RunOptions } from "./run.ts";
 
@@ -106,9 +106,9 @@ function standstillError(who: string, standstill: Standstill): CodedError {
 }
 
 /** Wraps custom workloads and expectations so that `caller` names them in everything that they do. */
-function tracked({ workloads, expectations, ...others }: CustomPieces, caller: Caller): CustomPieces {
-  const track = <T extends object>(who: string, piece: T): T =>
-    new Proxy(piece, {
+function tracked({ workloads, expectations, ...others }: CustomComponents, caller: Caller): CustomComponents {
+  const track = <T extends object>(who: string, component: T): T =>
+    new Proxy(component, {
       get: (target, key) => {
         const value: unknown = Reflect.get(target, key);
         if (typeof value !== "function") return value;
@@ -117,7 +117,9 @@ function tracked({ workloads, expectations, ...others }: CustomPieces, caller: C
     });
   return {
     ...others,
-    workloads: new Map([...workloads].map(([name, piece]) => [name, track(`the workload ${name}`, piece)])),
-    expectations: new Map([...expectations].map(([name, piece]) => [name, track(`the expectation ${name}`, piece)])),
+    workloads: new Map([...workloads].map(([name, component]) => [name, track(`the workload ${name}`, component)])),
+    expectations: new Map(
+      [...expectations].map(([name, component]) => [name, track(`the expectation ${name}`, component)]),
+    ),
   };
 }

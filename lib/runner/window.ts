@@ -2,8 +2,8 @@ import { errorText } from "../core/errors.ts";
 import type { Expectation } from "../model/expectation.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { Workload } from "../model/workload.ts";
+import { makeExpectations, makeWorkloads, type PlannedExpectation } from "./components.ts";
 import { contextFor } from "./context.ts";
-import { makeExpectations, makeWorkloads, type PlannedExpectation } from "./pieces.ts";
 import { currentSlot, type Network, type Run } from "./run.ts";
 
 /** The judged part of a run, from the first common block to the end of the settle stage. */
@@ -15,7 +15,7 @@ export interface Window {
   /** The expectations, and the run's extra observer if it has one. */
   readonly observers: readonly Omit<Expectation, "judge">[];
   /** Returns the context of a workload or expectation. */
-  context(piece: string, signal: AbortSignal): RunContext;
+  context(component: string, signal: AbortSignal): RunContext;
   /** Lets a workload whose drive has ended resend what gets lost. Otherwise the stage `heal` would count as latency. */
   resend(workload: Workload): void;
   /** Ends all resending, so that the workloads can settle. */
@@ -46,7 +46,7 @@ export function openWindow(
     height: network.feed.head().height,
   });
   const driveEnds = clock.now() + driveMs;
-  const context = (piece: string, signal: AbortSignal) => contextFor(run, network, driveEnds, piece, signal);
+  const context = (component: string, signal: AbortSignal) => contextFor(run, network, driveEnds, component, signal);
   const expectations = makeExpectations(plan, registry, customs);
   const observers = [...expectations.map(({ expectation }) => expectation), ...(run.observer ? [run.observer] : [])];
   teardown.background("the observers", async (over) => {

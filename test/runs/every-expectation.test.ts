@@ -7,7 +7,7 @@ import { BUILT_IN_EXPECTATIONS } from "../../lib/expectations/built-in.ts";
 import { lotteryOf } from "../../lib/model/node/node-kind.ts";
 import type { Judgement, Outcome } from "../../lib/model/verdict.ts";
 import { withOtherLimits } from "../../lib/plan/later-options.ts";
-import { makeExpectations } from "../../lib/runner/pieces.ts";
+import { makeExpectations } from "../../lib/runner/components.ts";
 import type { Conducted } from "../../lib/runner/record/judged.ts";
 import { recheck } from "../../lib/runner/record/recheck.ts";
 import { judgeAll } from "../../lib/runner/stages/judge.ts";
@@ -306,9 +306,9 @@ const registry = registryOf([]);
 /** Judges a run by one kind of expectation, with the run's options or with others. */
 async function judgement(kind: string, { run, options }: Shown): Promise<{ recorded: Recorded; judged: Judgement }> {
   const recorded = await run();
-  const planned = recorded.plan.expectations.find((piece) => piece.kind === kind);
+  const planned = recorded.plan.expectations.find((component) => component.kind === kind);
   const changed = typeof options === "function" ? options(recorded) : options;
-  const piece = {
+  const component = {
     kind,
     name: kind,
     options: { ...planned?.options, ...changed } as Recorded["plan"]["expectations"][number]["options"],
@@ -316,7 +316,7 @@ async function judgement(kind: string, { run, options }: Shown): Promise<{ recor
   };
   // Only thresholds look at other judgements.
   const others = kind === "thresholds" ? recorded.plan.expectations.filter(({ name }) => name !== kind) : [];
-  const plan = { ...recorded.plan, expectations: [...others, piece] };
+  const plan = { ...recorded.plan, expectations: [...others, component] };
   const expectations = makeExpectations(plan, registry, { workloads: new Map(), expectations: new Map() });
   const nodeKind = registry.nodeKinds.get(plan.nodeKind)!;
   const occupancy = lotteryOf(nodeKind, plan);
@@ -385,10 +385,10 @@ for (const [kind, { passes, fails, inconclusive, tighter }] of Object.entries(RO
   }
   test(`thresholds can limit all numeric figures of ${kind}`, async () => {
     const { recorded, judged } = await judgement(kind, passes);
-    const piece = recorded.plan.expectations.find((one) => one.kind === kind);
-    if (!piece || kind === "thresholds") return;
+    const component = recorded.plan.expectations.find((one) => one.kind === kind);
+    if (!component || kind === "thresholds") return;
     const expectation = BUILT_IN_EXPECTATIONS.get(kind);
-    const declared = expectation?.results?.figures?.(optionsOf(expectation, piece.options)) ?? [];
+    const declared = expectation?.results?.figures?.(optionsOf(expectation, component.options)) ?? [];
     const numbers = Object.entries(judged.figures).filter(([, value]) => typeof value === "number");
     const missing = numbers.map(([name]) => name).filter((name) => !declared.includes(name));
     assert.deepEqual(missing, [], "thresholds can't limit these");

@@ -6,7 +6,7 @@ import { must } from "../../lib/core/errors.ts";
 import { resources } from "../../lib/expectations/resources.ts";
 import { scenario } from "../../lib/scenario/builder/scenario.ts";
 import { runLocally } from "../support/local-cluster.ts";
-import { optionsOf, pieceOf } from "../support/recording.ts";
+import { componentOf, optionsOf } from "../support/recording.ts";
 
 const MIB = 1024 ** 2;
 
@@ -65,7 +65,7 @@ test("names only the node that uses too much memory, and searches the logs", asy
   // A stall of the machine adds its own words in front.
   assert.match(limits?.summary ?? "", /(^|: )max\(resources\.residentMiB\) < 200: it was [\d.]+ on validator-1$/);
 
-  const loose = pieceOf("resources", { maxResidentMiB: 2_000, maxCpuPercent: 100, maxPrivateMiB: null });
+  const loose = componentOf("resources", { maxResidentMiB: 2_000, maxCpuPercent: 100, maxPrivateMiB: null });
   const evidence = { plan: run.plan, events: run.events, occupancy: () => 0.9, judgementOf: () => undefined };
   assert.equal(resources.judge(evidence, optionsOf(resources, loose.options)).outcome, "passed");
 

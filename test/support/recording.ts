@@ -2,7 +2,7 @@ import * as v from "valibot";
 import type { EventData, EventType, RunEvent } from "../../lib/model/events/events.ts";
 import { Migration } from "../../lib/model/evidence/stream/migration.ts";
 import type { Evidence } from "../../lib/model/expectation.ts";
-import type { Plan, PlannedPiece } from "../../lib/model/plan.ts";
+import type { Plan, PlannedComponent } from "../../lib/model/plan.ts";
 
 /** Returns a resolved plan with this many equal nodes. Slots take 2 s, and slot 0 starts at 0 on the run's clock. */
 export function planOf(
@@ -41,8 +41,8 @@ export function planOf(
   };
 }
 
-/** Returns a planned piece with the options that its factory accepts. */
-export function pieceOf(kind: string, options: PlannedPiece["options"] = {}): PlannedPiece {
+/** Returns a planned component with the options that its factory accepts. */
+export function componentOf(kind: string, options: PlannedComponent["options"] = {}): PlannedComponent {
   return { kind, name: kind, options, custom: false };
 }
 

@@ -41,7 +41,7 @@ export const replayCommand: CommandDetail = {
     const parts = builtIn();
     const { registry, deployers } = parts;
     const plan = withNodeEnv(withLaterOptions(revealedPlan(lock, context), registry), nodeEnvOf(args));
-    const subject = customPieces(lock.plan);
+    const subject = customComponents(lock.plan);
     const own = subject
       ? await recordedScenario({ folder, lock, subject, place: args.value("scenario") }, context)
       : null;
@@ -79,11 +79,16 @@ export const replayCommand: CommandDetail = {
 };
 
 /** Lists a plan's custom code for error messages, such as `x, the task y are`; null if the plan has none. */
-function customPieces(plan: Plan): string | null {
-  const pieces = [...plan.workloads, ...plan.expectations].filter(({ custom }) => custom).map(({ name }) => name);
+function customComponents(plan: Plan): string | null {
+  const components = [...plan.workloads, ...plan.expectations].filter(({ custom }) => custom).map(({ name }) => name);
   const tasks = (plan.setup ?? []).filter(({ custom }) => custom).map(({ task }) => `the task ${task}`);
   const services = (plan.services ?? []).map(({ name }) => `the service ${name}`);
-  const own = [...pieces, ...tasks, ...services, ...(plan.customNodeKind ? [`the node kind ${plan.nodeKind}`] : [])];
+  const own = [
+    ...components,
+    ...tasks,
+    ...services,
+    ...(plan.customNodeKind ? [`the node kind ${plan.nodeKind}`] : []),
+  ];
   if (own.length === 0) return null;
   return `${own.join(", ")} ${own.length === 1 ? "is" : "are"}`;
 }

@@ -50,7 +50,7 @@ interface Wanted {
 export async function recordedScenario(wanted: Wanted, context: CliContext): Promise<RecordedScenario> {
   const { folder, lock, place } = wanted;
   const { plan, environment } = lock;
-  if (plan.workloads.some((piece) => isSteps(piece) && "command" in piece.options)) {
+  if (plan.workloads.some((component) => isSteps(component) && "command" in component.options)) {
     throw new CodedError("NR-EVIDENCE-SCENARIO", "a command drove this run, and its scenario file can't repeat that", {
       hint: `Run nomos-run up with the command again, and add --seed ${plan.seed}.`,
     });

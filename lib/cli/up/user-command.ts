@@ -15,13 +15,13 @@ import { openShell } from "../../host/programs/shell.ts";
 import type { Node } from "../../model/backend/cluster.ts";
 import { names } from "../../model/evidence/text.ts";
 import type { NodeKind } from "../../model/node/node-kind.ts";
-import type { Plan, PlannedPiece } from "../../model/plan.ts";
+import type { Plan, PlannedComponent } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { serviceNames } from "../../model/service.ts";
 import type { CommandOptions } from "../../model/shell.ts";
 import { STEPS } from "../../model/steps.ts";
+import { builtInKind } from "../../plan/components.ts";
 import { forecast } from "../../plan/forecast.ts";
-import { builtInKind } from "../../plan/pieces.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import { printable } from "../../report/printable.ts";
 import { StepFailure } from "../../workloads/steps/failure.ts";
@@ -61,7 +61,7 @@ export class UserCommand {
   driving(network: ResolvedPlan, { workloads, expectations }: Plan, kind: NodeKind, registry: Registry): ResolvedPlan {
     // A task may still build the program.
     if (!network.plan.setup) this.#program();
-    const comes = (piece: PlannedPiece) => builtInKind(piece, registry.expectations)?.comes ?? "on-request";
+    const comes = (piece: PlannedComponent) => builtInKind(piece, registry.expectations)?.comes ?? "on-request";
     const standing = expectations.filter((piece) => STANDING.includes(comes(piece)));
     const others = expectations.filter((piece) => !standing.includes(piece));
     const left = [...new Set([...workloads, ...others].map(({ name }) => name))];

@@ -23,19 +23,19 @@ export function foldMetrics(events: readonly RunEvent[], plan: Plan, window: Win
     return metric;
   };
   const recorded = events.filter((event) => event.type === "metric.recorded");
-  const addOwn = (piece: string, metric: string) => {
+  const addOwn = (component: string, metric: string) => {
     const samples = () =>
       recorded
-        .filter(({ by, name }) => by === piece && name === metric)
+        .filter(({ by, name }) => by === component && name === metric)
         .map(({ t, node = null, value }) => ({ t, node, value }));
-    return add(`${piece}.${metric}`, metric.endsWith("Ms"), samples, false);
+    return add(`${component}.${metric}`, metric.endsWith("Ms"), samples, false);
   };
   for (const threshold of thresholdsOf(plan)) {
     const read = readSubject(threshold.subject);
     if (!("over" in read)) continue;
     const metric =
       read.kind === "sample"
-        ? addOwn(read.piece, read.metric)
+        ? addOwn(read.component, read.metric)
         : read.kind === "metric"
           ? add(read.metric, false, () => metricSamples(events, read.metric, window), true)
           : add(`resources.${read.measure}`, false, () => usageSamples(events, read.measure, window), true);

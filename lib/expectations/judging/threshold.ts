@@ -31,7 +31,7 @@ export type ThresholdSubject =
   /** Resource usage of every node's process. */
   | { readonly kind: "usage"; readonly over: string; readonly measure: UsageMeasure }
   /** A metric that a custom workload or expectation records with `ctx.metric`. */
-  | { readonly kind: "sample"; readonly over: string; readonly piece: string; readonly metric: string };
+  | { readonly kind: "sample"; readonly over: string; readonly component: string; readonly metric: string };
 
 const CALL = /^([\w.]+)\(\s*(.+?)\s*\)$/;
 const METRIC = /^[a-zA-Z_:][\w:]*(?:\{[^}]*\})?$/;
@@ -79,15 +79,15 @@ export function readSubject(written: string): ThresholdSubject | ThresholdRefusa
     const [, expectation = "", figure = ""] = METRIC.exec(text) ?? [];
     return figure === "" ? MALFORMED : { kind: "figure", expectation, figure };
   }
-  const [, piece = "", member = ""] = MEMBER.exec(argument) ?? [];
-  if (piece === "" && !METRIC.test(argument)) return MALFORMED;
-  const isOfNodes = measuresNodes({ kind: piece });
-  const functions = piece === "" || isOfNodes ? NODE_FUNCTIONS : SAMPLE_FUNCTIONS;
+  const [, component = "", member = ""] = MEMBER.exec(argument) ?? [];
+  if (component === "" && !METRIC.test(argument)) return MALFORMED;
+  const isOfNodes = measuresNodes({ kind: component });
+  const functions = component === "" || isOfNodes ? NODE_FUNCTIONS : SAMPLE_FUNCTIONS;
   if (!functions.includes(over) && percentOf(over) === null) {
     return notFound(`uses the unknown function ${over}`, over, functions);
   }
-  if (piece === "") return { kind: "metric", over, metric: argument };
-  if (!isOfNodes) return { kind: "sample", over, piece, metric: member };
+  if (component === "") return { kind: "metric", over, metric: argument };
+  if (!isOfNodes) return { kind: "sample", over, component, metric: member };
   const measure = USAGE_MEASURES.find((one) => one === member);
   if (!measure) return notFound(`uses the unknown measure resources.${member}`, member, USAGE_MEASURES);
   return { kind: "usage", over, measure };
@@ -181,8 +181,8 @@ function whyNoMetric(
   factories: Known,
 ): ThresholdRefusal | undefined {
   const others = plan.expectations.filter(({ kind, custom }) => custom || factories.has(kind));
-  const piece = others.find(({ name }) => name === expectation);
-  if (!piece) {
+  const component = others.find(({ name }) => name === expectation);
+  if (!component) {
     const names = others.map(({ name }) => name);
     const message = `can't be checked: the plan has no expectation ${expectation}`;
     if (!factories.has(expectation))
@@ -191,8 +191,8 @@ function whyNoMetric(
     return { message, hint };
   }
   // The metrics of a custom expectation are only known at run time.
-  const factory = piece.custom ? undefined : factories.get(piece.kind);
-  const figures = factory && (factory.results?.figures?.(v.parse(factory.options, piece.options)) ?? []);
+  const factory = component.custom ? undefined : factories.get(component.kind);
+  const figures = factory && (factory.results?.figures?.(v.parse(factory.options, component.options)) ?? []);
   if (!figures || figures.includes(figure)) return undefined;
   // An expectation with latencies can be limited at any percentile.
   if (latencyPercent(figure) && figures.includes(figure.replace(LATENCY, "$1MaxMs"))) return undefined;
@@ -200,17 +200,17 @@ function whyNoMetric(
 }
 
 function whyNoSample(
-  { piece: name, metric }: Extract<ThresholdSubject, { kind: "sample" }>,
+  { component: name, metric }: Extract<ThresholdSubject, { kind: "sample" }>,
   plan: Plan,
 ): ThresholdRefusal | undefined {
   const own = [...plan.workloads, ...plan.expectations].filter(({ custom }) => custom);
-  const pieces = own.filter((one) => one.name === name);
-  if (pieces.length === 0) {
+  const components = own.filter((one) => one.name === name);
+  if (components.length === 0) {
     const message = `refers to ${name}, but the plan has no custom workload or expectation of that name`;
     const known = own.map((one) => one.name);
     return notFound(message, name, known);
   }
-  const declared = pieces.flatMap(({ metrics }) => metrics ?? []);
+  const declared = components.flatMap(({ metrics }) => metrics ?? []);
   if (declared.includes(metric)) return undefined;
   if (declared.length === 0) {
     const message = `refers to a metric of ${name}, which declares no metrics`;

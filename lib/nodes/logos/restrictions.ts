@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { transactionInclusion } from "../../expectations/transaction-inclusion.ts";
 import { counted } from "../../model/evidence/text.ts";
-import type { Plan, PlannedPiece } from "../../model/plan.ts";
+import type { Plan, PlannedComponent } from "../../model/plan.ts";
 import { namedValues } from "../../model/plan-wallets.ts";
 import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
 import type { Fit, ValidationError } from "../../model/validation-error.ts";
@@ -152,7 +152,7 @@ function fewerWallets(plan: Plan): Fit[] {
   const room = MAX_NOTES - 2 * length;
   const count = inscribes ? Math.ceil((room * 3) / 4) : room;
   const users = workloads
-    .filter((piece) => isWorkloadThat("pays")(piece) && Number(piece.options["users"]) > count)
+    .filter((component) => isWorkloadThat("pays")(component) && Number(component.options["users"]) > count)
     .map(({ name }) => ({ path: `workloads.${name}.options.users`, to: count, changesLoad: true }) as const);
   return [
     { path: "wallets.count", to: count, changesLoad: true },
@@ -180,7 +180,7 @@ function withInscriptions(plan: Plan, name: string): Plan {
     return { ...workload, kind: "inscriptions", options: { rate: blobRate, per: "block", channels: null, size } };
   });
   const judges = (kind: string) => plan.expectations.some((one) => one.kind === kind && !one.custom);
-  const expectations = plan.expectations.flatMap((expectation): PlannedPiece[] => {
+  const expectations = plan.expectations.flatMap((expectation): PlannedComponent[] => {
     if (!isExpectationThat("judgesBlobs")(expectation)) return [expectation];
     const { kind, options } = transactionInclusion;
     return judges(kind) ? [] : [{ kind, name: kind, options: v.parse(options, {}) as JsonObject, custom: false }];

@@ -4,7 +4,7 @@ import type { Registry } from "../../model/registry.ts";
 import { STEPS } from "../../model/steps.ts";
 import { kindName, runsIn } from "../../model/traits.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
-import { knownWorkloads } from "../pieces.ts";
+import { knownWorkloads } from "../components.ts";
 import { metric } from "../shown.ts";
 import type { Customs } from "../written.ts";
 import type { CheckContext } from "./context.ts";
@@ -24,10 +24,12 @@ export function needsOf(
   registry: Pick<Registry, "workloads">,
   customs: Pick<Customs, "workloads">,
 ): readonly { readonly name: string; readonly capabilities: readonly Capability[] }[] {
-  const known = new Map(knownWorkloads(plan, registry).map(({ piece, kind, options }) => [piece, kind.needs(options)]));
-  const ofWorkloads = plan.workloads.map((piece) => ({
-    name: piece.name,
-    capabilities: known.get(piece) ?? customs.workloads.get(piece.name)?.needs ?? [],
+  const known = new Map(
+    knownWorkloads(plan, registry).map(({ component, kind, options }) => [component, kind.needs(options)]),
+  );
+  const ofWorkloads = plan.workloads.map((component) => ({
+    name: component.name,
+    capabilities: known.get(component) ?? customs.workloads.get(component.name)?.needs ?? [],
   }));
   const ofSteps = [...(plan.allowed ?? []), ...(plan.topology.startedBySteps ? (["node.join"] as const) : [])];
   return ofSteps.length === 0 ? ofWorkloads : [...ofWorkloads, { name: STEPS, capabilities: ofSteps }];

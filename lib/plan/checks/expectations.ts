@@ -2,11 +2,11 @@ import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
 import type { AttachMeans, Forecast } from "../../model/workload.ts";
+import { builtInKind, type Kinds, knownExpectations, knownWorkloads, nodeKindOf } from "../components.ts";
 import { available } from "../nearest.ts";
-import { builtInKind, type Kinds, knownExpectations, knownWorkloads, nodeKindOf } from "../pieces.ts";
 import { within } from "../problem.ts";
 import { shown } from "../shown.ts";
-import type { WrittenDocument, WrittenPiece } from "../written.ts";
+import type { WrittenComponent, WrittenDocument } from "../written.ts";
 import type { CheckContext } from "./context.ts";
 
 /**
@@ -35,10 +35,10 @@ export function checkNames(document: WrittenDocument, registry: Kinds): Validati
   ];
 }
 
-function clashes(noun: string, pieces: readonly WrittenPiece[], builtIn: readonly string[]): ValidationError[] {
+function clashes(noun: string, components: readonly WrittenComponent[], builtIn: readonly string[]): ValidationError[] {
   const taken = new Set(builtIn);
   const validationErrors: ValidationError[] = [];
-  for (const { name } of pieces.filter((piece) => piece.custom)) {
+  for (const { name } of components.filter((component) => component.custom)) {
     if (taken.has(name)) {
       const other = builtIn.includes(name) ? "a built-in" : "another";
       const message = `the ${noun} ${name} needs a unique name: ${other} ${noun} has the same name`;
@@ -108,25 +108,25 @@ export function attachValidationErrors(
   registry: Registry,
 ): ValidationError[] {
   const nodeKind = nodeKindOf(plan, registry);
-  const workloads = knownWorkloads(plan, registry).flatMap(({ piece, path, kind, options }): ValidationError[] => {
+  const workloads = knownWorkloads(plan, registry).flatMap(({ component, path, kind, options }): ValidationError[] => {
     if (!kind.attach) return [];
     if (!means.allowWrites) {
       const [load = "writes"] = kind.describe(options, plan, forecast, nodeKind);
-      const message = `the workload ${piece.name} writes to the attached network: ${load}`;
+      const message = `the workload ${component.name} writes to the attached network: ${load}`;
       const hint = "If writing to that network is allowed, add --allow-writes; otherwise remove the workload.";
       return [{ code: "NR-ATTACH-WRITES", path, message, hint }];
     }
     const kept = nodeKind.chain?.keptWallets?.(plan);
     if (!kept || (means.isOwnRun && kept.serveLaterRuns)) return within(path, kind.attach(options, plan, means));
-    const message = `the workload ${piece.name} needs wallets that are known only to the run that started the nodes`;
+    const message = `the workload ${component.name} needs wallets that are known only to the run that started the nodes`;
     const hint = kept.serveLaterRuns
       ? "Use --run to attach to a network that nomos-run up started, or remove the workload."
       : "Let the scenario start its own nodes, with nomos-run run, or remove the workload.";
     return [{ code: "NR-ATTACH-WALLETS", path, message, hint }];
   });
-  const expectations = plan.expectations.flatMap((piece): ValidationError[] => {
-    const { name } = piece;
-    const why = builtInKind(piece, registry.expectations)?.planning?.whyNotAttached?.(means);
+  const expectations = plan.expectations.flatMap((component): ValidationError[] => {
+    const { name } = component;
+    const why = builtInKind(component, registry.expectations)?.planning?.whyNotAttached?.(means);
     if (!why) return [];
     const message = `the expectation ${name} ${why}`;
     const hint = `Remove it, or switch it off: .without("${name}").`;
@@ -147,7 +147,7 @@ export function checkNoChain({ plan, registry }: CheckContext): ValidationError[
     return within(path, uses);
   });
   const expectations = plan.expectations
-    .filter((piece) => builtInKind(piece, registry.expectations)?.needsChain)
+    .filter((component) => builtInKind(component, registry.expectations)?.needsChain)
     .map(({ name }) => validationError(`expectations.${name}`, `the expectation ${name} needs`));
   const wallets = plan.wallets.count > 0 ? [validationError("wallets", "wallets need")] : [];
   return [...workloads, ...expectations, ...wallets];

@@ -3,9 +3,9 @@ import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
 import type { Forecast } from "../../model/workload.ts";
+import { knownExpectations } from "../components.ts";
 import { longerDrive } from "../fit.ts";
 import { runMs } from "../forecast.ts";
-import { knownExpectations } from "../pieces.ts";
 import type { CheckContext } from "./context.ts";
 
 /** A slot in which some nodes are down proves less, so a plan that can stop nodes needs this much more time. */

@@ -2,15 +2,15 @@ import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { FoundProgram } from "../../model/node/node-program.ts";
-import type { Plan, PlannedNode, PlannedPiece } from "../../model/plan.ts";
+import type { Plan, PlannedComponent, PlannedNode } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { startsWithRun } from "../../model/service.ts";
 import { FALSE_ALARM, hasLoad, hasSteps, isSteps } from "../../model/steps.ts";
 import { kindName } from "../../model/traits.ts";
 import { type CapabilityRow, limitsText } from "../checks/capabilities.ts";
+import { knownExpectations, knownWorkloads, nodeKindOf } from "../components.ts";
 import { fieldLabel, fittedTexts } from "../fit.ts";
 import { shortestRunMs } from "../forecast.ts";
-import { knownExpectations, knownWorkloads, nodeKindOf } from "../pieces.ts";
 import { problemText } from "../problem.ts";
 import type { ResolvedPlan } from "../resolve.ts";
 import { bytesText, NOTABLE_BYTES, runnerBytes } from "../runner-memory.ts";
@@ -231,34 +231,37 @@ function workloadEntries({ plan, forecast, customs }: ResolvedPlan, registry: Re
   const nodeKind = nodeKindOf(plan, registry);
   const known = knownWorkloads(plan, registry);
   const described = new Map(
-    known.map(({ piece, kind, options }) => [piece, kind.describe(options, plan, forecast, nodeKind)]),
+    known.map(({ component, kind, options }) => [component, kind.describe(options, plan, forecast, nodeKind)]),
   );
-  return plan.workloads.map((piece) => {
-    if (isSteps(piece)) return [piece.name, STEPS_TEXT];
-    const needs = customs.workloads.get(piece.name)?.needs ?? [];
-    const custom = [customText(piece), ...(needs.length > 0 ? [`needs ${needs.join(", ")}`] : [])];
-    return [piece.name, described.get(piece) ?? custom];
+  return plan.workloads.map((component) => {
+    if (isSteps(component)) return [component.name, STEPS_TEXT];
+    const needs = customs.workloads.get(component.name)?.needs ?? [];
+    const custom = [customText(component), ...(needs.length > 0 ? [`needs ${needs.join(", ")}`] : [])];
+    return [component.name, described.get(component) ?? custom];
   });
 }
 
 function expectationEntries({ plan, forecast }: ResolvedPlan, registry: Registry): Entry[] {
   const known = knownExpectations(plan, registry);
   const described = new Map(
-    known.map(({ piece, kind, options }) => [piece, kind.planning?.describe?.(options, plan, forecast) ?? [kind.rule]]),
+    known.map(({ component, kind, options }) => [
+      component,
+      kind.planning?.describe?.(options, plan, forecast) ?? [kind.rule],
+    ]),
   );
   // Standing checks that are the same in every plan share a line, so that the plan fits on one screen.
   const usual = known
     .filter(({ kind }) => (kind.comes === "always" || kind.comes === "with-wallets") && !kind.planning?.defaults)
     .filter(({ kind, options }) => JSON.stringify(options) === JSON.stringify(v.parse(kind.options, {})))
-    .map(({ piece }) => piece);
+    .map(({ component }) => component);
   const own = plan.expectations
-    .filter((piece) => !usual.includes(piece))
-    .map((piece): Entry => [piece.name, described.get(piece) ?? [customText(piece)]]);
+    .filter((component) => !usual.includes(component))
+    .map((component): Entry => [component.name, described.get(component) ?? [customText(component)]]);
   return usual.length === 0 ? own : [["standing checks", [usual.map(({ name }) => name).join(", ")]], ...own];
 }
 
-function customText(piece: Pick<PlannedPiece, "options">): string {
-  const options = JSON.stringify(piece.options);
+function customText(component: Pick<PlannedComponent, "options">): string {
+  const options = JSON.stringify(component.options);
   return options === "{}" ? "custom" : `custom, with ${options}`;
 }
 

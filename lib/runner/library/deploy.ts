@@ -97,7 +97,7 @@ function undriven(resolved: ResolvedPlan, registry: Registry): ResolvedPlan {
   const { plan, customs } = resolved;
   const brought = new Set(
     [
-      ...plan.workloads.flatMap((piece) => registry.workloads.get(piece.kind)?.expectations(piece) ?? []),
+      ...plan.workloads.flatMap((component) => registry.workloads.get(component.kind)?.expectations(component) ?? []),
       ...[...customs.workloads.values()].flatMap((workload) => workload.expectations?.() ?? []),
     ].map(({ name }) => name),
   );

@@ -5,7 +5,7 @@ import { lotteryOf } from "../../model/node/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { worstVerdict } from "../../model/verdict.ts";
-import { type CustomPieces, makeExpectations } from "../pieces.ts";
+import { type CustomComponents, makeExpectations } from "../components.ts";
 import { eventsToJudge, judgeAll, verdictOf } from "../stages/judge.ts";
 import type { Conducted } from "./judged.ts";
 
@@ -19,7 +19,7 @@ export function recheck(options: {
   plan: Plan;
   events: readonly RunEvent[];
   registry: Registry;
-  customs: CustomPieces;
+  customs: CustomComponents;
 }): Conducted {
   const { plan, events } = options;
   const recorded = must(

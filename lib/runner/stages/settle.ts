@@ -3,7 +3,7 @@ import { withDeadline } from "../../core/wait.ts";
 import { hasOwnPace } from "../../model/node/node-kind.ts";
 import { slotsToJudge } from "../../plan/checks/window.ts";
 import { pollUnitMs } from "../../plan/clock.ts";
-import { knownExpectations } from "../../plan/pieces.ts";
+import { knownExpectations } from "../../plan/components.ts";
 import { type EarlyEnd, untilEarlyEnd } from "../early-end.ts";
 import { currentSlot, type Network, type Run } from "../run.ts";
 import type { Window } from "../window.ts";

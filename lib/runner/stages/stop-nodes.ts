@@ -1,6 +1,6 @@
 import type { Cluster } from "../../model/backend/cluster.ts";
 import { serviceNames } from "../../model/service.ts";
-import { knownExpectations } from "../../plan/pieces.ts";
+import { knownExpectations } from "../../plan/components.ts";
 import type { Run } from "../run.ts";
 
 /** Nodes that stop at the same time compete for the machine, so a large network stops in batches. */

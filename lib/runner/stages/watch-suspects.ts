@@ -3,7 +3,7 @@ import { names } from "../../model/evidence/text.ts";
 import type { Evidence, Suspicion } from "../../model/expectation.ts";
 import { lotteryOf } from "../../model/node/node-kind.ts";
 import { hasSteps } from "../../model/steps.ts";
-import { knownExpectations } from "../../plan/pieces.ts";
+import { knownExpectations } from "../../plan/components.ts";
 import { currentSlot, type Network, type Run } from "../run.ts";
 
 /** Each look reads all events, so looks are a few slots apart, and at least this many ms. */

@@ -93,8 +93,8 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
       return this.#add("restart", options, at);
     }
     this.optionsPart(at).child("restart").wrote();
-    this.piece.options["restart"] ??= {};
-    return new ChaosRestartBuilder(this.draft, this.piece, this.apply()).setAll(options as RestartOptions, at);
+    this.component.options["restart"] ??= {};
+    return new ChaosRestartBuilder(this.draft, this.component, this.apply()).setAll(options as RestartOptions, at);
   }
 
   /** Restarts nodes one by one, each after the previous one has recovered. */
@@ -214,7 +214,7 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
   /** Adds a fault, unless one of its options is refused. */
   #add(kind: FaultName, options: object, at: Site): this {
     const call = faultMethod(kind);
-    const faults = (this.piece.options["faults"] ?? []) as Json[];
+    const faults = (this.component.options["faults"] ?? []) as Json[];
     const part = this.optionsPart(at).child(`faults.${faults.length}`);
     part.wrote();
     const fields: Readonly<Record<string, Field>> = { ...TIMES, ...FAULT_KINDS[kind].fields };
@@ -224,7 +224,7 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
       if (given[name] !== undefined) part.set(fault, key, read(name === call ? call : `${call} ${name}`, given[name]));
       else if (schema.type !== "optional") part.refuse(`${call}: ${name} is missing`, `Add the option ${name}.`);
     }
-    if (!part.isRefused) this.piece.options["faults"] = [...faults, fault];
+    if (!part.isRefused) this.component.options["faults"] = [...faults, fault];
     return this;
   }
 }
@@ -269,7 +269,7 @@ export class ChaosRestartBuilder extends ChaosBuilder {
   #option(name: keyof RestartOptions, at: Site, value: unknown, call: string = name): this {
     const key = RESTART_KEYS[name];
     const read = readOption(call, key, RandomRestartsSchema.entries[key], value);
-    const restart = this.piece.options["restart"] as Record<string, Json>;
+    const restart = this.component.options["restart"] as Record<string, Json>;
     this.optionsPart(at).child("restart").set(restart, key, read);
     return this;
   }

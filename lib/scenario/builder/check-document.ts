@@ -2,7 +2,7 @@ import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
 import { checkNames, checkWithout } from "../../plan/checks/expectations.ts";
 import { checkFunds, checkNodeCount, checkNodeIndices } from "../../plan/checks/network.ts";
-import { knownWorkloads } from "../../plan/pieces.ts";
+import { knownWorkloads } from "../../plan/components.ts";
 import { within } from "../../plan/problem.ts";
 import { roster } from "../../plan/topology/topology.ts";
 import type { Draft } from "./draft.ts";

@@ -13,8 +13,8 @@ import {
   type CustomWorkload,
   RefusedPlan,
   refusedPlan,
+  type WrittenComponent,
   type WrittenDocument,
-  type WrittenPiece,
   type WrittenPlan,
   writtenPlan,
 } from "../../plan/written.ts";
@@ -25,13 +25,13 @@ type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 /** A mutable version of the document, which builder calls fill in. */
 interface DraftDocument extends Mutable<WrittenDocument> {
   topology: Mutable<WrittenDocument["topology"]>;
-  workloads: DraftPiece[];
-  expectations: DraftPiece[];
+  workloads: DraftComponent[];
+  expectations: DraftComponent[];
   setup: Mutable<WrittenDocument["setup"]>;
   without: string[];
 }
 
-export interface DraftPiece extends WrittenPiece {
+export interface DraftComponent extends WrittenComponent {
   options: Record<string, Json>;
 }
 

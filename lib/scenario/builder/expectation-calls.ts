@@ -5,7 +5,7 @@ import type { Evidence } from "../../model/expectation.ts";
 import { callSite } from "../../plan/call-site.ts";
 import type { CustomExpectation } from "../../plan/written.ts";
 import { BenchBuilder } from "./bench.ts";
-import { addExpectation } from "./custom-pieces.ts";
+import { addExpectation } from "./custom-components.ts";
 import type { Draft } from "./draft.ts";
 import {
   addLogRules,

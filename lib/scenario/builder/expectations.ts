@@ -9,7 +9,7 @@ import { optionValidationErrors } from "../../plan/option-errors.ts";
 import { readDuration, readName, readWhole } from "../../plan/read.ts";
 import { asText, shown } from "../../plan/shown.ts";
 import type { JsonObject } from "../../plan/written.ts";
-import { addExpectation } from "./custom-pieces.ts";
+import { addExpectation } from "./custom-components.ts";
 import type { Draft } from "./draft.ts";
 import type { Site } from "./part.ts";
 
@@ -35,8 +35,8 @@ export function setExpectation(draft: Draft, name: ExpectationName, options: obj
     delete usable[field];
   }
   part.wrote();
-  const piece = draft.document.expectations.find((expectation) => expectation.name === name && !expectation.custom);
-  if (piece) Object.assign(piece.options, usable);
+  const component = draft.document.expectations.find((expectation) => expectation.name === name && !expectation.custom);
+  if (component) Object.assign(component.options, usable);
   else draft.document.expectations.push({ kind: name, name, options: usable, custom: false });
 }
 

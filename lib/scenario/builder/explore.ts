@@ -3,7 +3,7 @@ import { MAX_NODES } from "../../plan/bounds.ts";
 import { isNot, type Read, readPositive, readWhole, refusal } from "../../plan/read.ts";
 import type { Layout } from "../../plan/written.ts";
 import { FAULT_KINDS, type FaultMethod, type FaultName, faultMethod } from "../../workloads/faults/kinds.ts";
-import { readKnown } from "./custom-pieces.ts";
+import { readKnown } from "./custom-components.ts";
 import type { Draft } from "./draft.ts";
 import type { Site } from "./part.ts";
 

@@ -10,7 +10,7 @@ export class InscriptionsBuilder extends WorkloadBuilder {
    * @param perBlock above 0, can be a fraction; 1 by default
    */
   rate(perBlock: number): this {
-    delete this.piece.options["per"];
+    delete this.component.options["per"];
     return this.set(this.rate, "rate", rate, perBlock);
   }
 
@@ -19,7 +19,7 @@ export class InscriptionsBuilder extends WorkloadBuilder {
    * @param perSecond above 0, can be a fraction
    */
   ratePerSecond(perSecond: number): this {
-    this.piece.options["per"] = "second";
+    this.component.options["per"] = "second";
     return this.set(this.ratePerSecond, "rate", rate, perSecond);
   }
 

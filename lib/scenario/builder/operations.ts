@@ -11,7 +11,7 @@ import { CHANNEL_ACTS, FLAWS, type Flaw } from "../../workloads/traffic/operatio
 import { ORDERS } from "../../workloads/traffic/operations/kind.ts";
 import { OPERATION_KINDS, type OperationKind } from "../../workloads/traffic/operations/kinds.ts";
 import { OperationsOptionsSchema } from "../../workloads/traffic/operations/options.ts";
-import type { DraftPiece } from "./draft.ts";
+import type { DraftComponent } from "./draft.ts";
 import type { Part } from "./part.ts";
 import { readOption, WorkloadBuilder } from "./workload-builder.ts";
 
@@ -106,7 +106,7 @@ const OF_REQUESTS: Readonly<Record<keyof OddRequestOptions, Reader>> = {
 
 /** Adds an action to a workload's list. @param first the call's first argument, with its key in the plan */
 function addAction(
-  { options }: DraftPiece,
+  { options }: DraftComponent,
   ofOptions: Part,
   first: { readonly key: string; readonly value: unknown; readonly read: Reader },
   written: object,
@@ -135,7 +135,7 @@ export class OperationsBuilder extends WorkloadBuilder {
    */
   send(kind: OperationKind, options: OperationOptions = {}): this {
     const first = { key: "kind", value: kind, read: oneOf(OPERATION_KINDS) };
-    addAction(this.piece, this.optionsPart(callSite(this.send)), first, options, OF_OPERATIONS);
+    addAction(this.component, this.optionsPart(callSite(this.send)), first, options, OF_OPERATIONS);
     return this;
   }
 
@@ -152,7 +152,11 @@ export class OperationsBuilder extends WorkloadBuilder {
    * @param kinds by default all that the chain has, except the two bursts
    */
   kinds(kinds: readonly OperationKind[]): this {
-    this.optionsPart(callSite(this.kinds)).set(this.piece.options, "kinds", readNames("kinds", kinds, OPERATION_KINDS));
+    this.optionsPart(callSite(this.kinds)).set(
+      this.component.options,
+      "kinds",
+      readNames("kinds", kinds, OPERATION_KINDS),
+    );
     return this;
   }
 
@@ -161,7 +165,7 @@ export class OperationsBuilder extends WorkloadBuilder {
    * @param flaws by default all that the chain can have
    */
   flaws(flaws: readonly Flaw[]): this {
-    this.optionsPart(callSite(this.flaws)).set(this.piece.options, "flaws", readNames("flaws", flaws, FLAWS));
+    this.optionsPart(callSite(this.flaws)).set(this.component.options, "flaws", readNames("flaws", flaws, FLAWS));
     return this;
   }
 
@@ -183,13 +187,13 @@ export class OperationsBuilder extends WorkloadBuilder {
    * @example .idle({ at: "30s", for: "2m" })
    */
   idle(time: { readonly at?: Duration; readonly for: Duration }): this {
-    const earlier = this.piece.options["idle"];
+    const earlier = this.component.options["idle"];
     const times: readonly Json[] = Array.isArray(earlier) ? earlier : [];
     const part = this.optionsPart(callSite(this.idle)).child("idle").child(times.length);
     const given = part.options("idle", time, ["at", "for"]);
     const atMs = given.at === undefined ? 0 : part.child("atMs").take(readDuration("idle at", given.at));
     const forMs = part.child("forMs").take(readDuration("idle for", given.for));
-    if (atMs !== undefined && forMs !== undefined) this.piece.options["idle"] = [...times, { atMs, forMs }];
+    if (atMs !== undefined && forMs !== undefined) this.component.options["idle"] = [...times, { atMs, forMs }];
     return this;
   }
 }
@@ -202,7 +206,7 @@ export class OddRequestsBuilder extends WorkloadBuilder {
    */
   send(route: string, options: OddRequestOptions = {}): this {
     const first = { key: "route", value: route, read: readText };
-    addAction(this.piece, this.optionsPart(callSite(this.send)), first, options, OF_REQUESTS);
+    addAction(this.component, this.optionsPart(callSite(this.send)), first, options, OF_REQUESTS);
     return this;
   }
 
@@ -219,7 +223,7 @@ export class OddRequestsBuilder extends WorkloadBuilder {
    * @param routes such as `POST /mantle/status`; by default all
    */
   routes(routes: readonly string[]): this {
-    this.optionsPart(callSite(this.routes)).set(this.piece.options, "routes", readNames("routes", routes));
+    this.optionsPart(callSite(this.routes)).set(this.component.options, "routes", readNames("routes", routes));
     return this;
   }
 }

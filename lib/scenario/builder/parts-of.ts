@@ -10,7 +10,7 @@ import {
 import type { Draft } from "./draft.ts";
 import type { Site } from "./part.ts";
 
-/** New options for custom pieces, by paths such as `workloads.reads`. */
+/** New options for custom components, by paths such as `workloads.reads`. */
 export type PartOptions = Readonly<Record<string, JsonObject>>;
 
 /** The settings that a scenario never borrows. */
@@ -46,21 +46,21 @@ export function takePartsOf(draft: Draft, other: WrittenPlan, options: PartOptio
     return part.refuse(`withPartsOf: ${shown(other)} is not a plan`, "Pass the result of build().");
   const { document, customs } = other;
   draft.log.problems.push(...(refusalOf(other)?.problems ?? []));
-  const pieces = (["workloads", "expectations"] as const).flatMap((list) =>
+  const components = (["workloads", "expectations"] as const).flatMap((list) =>
     document[list]
       .filter(({ custom, name }) => custom && (list === "workloads" || !document.without.includes(name)))
-      .map((piece) => ({ list, piece, path: `${list}.${piece.name}` })),
+      .map((component) => ({ list, component, path: `${list}.${component.name}` })),
   );
   const given = part.options(
     "withPartsOf",
     options,
-    pieces.map(({ path }) => path),
+    components.map(({ path }) => path),
   );
-  for (const { list, piece, path } of pieces) {
+  for (const { list, component, path } of components) {
     const changes = draft
       .part(path, other.sites.get(path) ?? at)
       .take(readJsonObject(`withPartsOf ${path}`, given[path] ?? {}));
-    draft.document[list].push({ ...piece, options: { ...piece.options, ...changes } });
+    draft.document[list].push({ ...component, options: { ...component.options, ...changes } });
   }
   const { setup = [], ...settings } = structuredClone(borrowedSettings(document));
   Object.assign(draft.document, settings).setup.push(...setup);

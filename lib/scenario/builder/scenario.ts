@@ -24,9 +24,9 @@ import { transactions } from "../../workloads/traffic/transactions/transactions.
 import { type ChainOptions, takeChain } from "./chain.ts";
 import { ChaosBuilder, type ChaosRestartBuilder } from "./chaos.ts";
 import { checkDocument } from "./check-document.ts";
-import { addSetup, addWorkload, type SetupOptions, setNodeKind } from "./custom-pieces.ts";
+import { addSetup, addWorkload, type SetupOptions, setNodeKind } from "./custom-components.ts";
 import { DataAvailabilityBuilder } from "./data-availability.ts";
-import { Draft, type DraftPiece } from "./draft.ts";
+import { Draft, type DraftComponent } from "./draft.ts";
 import { type ExploreOptions, takeBounds } from "./explore.ts";
 import { InscriptionsBuilder } from "./inscriptions.ts";
 import { spansOf, takeName } from "./marks.ts";
@@ -344,7 +344,7 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
   #workloadWith<Builder>(
     method: (closure: never) => unknown,
     kind: Pick<WorkloadKind, "kind">,
-    Builder: new (draft: Draft, piece: DraftPiece, scenario: ScenarioBuilder) => Builder,
+    Builder: new (draft: Draft, component: DraftComponent, scenario: ScenarioBuilder) => Builder,
     closure: (builder: Builder) => unknown,
   ): this {
     const at = callSite(method);

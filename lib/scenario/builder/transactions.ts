@@ -112,7 +112,7 @@ export class TransactionsBuilder extends WorkloadBuilder {
    */
   ratePerSecond(perSecond: number): this {
     if (!this.#claimLoad("ratePerSecond", callSite(this.ratePerSecond))) return this;
-    this.piece.options["per"] = "second";
+    this.component.options["per"] = "second";
     return this.set(this.ratePerSecond, "rate", rate, perSecond);
   }
 
@@ -133,7 +133,7 @@ export class TransactionsBuilder extends WorkloadBuilder {
       return this;
     }
     part.wrote();
-    this.piece.options["stages"] = list.flatMap((stage, i) => takeStage(part.child(i), i, stage) ?? []);
+    this.component.options["stages"] = list.flatMap((stage, i) => takeStage(part.child(i), i, stage) ?? []);
     return this;
   }
 
@@ -167,7 +167,7 @@ export class TransactionsBuilder extends WorkloadBuilder {
     if (atLeast !== undefined && part.child("atLeast").take(readPositive("findLimit(...), atLeast", atLeast))) {
       setExpectation(this.draft, "transaction-limit", { atLeast }, at);
     }
-    this.piece.options["per"] = per;
+    this.component.options["per"] = per;
     return this.#store("limit", at, read);
   }
 
@@ -226,7 +226,7 @@ export class TransactionsBuilder extends WorkloadBuilder {
   }
 
   #store(key: string, at: Site, value: Json): this {
-    this.optionsPart(at).set(this.piece.options, key, { value });
+    this.optionsPart(at).set(this.component.options, key, { value });
     return this;
   }
 

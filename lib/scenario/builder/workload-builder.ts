@@ -5,7 +5,7 @@ import { callSite } from "../../plan/call-site.ts";
 import { type Read, readDuration, readFlag, readNotNegative, readPositive, readWhole } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
 import { Sources } from "../../plan/sources.ts";
-import type { Draft, DraftPiece } from "./draft.ts";
+import type { Draft, DraftComponent } from "./draft.ts";
 import type { Part, Site } from "./part.ts";
 import type { ScenarioBuilder } from "./scenario.ts";
 
@@ -14,13 +14,13 @@ export class WorkloadBuilder {
   /** @internal */
   protected readonly draft: Draft;
   /** @internal */
-  protected readonly piece: DraftPiece;
+  protected readonly component: DraftComponent;
   readonly #scenario: ScenarioBuilder;
 
   /** @internal */
-  constructor(draft: Draft, piece: DraftPiece, scenario: ScenarioBuilder) {
+  constructor(draft: Draft, component: DraftComponent, scenario: ScenarioBuilder) {
     this.draft = draft;
-    this.piece = piece;
+    this.component = component;
     this.#scenario = scenario;
   }
 
@@ -32,19 +32,19 @@ export class WorkloadBuilder {
   /** @internal Sets an option to a method's argument, by the rules of the option's schema. */
   protected set(method: (value: never) => unknown, key: string, schema: v.GenericSchema, value: unknown): this {
     const read = readOption(`${method.name}(${shown(value)})`, key, schema, value);
-    this.optionsPart(callSite(method)).set(this.piece.options, key, read);
+    this.optionsPart(callSite(method)).set(this.component.options, key, read);
     return this;
   }
 
   /** @internal Sets a boolean option, for builder methods without arguments. */
   protected turnOn(method: () => unknown, key: string): this {
-    this.optionsPart(callSite(method)).set(this.piece.options, key, { value: true });
+    this.optionsPart(callSite(method)).set(this.component.options, key, { value: true });
     return this;
   }
 
   /** @internal Returns the part of the plan that holds this workload's options. */
   protected optionsPart(at: Site): Part {
-    return this.draft.part(`workloads.${this.piece.name}.options`, at);
+    return this.draft.part(`workloads.${this.component.name}.options`, at);
   }
 }
 
@@ -81,16 +81,16 @@ function rulesOf(schema: object): readonly Rule[] {
 }
 
 /** Adds a built-in workload. A plan has only one of each kind, as two would compete for wallets, channels or targets. */
-export function addBuiltIn(draft: Draft, { kind }: Pick<WorkloadKind, "kind">, at: Site): DraftPiece {
+export function addBuiltIn(draft: Draft, { kind }: Pick<WorkloadKind, "kind">, at: Site): DraftComponent {
   const path = `workloads.${kind}`;
-  const piece: DraftPiece = { kind, name: kind, options: {}, custom: false };
+  const component: DraftComponent = { kind, name: kind, options: {}, custom: false };
   if (draft.document.workloads.some((workload) => workload.name === kind)) {
     const first = new Sources(draft.log.sites).at(path);
     const message = `the workload ${kind} was already added ${first === undefined ? "by an earlier call" : `at ${first}`}`;
     draft.part(path, at).refuse(message, "Configure it in a single call.", "NR-PLAN-DUPLICATE");
-    return piece;
+    return component;
   }
   draft.part(path, at).wrote();
-  draft.document.workloads.push(piece);
-  return piece;
+  draft.document.workloads.push(component);
+  return component;
 }

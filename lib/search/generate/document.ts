@@ -3,13 +3,13 @@
 import * as v from "valibot";
 import { canonicalJson } from "../../core/canonical-json.ts";
 import type { RunEvent } from "../../model/events/events.ts";
-import type { Plan, PlannedPiece } from "../../model/plan.ts";
+import type { Plan, PlannedComponent } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { isWorkloadThat } from "../../model/traits.ts";
 import { DEFAULT_STAKE } from "../../plan/bounds.ts";
 import { defaultConsensus } from "../../plan/choose.ts";
-import { PieceResolver } from "../../plan/pieces.ts";
-import type { JsonObject, WrittenDocument, WrittenPiece } from "../../plan/written.ts";
+import { ComponentResolver } from "../../plan/components.ts";
+import type { JsonObject, WrittenComponent, WrittenDocument } from "../../plan/written.ts";
 import { BUILT_IN } from "../../scenario/builder/check-document.ts";
 import { borrowedSettings } from "../../scenario/builder/parts-of.ts";
 import { chaosIn, type ForeseenFault } from "../../workloads/faults/foresee.ts";
@@ -49,13 +49,13 @@ export function documentOf(plan: Plan, original: WrittenDocument | undefined, re
     without: [],
   };
   const automatic = automaticExpectations(bare, !plan.customNodeKind);
-  const written = plan.expectations.flatMap((piece) => {
-    const kind = registry.expectations.get(piece.kind);
-    if (piece.custom || !kind) return [piece];
-    const given = automatic.find(({ name }) => name === piece.name);
+  const written = plan.expectations.flatMap((component) => {
+    const kind = registry.expectations.get(component.kind);
+    if (component.custom || !kind) return [component];
+    const given = automatic.find(({ name }) => name === component.name);
     const ofChain = nodeKind && kind.planning?.defaults?.(plan, nodeKind);
-    const options = changed(piece.options, { ...defaultsOf(kind.options), ...given?.options, ...ofChain });
-    return given && Object.keys(options).length === 0 ? [] : [{ ...piece, options }];
+    const options = changed(component.options, { ...defaultsOf(kind.options), ...given?.options, ...ofChain });
+    return given && Object.keys(options).length === 0 ? [] : [{ ...component, options }];
   });
   const without = automatic
     .map(({ name }) => name)
@@ -81,17 +81,21 @@ export function byIndex<T>(values: readonly (T | undefined)[]): Record<number, T
   return Object.fromEntries(values.flatMap((value, index) => (value === undefined ? [] : [[index, value]])));
 }
 
-/** A printed scenario has its pieces in this order, and the order can change a simulated run. */
-function customLast(pieces: readonly PlannedPiece[]): WrittenPiece[] {
-  return pieces
+/** A printed scenario has its components in this order, and the order can change a simulated run. */
+function customLast(components: readonly PlannedComponent[]): WrittenComponent[] {
+  return components
     .toSorted((a, b) => Number(a.custom) - Number(b.custom))
-    .map(({ metrics, ...piece }) => ({ ...piece, ...(metrics && { metrics }) }));
+    .map(({ metrics, ...component }) => ({ ...component, ...(metrics && { metrics }) }));
 }
 
 /** Returns the expectations that a scenario gets without asking for them. */
-export function automaticExpectations(document: WrittenDocument, hasChain = true): readonly PlannedPiece[] {
-  const pieces = new PieceResolver(BUILT_IN, 1);
-  return pieces.expectations({ ...document, expectations: [], without: [] }, pieces.workloads(document), hasChain);
+export function automaticExpectations(document: WrittenDocument, hasChain = true): readonly PlannedComponent[] {
+  const components = new ComponentResolver(BUILT_IN, 1);
+  return components.expectations(
+    { ...document, expectations: [], without: [] },
+    components.workloads(document),
+    hasChain,
+  );
 }
 
 /** Returns the values that a schema of options gives to those that are left out. */
@@ -108,7 +112,7 @@ export function isEqual(a: unknown, b: unknown): boolean {
   return canonicalJson({ value: a }) === canonicalJson({ value: b });
 }
 
-export function isChaos({ kind, custom }: Pick<WrittenPiece, "kind" | "custom">): boolean {
+export function isChaos({ kind, custom }: Pick<WrittenComponent, "kind" | "custom">): boolean {
   return isWorkloadThat("injectsFaults")({ kind, custom });
 }
 
@@ -161,7 +165,7 @@ export function withFaults(
 }
 
 /** Returns the named wallets that these workloads add by themselves. */
-export function walletsOfWorkloads(workloads: readonly WrittenPiece[]): NonNullable<Plan["wallets"]["named"]> {
+export function walletsOfWorkloads(workloads: readonly WrittenComponent[]): NonNullable<Plan["wallets"]["named"]> {
   return workloads.flatMap(({ kind, custom }) => (custom ? [] : (BUILT_IN.workloads.get(kind)?.wallets ?? [])));
 }
 

@@ -6,7 +6,7 @@ import { DEFAULT_STAKE } from "../../plan/bounds.ts";
 import type { Problem } from "../../plan/problem.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import { roster } from "../../plan/topology/topology.ts";
-import type { WrittenDocument, WrittenPiece } from "../../plan/written.ts";
+import type { WrittenComponent, WrittenDocument } from "../../plan/written.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import { chaosIn } from "../../workloads/faults/foresee.ts";
 import { byIndex, chaosOf, type FixedFault, faultsOf, withFaults, withNodes } from "./document.ts";
@@ -184,7 +184,7 @@ export function withSize(topology: WrittenDocument["topology"], size: number): W
   return withNodes(topology, [...kept, ...added], executors);
 }
 
-function drawLoad(workload: WrittenPiece, { load: [least, most] }: Space, random: Random): WrittenPiece {
+function drawLoad(workload: WrittenComponent, { load: [least, most] }: Space, random: Random): WrittenComponent {
   // A search for the highest rate chooses its own load.
   if (workload.custom || workload.options["limit"] || (least === 1 && most === 1)) return workload;
   const factor = least * (most / least) ** random.float();

@@ -3,7 +3,7 @@ import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
 import type { Plan } from "../../model/plan.ts";
 import { isExpectationThat } from "../../model/traits.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
-import type { WrittenDocument, WrittenPiece } from "../../plan/written.ts";
+import type { WrittenComponent, WrittenDocument } from "../../plan/written.ts";
 
 /** The highest probability that a whole search reports healthy nodes by chance. */
 export const SEARCH_FALSE_ALARM = 0.01;
@@ -12,7 +12,7 @@ export const TRIAL_FALSE_ALARM = 1e-9;
 /** The probability that such a test has in an ordinary run. */
 const USUAL = 1e-6;
 
-function isStatistical({ kind, custom }: Pick<WrittenPiece, "kind" | "custom">): boolean {
+function isStatistical({ kind, custom }: Pick<WrittenComponent, "kind" | "custom">): boolean {
   return !custom && BUILT_IN_EXPECTATIONS.get(kind)?.options.entries["falseAlarm"] !== undefined;
 }
 

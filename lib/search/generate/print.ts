@@ -2,7 +2,7 @@ import * as v from "valibot";
 import { EXPECTATIONS, hasTrait } from "../../expectations/built-in.ts";
 import { hasSteps } from "../../model/steps.ts";
 import { DEFAULT_FUNDS_PER_WALLET, DEFAULT_STEPS_MS } from "../../plan/bounds.ts";
-import type { JsonObject, WrittenDocument, WrittenPiece } from "../../plan/written.ts";
+import type { JsonObject, WrittenComponent, WrittenDocument } from "../../plan/written.ts";
 import { changed, isEqual, walletsOfWorkloads } from "./document.ts";
 import { call, closureCall, comment, durationText, literal, secretReader, withDurations } from "./source-text.ts";
 import { ownOptions, searched } from "./workloads.ts";
@@ -75,7 +75,7 @@ function lenderImports({ document, path, exported, title, mayMove, taskPaths }: 
   ];
 }
 
-/** The call names the options of custom pieces that a profile or `--set` has changed. */
+/** The call names the options of custom components that a profile or `--set` has changed. */
 function borrowCall(document: WrittenDocument, original: WrittenDocument): string {
   const changes = (["workloads", "expectations"] as const).flatMap((list) =>
     document[list]
@@ -126,7 +126,7 @@ function walletCalls({ wallets: { count, totalFunds, named = [], ofNodes }, work
   return [isUsual ? call("wallets", count) : call("withWalletConfig", { totalFunds, users: count }), ...own];
 }
 
-function expectationCalls({ kind, options }: WrittenPiece): string[] {
+function expectationCalls({ kind, options }: WrittenComponent): string[] {
   const keys = Object.keys(options).join();
   if (hasTrait("limitsFigures")({ kind }) && keys === "limits") {
     return v.parse(EXPECTATIONS.thresholds.options, options).limits.map((one) => {

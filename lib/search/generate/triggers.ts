@@ -2,7 +2,7 @@
 import * as v from "valibot";
 import { isWorkloadThat } from "../../model/traits.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
-import type { WrittenDocument, WrittenPiece } from "../../plan/written.ts";
+import type { WrittenComponent, WrittenDocument } from "../../plan/written.ts";
 import { routeName } from "../../workloads/traffic/odd-requests/options.ts";
 import { kindsOf, OperationsOptionsSchema } from "../../workloads/traffic/operations/options.ts";
 import { actionsOf, type Listed, withActions } from "./actions.ts";
@@ -121,7 +121,7 @@ function without(document: WrittenDocument, part: Part, resolved: ResolvedPlan, 
 /** Removes a name from the list of choices in a workload's option. */
 function narrowed(
   document: WrittenDocument,
-  workload: WrittenPiece,
+  workload: WrittenComponent,
   option: string,
   all: readonly string[],
   name: string,

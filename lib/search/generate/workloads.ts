@@ -2,7 +2,7 @@ import * as v from "valibot";
 import { must } from "../../core/errors.ts";
 import { type Action, listedActions } from "../../model/actions.ts";
 import type { Json } from "../../model/plan.ts";
-import type { JsonObject, WrittenPiece } from "../../plan/written.ts";
+import type { JsonObject, WrittenComponent } from "../../plan/written.ts";
 import { BUILT_IN_WORKLOADS, type WorkloadName } from "../../scenario/builder/workloads.ts";
 import { RequestSchema, requestInWords } from "../../workloads/traffic/odd-requests/options.ts";
 import { OperationSchema, operationInWords } from "../../workloads/traffic/operations/action.ts";
@@ -114,12 +114,12 @@ const SEARCHED: Readonly<Record<WorkloadName, SearchedWorkload>> = {
   },
 };
 
-export function searched({ kind }: Pick<WrittenPiece, "kind">): SearchedWorkload {
+export function searched({ kind }: Pick<WrittenComponent, "kind">): SearchedWorkload {
   return must(SEARCHED[kind as WorkloadName], `the workload ${kind}`);
 }
 
 /** Returns the options of a built-in workload that differ from their defaults. */
-export function ownOptions({ kind, options }: WrittenPiece): JsonObject {
+export function ownOptions({ kind, options }: WrittenComponent): JsonObject {
   return changed(options, defaultsOf(must(BUILT_IN_WORKLOADS.get(kind), `the workload ${kind}`).options));
 }
 

@@ -71,15 +71,15 @@ export const BOLD_CUTS: readonly Cut[] = [fewerFaults, lessTraffic, lessWaiting]
 
 export function* fewerExpectations(document: WrittenDocument, _: ResolvedPlan, failure: Failure): Generator<Candidate> {
   const automatic = automaticExpectations(document).map(({ name }) => name);
-  const usual = document.expectations.flatMap((piece) => {
-    const { falseAlarm, ...options } = piece.options;
-    if (piece.custom || falseAlarm !== TRIAL_FALSE_ALARM) return [piece];
-    return automatic.includes(piece.name) && Object.keys(options).length === 0 ? [] : [{ ...piece, options }];
+  const usual = document.expectations.flatMap((component) => {
+    const { falseAlarm, ...options } = component.options;
+    if (component.custom || falseAlarm !== TRIAL_FALSE_ALARM) return [component];
+    return automatic.includes(component.name) && Object.keys(options).length === 0 ? [] : [{ ...component, options }];
   });
   // `divergence` changes what the other expectations demand.
   const needed = [...automatic, failure.expectation, "divergence"];
   for (const part of partsOf(usual.filter(({ name, custom }) => !custom && !needed.includes(name)))) {
-    yield [JSON.stringify(part), { ...document, expectations: usual.filter((piece) => !part.includes(piece)) }];
+    yield [JSON.stringify(part), { ...document, expectations: usual.filter((component) => !part.includes(component)) }];
   }
   yield ["usual false alarms", { ...document, expectations: usual }];
 }

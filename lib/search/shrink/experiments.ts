@@ -4,7 +4,7 @@ import { canonicalJson } from "../../core/canonical-json.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { listedActions } from "../../model/actions.ts";
 import { counted } from "../../model/evidence/text.ts";
-import type { WrittenDocument, WrittenPiece } from "../../plan/written.ts";
+import type { WrittenComponent, WrittenDocument } from "../../plan/written.ts";
 import { kindOf } from "../../workloads/faults/kinds.ts";
 import { faultsOf, isChaos } from "../generate/document.ts";
 import { searched } from "../generate/workloads.ts";
@@ -121,7 +121,7 @@ function partsOf(document: WrittenDocument): Parts {
   });
 }
 
-function trafficOf(workload: WrittenPiece): Part[] {
+function trafficOf(workload: WrittenComponent): Part[] {
   const actions = workload.custom ? undefined : listedActions(workload.options);
   if (!actions) return [{ type: "traffic", name: workload.name }];
   return actions.map(({ node: _node, ...action }) => {

@@ -9,7 +9,7 @@ import { isOwnFile, isTaken } from "../../host/files/own-files.ts";
 import { counted, duration } from "../../model/evidence/text.ts";
 import type { ClockName } from "../../model/plan.ts";
 import { hasSteps } from "../../model/steps.ts";
-import { knownExpectations } from "../../plan/pieces.ts";
+import { knownExpectations } from "../../plan/components.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { isScript } from "../../scenario/loader/formats.ts";
@@ -287,7 +287,7 @@ export class FailureFile {
 /** Returns the requirements of the failed check, as `nomos-run plan` prints them. */
 function demandsOf({ expectation }: Failure, { plan, forecast }: ResolvedPlan): readonly string[] {
   return knownExpectations(plan, { expectations: BUILT_IN_EXPECTATIONS })
-    .filter(({ piece }) => piece.name === expectation)
+    .filter(({ component }) => component.name === expectation)
     .flatMap(({ kind, options }) =>
       // The number of blocks that a run needs follows from its actual length, so the plan's would contradict it.
       kind.planning?.pacePromise ? kind.rule : (kind.planning?.describe?.(options, plan, forecast) ?? kind.rule),

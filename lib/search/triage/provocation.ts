@@ -1,7 +1,7 @@
 /** Finds and removes the parts of a scenario that give a healthy node a reason to log errors. */
 import * as v from "valibot";
 import { hasSteps } from "../../model/steps.ts";
-import type { WrittenDocument, WrittenPiece } from "../../plan/written.ts";
+import type { WrittenComponent, WrittenDocument } from "../../plan/written.ts";
 import { actionsOf, type Listed, withActions } from "../generate/actions.ts";
 import { faultsOf, withFaults } from "../generate/document.ts";
 
@@ -21,7 +21,7 @@ export function hasWrongInput(document: WrittenDocument): boolean {
   return actionsOf(document).some(isWrong) || document.workloads.some(sendsInvalid);
 }
 
-function sendsInvalid({ custom, options: { invalid } }: WrittenPiece): boolean {
+function sendsInvalid({ custom, options: { invalid } }: WrittenComponent): boolean {
   return !custom && v.is(v.object({ percent: v.pipe(v.number(), v.gtValue(0)) }), invalid);
 }
 

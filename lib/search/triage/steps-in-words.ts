@@ -5,7 +5,7 @@ import { listedActions } from "../../model/actions.ts";
 import { names } from "../../model/evidence/text.ts";
 import { hasSteps, isSteps } from "../../model/steps.ts";
 import { isWorkloadThat } from "../../model/traits.ts";
-import type { WrittenDocument, WrittenPiece } from "../../plan/written.ts";
+import type { WrittenComponent, WrittenDocument } from "../../plan/written.ts";
 import { faultHas, kindOf } from "../../workloads/faults/kinds.ts";
 import { FIRST_WAIT_MS } from "../../workloads/faults/moments.ts";
 import type { FaultOptions } from "../../workloads/faults/options.ts";
@@ -70,7 +70,7 @@ function endText(document: WrittenDocument, check: string): string[] {
   return parts.length > 0 ? [parts.join(", and ")] : [];
 }
 
-function stepsOfWorkload(workload: WrittenPiece): Step[] {
+function stepsOfWorkload(workload: WrittenComponent): Step[] {
   if (isSteps(workload)) return [{ atMs: 0, text: "run the scenario's own steps" }];
   if (workload.custom) return [{ atMs: 0, text: `run the workload ${workload.name}${optionsText(workload.options)}` }];
   const { about, list } = searched(workload);
@@ -93,7 +93,7 @@ function stepsOfWorkload(workload: WrittenPiece): Step[] {
   });
 }
 
-function trafficText(workload: WrittenPiece): string {
+function trafficText(workload: WrittenComponent): string {
   const { rate, per, ...others } = ownOptions(workload);
   if (rate === undefined && per === undefined) return optionsText(others);
   const unit = per ?? (isWorkloadThat("sendsOddRequests")(workload) ? "second" : "block");

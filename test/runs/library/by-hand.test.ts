@@ -35,7 +35,7 @@ test("byHand runs appended lines as steps, survives mistakes, and goes on after 
     assert.notDeepEqual(readdirSync(a.folder), []);
     const type = async () => {
       while (!existsSync(file)) await sleep("50ms");
-      // The first piece ends within a line.
+      // The first component ends within a line.
       const text = `${LINES.join("\n")}\n`;
       appendFileSync(file, text.slice(0, 20));
       await sleep("500ms");

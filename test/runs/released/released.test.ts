@@ -234,12 +234,12 @@ test("a recorded plan keeps its digest unless a workload or expectation has gain
     const { plan, digest } = JSON.parse(readFileSync(join(folder, "plan.lock.json"), "utf8")) as PlanLock;
     const complete = withLaterOptions(plan, registry);
     for (const list of ["workloads", "expectations"] as const) {
-      for (const [i, piece] of plan[list].entries()) {
-        assert.deepEqual({ ...complete[list][i]?.options, ...piece.options }, complete[list][i]?.options);
+      for (const [i, component] of plan[list].entries()) {
+        assert.deepEqual({ ...complete[list][i]?.options, ...component.options }, complete[list][i]?.options);
       }
     }
-    const without = plan.expectations.map((piece) =>
-      piece.kind === "liveness" ? { ...piece, options: { power: 0.95 } } : piece,
+    const without = plan.expectations.map((component) =>
+      component.kind === "liveness" ? { ...component, options: { power: 0.95 } } : component,
     );
     assert.equal(digestOf(withLaterOptions({ ...complete, expectations: without }, registry)), digestOf(complete));
     assert.equal(digestOf(plan), digest);

@@ -60,8 +60,8 @@ test("`plan` lists the faults that a run schedules, and says which ones it will 
     if (!run) continue;
     seen.runs++;
     const { plan, events } = run;
-    const piece = plan.workloads[0]!;
-    const options = v.parse(ChaosOptionsSchema, piece.options);
+    const component = plan.workloads[0]!;
+    const options = v.parse(ChaosOptionsSchema, component.options);
     const { foreseen } = chaosIn(plan, options);
     const of = <T extends EventType>(type: T) => events.filter((event): event is EventOf<T> => event.type === type);
     const planned = of("fault.planned");

@@ -6,7 +6,7 @@ import type { EventOf, RunEvent } from "../../../lib/model/events/events.ts";
 import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import type { TransactionsBuilder } from "../../../lib/scenario/builder/transactions.ts";
 import type { ConductedRun } from "../../support/conduct-run.ts";
-import { optionsOf, pieceOf, planOf } from "../../support/recording.ts";
+import { componentOf, optionsOf, planOf } from "../../support/recording.ts";
 import type { Tampering } from "../../support/virtual-cluster.ts";
 import { runVirtually } from "../../support/virtual-run.ts";
 
@@ -138,7 +138,7 @@ test("findLimit is inconclusive if the load generator itself can't sustain the r
   ].map((event, seq) => ({ v: 1, seq, t: seq, ...event })) as unknown as RunEvent[];
   const plan = planOf(
     { validators: 1, executors: 0 },
-    { workloads: [pieceOf("transactions", { limit: { percentile: 80, withinMs: 1_000, from: 2, to: 8 } })] },
+    { workloads: [componentOf("transactions", { limit: { percentile: 80, withinMs: 1_000, from: 2, to: 8 } })] },
   );
   const judged = transactionLimit.judge(
     { plan, events: stream, occupancy: () => 0.9, judgementOf: () => undefined },

@@ -191,13 +191,13 @@ test("a run ends with an error that names the custom code if that code sleeps fo
     workload: (act: Workload["start"]) => own().withWorkload({ name: "busy", start: act }),
     expectation: (act: Workload["start"]) => own().withExpectation({ name: "busy", observe: act, judge }),
   };
-  for (const [piece, planWith] of Object.entries(plans)) {
+  for (const [component, planWith] of Object.entries(plans)) {
     for (const act of [heeds, heedless]) {
       const { report } = await simulate(planWith(act).build(), { seed: "busy" });
       assert.equal(report.verdict, "error");
       const [error] = report.errors;
       assert.deepEqual([error?.code, error?.stage], ["NR-SIM-STANDSTILL", "drive"]);
-      assert.match(error?.message ?? "", new RegExp(`^the ${piece} busy keeps sleeping for 0 ms`));
+      assert.match(error?.message ?? "", new RegExp(`^the ${component} busy keeps sleeping for 0 ms`));
       assert.match(error?.hint ?? "", /more than 0 ms/);
     }
   }

@@ -7,14 +7,14 @@ import { logs } from "../../../lib/expectations/logs.ts";
 import { logLines } from "../../../lib/host/run-folder/log-lines.ts";
 import type { RunContext } from "../../../lib/model/run-context.ts";
 import { cutLog } from "../../../lib/runner/guardian/log-watch.ts";
-import { optionsOf, pieceOf, planOf, Recording } from "../../support/recording.ts";
+import { componentOf, optionsOf, planOf, Recording } from "../../support/recording.ts";
 
 const plan = planOf({ validators: 2, executors: 0 });
 const rules = [
   { pattern: "panic", flags: "i", must: false, nodes: null },
   { pattern: "Online", flags: "", must: true, nodes: ["validator-0"] },
 ];
-const piece = pieceOf("logs", { rules });
+const component = componentOf("logs", { rules });
 
 function judge(panics: number, online: number, lines = 100) {
   const recording = new Recording(plan).boot();
@@ -22,7 +22,7 @@ function judge(panics: number, online: number, lines = 100) {
   recording.at(9_000, "log.searched", { node: "validator-0", rule: 0, lines, matches: 0, first: [] });
   recording.at(9_000, "log.searched", { node: "validator-1", rule: 0, lines: 100, matches: panics, first });
   recording.at(9_000, "log.searched", { node: "validator-0", rule: 1, lines, matches: online, first: [] });
-  return logs.judge(recording.evidence(), optionsOf(logs, piece.options));
+  return logs.judge(recording.evidence(), optionsOf(logs, component.options));
 }
 
 test("the logs check passes when logs match all rules", () => {
@@ -43,13 +43,13 @@ test("the logs check names the node whose log lacks a required line", () => {
 test("the logs check is inconclusive when a log was not read", () => {
   assert.match(judge(0, 0, 0).summary, /the log of validator-0 is empty or could not be read/);
   assert.equal(
-    logs.judge(new Recording(plan).boot().evidence(), optionsOf(logs, piece.options)).outcome,
+    logs.judge(new Recording(plan).boot().evidence(), optionsOf(logs, component.options)).outcome,
     "inconclusive",
   );
 });
 
 test("the logs check refuses rules for nodes that don't exist", () => {
-  const other = pieceOf("logs", { rules: [{ pattern: "x", flags: "", must: true, nodes: ["validator-7"] }] });
+  const other = componentOf("logs", { rules: [{ pattern: "x", flags: "", must: true, nodes: ["validator-7"] }] });
   assert.match(
     logs.planning?.object?.(optionsOf(logs, other.options), plan, {} as never)[0]?.message ?? "",
     /logs of validator-7 can't be read/,
@@ -76,7 +76,7 @@ test("the logs check is inconclusive when the guardian has removed a log's oldes
   const recording = new Recording(plan).boot();
   const events = { emit: recording.at.bind(recording, 9_000) };
   const context = { plan, events, cluster: { log: () => logLines(path) } } as unknown as RunContext;
-  const options = optionsOf(logs, piece.options);
+  const options = optionsOf(logs, component.options);
   logs.observing?.readLogs?.(context, options);
   const { outcome, summary } = logs.judge(recording.evidence(), options);
   assert.equal(outcome, "inconclusive");

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { resources } from "../../../lib/expectations/resources.ts";
 import { processUsage } from "../../../lib/host/processes/process-usage.ts";
-import type { PlannedPiece } from "../../../lib/model/plan.ts";
+import type { PlannedComponent } from "../../../lib/model/plan.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 
 const MIB = 1024 ** 2;
 const NONE = { maxCpuPercent: null, maxResidentMiB: null, maxPrivateMiB: null };
 const plan = planOf({ validators: 2, executors: 0 });
-const judge = (recording: Recording, limits: PlannedPiece["options"]) =>
+const judge = (recording: Recording, limits: PlannedComponent["options"]) =>
   resources.judge(recording.evidence(), optionsOf(resources, { ...NONE, ...limits }));
 
 /** validator-0 uses a tenth of a core and 100 MiB, validator-1 half a core and 200 MiB, and is restarted at 10 s. */

@@ -236,7 +236,9 @@ test("the fast profile doesn't scale wall-clock durations such as HTTP timeouts"
     .expectThreshold("transaction-inclusion.inclusionP90Ms < 800ms")
     .build();
   const { plan, writtenMs } = resolved(written, { profile: "fast" });
-  const options = new Map([...plan.workloads, ...plan.expectations].map((piece) => [piece.name, piece.options]));
+  const options = new Map(
+    [...plan.workloads, ...plan.expectations].map((component) => [component.name, component.options]),
+  );
   assert.deepEqual(options.get("reads"), { pauseMs: 50, timeoutMs: 400 });
   assert.equal(options.get("coverage")?.["maxOutageMs"], 8_000);
   assert.equal(options.get("transaction-inclusion")?.["p90Ms"], 1_000);

@@ -50,7 +50,7 @@ function hashesAlike(deployment: string): boolean {
 /** A part of the plan: its path, and its name in messages. */
 type Part = readonly [path: string, name: string];
 
-function piecesOf(plan: Plan, list: "workloads" | "expectations", wanted: string): Part[] {
+function componentsOf(plan: Plan, list: "workloads" | "expectations", wanted: string): Part[] {
   return plan[list]
     .filter(({ kind, custom }) => kind === wanted && !custom)
     .map(({ name }) => [`${list}.${name}`, wanted]);
@@ -67,7 +67,7 @@ function refuse(parts: readonly Part[], reason: string, otherwise: string): Vali
 /** @param build names the program and its version */
 export function unknownBuildValidationErrors(plan: Plan, { deployment }: ChainFiles, build: string): ValidationError[] {
   const hashed = [
-    ...piecesOf(plan, "workloads", "inscriptions"),
+    ...componentsOf(plan, "workloads", "inscriptions"),
     ...partIf(plan.wallets.named, "wallets.named", "named wallets"),
     ...partIf(plan.chain?.blend, "chain.blend", "Blend"),
   ];
@@ -92,9 +92,9 @@ export function finishedLimits(plan: Plan, { deployment, startMs }: ChainFiles, 
   // Files from an earlier run with the same seed do have the run's keys.
   const keys = [...walletKeys(plan), ...topology.nodes.map(({ name }) => nodeKeys(seed, name).fees)];
   const funded = [
-    ...piecesOf(plan, "workloads", "transactions"),
-    ...piecesOf(plan, "workloads", "inscriptions"),
-    ...piecesOf(plan, "expectations", "fair-share"),
+    ...componentsOf(plan, "workloads", "transactions"),
+    ...componentsOf(plan, "workloads", "inscriptions"),
+    ...componentsOf(plan, "expectations", "fair-share"),
     ...partIf(wallets.named, "wallets.named", "named wallets"),
   ];
   const fixed = [

@@ -13,7 +13,7 @@ import type { NodeKind } from "../../../model/node/node-kind.ts";
 import type { Plan } from "../../../model/plan.ts";
 import { DEFAULT_FUNDS_PER_WALLET } from "../../../plan/bounds.ts";
 import type { ResolvedPlan } from "../../../plan/resolve.ts";
-import type { WrittenDocument, WrittenPiece } from "../../../plan/written.ts";
+import type { WrittenComponent, WrittenDocument } from "../../../plan/written.ts";
 import type { FaultName } from "../../../workloads/faults/kinds.ts";
 import type { Cut } from "../../shrink/candidate.ts";
 import type { Space } from "../space.ts";
@@ -70,24 +70,28 @@ export interface Theme {
 export function withWorkload(
   document: WrittenDocument,
   kind: string,
-  options: WrittenPiece["options"],
+  options: WrittenComponent["options"],
 ): WrittenDocument {
-  return { ...document, workloads: withPiece(document.workloads, kind, options) };
+  return { ...document, workloads: withComponent(document.workloads, kind, options) };
 }
 
 /** Adds a built-in expectation. If the document has one of this kind, the options join its own. */
 export function withExpectation(
   document: WrittenDocument,
   kind: string,
-  options: WrittenPiece["options"] = {},
+  options: WrittenComponent["options"] = {},
 ): WrittenDocument {
-  return { ...document, expectations: withPiece(document.expectations, kind, options) };
+  return { ...document, expectations: withComponent(document.expectations, kind, options) };
 }
 
-function withPiece(pieces: readonly WrittenPiece[], kind: string, options: WrittenPiece["options"]): WrittenPiece[] {
-  const same = pieces.find((one) => one.kind === kind && !one.custom);
-  if (!same) return [...pieces, { kind, name: kind, options, custom: false }];
-  return pieces.map((one) => (one === same ? { ...one, options: { ...one.options, ...options } } : one));
+function withComponent(
+  components: readonly WrittenComponent[],
+  kind: string,
+  options: WrittenComponent["options"],
+): WrittenComponent[] {
+  const same = components.find((one) => one.kind === kind && !one.custom);
+  if (!same) return [...components, { kind, name: kind, options, custom: false }];
+  return components.map((one) => (one === same ? { ...one, options: { ...one.options, ...options } } : one));
 }
 
 /** Gives a trial at least this many funded wallets. */

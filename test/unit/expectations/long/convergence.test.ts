@@ -4,12 +4,12 @@ import { convergence } from "../../../../lib/expectations/convergence.ts";
 import type { Plan } from "../../../../lib/model/plan.ts";
 import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { minority } from "../../../../lib/workloads/faults/targets.ts";
-import { optionsOf, pieceOf, planOf, Recording } from "../../../support/recording.ts";
+import { componentOf, optionsOf, planOf, Recording } from "../../../support/recording.ts";
 import { simulate } from "../../../support/simulate.ts";
 import { runVirtually } from "../../../support/virtual-run.ts";
 
 const plan = planOf({ validators: 3, executors: 0 });
-const faulty = planOf({ validators: 3, executors: 0 }, { workloads: [pieceOf("chaos")] });
+const faulty = planOf({ validators: 3, executors: 0 }, { workloads: [componentOf("chaos")] });
 const judge = (recording: Recording, withinMs = 10_000, of = plan) =>
   convergence.judge({ ...recording.evidence(), plan: of }, optionsOf(convergence, { withinMs }));
 
@@ -90,9 +90,9 @@ test("the convergence check is inconclusive when no fault has ended, or when the
 });
 
 test("the convergence check refuses a time limit that is too short for healthy nodes", () => {
-  const piece = pieceOf("convergence", { withinMs: 3_000 });
+  const component = componentOf("convergence", { withinMs: 3_000 });
   assert.match(
-    convergence.planning?.object?.(optionsOf(convergence, piece.options), plan, {} as never)[0]?.message ?? "",
+    convergence.planning?.object?.(optionsOf(convergence, component.options), plan, {} as never)[0]?.message ?? "",
     /within 3s is less than 2 slots of 2s/,
   );
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { sometimes } from "../../../../lib/expectations/sometimes.ts";
 import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
-import { optionsOf, pieceOf, planOf, Recording } from "../../../support/recording.ts";
+import { componentOf, optionsOf, planOf, Recording } from "../../../support/recording.ts";
 import { runVirtually } from "../../../support/virtual-run.ts";
 
 const plan = planOf({ validators: 3, executors: 0 });
@@ -12,8 +12,8 @@ function judge(state: string, least: number) {
   recording.block(3, { branch: "x", parent: "b2", on: ["validator-2"] });
   for (let height = 3; height <= 8; height++) recording.block(height, { on: ["validator-0", "validator-1"] });
   recording.at(17_000, "node.mempool", { node: "validator-1", pending: 12 });
-  const piece = pieceOf("sometimes", { states: [{ name: "asked", state, least }] });
-  return sometimes.judge(recording.block(9).closed(9, 9).evidence(), optionsOf(sometimes, piece.options));
+  const component = componentOf("sometimes", { states: [{ name: "asked", state, least }] });
+  return sometimes.judge(recording.block(9).closed(9, 9).evidence(), optionsOf(sometimes, component.options));
 }
 
 test("sometimes() reports where and when a state was first reached", () => {

@@ -4,19 +4,19 @@ import { agreement } from "../../../../lib/expectations/agreement.ts";
 import { BUILT_IN_EXPECTATIONS } from "../../../../lib/expectations/built-in.ts";
 import { createThresholds } from "../../../../lib/expectations/thresholds.ts";
 import { aggregate } from "../../../../lib/model/evidence/folds/samples.ts";
-import type { PlannedPiece } from "../../../../lib/model/plan.ts";
+import type { PlannedComponent } from "../../../../lib/model/plan.ts";
 import { renderExposition } from "../../../../lib/model/telemetry/exposition.ts";
 import { parseExposition, parseSelector } from "../../../../lib/model/telemetry/parse-exposition.ts";
 import { METRIC_NAMES } from "../../../../lib/nodes/embedded/kind.ts";
 import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
-import { optionsOf, pieceOf, planOf, Recording } from "../../../support/recording.ts";
+import { componentOf, optionsOf, planOf, Recording } from "../../../support/recording.ts";
 import { simulate } from "../../../support/simulate.ts";
 
-const plan = planOf({ validators: 2, executors: 0 }, { expectations: [pieceOf("agreement")] });
+const plan = planOf({ validators: 2, executors: 0 }, { expectations: [componentOf("agreement")] });
 const thresholds = createThresholds(BUILT_IN_EXPECTATIONS);
-const pieceFor = (
+const componentFor = (
   ...limits: readonly { subject: string; op: string; limit?: number; limitMs?: number }[]
-): PlannedPiece => pieceOf("thresholds", { limits });
+): PlannedComponent => componentOf("thresholds", { limits });
 
 function judge(subject: string, op: string, limit: number, silent: readonly string[] = []) {
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
@@ -37,7 +37,7 @@ function judge(subject: string, op: string, limit: number, silent: readonly stri
     ...recorded,
     judgementOf: (name: string) => (name === "agreement" ? agreement.judge(recorded, optionsOf(agreement)) : undefined),
   };
-  return thresholds.judge(evidence, optionsOf(thresholds, pieceFor({ subject, op, limit }).options));
+  return thresholds.judge(evidence, optionsOf(thresholds, componentFor({ subject, op, limit }).options));
 }
 
 test("node metrics are parsed together with their labels", () => {
@@ -82,9 +82,9 @@ test("a threshold can limit another expectation's figure, and a misspelt name li
 });
 
 test("the thresholds check refuses a figure of an expectation that the plan doesn't have", () => {
-  const piece = pieceFor({ subject: "transaction-inclusion.inclusionP99Ms", op: "<", limitMs: 1 });
+  const component = componentFor({ subject: "transaction-inclusion.inclusionP99Ms", op: "<", limitMs: 1 });
   assert.match(
-    thresholds.planning?.object?.(optionsOf(thresholds, piece.options), plan, {} as never)[0]?.message ?? "",
+    thresholds.planning?.object?.(optionsOf(thresholds, component.options), plan, {} as never)[0]?.message ?? "",
     /< 1ms can't be checked: the plan has no expectation/,
   );
 });
@@ -250,7 +250,7 @@ test("a failure shows the digits that broke a limit, and names a limit without s
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
   recording.at(5_000, "metric.recorded", { by: "w", name: "slowMs", value: 2_004 });
   recording.at(5_000, "metric.recorded", { by: "w", name: "quickMs", value: 0.04 });
-  const { options } = pieceFor(
+  const { options } = componentFor(
     { subject: "max(w.slowMs)", op: "<=", limitMs: 2_000 },
     { subject: "max(w.quickMs)", op: "<", limitMs: 0.02 },
     { subject: "max(w.never)", op: "<", limit: 5 },
@@ -265,7 +265,7 @@ test("the figure of a range is the value that left it, although the other end ha
   recording.at(5_000, "node.metrics", { node: "validator-0", values: { pending: 50 } });
   recording.at(5_000, "node.metrics", { node: "validator-1", values: { pending: 5 } });
   const subject = "max(pending)";
-  const { options } = pieceFor({ subject, op: "<", limit: 10 }, { subject, op: ">", limit: 0 });
+  const { options } = componentFor({ subject, op: "<", limit: 10 }, { subject, op: ">", limit: 0 });
   const { figures } = thresholds.judge(recording.closed(30, 30).evidence(), optionsOf(thresholds, options));
   assert.deepEqual(figures, { [subject]: 50 });
 });

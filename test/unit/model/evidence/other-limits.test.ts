@@ -3,12 +3,12 @@ import test from "node:test";
 import { builtIn } from "../../../../lib/cli/registry.ts";
 import { withOtherLimits } from "../../../../lib/plan/later-options.ts";
 import { RefusedPlan } from "../../../../lib/plan/written.ts";
-import { pieceOf, planOf } from "../../../support/recording.ts";
+import { componentOf, planOf } from "../../../support/recording.ts";
 
 const rules = [{ pattern: "panic", flags: "", must: false, nodes: null }];
 const plan = planOf(
   { validators: 2, executors: 0 },
-  { expectations: [pieceOf("logs", { rules }), pieceOf("liveness", { falseAlarm: 1e-6, power: 0.95 })] },
+  { expectations: [componentOf("logs", { rules }), componentOf("liveness", { falseAlarm: 1e-6, power: 0.95 })] },
 );
 const judgedBy = (path: string, value: string) =>
   withOtherLimits(plan, [{ path, value, at: `--set ${path}=${value}` }], builtIn().registry).expectations;

@@ -173,12 +173,12 @@ test("a file is another tool's only if it has no known sentence", () => {
 });
 
 test("the last value of a key is read from a write-ahead log, also across its blocks", () => {
-  const piece = (bytes: Buffer) =>
+  const component = (bytes: Buffer) =>
     Buffer.concat([Buffer.of(0, 0, 0, 0, bytes.length & 255, bytes.length >> 8, 1), bytes]);
-  const early = piece(Buffer.from("\x03key\x03old"));
+  const early = component(Buffer.from("\x03key\x03old"));
   const late = Buffer.concat([Buffer.from("\x03key"), Buffer.of(0x80, 0x80, 0x02), Buffer.alloc(32_768, "n")]);
   const fits = 32_768 - early.length - 7;
-  const log = Buffer.concat([early, piece(late.subarray(0, fits)), piece(late.subarray(fits))]);
+  const log = Buffer.concat([early, component(late.subarray(0, fits)), component(late.subarray(fits))]);
   assert.equal(lastWritten(early, "key")?.toString(), "old");
   assert.equal(lastWritten(log, "key")?.toString(), "n".repeat(32_768));
   assert.equal(lastWritten(log.subarray(0, -1), "key"), undefined);

@@ -3,10 +3,10 @@ import test from "node:test";
 import { BUILT_IN_EXPECTATIONS } from "../../../../lib/expectations/built-in.ts";
 import type { ResolvedPlan } from "../../../../lib/plan/resolve.ts";
 import { falseAlarmOf } from "../../../../lib/search/generate/false-alarms.ts";
-import { pieceOf, planOf } from "../../../support/recording.ts";
+import { componentOf, planOf } from "../../../support/recording.ts";
 
 function boundOf(kind: string, options = {}): number {
-  const plan = planOf({ validators: 3, executors: 0 }, { expectations: [pieceOf(kind, options)] });
+  const plan = planOf({ validators: 3, executors: 0 }, { expectations: [componentOf(kind, options)] });
   return falseAlarmOf({ plan, forecast: { naturalConflict: 0 } } as ResolvedPlan, 0);
 }
 

@@ -25,7 +25,7 @@ function scheduleOf(plan: Plan) {
 function meaningOf(plan: Plan) {
   const { profile: _, timeScale: __, fitted: ___, workloads, expectations, ...rest } = plan;
   const faults = scheduleOf(plan).map(({ kind, at, targets, program }) => ({ kind, at, targets, program }));
-  return { ...rest, faults, pieces: new Set([...workloads.filter((one) => !isChaos(one)), ...expectations]) };
+  return { ...rest, faults, components: new Set([...workloads.filter((one) => !isChaos(one)), ...expectations]) };
 }
 
 function assertSurvives(written: WrittenPlan, settings: Partial<Settings>): void {

@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { must } from "../core/errors.ts";
 import type { Expectation, ExpectationKind } from "../model/expectation.ts";
-import type { Plan, PlannedPiece } from "../model/plan.ts";
+import type { Plan, PlannedComponent } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { isSteps } from "../model/steps.ts";
@@ -9,7 +9,7 @@ import type { Workload } from "../model/workload.ts";
 import type { Customs } from "../plan/written.ts";
 
 /** Custom workloads and expectations, by their names in the plan. */
-export interface CustomPieces {
+export interface CustomComponents {
   readonly workloads: ReadonlyMap<string, Workload>;
   readonly expectations: ReadonlyMap<string, Expectation>;
   readonly services?: Customs["services"];
@@ -29,33 +29,37 @@ export interface PlannedExpectation {
 }
 
 /** Creates the plan's workloads in the plan's order, except for its steps. */
-export function makeWorkloads(plan: Plan, registry: Registry, customs: CustomPieces): readonly Workload[] {
+export function makeWorkloads(plan: Plan, registry: Registry, customs: CustomComponents): readonly Workload[] {
   return plan.workloads
-    .filter((piece) => !isSteps(piece))
-    .map((piece) =>
-      piece.custom
-        ? must(customs.workloads.get(piece.name), `custom workload ${piece.name}`)
-        : must(registry.workloads.get(piece.kind), `workload kind ${piece.kind}`).create(piece, plan),
+    .filter((component) => !isSteps(component))
+    .map((component) =>
+      component.custom
+        ? must(customs.workloads.get(component.name), `custom workload ${component.name}`)
+        : must(registry.workloads.get(component.kind), `workload kind ${component.kind}`).create(component, plan),
     );
 }
 
 /** Creates the plan's expectations, in the plan's order. */
-export function makeExpectations(plan: Plan, registry: Registry, customs: CustomPieces): readonly PlannedExpectation[] {
-  return plan.expectations.map((piece: PlannedPiece) => {
-    if (piece.custom) {
-      const expectation = must(customs.expectations.get(piece.name), `custom expectation ${piece.name}`);
-      return { kind: piece.kind, custom: true, dependsOnPace: expectation.dependsOnPace !== false, expectation };
+export function makeExpectations(
+  plan: Plan,
+  registry: Registry,
+  customs: CustomComponents,
+): readonly PlannedExpectation[] {
+  return plan.expectations.map((component: PlannedComponent) => {
+    if (component.custom) {
+      const expectation = must(customs.expectations.get(component.name), `custom expectation ${component.name}`);
+      return { kind: component.kind, custom: true, dependsOnPace: expectation.dependsOnPace !== false, expectation };
     }
-    const kind = must(registry.expectations.get(piece.kind), `expectation kind ${piece.kind}`);
-    const options = v.parse(kind.options, piece.options);
+    const kind = must(registry.expectations.get(component.kind), `expectation kind ${component.kind}`);
+    const options = v.parse(kind.options, component.options);
     const expectation: Expectation = {
-      name: piece.name,
+      name: component.name,
       observe: async (ctx) => kind.observing?.observe?.(ctx, options),
       collect: async (ctx) => kind.observing?.collect?.(ctx, options),
       judge: (evidence) => kind.judge(evidence, options),
     };
     return {
-      kind: piece.kind,
+      kind: component.kind,
       custom: false,
       dependsOnPace: kind.dependsOnPace,
       expectation,

@@ -18,7 +18,7 @@ export function addWorkload(draft: Draft, workload: CustomWorkload, at: Site): v
   const call = `withWorkload(${shown(workload.name)}) needs`;
   const read = readKnown(call, workload.needs ?? [], CAPABILITIES, "capability", "node.stop");
   const needs = draft.part(`workloads.${asText(workload.name)}.needs`, at).take(read);
-  if (needs && addPiece(draft, "workloads", workload, at)) draft.customWorkloads.set(workload.name, workload);
+  if (needs && addComponent(draft, "workloads", workload, at)) draft.customWorkloads.set(workload.name, workload);
   const expectations = draft.part(`workloads.${asText(workload.name)}.expectations`, at).take(readBrought(workload));
   for (const expectation of expectations ?? []) addExpectation(draft, expectation, at);
 }
@@ -38,7 +38,7 @@ export function addExpectation(draft: Draft, expectation: CustomExpectation, at:
     const message = `withExpectation: ${shown(expectation)} is not an expectation`;
     return draft.part("expectations", at).refuse(message, "An expectation has a name and judge(evidence).");
   }
-  if (addPiece(draft, "expectations", expectation, at)) draft.customExpectations.set(expectation.name, expectation);
+  if (addComponent(draft, "expectations", expectation, at)) draft.customExpectations.set(expectation.name, expectation);
 }
 
 export function setNodeKind(draft: Draft, kind: CustomNodeKind, at: Site): void {
@@ -62,7 +62,7 @@ export function setNodeKind(draft: Draft, kind: CustomNodeKind, at: Site): void 
 const CALLS = { workloads: "withWorkload", expectations: "withExpectation" } as const;
 
 /** Adds a custom workload or expectation to the document. Returns false if any of its settings is refused. */
-function addPiece(
+function addComponent(
   draft: Draft,
   list: keyof typeof CALLS,
   given: CustomWorkload | CustomExpectation,

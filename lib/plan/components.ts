@@ -1,21 +1,21 @@
 import * as v from "valibot";
 import type { NodeKind } from "../model/node/node-kind.ts";
-import type { Json, Plan, PlannedPiece } from "../model/plan.ts";
+import type { Json, Plan, PlannedComponent } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { hasSteps, isSteps, STEPS } from "../model/steps.ts";
 import type { ValidationError } from "../model/validation-error.ts";
 import { available } from "./nearest.ts";
 import { optionValidationErrors } from "./option-errors.ts";
 import { shown } from "./shown.ts";
-import type { JsonObject, WrittenDocument, WrittenPiece } from "./written.ts";
+import type { JsonObject, WrittenComponent, WrittenDocument } from "./written.ts";
 
 /** The built-in workloads and expectations. */
 export type Kinds = Pick<Registry, "workloads" | "expectations">;
 type List = keyof Kinds;
-type Piece = Pick<WrittenPiece, "kind" | "name" | "options" | "custom">;
+type Component = Pick<WrittenComponent, "kind" | "name" | "options" | "custom">;
 
 /** Resolves the workloads and expectations of a scenario: fills in defaults and scales durations. */
-export class PieceResolver {
+export class ComponentResolver {
   readonly validationErrors: ValidationError[] = [];
   /** Durations before the profile scaled them, by path in the plan. */
   readonly writtenMs = new Map<string, number>();
@@ -27,18 +27,22 @@ export class PieceResolver {
     this.#timeScale = timeScale;
   }
 
-  workloads(document: WrittenDocument): PlannedPiece[] {
+  workloads(document: WrittenDocument): PlannedComponent[] {
     return document.workloads.map((written) => this.#scaled("workloads", this.#withDefaults("workloads", written)));
   }
 
   /** Merges the default, workload and scenario expectations, and removes those that are switched off. */
-  expectations(document: WrittenDocument, workloads: readonly PlannedPiece[], hasChain: boolean): PlannedPiece[] {
-    const pieces = defaultExpectations(document, workloads, hasChain, this.#kinds);
+  expectations(
+    document: WrittenDocument,
+    workloads: readonly PlannedComponent[],
+    hasChain: boolean,
+  ): PlannedComponent[] {
+    const components = defaultExpectations(document, workloads, hasChain, this.#kinds);
     const refuse = (path: string, message: string, hint: string) =>
       this.validationErrors.push({ code: "NR-PLAN-EXPECTATION", path, message, hint });
     for (const written of document.expectations) {
       const { name, options } = written;
-      const present = pieces.get(name);
+      const present = components.get(name);
       const kind = builtInKind(written, this.#kinds.expectations);
       if (!present && kind?.comes === "with-workload") {
         const message = `the expectation ${name} has nothing to judge: the plan doesn't have the workload that it checks`;
@@ -46,53 +50,53 @@ export class PieceResolver {
         continue;
       }
       const isMachineTime = kind && ((option: string) => kind.planning?.isMachineTime?.(options, option) ?? false);
-      const piece = this.#scaled("expectations", written, isMachineTime);
-      pieces.set(name, { ...piece, options: { ...present?.options, ...piece.options } });
+      const component = this.#scaled("expectations", written, isMachineTime);
+      components.set(name, { ...component, options: { ...present?.options, ...component.options } });
     }
     for (const name of document.without) {
-      if (pieces.delete(name)) continue;
+      if (components.delete(name)) continue;
       refuse(`without.${name}`, `without(${shown(name)}): the plan doesn't have this expectation`, "Remove the call.");
     }
-    return [...pieces.values()].map((piece) => this.#withDefaults("expectations", piece));
+    return [...components.values()].map((component) => this.#withDefaults("expectations", component));
   }
 
-  /** Fills in the defaults of a built-in piece. Reports invalid options and leaves them unchanged. */
-  #withDefaults<P extends Piece>(list: List, piece: P): P {
-    if (piece.custom) return piece;
-    const path = `${list}.${piece.name}`;
-    const kind = this.#kinds[list].get(piece.kind);
+  /** Fills in the defaults of a built-in component. Reports invalid options and leaves them unchanged. */
+  #withDefaults<P extends Component>(list: List, component: P): P {
+    if (component.custom) return component;
+    const path = `${list}.${component.name}`;
+    const kind = this.#kinds[list].get(component.kind);
     if (!kind) {
-      const message = `there is no ${list === "workloads" ? "workload" : "expectation"} named ${piece.kind}`;
-      const hint = available(piece.kind, [...this.#kinds[list].keys()]);
+      const message = `there is no ${list === "workloads" ? "workload" : "expectation"} named ${component.kind}`;
+      const hint = available(component.kind, [...this.#kinds[list].keys()]);
       this.validationErrors.push({ code: "NR-PLAN-UNKNOWN", path, message, hint });
-      return piece;
+      return component;
     }
-    const read = v.safeParse(kind.options, piece.options);
-    if (read.success) return { ...piece, options: read.output as JsonObject };
-    this.validationErrors.push(...optionValidationErrors(kind.options, piece.options, `${path}.options`));
-    return piece;
+    const read = v.safeParse(kind.options, component.options);
+    if (read.success) return { ...component, options: read.output as JsonObject };
+    this.validationErrors.push(...optionValidationErrors(kind.options, component.options, `${path}.options`));
+    return component;
   }
 
   #scaled(
     list: List,
-    { unscaled = [], ...piece }: WrittenPiece,
+    { unscaled = [], ...component }: WrittenComponent,
     isMachineTime = (option: string) => unscaled.includes(option.split(".")[0] ?? ""),
-  ): PlannedPiece {
-    const { options, written } = scaleDurations(piece.options, this.#timeScale, isMachineTime);
-    for (const [field, ms] of written) this.writtenMs.set(`${list}.${piece.name}.options.${field}`, ms);
-    return { ...piece, options };
+  ): PlannedComponent {
+    const { options, written } = scaleDurations(component.options, this.#timeScale, isMachineTime);
+    for (const [field, ms] of written) this.writtenMs.set(`${list}.${component.name}.options.${field}`, ms);
+    return { ...component, options };
   }
 }
 
 /** Returns the expectations that are added to a plan automatically, keyed by name. */
 function defaultExpectations(
   { nodeControl, programs = [], wallets }: WrittenDocument,
-  workloads: readonly PlannedPiece[],
+  workloads: readonly PlannedComponent[],
   hasChain: boolean,
   kinds: Kinds,
-): Map<string, PlannedPiece> {
+): Map<string, PlannedComponent> {
   // A custom workload can stop nodes, whatever capabilities it declares.
-  const others = workloads.filter((piece) => !isSteps(piece));
+  const others = workloads.filter((component) => !isSteps(component));
   const control = nodeControl || others.some(({ kind, custom }) => custom || kinds.workloads.get(kind)?.controlsNodes);
   const occasions = [
     ...(programs.length > 1 ? ["with-programs"] : []),
@@ -100,7 +104,7 @@ function defaultExpectations(
     ...(wallets.count > 0 || wallets.named?.length ? ["with-wallets"] : []),
     ...(control ? ["with-control"] : []),
   ];
-  const pieces = [
+  const components = [
     ...(hasSteps({ workloads }) ? [{ kind: STEPS, name: STEPS, options: {} }] : []),
     ...occasions
       .flatMap((when) => [...kinds.expectations.values()].filter(({ comes }) => comes === when))
@@ -108,12 +112,12 @@ function defaultExpectations(
       .map(({ kind }) => ({ kind, name: kind, options: {} })),
     ...knownWorkloads({ workloads }, kinds).flatMap(({ kind, options }) => kind.expectations(options)),
   ];
-  return new Map(pieces.map((piece) => [piece.name, { ...piece, custom: false }]));
+  return new Map(components.map((component) => [component.name, { ...component, custom: false }]));
 }
 
 /** Returns the kind of a built-in workload or expectation, or undefined for a custom one. */
-export function builtInKind<Kind>(piece: Piece, kinds: ReadonlyMap<string, Kind>): Kind | undefined {
-  return piece.custom ? undefined : kinds.get(piece.kind);
+export function builtInKind<Kind>(component: Component, kinds: ReadonlyMap<string, Kind>): Kind | undefined {
+  return component.custom ? undefined : kinds.get(component.kind);
 }
 
 /** Checks the options of built-in workloads or expectations, after scaling and `--set` have changed them. */
@@ -125,7 +129,7 @@ export function checkOptions(plan: Plan, list: List, kinds: Kinds): ValidationEr
 }
 
 /** Returns a plan's built-in workloads, each with its path, kind and parsed options. Skips those with invalid options. */
-export function knownWorkloads(plan: { readonly workloads: readonly Piece[] }, kinds: Pick<Kinds, "workloads">) {
+export function knownWorkloads(plan: { readonly workloads: readonly Component[] }, kinds: Pick<Kinds, "workloads">) {
   return known("workloads", plan.workloads, kinds.workloads);
 }
 
@@ -136,13 +140,13 @@ export function knownExpectations(plan: Plan, kinds: Pick<Kinds, "expectations">
 
 function known<Kind extends { readonly options: v.GenericSchema }>(
   list: List,
-  pieces: readonly Piece[],
+  components: readonly Component[],
   kinds: ReadonlyMap<string, Kind>,
 ) {
-  return pieces.flatMap((piece) => {
-    const kind = builtInKind(piece, kinds);
-    const read = kind && v.safeParse(kind.options, piece.options);
-    return kind && read?.success ? [{ piece, path: `${list}.${piece.name}`, kind, options: read.output }] : [];
+  return components.flatMap((component) => {
+    const kind = builtInKind(component, kinds);
+    const read = kind && v.safeParse(kind.options, component.options);
+    return kind && read?.success ? [{ component, path: `${list}.${component.name}`, kind, options: read.output }] : [];
   });
 }
 
