@@ -30,7 +30,7 @@ import { noOptions } from "../plan/bounds.ts";
 import { deeperFinality } from "../plan/fit.ts";
 import { healthyNetwork } from "../plan/forecast.ts";
 import { chance, metric } from "../plan/shown.ts";
-import { inWindow, listed, notJudged, undecided } from "./judging/findings.ts";
+import { inWindow, listed, notJudged, undecided } from "./judging/judgements.ts";
 import { lateIn, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 

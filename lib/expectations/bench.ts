@@ -8,7 +8,7 @@ import type { Outcome } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { nearestOrAll } from "../plan/nearest.ts";
 import { ENDPOINTS, type Endpoint, measureRound, type Phase, ROUNDS } from "./judging/bench-measure.ts";
-import { inWindow, listed, worstOutcome } from "./judging/findings.ts";
+import { inWindow, listed, worstOutcome } from "./judging/judgements.ts";
 import { marginsOf } from "./judging/margins.ts";
 import { samplesFor } from "./judging/percentiles.ts";
 import type { BuiltInExpectation } from "./kind.ts";

@@ -3,9 +3,9 @@ import { formatDuration } from "../core/duration.ts";
 import { largest } from "../core/statistics/extremes.ts";
 import type { EventOf } from "../model/events/events.ts";
 import { atTime, counted, duration, seconds } from "../model/evidence/text.ts";
-import type { Finding } from "../model/verdict.ts";
+import type { Violation } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
-import { notJudged } from "./judging/findings.ts";
+import { notJudged } from "./judging/judgements.ts";
 import { judgeViolations, kindsBy } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
@@ -62,14 +62,14 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
   results: {
     hasKnownFaults: true,
     figures: () => ["stops", "slowestMs"],
-    kindsOfFinding: kindsBy(),
+    kindsOfViolation: kindsBy(),
   },
 };
 
-function findingOf(stop: Stop, atEnd: boolean, withinMs: number | null): Finding | undefined {
+function findingOf(stop: Stop, atEnd: boolean, withinMs: number | null): Violation | undefined {
   const { node, t, ms, asked, outcome, code, signal, panic } = stop;
   const request = `${asked} ${atEnd ? "at the end of the run" : atTime(t - ms)}`;
-  const found = (kind: string, text: string, fields: Finding["fields"] = {}) => ({
+  const found = (kind: string, text: string, fields: Violation["fields"] = {}) => ({
     kind,
     text: `${node} ${text}`,
     node,

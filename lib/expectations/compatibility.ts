@@ -22,7 +22,7 @@ import { hasSteps } from "../model/steps.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
-import { inWindow, listed, notJudged, resultWith } from "./judging/findings.ts";
+import { inWindow, listed, notJudged, resultWith } from "./judging/judgements.ts";
 import { foldWipes } from "./judging/wipes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 

@@ -5,7 +5,7 @@ import type { Evidence } from "../model/expectation.ts";
 import { namedValues } from "../model/plan-wallets.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { conclude, listed, undecided } from "./judging/findings.ts";
+import { conclude, listed, undecided } from "./judging/judgements.ts";
 import { readBalances } from "./judging/read-balances.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { type RecordedLedger, recordedLedgers } from "./ledger/transfers.ts";

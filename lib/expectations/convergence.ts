@@ -10,7 +10,7 @@ import { positive } from "../plan/bounds.ts";
 import { USUAL_SLOTS } from "../plan/forecast.ts";
 import { aftermathOf } from "../workloads/faults/aftermath.ts";
 import { slownessMs } from "../workloads/faults/slowness.ts";
-import { inWindow, listed, notJudged, resultWith } from "./judging/findings.ts";
+import { inWindow, listed, notJudged, resultWith } from "./judging/judgements.ts";
 import { lateIn, violated, violation } from "./judging/lateness.ts";
 import { marginsOf } from "./judging/margins.ts";
 import type { BuiltInExpectation } from "./kind.ts";

@@ -15,7 +15,7 @@ import type { PlannedNode } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
 import { faultTimes } from "./judging/fault-times.ts";
-import { inWindow, listed, summarise } from "./judging/findings.ts";
+import { inWindow, listed, summarise } from "./judging/judgements.ts";
 import { marginsOf } from "./judging/margins.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 

@@ -23,7 +23,7 @@ import {
   shareMetrics,
 } from "./judging/blob-fate.ts";
 import { outsideOutages } from "./judging/fault-times.ts";
-import { conclude, inWindow, listed, percentOf, percentText } from "./judging/findings.ts";
+import { conclude, inWindow, listed, percentOf, percentText } from "./judging/judgements.ts";
 import { lateIn, tooMany, violated } from "./judging/lateness.ts";
 import { marginsOf } from "./judging/margins.ts";
 import type { Sample } from "./judging/percentiles.ts";

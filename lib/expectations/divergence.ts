@@ -2,7 +2,7 @@ import { largest } from "../core/statistics/extremes.ts";
 import { finalHeights, findDivergence, foldFinality } from "../model/evidence/folds/finality.ts";
 import { names } from "../model/evidence/text.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { inWindow, resultWith } from "./judging/findings.ts";
+import { inWindow, resultWith } from "./judging/judgements.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 /**

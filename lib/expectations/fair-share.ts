@@ -15,7 +15,7 @@ import { fullOccupancy, stakeOf } from "../model/stake.ts";
 import type { Judgement } from "../model/verdict.ts";
 import type { Forecast } from "../model/workload.ts";
 import { runMs } from "../plan/forecast.ts";
-import { conclude, inWindow, listed, undecided } from "./judging/findings.ts";
+import { conclude, inWindow, listed, undecided } from "./judging/judgements.ts";
 import { lateIn, violated, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 

@@ -1,7 +1,7 @@
 import { type FaultLife, foldFaults } from "../model/evidence/folds/faults.ts";
 import { counted, names } from "../model/evidence/text.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { inWindow, listed, resultWith } from "./judging/findings.ts";
+import { inWindow, listed, resultWith } from "./judging/judgements.ts";
 import { lateIn, violated, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 

@@ -2,7 +2,7 @@ import { formatDuration } from "../core/duration.ts";
 import { largest } from "../core/statistics/extremes.ts";
 import type { RunEvent } from "../model/events/events.ts";
 import type { Start } from "../model/evidence/folds/start.ts";
-import { percentOf, percentText } from "./judging/findings.ts";
+import { percentOf, percentText } from "./judging/judgements.ts";
 
 /** The machine is named as a possible cause once its processor load or steal time reaches these percentages. */
 const BUSY_PERCENT = 90;

@@ -4,9 +4,9 @@ import { findWindow } from "../model/evidence/folds/window.ts";
 import { counted } from "../model/evidence/text.ts";
 import { wholeFromOne } from "../model/plan.ts";
 import { runsIn } from "../model/traits.ts";
-import type { Finding } from "../model/verdict.ts";
+import type { Violation } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
-import { undecided } from "./judging/findings.ts";
+import { undecided } from "./judging/judgements.ts";
 import { recordUsage } from "./judging/poll-nodes.ts";
 import { judgeViolations, kindsBy } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
@@ -130,7 +130,7 @@ export const growth: BuiltInExpectation<typeof schema> = {
   results: {
     hasKnownFaults: true,
     figures: () => ["blocks", ...MEASURES.map(({ figure }) => figure)],
-    kindsOfFinding: kindsBy(),
+    kindsOfViolation: kindsBy(),
   },
 };
 
@@ -169,7 +169,7 @@ function trendOf(node: string, samples: readonly Sample[], measure: Measure): Tr
   return { node, measure, blocks, atMs: samples.at(-1)?.t ?? 0, gains, totalMiB };
 }
 
-function findingOf({ node, measure, blocks, atMs, gains, totalMiB }: Trend, options: Options): Finding | null {
+function findingOf({ node, measure, blocks, atMs, gains, totalMiB }: Trend, options: Options): Violation | null {
   if (totalMiB <= options.slackMiB) return null;
   const limit = options[measure.limit] ?? Infinity;
   const speedsUp = gains.every((gain, i) => gain > FASTER * (gains[i - 1] ?? 0));

@@ -15,7 +15,7 @@ import { stakeOf } from "../model/stake.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { notNegative, positive } from "../plan/bounds.ts";
 import { slownessMs } from "../workloads/faults/slowness.ts";
-import { inWindow, listed, notJudged, resultWith, suspectsIn, switchedOffBy } from "./judging/findings.ts";
+import { inWindow, listed, notJudged, resultWith, suspectsIn, switchedOffBy } from "./judging/judgements.ts";
 import { lateIn, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
@@ -98,7 +98,7 @@ export const keepUp: BuiltInExpectation<typeof schema> = {
   results: {
     figures: () => ["nodes", "behind", "longestLagMs"],
     topics: ["stalls"],
-    kindsOfFinding: ({ figures: { behind } }) => (behind === undefined ? [] : [behind ? NODE_BEHIND : "standstill"]),
+    kindsOfViolation: ({ figures: { behind } }) => (behind === undefined ? [] : [behind ? NODE_BEHIND : "standstill"]),
   },
 };
 

@@ -14,9 +14,9 @@ import { atTime, counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { bootstrapMs } from "../model/node/chain-definition.ts";
 import { fullOccupancy } from "../model/stake.ts";
-import type { Finding, Judgement } from "../model/verdict.ts";
+import type { Judgement, Violation } from "../model/verdict.ts";
 import { chance } from "../plan/shown.ts";
-import { notJudged, suspectsIn } from "./judging/findings.ts";
+import { notJudged, suspectsIn } from "./judging/judgements.ts";
 import { judgeViolations } from "./judging/violations.ts";
 import { foldWipes } from "./judging/wipes.ts";
 import { standingCheck } from "./kind.ts";
@@ -64,7 +64,7 @@ export const leadership = standingCheck<typeof schema>({
 
   results: {
     figures: () => ["leaders", "blocks"],
-    kindsOfFinding: ({ violations = [] }) => [
+    kindsOfViolation: ({ violations = [] }) => [
       ...new Set(
         violations.map(({ kind, fields: { after = "nothing" } }) =>
           after === "nothing" ? kind : `${kind} after its ${after}`,
@@ -78,12 +78,12 @@ function judge(evidence: Evidence, window: Window, falseAlarm: number): Judgemen
   const leading = foldLeading(evidence, window);
   const { led, gaps } = leading;
   if (led.size === 0) return notJudged(`no block of the judged slots has a known leader (${NO_LEADER})`);
-  const findingOf = (gap: LeadingGap) => gapFinding(gap, evidence.events, window);
+  const findingOf = (gap: LeadingGap) => gapViolation(gap, evidence.events, window);
   // Skip the nodes with a proven gap, because that already explains their low number of blocks.
   const rare = leading.shortfalls.filter(
     ({ node }) => !gaps.some((one) => one.node === node && one.chance <= falseAlarm),
   );
-  const rareFinding = (shortfall: Shortfall) => shortfallFinding(shortfall, window);
+  const rareViolation = (shortfall: Shortfall) => shortfallViolation(shortfall, window);
   const staked = evidence.plan.topology.nodes.filter(({ stake }) => stake > 0);
   const without = staked.filter(({ name }) => !led.has(name)).length;
   const blocks = [...led.values()].reduce((sum, count) => sum + count, 0);
@@ -95,12 +95,12 @@ function judge(evidence: Evidence, window: Window, falseAlarm: number): Judgemen
     figures: { leaders: led.size, blocks },
     violations: [
       ...gaps.filter((one) => one.chance <= falseAlarm).map(findingOf),
-      ...rare.filter((one) => one.chance <= falseAlarm).map(rareFinding),
+      ...rare.filter((one) => one.chance <= falseAlarm).map(rareViolation),
       ...earlyBlocks(evidence.events, window),
     ],
     warnings: [
       ...gaps.filter((one) => one.isOpen && one.chance > falseAlarm).map(findingOf),
-      ...rare.filter((one) => one.chance > falseAlarm && one.chance <= ODD).map(rareFinding),
+      ...rare.filter((one) => one.chance > falseAlarm && one.chance <= ODD).map(rareViolation),
       ...(bootstrapMs(evidence.plan) > 0 ? [] : unready(leading)),
     ],
   });
@@ -109,7 +109,7 @@ function judge(evidence: Evidence, window: Window, falseAlarm: number): Judgemen
 /** A shorter gap may only seem to last, because the run has ended within it. In ms. */
 const FOR_GOOD_MS = 30_000;
 
-function gapFinding(gap: LeadingGap, events: readonly RunEvent[], window: Window): Finding {
+function gapViolation(gap: LeadingGap, events: readonly RunEvent[], window: Window): Violation {
   const { node, fromSlot, toSlot, slots, isOpen } = gap;
   const made = foldLeaders(events);
   const own = events.filter((event) => event.type === "block.seen" && made.get(event.block)?.leaders.includes(node));
@@ -144,7 +144,7 @@ function gapFinding(gap: LeadingGap, events: readonly RunEvent[], window: Window
 /** A shortfall of this chance is a warning. */
 const ODD = 1e-4;
 
-function shortfallFinding(shortfall: Shortfall, window: Window): Finding {
+function shortfallViolation(shortfall: Shortfall, window: Window): Violation {
   const { node, fromSlot, toSlot, slots, led } = shortfall;
   const expected = Math.round(shortfall.expected);
   return {
@@ -162,10 +162,10 @@ function shortfallFinding(shortfall: Shortfall, window: Window): Finding {
 const ONLINE_WITHIN_MS = 10_000;
 
 /** Finds nodes that made a block although they said afterwards that they were still bootstrapping. */
-function earlyBlocks(events: readonly RunEvent[], window: Window): readonly Finding[] {
+function earlyBlocks(events: readonly RunEvent[], window: Window): readonly Violation[] {
   const made = foldLeaders(events);
   const bootstrapping = new Map<string, { readonly since: number; slot?: number }>();
-  const found = new Map<string, Finding>();
+  const found = new Map<string, Violation>();
   for (const event of events) {
     if (event.type === "node.started") bootstrapping.set(event.node, { since: event.t });
     if (event.type === "node.online" || event.type === "node.ended") bootstrapping.delete(event.node);
@@ -187,7 +187,7 @@ function earlyBlocks(events: readonly RunEvent[], window: Window): readonly Find
 /** Bootstrapping takes a few blocks on a healthy node. A patch may prolong it on purpose, so it only gets a warning. */
 const BOOTSTRAP_SLOTS = 20;
 
-function unready({ bootstrapping, led }: Leading): readonly Finding[] {
+function unready({ bootstrapping, led }: Leading): readonly Violation[] {
   const nodes = [...bootstrapping].flatMap(([node, slots]) => (slots > BOOTSTRAP_SLOTS && !led.has(node) ? node : []));
   if (nodes.length === 0) return [];
   const text = `${names(nodes)} followed the chain, but stayed in bootstrapping and so made no blocks`;

@@ -1,9 +1,9 @@
 import type { EventOf, RunEvent } from "../model/events/events.ts";
 import { atTime, counted, names, seconds } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
-import type { Finding, Judgement } from "../model/verdict.ts";
+import type { Judgement, Violation } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { MAX_FINDINGS, notJudged } from "./judging/findings.ts";
+import { MAX_FINDINGS, notJudged } from "./judging/judgements.ts";
 import { judgeViolations, kindsBy } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { closeLedger, compareBeforeStop, watchLedger } from "./ledger/audit.ts";
@@ -42,7 +42,7 @@ export const ledger: BuiltInExpectation<typeof noOptions> = {
   results: {
     hasKnownFaults: true,
     figures: () => METRICS,
-    kindsOfFinding: kindsBy("problem"),
+    kindsOfViolation: kindsBy("problem"),
   },
 };
 
@@ -50,7 +50,7 @@ function judge(evidence: Evidence): Judgement {
   const { events } = evidence;
   const violations = events
     .filter((event) => event.type === "ledger.violated")
-    .map(({ kind, text, node, fields, t }): Finding => ({ kind, text, node, atMs: t, fields }));
+    .map(({ kind, text, node, fields, t }): Violation => ({ kind, text, node, atMs: t, fields }));
   const compared = events.findLast((event) => event.type === "ledger.compared");
   const figures = compared ? Object.fromEntries(METRICS.map((name) => [name, compared[name]])) : {};
   if (violations.length === 0 && !compared?.nodes) {
@@ -83,7 +83,7 @@ function factsOf(compared: EventOf<"ledger.compared">): string {
   return [`${replayed}, and ${asked}`, ...(limits === undefined ? [] : [limits])].join("; ");
 }
 
-function unknownWarning({ operation, block, height, touches, t }: EventOf<"ledger.unknown">): Finding {
+function unknownWarning({ operation, block, height, touches, t }: EventOf<"ledger.unknown">): Violation {
   const unjudged = touches.length > 0 ? `${names(touches)} are not judged from there on` : "it is not judged";
   return {
     kind: "unknown-operation",
@@ -94,7 +94,7 @@ function unknownWarning({ operation, block, height, touches, t }: EventOf<"ledge
 }
 
 /** It is no violation, because the neighbour may rightly have refused or removed the transaction. */
-function stuckWarning({ node, peer, tx, ms, t }: EventOf<"ledger.stuck">, events: readonly RunEvent[]): Finding {
+function stuckWarning({ node, peer, tx, ms, t }: EventOf<"ledger.stuck">, events: readonly RunEvent[]): Violation {
   const [, ...restarts] = events.filter((event) => event.type === "node.started" && event.node === node);
   const restart = restarts.at(-1);
   const when = restart ? ` after its restart ${atTime(restart.t)}` : "";

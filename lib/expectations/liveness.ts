@@ -8,10 +8,10 @@ import { LIVENESS_PROMISE, livenessLimits, shortestWindow } from "../model/evide
 import { shortfallOf } from "../model/evidence/judgement/shortfall.ts";
 import { counted } from "../model/evidence/text.ts";
 import { fullOccupancy, stakeOf } from "../model/stake.ts";
-import type { Finding, Judgement } from "../model/verdict.ts";
+import type { Judgement, Violation } from "../model/verdict.ts";
 import { shortestRunMs } from "../plan/forecast.ts";
 import { chance } from "../plan/shown.ts";
-import { inWindow, listed, percentText, suspectsIn, undecided } from "./judging/findings.ts";
+import { inWindow, listed, percentText, suspectsIn, undecided } from "./judging/judgements.ts";
 import { lateIn, violated, violation } from "./judging/lateness.ts";
 import { marginsOf } from "./judging/margins.ts";
 import type { BuiltInExpectation } from "./kind.ts";
@@ -127,7 +127,7 @@ export const liveness: BuiltInExpectation<typeof schema> = {
   },
 };
 
-function violationsOf({ figures, limits }: Judgement, chain: readonly ChainBlock[], window: Window): Finding[] {
+function violationsOf({ figures, limits }: Judgement, chain: readonly ChainBlock[], window: Window): Violation[] {
   const [blocks, needed, allowed] = [
     Number(figures["blocks"]),
     Number(limits["minimumBlocks"]),

@@ -3,12 +3,19 @@ import type { EventOf, RunEvent } from "../model/events/events.ts";
 import { faultsAt } from "../model/evidence/folds/faults.ts";
 import { counted, few } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
-import type { Finding } from "../model/verdict.ts";
+import type { Violation } from "../model/verdict.ts";
 import { cleanStop } from "./clean-stop.ts";
-import { listed, MAX_FINDINGS, notJudged } from "./judging/findings.ts";
+import { listed, MAX_FINDINGS, notJudged } from "./judging/judgements.ts";
 import { judgeViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { countOf, errorFinding, frequentFinding, type Group, groupText, panicFinding } from "./log-errors/findings.ts";
+import {
+  countOf,
+  errorViolation,
+  frequentViolation,
+  type Group,
+  groupText,
+  panicViolation,
+} from "./log-errors/findings.ts";
 import { CLOCK_SLACK_MS } from "./log-errors/moments.ts";
 import { readErrors } from "./log-errors/read.ts";
 
@@ -58,14 +65,14 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
       )
       .filter((panic) => !isLeftToCleanStop(panic, evidence))
       .toSorted((a, b) => (a.at ?? a.t) - (b.at ?? b.t))
-      .map((panic) => panicFinding(panic, active));
+      .map((panic) => panicViolation(panic, active));
     const groups = read.groups.toSorted((a, b) => countOf(a) - countOf(b) || a.at - b.at);
     const usual = groups.filter((group) => group.usual !== undefined);
     const unusual = groups.filter((group) => group.usual === undefined);
     const isForbidden = ({ isGrave, template }: Group) =>
       failOnUnusual || isGrave === true || failOn.some((stem) => template.startsWith(stem));
     const findingsOf = (fails: boolean) =>
-      unusual.filter((group) => isForbidden(group) === fails).map((group) => errorFinding(group, active));
+      unusual.filter((group) => isForbidden(group) === fails).map((group) => errorViolation(group, active));
     const judgement = judgeViolations(evidence, {
       facts: factsOf(read, usual),
       figures: {
@@ -76,7 +83,7 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
         panics: panics.reduce((sum, { count = 1 }) => sum + count, 0),
       },
       violations: [...panics, ...findingsOf(true)],
-      warnings: [...unread, ...findingsOf(false), ...usual.flatMap((group) => frequentFinding(group, read.logs))],
+      warnings: [...unread, ...findingsOf(false), ...usual.flatMap((group) => frequentViolation(group, read.logs))],
     });
     const { outcome, findings, warnings } = judgement;
     return {
@@ -90,7 +97,7 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
   results: {
     hasKnownFaults: true,
     figures: () => ["lines", "errors", "groups", "unusualGroups", "panics"],
-    kindsOfFinding: ({ violations = [] }) => [
+    kindsOfViolation: ({ violations = [] }) => [
       ...new Set(
         violations.map(({ kind, fields }) => `${kind} ${fields["location"] ?? fields["template"] ?? ""}`.trim()),
       ),
@@ -107,7 +114,7 @@ function factsOf({ logs, lines, errors, groups, cut }: EventOf<"log.read">, usua
   return `${all}${usual.length === 0 ? "" : `, ${usual.length === groups.length ? "all" : usual.length} usual: ${kinds}`}${gone}`;
 }
 
-function unreadWarning({ node, why }: { readonly node: string; readonly why: string }): Finding {
+function unreadWarning({ node, why }: { readonly node: string; readonly why: string }): Violation {
   return { kind: "log-unread", text: `the log of ${node} could not be read: ${why}`, node, fields: {} };
 }
 
@@ -139,7 +146,7 @@ function wasAllowed(node: string, at: number | undefined, events: readonly RunEv
 
 const MOST_FREQUENT = 5;
 
-function fewWarnings(warnings: readonly Finding[]): readonly Finding[] {
+function fewWarnings(warnings: readonly Violation[]): readonly Violation[] {
   if (warnings.length <= MAX_FINDINGS) return warnings;
   const groups = warnings.length - MAX_FINDINGS + 1;
   const rest = { kind: "more-log-errors", text: `${groups} more groups of errors`, fields: { groups } };

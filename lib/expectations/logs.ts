@@ -7,7 +7,7 @@ import { plainLine } from "../model/logs/log-text.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { serviceNames } from "../model/service.ts";
 import type { Judgement } from "../model/verdict.ts";
-import { listed, resultWith, undecided } from "./judging/findings.ts";
+import { listed, resultWith, undecided } from "./judging/judgements.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 const logRule = v.strictObject({
@@ -74,7 +74,7 @@ export const logs: BuiltInExpectation<typeof schema> = {
   results: {
     figures: () => ["rules", "lines", "matches"],
 
-    kindsOfFinding(_, { plan, events }) {
+    kindsOfViolation(_, { plan, events }) {
       const { rules } = v.parse(schema, plan.expectations.find(({ kind }) => kind === "logs")?.options);
       const searched = events.filter((event) => event.type === "log.searched");
       return rules.filter((rule, i) => searched.some((one) => one.rule === i && breaks(rule, one))).map(patternText);

@@ -4,7 +4,7 @@ import type { SeenEvent } from "../model/evidence/folds/chain.ts";
 import { foldLeaders } from "../model/evidence/folds/leaders.ts";
 import { atTime, counted, names } from "../model/evidence/text.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { listed, undecided } from "./judging/findings.ts";
+import { listed, undecided } from "./judging/judgements.ts";
 import { foldWipes, type Wipe } from "./judging/wipes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 

@@ -8,7 +8,7 @@ import { isBacklog, unexplainedMs } from "../model/evidence/judgement/excuses.ts
 import { atTime, counted, fingerprint, names, seconds } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { positive } from "../plan/bounds.ts";
-import { listed, resultWith, undecided } from "./judging/findings.ts";
+import { listed, resultWith, undecided } from "./judging/judgements.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 /** A node that doesn't answer for longer than this has hung. Busy nodes miss requests for a few seconds. */
@@ -96,7 +96,7 @@ export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
     figures: () => ["starts", "ends", "unexpected"],
     topics: ["exits"],
 
-    kindsOfFinding(_, { events }) {
+    kindsOfViolation(_, { events }) {
       const exits = events.filter((event) => event.type === "node.ended").filter(({ expected }) => !expected);
       if (exits.length === 0) return ["silence"];
       return exits.map(

@@ -3,11 +3,11 @@ import type { EventOf } from "../model/events/events.ts";
 import { Timeline } from "../model/evidence/folds/timeline.ts";
 import { atTime, counted, fingerprint } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
-import type { Finding, Judgement } from "../model/verdict.ts";
+import type { Judgement, Violation } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { ANSWER_MS } from "../workloads/traffic/odd-requests/options.ts";
 import { mayFailRequests } from "./judging/fault-times.ts";
-import { undecided } from "./judging/findings.ts";
+import { undecided } from "./judging/judgements.ts";
 import { judgeViolations, kindsBy, merged } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { withUnsent } from "./operations/unsent-actions.ts";
@@ -35,7 +35,7 @@ export const oddRequests: BuiltInExpectation<typeof noOptions> = {
   results: {
     hasKnownFaults: true,
     figures: () => ["requests", "distinct", "routes", "refused", "excused"],
-    kindsOfFinding: kindsBy("route"),
+    kindsOfViolation: kindsBy("route"),
   },
 };
 
@@ -76,7 +76,7 @@ function judge(evidence: Evidence): Judgement {
     ...(figures.excused > 0 ? [`${figures.excused} not judged, because they met a fault`] : []),
     ...(tooLong > 0 ? [`${counted(tooLong, "answer")} judged only by the status, because of the length`] : []),
   ].join("; ");
-  const cause = ({ kind, fields }: Finding) => `${kind} ${fields["route"]} ${fingerprint(String(fields["said"]))}`;
+  const cause = ({ kind, fields }: Violation) => `${kind} ${fields["route"]} ${fingerprint(String(fields["said"]))}`;
   const exitsFirst = violations.toSorted((a, b) => Number(b.kind === EXIT) - Number(a.kind === EXIT));
   return judgeViolations(evidence, { facts, figures, violations: merged(evidence, exitsFirst, cause) });
 }
@@ -84,11 +84,11 @@ function judge(evidence: Evidence): Judgement {
 const EXIT = "exit-on-request";
 
 /** @param isAllowed true if the run allowed the exit for this request, so that no other check reports it */
-function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined, isAllowed: boolean): Finding | null {
+function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined, isAllowed: boolean): Violation | null {
   const { node, route, field, oddity, status, said, sentAt, t, request } = asked;
   const what = `${route} (${field === "" ? oddity : `${field}: ${oddity}`})`;
   const fields = { route, field, oddity, status, said, ...(asked.n !== undefined && { action: asked.n }) };
-  const finding = (kind: string, does: string, more: Partial<Finding> = {}): Finding => ({
+  const finding = (kind: string, does: string, more: Partial<Violation> = {}): Violation => ({
     kind,
     text: `${node} ${does}; the request ${atTime(sentAt)} was ${request}`,
     node,

@@ -6,10 +6,10 @@ import type { Window } from "../model/evidence/folds/window.ts";
 import { atTime, counted, fingerprint, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { nodeKindHas } from "../model/traits.ts";
-import type { Finding, Judgement } from "../model/verdict.ts";
+import type { Judgement, Violation } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { mayFailRequests } from "./judging/fault-times.ts";
-import { inWindow } from "./judging/findings.ts";
+import { inWindow } from "./judging/judgements.ts";
 import { judgeViolations, kindsBy, merged } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { handOvers, neverDone, unexplainedResends } from "./operations/repaired-operations.ts";
@@ -30,7 +30,7 @@ export const operations: BuiltInExpectation<typeof noOptions> = {
   results: {
     hasKnownFaults: true,
     figures: () => ["operations", "kinds", "missed", "abandoned", "valid", "included", "wrong", "resent", "handedOver"],
-    kindsOfFinding: kindsBy("flaw"),
+    kindsOfViolation: kindsBy("flaw"),
     testedLess: ({ figures: { valid, included, wrong } }) => included === valid && Number(included) + Number(wrong) > 0,
   },
 };
@@ -128,7 +128,7 @@ function judge(evidence: Evidence, window: Window): Judgement {
     ...(figures.wrong > 0 ? [`${figures.wrong} wrong ones kept out`] : []),
     ...(figures.handedOver > 0 ? [`${figures.handedOver} handed to another node`] : []),
   ].join(", ");
-  const cause = ({ kind, fields }: Finding) => `${kind} ${fields["flaw"]} ${fingerprint(String(fields["said"]))}`;
+  const cause = ({ kind, fields }: Violation) => `${kind} ${fields["flaw"]} ${fingerprint(String(fields["said"]))}`;
   const unprobed = isFormKnown ? [] : offered(({ answer }) => answer === "unread");
   const warnings = [
     ...merged(evidence, [...untestedIn(probes), ...untestedClaims(evidence, window)], ({ fields }) =>
@@ -170,7 +170,7 @@ function named({ made, operation }: Life): string {
   return `transaction ${made.tx} (${operation}: ${made.what})`;
 }
 
-function findingOn(life: Life, kind: string, text: string, more: Partial<Finding> = {}): Finding {
+function findingOn(life: Life, kind: string, text: string, more: Partial<Violation> = {}): Violation {
   const { operation, made } = life;
   const fields = {
     action: made.n,
@@ -184,27 +184,27 @@ function findingOn(life: Life, kind: string, text: string, more: Partial<Finding
   return { kind, text, atMs: made.t, ...more, fields };
 }
 
-function wronglyIncluded(life: Life): Finding[] {
+function wronglyIncluded(life: Life): Violation[] {
   return life.blocks.slice(0, 1).map(({ block, height, t }) => {
     const text = `block ${block} at height ${height} has the wrong ${named(life)}`;
     return findingOn(life, "wrong-included", text, { atMs: t });
   });
 }
 
-function bothIncluded(group: readonly Life[]): Finding[] {
+function bothIncluded(group: readonly Life[]): Violation[] {
   const [first, second] = group.filter(({ isIncluded }) => isIncluded);
   if (!first || !second) return [];
   return [findingOn(first, "both-rivals-included", `the chain has ${named(first)} and its rival ${second.made.tx}`)];
 }
 
-function fundedTwice({ n, node, notes, t }: EventOf<"operation.funded">): Finding[] {
+function fundedTwice({ n, node, notes, t }: EventOf<"operation.funded">): Violation[] {
   const note = notes.flat().find((id, i, all) => all.indexOf(id) < i);
   if (note === undefined) return [];
   const text = `${node} funded two payments with the same note ${note} ${atTime(t)}, so only one of them can get in`;
   return [{ kind: "funded-twice", text, node, atMs: t, fields: { note, ...(n !== undefined && { action: n }) } }];
 }
 
-function leftOut(life: Life): Finding[] {
+function leftOut(life: Life): Violation[] {
   const { stuck } = life;
   if (!stuck) return [];
   const text = `${names(stuck.nodes)} accepted the valid ${named(life)} again and again, but ${counted(stuck.blocks, "block")} left it out`;
@@ -216,7 +216,7 @@ function misanswered(
   { node, answer, status, said = "", again, t }: EventOf<"operation.offered">,
   isFormKnown: boolean,
   isExcused: boolean,
-): Finding[] {
+): Violation[] {
   const { role, mustRefuse, isEarly } = life.made;
   const on = (kind: string, does: string) => [
     findingOn(life, kind, `${node} ${does}`, { node, atMs: t, fields: { status: status ?? null, said } }),
@@ -237,7 +237,7 @@ function misanswered(
   return answer === "failed" ? on("status-5xx", `answered ${named(life)} ${reason}`) : [];
 }
 
-function unread(life: Life): Finding {
+function unread(life: Life): Violation {
   const said = life.offers.find(({ answer }) => answer === "unread")?.said;
   return findingOn(
     life,
@@ -246,7 +246,7 @@ function unread(life: Life): Finding {
   );
 }
 
-function unsupported({ names: left }: EventOf<"operation.unsupported">): Finding {
+function unsupported({ names: left }: EventOf<"operation.unsupported">): Violation {
   const text = `this build can't carry ${left.join(", ")}, so the run sent none`;
   return { kind: "unsupported", text, fields: { template: text } };
 }

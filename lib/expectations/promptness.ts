@@ -5,7 +5,7 @@ import { runsIn } from "../model/traits.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { builtInKind } from "../plan/components.ts";
-import { inWindow, notJudged } from "./judging/findings.ts";
+import { inWindow, notJudged } from "./judging/judgements.ts";
 import { judgeViolations, kindsBy, merged } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { calmsOf } from "./promptness/calms.ts";
@@ -54,7 +54,7 @@ export const createPromptness = (
 
   results: {
     figures: () => ["blocks", "emptySlots"],
-    kindsOfFinding: kindsBy(),
+    kindsOfViolation: kindsBy(),
   },
 });
 

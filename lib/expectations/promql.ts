@@ -12,7 +12,7 @@ import { runsIn } from "../model/traits.ts";
 import type { ValidationError } from "../model/validation-error.ts";
 import type { Outcome } from "../model/verdict.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
-import { inWindow, listed, summarise, worstOutcome } from "./judging/findings.ts";
+import { inWindow, listed, summarise, worstOutcome } from "./judging/judgements.ts";
 import { comparisonMargins } from "./judging/margins.ts";
 import { COMPARISONS, keepsTo, worstValue } from "./judging/threshold.ts";
 import type { BuiltInExpectation } from "./kind.ts";

@@ -13,9 +13,9 @@ import { judgeLostBlocks, type Lost, type Unheard } from "../model/evidence/judg
 import { counted, duration } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { fullOccupancy } from "../model/stake.ts";
-import type { Finding, Judgement } from "../model/verdict.ts";
+import type { Judgement, Violation } from "../model/verdict.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
-import { inWindow, listed, notJudged, suspectsIn, switchedOffBy } from "./judging/findings.ts";
+import { inWindow, listed, notJudged, suspectsIn, switchedOffBy } from "./judging/judgements.ts";
 import { KnownFaults } from "./judging/known-faults.ts";
 import type { Sample } from "./judging/percentiles.ts";
 import type { BuiltInExpectation } from "./kind.ts";
@@ -146,7 +146,12 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
 }
 
 /** Describes an unheard node by the restarts before its first loss, by what gossip carried, and by its log. */
-function findingOf(unheard: Unheard, { events, plan }: Evidence, window: Window, fates: readonly BlockFate[]): Finding {
+function findingOf(
+  unheard: Unheard,
+  { events, plan }: Evidence,
+  window: Window,
+  fates: readonly BlockFate[],
+): Violation {
   const { node, unexplained, gossipMs } = unheard;
   const atMs = slotStart(window, smallest(unexplained.map(({ slot }) => slot)));
   const groups = events.flatMap((event) => (event.type === "log.read" ? event.groups : []));

@@ -5,7 +5,7 @@ import { MIB, type UsageMeasure } from "../model/evidence/folds/samples.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
 import { counted, names } from "../model/evidence/text.ts";
 import { positive } from "../plan/bounds.ts";
-import { conclude, inWindow, listed, undecided } from "./judging/findings.ts";
+import { conclude, inWindow, listed, undecided } from "./judging/judgements.ts";
 import { marginsOf } from "./judging/margins.ts";
 import { recordUsage } from "./judging/poll-nodes.ts";
 import type { BuiltInExpectation } from "./kind.ts";

@@ -4,7 +4,7 @@ import type { RunEvent } from "../model/events/events.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
 import { atTime } from "../model/evidence/text.ts";
 import { wholeFromOne } from "../plan/bounds.ts";
-import { inWindow, listed } from "./judging/findings.ts";
+import { inWindow, listed } from "./judging/judgements.ts";
 import { recordMempools } from "./judging/poll-nodes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 

@@ -3,9 +3,9 @@ import { foldFaults } from "../model/evidence/folds/faults.ts";
 import { failedCheck, failedStep, foldSteps, type StepLife } from "../model/evidence/folds/steps.ts";
 import { counted, seconds } from "../model/evidence/text.ts";
 import { STEPS } from "../model/steps.ts";
-import type { Finding } from "../model/verdict.ts";
+import type { Violation } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { resultWith } from "./judging/findings.ts";
+import { resultWith } from "./judging/judgements.ts";
 import { lateIn, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
@@ -59,14 +59,14 @@ export const steps: BuiltInExpectation<typeof noOptions> = {
   results: {
     figures: () => ["steps", "passed", "longestMs"],
 
-    kindsOfFinding(_, { events }) {
+    kindsOfViolation(_, { events }) {
       const failed = failedCheck(events);
       return failed ? [failed.name] : [];
     },
   },
 };
 
-function emptyGroup(group: StepLife): Finding {
+function emptyGroup(group: StepLife): Violation {
   const text = `no step ran inside ${stepText(group)}: ${group.title}`;
   return { kind: "empty-group", text, fields: { step: group.step } };
 }

@@ -8,7 +8,7 @@ import type { Json } from "../model/plan.ts";
 import type { Detail, Metric, Outcome, Topic } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
 import { demandsLoad } from "./judging/demands-load.ts";
-import { inWindow, listed, summarise, worstOutcome } from "./judging/findings.ts";
+import { inWindow, listed, summarise, worstOutcome } from "./judging/judgements.ts";
 import { comparisonMargins } from "./judging/margins.ts";
 import {
   judgePercentile,

@@ -7,7 +7,7 @@
 import type { RunEvent } from "../model/events/events.ts";
 import { failedStep } from "../model/evidence/folds/steps.ts";
 import { fingerprint, ownFingerprint, wholeWords } from "../model/evidence/text.ts";
-import type { Finding } from "../model/verdict.ts";
+import type { Violation } from "../model/verdict.ts";
 
 /** The title of a violation, in words that stay the same over runs. */
 export interface Named {
@@ -21,7 +21,7 @@ export interface Named {
   readonly isPeriodic?: true;
 }
 
-type Fields = Finding["fields"];
+type Fields = Violation["fields"];
 
 const MOST_QUOTED = 70;
 /** A short word that ends with digits, such as `sha256`, is no id. The parts of a UUID follow a dash. */
@@ -284,7 +284,7 @@ const OF_VIOLATIONS = new Map<string, Titles[string]>(
 );
 
 /** Names a violation of a built-in check. It is undefined if the check names its failure as a whole. */
-export function nameViolation({ kind, fields }: Pick<Finding, "kind" | "fields">): Named | undefined {
+export function nameViolation({ kind, fields }: Pick<Violation, "kind" | "fields">): Named | undefined {
   const entry = OF_VIOLATIONS.get(kind);
   return asNamed(typeof entry === "function" ? entry(fields) : entry);
 }

@@ -7,11 +7,11 @@ import { Excuses } from "../model/evidence/judgement/excuses.ts";
 import { LATENCY_METRICS, latencyMetrics } from "../model/evidence/latency.ts";
 import { counted } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
-import type { Finding, Judgement } from "../model/verdict.ts";
+import type { Judgement, Violation } from "../model/verdict.ts";
 import { percent, positive } from "../plan/bounds.ts";
 import { unhealthyGenerators } from "./generator-health.ts";
 import { outsideOutages } from "./judging/fault-times.ts";
-import { conclude, inWindow, listed, percentOf, percentText, worstOutcome } from "./judging/findings.ts";
+import { conclude, inWindow, listed, percentOf, percentText, worstOutcome } from "./judging/judgements.ts";
 import { lateIn, tooMany, violated, violation } from "./judging/lateness.ts";
 import { marginsOf } from "./judging/margins.ts";
 import { minSamples } from "./judging/percentiles.ts";
@@ -143,7 +143,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const excuses = new Excuses(evidence.events);
   const inclusion = `${included.length} of ${accepted.length} accepted transactions included (${percentText(includedPercent)}, at least ${minIncludedPercent} % needed)`;
   const refusal = `${refused.length} of ${started.length} refused by every node asked (at most ${maxRefusedPercent} % allowed)`;
-  const broken: Finding[] = [];
+  const broken: Violation[] = [];
   if (includedPercent < minIncludedPercent) {
     const cases = lost.map(({ intended }) => lateIn({ from: intended, to: window.closedAt }));
     const allowed = (1 - minIncludedPercent / 100) * accepted.length;

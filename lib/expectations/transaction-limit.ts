@@ -18,7 +18,7 @@ import type { Judgement, Outcome } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { metric } from "../plan/shown.ts";
 import { type LimitOptions, type RateUnit, transactionsIn } from "../workloads/traffic/transactions/options.ts";
-import { inWindow, listed, percentText, summarise, undecided } from "./judging/findings.ts";
+import { inWindow, listed, percentText, summarise, undecided } from "./judging/judgements.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 /** Options for judging the result of `findLimit`. They default to the search's settings. */

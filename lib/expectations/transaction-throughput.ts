@@ -9,7 +9,7 @@ import { positive } from "../plan/bounds.ts";
 import { metric } from "../plan/shown.ts";
 import { intendedWithin, loadStages } from "../workloads/traffic/transactions/load.ts";
 import { RATE_UNIT, transactionsIn } from "../workloads/traffic/transactions/options.ts";
-import { inWindow, summarise, undecided } from "./judging/findings.ts";
+import { inWindow, summarise, undecided } from "./judging/judgements.ts";
 import { lateIn, violation } from "./judging/lateness.ts";
 import { marginsOf } from "./judging/margins.ts";
 import type { BuiltInExpectation } from "./kind.ts";

@@ -179,7 +179,7 @@ interface Results<Options> {
    * Names the ways in which the check has failed, if its broken limits don't distinguish them. Shrinking preserves
    * them.
    */
-  kindsOfFinding?(judgement: Judgement, recorded: Pick<Evidence, "plan" | "events">): readonly string[];
+  kindsOfViolation?(judgement: Judgement, recorded: Pick<Evidence, "plan" | "events">): readonly string[];
   /** Set if the check distinguishes known bugs from new ones, so that a scenario can declare a known bug for it. */
   readonly hasKnownFaults?: true;
   /** Returns true if an inconclusive judgement only means that less was tested than planned. A search counts such a trial. */

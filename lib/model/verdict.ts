@@ -38,9 +38,9 @@ export interface Judgement {
   /** For a check with several rules: how many cases each has judged. */
   readonly cases?: Readonly<Record<string, number>> | undefined;
   /** The broken rules that made it fail, as values: at most 20, unless a built-in check has seen more bugs. Each needs a `kind`, a `text` and `fields`, which may be `{}`. */
-  readonly violations?: readonly Finding[] | undefined;
+  readonly violations?: readonly Violation[] | undefined;
   /** Things that the reader should see although they fail nothing. */
-  readonly warnings?: readonly Finding[] | undefined;
+  readonly warnings?: readonly Violation[] | undefined;
   /** The known bugs that it found. They fail the check only if the plan says so. */
   readonly known?: readonly KnownOccurrence[] | undefined;
 }
@@ -66,7 +66,7 @@ export interface KnownOccurrence {
 }
 
 /** One thing that a check found. Code reads `kind` and the fields, and people read `text`. */
-export interface Finding {
+export interface Violation {
   /** Names the rule or symptom, such as `final-block-fell-back`. Users' lists of known bugs refer to it. */
   readonly kind: string;
   readonly text: string;

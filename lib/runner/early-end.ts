@@ -3,7 +3,7 @@ import { nameViolation } from "../expectations/titles.ts";
 import type { EventSink, RunEvent } from "../model/events/events.ts";
 import { Excuses } from "../model/evidence/judgement/excuses.ts";
 import type { Evidence } from "../model/expectation.ts";
-import type { Finding } from "../model/verdict.ts";
+import type { Violation } from "../model/verdict.ts";
 import { pollUnitMs } from "../plan/clock.ts";
 import { knownExpectations } from "../plan/components.ts";
 import type { Network, Run, SoughtFailure } from "./run.ts";
@@ -86,7 +86,7 @@ async function soughtFailure(
 ): Promise<string> {
   const { clock, plan, registry } = run;
   const watched = knownExpectations(plan, registry).find(({ component }) => component.name === sought.expectation);
-  const hasItsWay = (violation: Finding) => sought.way === undefined || nameViolation(violation)?.way === sought.way;
+  const hasItsWay = (violation: Violation) => sought.way === undefined || nameViolation(violation)?.way === sought.way;
   const isShown = ({ kind, options }: NonNullable<typeof watched>) => {
     const soFar = evidenceSoFar(run, network);
     const evidence = kind.observing?.readLogs ? withLogs(soFar, window, sought.expectation, signal) : soFar;
@@ -95,7 +95,9 @@ async function soughtFailure(
     // A rule that waits for something is kept again once that comes, so the whole run might pass.
     const lasting = judgement.violations?.filter((one) => one.lateSinceMs === undefined && hasItsWay(one));
     const certain = lasting && kind.results?.hasKnownFaults ? { ...judgement, violations: lasting } : judgement;
-    return outcome === "failed" && kind.results?.kindsOfFinding?.(certain, evidence).includes(sought.finding) === true;
+    return (
+      outcome === "failed" && kind.results?.kindsOfViolation?.(certain, evidence).includes(sought.finding) === true
+    );
   };
   // A broken rule stays broken, and a node that was behind for too long stays late even if it catches up.
   const isFinal = ({ kind }: NonNullable<typeof watched>) =>

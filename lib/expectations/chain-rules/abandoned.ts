@@ -2,7 +2,7 @@
 import type { HeaderId } from "../../model/chain/types.ts";
 import type { SeenEvent } from "../../model/evidence/folds/chain.ts";
 import { atTime, counted } from "../../model/evidence/text.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { ROOMY } from "../judging/resends.ts";
 import { breach, type Facts, isOnlineAt, moves, short } from "./facts.ts";
 
@@ -12,7 +12,7 @@ const RETURN_MS = 500;
 const STALE_MS = 2_000;
 
 /** A leader's next block has the transactions of its abandoned blocks, except for as many as it logs as removed. */
-export function* abandonedTransactionsReturn(facts: Facts): Iterable<Finding> {
+export function* abandonedTransactionsReturn(facts: Facts): Iterable<Violation> {
   if (!facts.protocol.isPlanned) return;
   const proposals = Map.groupBy(facts.all("block.proposed"), ({ node }) => node);
   for (const life of facts.lives.filter(({ isAltered }) => !isAltered)) {

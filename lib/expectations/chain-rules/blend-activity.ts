@@ -9,7 +9,7 @@ import { foldChain } from "../../model/evidence/folds/chain.ts";
 import type { Span } from "../../model/evidence/span.ts";
 import { counted, names } from "../../model/evidence/text.ts";
 import { epochSlots } from "../../model/node/chain-definition.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { epochsOf, metBacklog } from "./blend.ts";
 import type { Facts } from "./facts.ts";
 
@@ -32,14 +32,14 @@ interface Misses {
 }
 
 /** Checks that each provider gets activity proofs into the chain. Without them, its declaration expires. */
-export function* providersStayActive(facts: Facts): Iterable<Finding> {
+export function* providersStayActive(facts: Facts): Iterable<Violation> {
   const all = missesOf(facts);
   const never = neverActive(facts, all);
   yield* never ? [never] : all.filter((one) => isProven(facts, one)).map(inactive);
 }
 
 /** Finds the providers whose missing proofs are suspicious, but too few to fail the run. */
-export function* providersSeemActive(facts: Facts): Iterable<Finding> {
+export function* providersSeemActive(facts: Facts): Iterable<Violation> {
   const all = missesOf(facts);
   if (neverActive(facts, all)) return;
   const isOdd = ({ epochs, chance }: Misses) => epochs.length >= WARNS.epochs && chance <= WARNS.chance;
@@ -52,12 +52,12 @@ function isProven(facts: Facts, { node, epochs, chance }: Misses): boolean {
   return epochs.length >= FAILS.one && chance <= facts.falseAlarm / facts.plan.topology.nodes.length && !hasRestarted;
 }
 
-function inactive({ node, epochs, atMs }: Misses): Finding {
+function inactive({ node, epochs, atMs }: Misses): Violation {
   const text = `${node} served Blend in the calm epochs ${names(epochs.map(String))}, but got no proof of its activity into the chain`;
   return { kind: "provider-inactive", text, node, atMs, fields: { chances: epochs.length } };
 }
 
-function neverActive(facts: Facts, all: readonly Misses[]): Finding | null {
+function neverActive(facts: Facts, all: readonly Misses[]): Violation | null {
   const samples = facts.all("blend.seen");
   const chances = all.reduce((sum, { epochs }) => sum + epochs.length, 0);
   const chance = all.reduce((product, one) => product * one.chance, 1);

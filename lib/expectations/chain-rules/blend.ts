@@ -10,7 +10,7 @@ import { counted, names } from "../../model/evidence/text.ts";
 import { type BlendSettings, epochSlots, providersOf } from "../../model/node/chain-definition.ts";
 import { serverErrorOf } from "../../model/node/status-error.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { faultHas } from "../../workloads/faults/kinds.ts";
 import { KINDS } from "../../workloads/traffic/operations/kinds.ts";
 import { hadRoom } from "./abandoned.ts";
@@ -85,7 +85,7 @@ export function epochsOf({ plan, slots }: Facts) {
 }
 
 /** A node works as a core node of Blend exactly in the epochs for which its own ledger makes it a member. */
-export function* membersMatchLedger(facts: Facts): Iterable<Finding> {
+export function* membersMatchLedger(facts: Facts): Iterable<Violation> {
   const blend = facts.plan.chain?.blend;
   if (!blend || !facts.protocol.isPlanned) return;
   const epochs = epochsOf(facts);
@@ -139,7 +139,7 @@ function membersIn(epoch: number, earlier: readonly Standing[], now: readonly St
 }
 
 /** Core nodes find each other in every epoch. One without peers can neither pass a block on nor hide its leader. */
-export function* coresHavePeers(facts: Facts): Iterable<Finding> {
+export function* coresHavePeers(facts: Facts): Iterable<Violation> {
   const last = facts.all("blend.seen").at(-1);
   if (!last || !facts.protocol.isPlanned) return;
   const epochs = epochsOf(facts);
@@ -162,7 +162,7 @@ export function* coresHavePeers(facts: Facts): Iterable<Finding> {
 }
 
 /** A node carries out a provider's request that it has taken, unless a fault gets in the way. */
-export function* requestsTakeEffect(facts: Facts): Iterable<Finding> {
+export function* requestsTakeEffect(facts: Facts): Iterable<Violation> {
   facts.tally(facts.all("fault.started").filter(({ kind }) => faultHas(kind, "asksProvider")).length);
   for (const dropped of facts.all("blend.dropped")) {
     const { request, since, blocks, isNonceTaken, t } = dropped;

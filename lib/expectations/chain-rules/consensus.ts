@@ -2,7 +2,7 @@
 
 import { largest } from "../../core/statistics/extremes.ts";
 import { atTime, counted } from "../../model/evidence/text.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import {
   ancestorAt,
   breach,
@@ -17,7 +17,7 @@ import {
 } from "./facts.ts";
 
 /** A final block stays final, also over a restart. */
-export function* finalBlocksStay(facts: Facts): Iterable<Finding> {
+export function* finalBlocksStay(facts: Facts): Iterable<Violation> {
   for (const life of facts.lives) {
     const [first] = life.views;
     const stored = storedView(facts, life);
@@ -27,7 +27,7 @@ export function* finalBlocksStay(facts: Facts): Iterable<Finding> {
 }
 
 /** @param ended the start that `before` belongs to, if the node has restarted since */
-function* finalMove(facts: Facts, before: View, after: View, ended?: Life): Iterable<Finding> {
+function* finalMove(facts: Facts, before: View, after: View, ended?: Life): Iterable<Violation> {
   const overRestart = ended !== undefined;
   const [from, to] = [before.libHeight, after.libHeight];
   if (from === null || to === null || before.lib === after.lib) return;
@@ -46,7 +46,7 @@ function* finalMove(facts: Facts, before: View, after: View, ended?: Life): Iter
 }
 
 /** A block becomes final when k blocks lie on it: never sooner, and no later once the node is online. */
-export function* finalBlocksAreDeep(facts: Facts): Iterable<Finding> {
+export function* finalBlocksAreDeep(facts: Facts): Iterable<Violation> {
   const { k } = facts.plan.consensus;
   for (const life of facts.lives.filter((one) => keepsPlan(facts, one))) {
     for (const [i, view] of life.views.entries()) {
@@ -69,7 +69,7 @@ export function* finalBlocksAreDeep(facts: Facts): Iterable<Finding> {
 }
 
 /** A restarted node goes on with all the blocks that it had stored. */
-export function* restartsKeepBlocks(facts: Facts): Iterable<Finding> {
+export function* restartsKeepBlocks(facts: Facts): Iterable<Violation> {
   for (const life of facts.lives) {
     const stored = storedView(facts, life);
     const [first] = life.views;
@@ -86,7 +86,7 @@ export function* restartsKeepBlocks(facts: Facts): Iterable<Finding> {
 }
 
 /** A node that is given a saved state goes on with its blocks. */
-export function* restoredStatesLoad(facts: Facts): Iterable<Finding> {
+export function* restoredStatesLoad(facts: Facts): Iterable<Violation> {
   const renewals = [...facts.all("node.restored"), ...facts.all("node.wiped")];
   for (const { node, seq, snapshot, stored } of facts.all("node.restored")) {
     const life = facts.lives.find((one) => one.node === node && (one.views[0]?.seq ?? 0) > seq);
@@ -111,7 +111,7 @@ export function* restoredStatesLoad(facts: Facts): Iterable<Finding> {
 }
 
 /** A running node leaves its chain only for a better one. */
-export function* chainsImprove(facts: Facts): Iterable<Finding> {
+export function* chainsImprove(facts: Facts): Iterable<Violation> {
   const { tieBreak } = facts.plan.consensus;
   for (const life of facts.lives) {
     for (const [before, after] of steadyMoves(facts, life)) {
@@ -148,7 +148,7 @@ function mayBeDeep(facts: Facts, before: View, after: View): boolean {
 }
 
 /** Each block has a later slot than its parent. */
-export function* slotsRise({ blocks, tally }: Facts): Iterable<Finding> {
+export function* slotsRise({ blocks, tally }: Facts): Iterable<Violation> {
   for (const seen of blocks.values()) {
     const { block, height, slot } = seen;
     const parentSlot = blocks.get(seen.parent)?.slot;

@@ -7,7 +7,7 @@ import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import type { SlotClock } from "../../model/evidence/folds/window.ts";
 import type { Span } from "../../model/evidence/span.ts";
 import type { Evidence } from "../../model/expectation.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 
 export type View = EventOf<"chain.view">;
 
@@ -47,7 +47,7 @@ export interface Facts extends Evidence {
 }
 
 /** A rule returns each breach that it finds. Only the first of each kind on each node is shown. */
-export type Rule = (facts: Facts) => Iterable<Finding>;
+export type Rule = (facts: Facts) => Iterable<Violation>;
 
 /** Returns null if the run didn't gather evidence for the rules. */
 export function factsOf(evidence: Evidence, falseAlarm: number, isPaceReported: () => boolean): Facts | null {
@@ -154,8 +154,8 @@ export function breach(
   kind: string,
   { node, t }: { readonly node: string; readonly t: number },
   did: string,
-  fields: Finding["fields"],
-): Finding {
+  fields: Violation["fields"],
+): Violation {
   return { kind, text: `${node} ${did}`, node, atMs: t, fields };
 }
 

@@ -1,7 +1,7 @@
 /** A wallet sends a lost transaction again, which would hide a leader that drops it once. This rule sees the first loss. */
 import { slotStart } from "../../model/evidence/folds/window.ts";
 import { atTime } from "../../model/evidence/text.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { hadRoom } from "./abandoned.ts";
 import { ancestorAt, breach, type Facts, short } from "./facts.ts";
 
@@ -11,7 +11,7 @@ const SLACK_MS = 100;
 const EARLY_MS = 500;
 
 /** The next block of a node that has accepted a valid transaction has it, if its chain has what that one spends. */
-export function* leadersTakeWhatTheyHold(facts: Facts): Iterable<Finding> {
+export function* leadersTakeWhatTheyHold(facts: Facts): Iterable<Violation> {
   const { all, blocks, protocol, slots, timeline } = facts;
   if (!protocol.isPlanned) return;
   const proposals = Map.groupBy(all("block.proposed"), ({ node }) => node);

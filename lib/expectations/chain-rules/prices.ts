@@ -3,7 +3,7 @@
 import type { HeaderId } from "../../model/chain/types.ts";
 import type { EventOf } from "../../model/events/events.ts";
 import type { SeenEvent } from "../../model/evidence/folds/chain.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { breach, type Facts, short } from "./facts.ts";
 
 type Priced = EventOf<"block.priced">;
@@ -37,7 +37,7 @@ const UNKNOWN: Use = { gas: ANY_GAS, bytes: ANY_BYTES, averageBytes: ANY_BYTES, 
  * The price of execution follows the average use of gas from block to block, and that of storage follows the bytes from
  * epoch to epoch. Both are rounded up, so neither falls to 0. All nodes have the same prices after the same block.
  */
-export function* pricesFollowUse(facts: Facts): Iterable<Finding> {
+export function* pricesFollowUse(facts: Facts): Iterable<Violation> {
   const { all, blocks, protocol } = facts;
   if (all("block.priced").length === 0) return;
   const uses = usesOf(facts);

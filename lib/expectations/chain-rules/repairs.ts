@@ -6,14 +6,14 @@
 import { findWindow } from "../../model/evidence/folds/window.ts";
 import { GRACES } from "../../model/evidence/graces.ts";
 import { atTime } from "../../model/evidence/text.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { breach, type Facts, moves } from "./facts.ts";
 
 /** The run sees a node's new tip within this time, in ms. */
 const SEEN_MS = 3_000;
 
 /** Checks that two neighbours stay connected unless a fault separates them. */
-export function* peersStayConnected(facts: Facts): Iterable<Finding> {
+export function* peersStayConnected(facts: Facts): Iterable<Violation> {
   const search = findWindow(facts.events);
   if (!("window" in search)) return;
   for (const dial of facts.all("peer.redialled")) {
@@ -26,7 +26,7 @@ export function* peersStayConnected(facts: Facts): Iterable<Finding> {
 }
 
 /** Checks that a wallet reports a balance on the first request. */
-export function* walletsAnswerAtOnce(facts: Facts): Iterable<Finding> {
+export function* walletsAnswerAtOnce(facts: Facts): Iterable<Violation> {
   for (const late of facts.all("wallet.behind")) {
     const own = facts.lives.filter(({ node }) => node === late.node).flatMap((life) => [...moves(life)]);
     const asTipMoved = own.some(

@@ -3,7 +3,7 @@
 import type { EventOf } from "../../model/events/events.ts";
 import { GRACES } from "../../model/evidence/graces.ts";
 import { atTime } from "../../model/evidence/text.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { keepsPlan } from "./consensus.ts";
 import { ancestorAt, breach, cameWithOnline, type Facts, type Life, runningMs, short } from "./facts.ts";
 
@@ -38,7 +38,7 @@ const MISMATCHES: Readonly<Record<Mismatch["about"], { kind: string; did(found: 
 };
 
 /** The routes for headers, blocks, branches and the time agree with the node's chain. */
-export function* routesAgree(facts: Facts): Iterable<Finding> {
+export function* routesAgree(facts: Facts): Iterable<Violation> {
   facts.tally(facts.all("chain.audited").reduce((sum, { answers }) => sum + answers, 0));
   for (const found of facts.all("chain.mismatch")) {
     const { about, part, block, said, seen } = found;
@@ -54,7 +54,7 @@ export function* routesAgree(facts: Facts): Iterable<Finding> {
 }
 
 /** A node doesn't blame itself for a valid request. */
-export function* noServerErrors(facts: Facts): Iterable<Finding> {
+export function* noServerErrors(facts: Facts): Iterable<Violation> {
   for (const erred of facts.all("node.erred")) {
     const { route, status, text, t } = erred;
     if (wasEnding(lifeOf(facts, erred), erred)) continue;
@@ -67,7 +67,7 @@ export function* noServerErrors(facts: Facts): Iterable<Finding> {
 }
 
 /** A node keeps its stream of final blocks open for as long as it runs. */
-export function* streamsStayOpen(facts: Facts): Iterable<Finding> {
+export function* streamsStayOpen(facts: Facts): Iterable<Violation> {
   // The way to other nodes may break too.
   if (facts.isAttached) return;
   for (const closed of facts.all("finals.closed")) {
@@ -96,7 +96,7 @@ interface Stream {
 }
 
 /** The stream of final blocks has each block that becomes final: once, in order, and with its height. */
-export function* streamsAreWhole(facts: Facts): Iterable<Finding> {
+export function* streamsAreWhole(facts: Facts): Iterable<Violation> {
   for (const stream of streamsOf(facts)) {
     facts.tally(stream.lines.length);
     yield* wrongLines(facts, stream);
@@ -128,7 +128,7 @@ function streamsOf(facts: Facts): readonly Stream[] {
   return streams;
 }
 
-function* wrongLines(facts: Facts, { life, lines }: Stream): Iterable<Finding> {
+function* wrongLines(facts: Facts, { life, lines }: Stream): Iterable<Violation> {
   const { views } = life;
   let next = 0;
   for (const [i, line] of lines.entries()) {
@@ -158,7 +158,7 @@ function* wrongLines(facts: Facts, { life, lines }: Stream): Iterable<Finding> {
   }
 }
 
-function* gaps(facts: Facts, { life, lines, opened, closedAt }: Stream): Iterable<Finding> {
+function* gaps(facts: Facts, { life, lines, opened, closedAt }: Stream): Iterable<Violation> {
   if (!opened) return;
   const base = facts.blocks.get(opened.lib)?.height ?? life.views.find(({ lib }) => lib === opened.lib)?.libHeight;
   let reached = base ?? lines[0]?.height;
@@ -181,7 +181,7 @@ function* gaps(facts: Facts, { life, lines, opened, closedAt }: Stream): Iterabl
   };
 }
 
-function gap(life: Life, at: { readonly node: string; readonly t: number }, from: number, to: number): Finding {
+function gap(life: Life, at: { readonly node: string; readonly t: number }, from: number, to: number): Violation {
   const online = life.views.findIndex((view) => cameWithOnline(life, view));
   const [before, after] = [life.views[online - 1], life.views[online]];
   const onGoingOnline = (before?.libHeight ?? from) < from && to <= (after?.libHeight ?? 0);

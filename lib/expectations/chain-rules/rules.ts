@@ -1,8 +1,8 @@
 import { Excuses } from "../../model/evidence/judgement/excuses.ts";
 import { counted, names } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
-import type { Finding, Judgement } from "../../model/verdict.ts";
-import { notJudged } from "../judging/findings.ts";
+import type { Judgement, Violation } from "../../model/verdict.ts";
+import { notJudged } from "../judging/judgements.ts";
 import { KnownFaults } from "../judging/known-faults.ts";
 import { judgeViolations } from "../judging/violations.ts";
 import { nameViolation } from "../titles.ts";
@@ -108,10 +108,10 @@ export function judgeRules(evidence: Evidence, falseAlarm: number, isPaceReporte
  * A sick node breaks a rule with every block, so only the first of like findings is kept. Findings are alike if they
  * differ only in numbers and ids. One that a known bug or the machine explains is never like one that they don't.
  */
-function firstOfLike(found: readonly Finding[], evidence: Evidence): readonly Finding[] {
+function firstOfLike(found: readonly Violation[], evidence: Evidence): readonly Violation[] {
   const known = new KnownFaults(evidence);
   const excuses = new Excuses(evidence.events);
-  const likeness = (finding: Finding) => {
+  const likeness = (finding: Violation) => {
     const { kind, node, fields, lateSinceMs } = finding;
     const { block: _block, left: _left, final: _final, said: _said, seen: _seen, ...others } = fields;
     return JSON.stringify([

@@ -4,11 +4,11 @@ import type { SeenEvent } from "../../model/evidence/folds/chain.ts";
 import { slotStart } from "../../model/evidence/folds/window.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { Epochs } from "../../model/node/chain-rules.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { breach, type Facts, short } from "./facts.ts";
 
 /** Each change of epoch begins with the estimate that the change before it has made, on some branch. */
-export function* estimatesCarryOver({ all, slots, tally }: Facts): Iterable<Finding> {
+export function* estimatesCarryOver({ all, slots, tally }: Facts): Iterable<Violation> {
   const made = Map.groupBy(
     all("chain.logged").flatMap(({ estimates }) => estimates),
     ({ toEpoch }) => toEpoch,
@@ -31,7 +31,7 @@ export function* estimatesCarryOver({ all, slots, tally }: Facts): Iterable<Find
 }
 
 /** The estimate moves towards the stake that would have filled as many slots as the chain's blocks and uncles did. */
-export function* estimatesFollowBlocks(facts: Facts): Iterable<Finding> {
+export function* estimatesFollowBlocks(facts: Facts): Iterable<Violation> {
   const { all, blocks, protocol } = facts;
   const { epochs } = protocol;
   if (!epochs) return;

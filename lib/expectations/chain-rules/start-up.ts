@@ -4,14 +4,14 @@ import { joined } from "../../model/evidence/span.ts";
 import { atTime, seconds } from "../../model/evidence/text.ts";
 import { bootstrapMs } from "../../model/node/chain-definition.ts";
 import { hasSteps } from "../../model/steps.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { breach, type Facts } from "./facts.ts";
 
 /** A start or a change of the links is recorded within this time after it happens, in ms. */
 const RECORDED_WITHIN_MS = 2_000;
 
 /** A node that comes with an empty disk, or says that it bootstraps, does so for the whole period of the plan. */
-export function* bootstrapsLast({ all, lives, plan, tally }: Facts): Iterable<Finding> {
+export function* bootstrapsLast({ all, lives, plan, tally }: Facts): Iterable<Violation> {
   const periodMs = bootstrapMs(plan);
   // A step or a patch may give a node another period.
   if (periodMs === 0 || hasSteps(plan) || plan.programs) return;
@@ -33,7 +33,7 @@ export function* bootstrapsLast({ all, lives, plan, tally }: Facts): Iterable<Fi
 }
 
 /** A node with an initial download doesn't go online while none of its peers can answer. */
-export function* downloadsComeFirst({ all, lives, plan, tally, timeline }: Facts): Iterable<Finding> {
+export function* downloadsComeFirst({ all, lives, plan, tally, timeline }: Facts): Iterable<Violation> {
   // A step or a patch may give a node other peers.
   if (!plan.chain?.settings?.initialDownload || hasSteps(plan) || plan.programs) return;
   const links = timeline.of("links");

@@ -12,7 +12,7 @@ import { blendDelaySlots } from "../../model/node/chain-definition.ts";
 import { stakeOf } from "../../model/stake.ts";
 import { hasSteps } from "../../model/steps.ts";
 import { nodeKindHas } from "../../model/traits.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { keepsPlan } from "./consensus.ts";
 import { breach, type Facts, isOnlineAt, type Life, moves, short } from "./facts.ts";
 
@@ -29,7 +29,7 @@ const DELAYED_REQUEST = { aheadMs: 2_500, forMs: 20_000 };
 const TIME_REQUEST_MS = 1_000;
 
 /** A node takes no block into its chain before its own clock has reached that block's slot. */
-export function* tipsAreNotAhead(facts: Facts): Iterable<Finding> {
+export function* tipsAreNotAhead(facts: Facts): Iterable<Violation> {
   const { slots } = facts;
   const allowedMs = clockErrorMs(facts);
   if (allowedMs === null) return;
@@ -48,7 +48,7 @@ export function* tipsAreNotAhead(facts: Facts): Iterable<Finding> {
 }
 
 /** Lets the machine's trouble explain a finding, if a clock that is so far ahead would. */
-function orDelayedRequest(finding: Finding, t: number, aheadMs: number): Finding {
+function orDelayedRequest(finding: Violation, t: number, aheadMs: number): Violation {
   if (aheadMs > DELAYED_REQUEST.aheadMs) return finding;
   return { ...finding, lateSinceMs: t - DELAYED_REQUEST.forMs, lateByMs: 2 * aheadMs };
 }
@@ -61,7 +61,7 @@ function clockErrorMs({ all, slots }: Facts): number | null {
 }
 
 /** A leader's block is higher than the tip that it had shown before that block's slot. */
-export function* leadersBuildOnTheirTips(facts: Facts): Iterable<Finding> {
+export function* leadersBuildOnTheirTips(facts: Facts): Iterable<Violation> {
   const { all, blocks, events, slots } = facts;
   const errorMs = clockErrorMs(facts);
   if (errorMs === null) return;
@@ -115,7 +115,7 @@ const BUSY_MS = 5_000;
 const LEAST_PACE = 0.5;
 
 /** While stake is up, some chain grows before chance runs out. */
-export function* chainMoves(facts: Facts): Iterable<Finding> {
+export function* chainMoves(facts: Facts): Iterable<Violation> {
   const { events, lives, plan, slots } = facts;
   const search = findWindow(events);
   if (!("window" in search) || !lives.some((life) => keepsPlan(facts, life))) return;

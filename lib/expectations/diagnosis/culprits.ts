@@ -1,5 +1,5 @@
 import { largest } from "../../core/statistics/extremes.ts";
-import type { Finding, Judgement, Margin, Topic } from "../../model/verdict.ts";
+import type { Judgement, Margin, Topic, Violation } from "../../model/verdict.ts";
 import { BUILT_IN_EXPECTATIONS, hasTrait } from "../built-in.ts";
 import { healthyLatencyMs } from "../transactions/healthy-latency.ts";
 import { type BrokenMetric, badSamples, brokenMetrics } from "./bad-samples.ts";
@@ -85,7 +85,7 @@ export function runCulprits(
   ];
 }
 
-function offenderOf({ node, atMs }: Finding, { end }: History): readonly Victim[] {
+function offenderOf({ node, atMs }: Violation, { end }: History): readonly Victim[] {
   return node === undefined
     ? []
     : [{ cause: "broke-rule", node, fault: null, at: atMs ?? end, subject: node, size: 0 }];

@@ -1,6 +1,6 @@
 import type { EventOf } from "../../model/events/events.ts";
-import type { Finding, Judgement } from "../../model/verdict.ts";
-import { notJudged, undecided } from "./findings.ts";
+import type { Judgement, Violation } from "../../model/verdict.ts";
+import { notJudged, undecided } from "./judgements.ts";
 
 /**
  * Withdraws a judgement that lacked the rest of a run which ended early. Passes stay, and so do proofs and the lateness
@@ -9,7 +9,7 @@ import { notJudged, undecided } from "./findings.ts";
  */
 export function cutShort(judgement: Judgement, cut: EventOf<"window.cut">, stillFails: boolean): Judgement {
   const { outcome, violations = [], figures } = judgement;
-  const isComplete = ({ lateSinceMs, atMs = cut.t }: Finding) => lateSinceMs === undefined || atMs < cut.t;
+  const isComplete = ({ lateSinceMs, atMs = cut.t }: Violation) => lateSinceMs === undefined || atMs < cut.t;
   if (outcome === "passed" || (outcome === "failed" && violations.some(isComplete))) return judgement;
   const why = `the run ended early, because ${cut.expectation} had failed`;
   return stillFails ? notJudged(why, figures) : { ...undecided(why), figures };

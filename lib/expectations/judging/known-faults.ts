@@ -1,7 +1,7 @@
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import { type KnownFault, recognises } from "../../model/node/known-fault.ts";
-import type { Finding, Judgement, KnownOccurrence } from "../../model/verdict.ts";
+import type { Judgement, KnownOccurrence, Violation } from "../../model/verdict.ts";
 
 type Recorded = Pick<Evidence, "plan" | "events" | "knownFaults">;
 
@@ -25,7 +25,7 @@ export class KnownFaults {
   }
 
   /** Returns the known bug that a finding shows, and counts it unless it is retired. Undefined if the finding is new. */
-  take(finding: Finding): KnownFault | undefined {
+  take(finding: Violation): KnownFault | undefined {
     const fault = this.#evidence.knownFaults?.find(
       (one) =>
         recognises(one, finding) &&
@@ -54,7 +54,7 @@ export class KnownFaults {
   }
 
   /** Returns the builds that may have caused a finding. There are none if the run didn't start the nodes. */
-  #buildsAt({ node, atMs = Infinity }: Finding): readonly Build[] {
+  #buildsAt({ node, atMs = Infinity }: Violation): readonly Build[] {
     const all = getOrMake(this.#builds, node, () => buildsOf(this.#evidence, node));
     const running = node === undefined ? undefined : all.findLast(({ since }) => since <= atMs);
     return running && atMs !== Infinity ? [running] : all;
@@ -107,7 +107,7 @@ export function withAbsentFaults(judgement: Judgement, { plan }: Recorded, expec
   const absent = (plan.knownFaults ?? [])
     .filter((fault) => fault.expectation === expectation && !judgement.known?.some(({ id }) => id === fault.id))
     .filter(({ id }) => !plan.retiredFaults?.includes(id))
-    .map(({ id }): Finding => {
+    .map(({ id }): Violation => {
       const text = `the known bug ${id} didn't occur; if it is fixed, remove it from the scenario`;
       return { kind: "known-fault-absent", text, fields: { id } };
     });

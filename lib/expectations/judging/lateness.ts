@@ -1,9 +1,9 @@
 import { Excuses, type Lateness } from "../../model/evidence/judgement/excuses.ts";
 import type { Span } from "../../model/evidence/span.ts";
 import type { Evidence } from "../../model/expectation.ts";
-import type { Finding, Judgement } from "../../model/verdict.ts";
+import type { Judgement, Violation } from "../../model/verdict.ts";
 import { nameViolation } from "../titles.ts";
-import { MAX_FINDINGS } from "./findings.ts";
+import { MAX_FINDINGS } from "./judgements.ts";
 
 /** Says that something was late during a period. @param lateByMs the time that was missing, if it is known */
 export function lateIn({ from, to }: Span, lateByMs?: number): Lateness {
@@ -11,12 +11,12 @@ export function lateIn({ from, to }: Span, lateByMs?: number): Lateness {
 }
 
 /** Returns a finding about something late. Without a period, it is a proof. */
-export function violation(kind: string, text: string, late: Lateness = {}, node?: string): Finding {
+export function violation(kind: string, text: string, late: Lateness = {}, node?: string): Violation {
   return { kind, text, ...(node !== undefined && { node }), ...late, fields: {} };
 }
 
 /** Returns a judgement's `violations`. Those that the machine explains come last, so that they displace no other. */
-export function violated({ events }: Evidence, all: readonly Finding[]): Pick<Judgement, "violations"> {
+export function violated({ events }: Evidence, all: readonly Violation[]): Pick<Judgement, "violations"> {
   if (all.length === 0) return {};
   const excuses = new Excuses(events);
   const { own = [], explained = [] } = Object.groupBy(all, (one) => (excuses.explains(one) ? "explained" : "own"));
@@ -26,7 +26,7 @@ export function violated({ events }: Evidence, all: readonly Finding[]): Pick<Ju
 const MAX_BUGS = 100;
 
 /** Shortens a list, but keeps the first violation of each bug. Otherwise a frequent bug would hide a rare one. */
-function withEachBug(all: readonly Finding[]): readonly Finding[] {
+function withEachBug(all: readonly Violation[]): readonly Violation[] {
   if (all.length <= MAX_FINDINGS) return all;
   const byBug = Map.groupBy(all, (one) =>
     JSON.stringify([one.kind, nameViolation(one), one.kind === "panic" && one.fields["message"]]),
@@ -45,6 +45,6 @@ interface Counted {
 }
 
 /** Returns the violation of a broken limit, dated by the case that decides whether the machine explains it. */
-export function tooMany(excuses: Excuses, { kind, text, cases, allowed }: Counted): Finding {
+export function tooMany(excuses: Excuses, { kind, text, cases, allowed }: Counted): Violation {
   return violation(kind, text, excuses.decisive(cases, allowed));
 }

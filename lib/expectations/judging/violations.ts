@@ -1,6 +1,6 @@
 import type { Evidence } from "../../model/expectation.ts";
-import type { Finding, Judgement } from "../../model/verdict.ts";
-import { listed } from "./findings.ts";
+import type { Judgement, Violation } from "../../model/verdict.ts";
+import { listed } from "./judgements.ts";
 import { KnownFaults } from "./known-faults.ts";
 import { violated } from "./lateness.ts";
 
@@ -10,8 +10,8 @@ export interface Examined {
   readonly facts: string;
   readonly figures: Judgement["figures"];
   /** The worst first. List every kind that a node shows, or a known bug would hide a new one behind it. */
-  readonly violations: readonly Finding[];
-  readonly warnings?: readonly Finding[];
+  readonly violations: readonly Violation[];
+  readonly warnings?: readonly Violation[];
 }
 
 /**
@@ -21,8 +21,8 @@ export interface Examined {
 export function judgeViolations(evidence: Evidence, examined: Examined): Judgement {
   const { facts, figures } = examined;
   const faults = new KnownFaults(evidence);
-  const ofKnown: Finding[] = [];
-  const isNew = (finding: Finding) => {
+  const ofKnown: Violation[] = [];
+  const isNew = (finding: Violation) => {
     const fault = faults.take(finding);
     if (fault && faults.isRetired(fault))
       ofKnown.push({ ...finding, text: `retired bug ${fault.id} is back: ${finding.text}` });
@@ -49,9 +49,9 @@ export function judgeViolations(evidence: Evidence, examined: Examined): Judgeme
 /** Keeps the first finding of each cause, with the number of all. A known bug never absorbs a new finding. */
 export function merged(
   evidence: Evidence,
-  findings: readonly Finding[],
-  causeOf: (finding: Finding) => string,
-): Finding[] {
+  findings: readonly Violation[],
+  causeOf: (finding: Violation) => string,
+): Violation[] {
   const faults = new KnownFaults(evidence);
   const groups = Map.groupBy(findings, (one) => `${faults.take(one)?.id} ${causeOf(one)}`);
   return [...groups.values()].flatMap(([first, ...more]) =>

@@ -19,15 +19,15 @@ import type { BlockFeed } from "../../model/feed.ts";
 import type { Account, ChainLedger } from "../../model/node/chain-ledger.ts";
 import { type StatusError, serverErrorOf } from "../../model/node/status-error.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { pollUnitMs } from "../../plan/clock.ts";
 import { type Funded, leftOut, unusableNote } from "./fundings.ts";
 import { inspect, type Scope } from "./inspect.ts";
+import { RecentActivity } from "./recent-activity.ts";
 import { AuditRecord } from "./record.ts";
 import { Replay } from "./replay.ts";
 import { Reservations } from "./reservations.ts";
 import { genesisState } from "./rules.ts";
-import { Sightings } from "./sightings.ts";
 import { lookForStuck } from "./spread.ts";
 import type { Doubt, Visit } from "./visit.ts";
 
@@ -85,7 +85,7 @@ class Audit {
   readonly #record: AuditRecord;
   readonly #random: Random;
   readonly #accounts: ReadonlyMap<NotePublicKey, Account>;
-  readonly #sightings = new Sightings();
+  readonly #activity = new RecentActivity();
   readonly #closing = new AbortController();
   /** The nodes that were compared, with the height of their last visit. */
   readonly #visited = new Map<string, number>();
@@ -261,7 +261,7 @@ class Audit {
     const subjects = this.#subjectsOf(first);
     const second = await this.#doubtsOf(node, () => ({ subjects, accounts: this.#accountsAmong(subjects) }), signal);
     // A service that is merely behind gives another wrong answer after the next block.
-    const said = ({ fields }: Finding) => (this.#ledger.answersFromOneState ? "" : fields["said"]);
+    const said = ({ fields }: Violation) => (this.#ledger.answersFromOneState ? "" : fields["said"]);
     const identity = ({ subject, finding }: Doubt) => `${finding.kind} ${subject} ${said(finding)}`;
     const before = new Set(first.map(identity));
     for (const doubt of second) if (before.has(identity(doubt))) this.#record.violation(doubt.finding);
@@ -308,17 +308,17 @@ class Audit {
       parentOf: (id) => feed.block(id)?.parent,
       replayed: (result) => this.#record.replayed(name, feed.leaderOf(result.state.block.id), result),
     });
-    const sightings = this.#sightings;
-    sightings.update(recorded);
+    const activity = this.#activity;
+    activity.update(recorded);
     const line = this.#replay.lineOf(state);
     const timeline = new Timeline({ events: recorded, plan });
-    return { name, node, info, state, line, finalHeight, ledger, reader, options, feed, sightings, timeline };
+    return { name, node, info, state, line, finalHeight, ledger, reader, options, feed, activity, timeline };
   }
 
   /** Chooses what to ask. Most keys are those that changed since the node's last visit, and the rest are drawn. */
   #sample({ name, line }: Visit, { accounts: count, ...sizes }: Sizes): Scope {
     const all = this.#ledger.accounts;
-    const knowsOwn = !this.#sightings.withForeignWallet.has(name);
+    const knowsOwn = !this.#activity.withForeignWallet.has(name);
     const since = this.#visited.get(name) ?? 0;
     const changed = new Set(line.flatMap(({ block, last }) => (block.height > since ? last.owners : [])));
     const start = this.#random.int(0, Math.max(0, all.length - 1));
@@ -342,8 +342,8 @@ class Audit {
   }
 
   /** Only an abandoned block may ever show the notes of a payment that it had. */
-  async #readAbandoned({ line, finalHeight, sightings, reader, options }: Visit): Promise<void> {
-    const rivals = line.flatMap(({ block }) => (block.height > finalHeight ? sightings.rivalsOf(block) : []));
+  async #readAbandoned({ line, finalHeight, activity, reader, options }: Visit): Promise<void> {
+    const rivals = line.flatMap(({ block }) => (block.height > finalHeight ? activity.rivalsOf(block) : []));
     for (const { block, txs } of rivals) {
       if (!txs.some((tx) => this.#reservations.isUnread(tx))) continue;
       const decoded = await reader.block(block, false, options).catch((thrown: unknown) => {

@@ -2,7 +2,7 @@
 
 import type { HeaderId } from "../../model/chain/types.ts";
 import type { Funding } from "../../model/node/chain-ledger.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { blockText, type ModelState, notesOf } from "./state.ts";
 import { findingOn, type Visit } from "./visit.ts";
 
@@ -17,7 +17,7 @@ export function unusableNote(
   visit: Visit,
   { inputs }: Extract<Funding, { type: "chosen" }>,
   state: ModelState,
-): Finding | null {
+): Violation | null {
   if (state.unknown.has("notes")) return null;
   const note = inputs.find((id) => !state.notes.has(id) || state.locked.has(id));
   if (note === undefined) return null;
@@ -38,8 +38,8 @@ export function unusableNote(
  * a new price or a full block.
  * @returns `open` if the node hasn't made that block yet
  */
-export function leftOut(visit: Visit, funded: Extract<Funded, { type: "submitted" }>): Finding | "open" | null {
-  const { line, feed, sightings, timeline, name } = visit;
+export function leftOut(visit: Visit, funded: Extract<Funded, { type: "submitted" }>): Violation | "open" | null {
+  const { line, feed, activity, timeline, name } = visit;
   const { tx, payers, shownTip, slot, t } = funded;
   const from = line.findIndex(({ block }) => block.id === shownTip);
   const start = line[from];
@@ -53,7 +53,7 @@ export function leftOut(visit: Visit, funded: Extract<Funded, { type: "submitted
       last.prices.storage === prices.storage &&
       !last.mayBeFull &&
       !state.unknown.has("notes") &&
-      sightings.rivalsOf(block).length === 0 &&
+      activity.rivalsOf(block).length === 0 &&
       payers.every((key) => notesOf(state, key) === notesOf(start, key));
     if (!isUnspoilt) return null;
     if (feed.leaderOf(block.id) !== name || (feed.block(block.id)?.slot ?? 0) < slot + SPARE_SLOTS) continue;

@@ -1,7 +1,7 @@
 import { must } from "../../core/errors.ts";
 import type { NoteId } from "../../model/chain/types.ts";
 import type { Account, Holdings } from "../../model/node/chain-ledger.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { type BlockPlace, balanceOf, blockText, type ModelState, notesOf } from "./state.ts";
 import { type Doubt, findingOn, type Visit } from "./visit.ts";
 
@@ -39,7 +39,7 @@ export async function compareHoldings(visit: Visit, account: Account): Promise<C
  * Compares a node's answers about older blocks at which one of these keys had different notes. It asks about the newest
  * such block and a random one. Call it only if the node's answers for its tip are right.
  */
-export async function compareOlderHoldings(visit: Visit, accounts: readonly Account[]): Promise<Finding | null> {
+export async function compareOlderHoldings(visit: Visit, accounts: readonly Account[]): Promise<Violation | null> {
   const { reader, options, state, line, finalHeight } = visit;
   // Skip the blocks that may become final during this check, because the node then drops their ledger state.
   const kept = line.slice(1).filter(({ block }) => finalHeight === 0 || block.height > finalHeight + 2);
@@ -80,7 +80,7 @@ function agrees({ balance, notes }: Holdings, state: ModelState, { key }: Accoun
  * Finds the first block at which the node and the model differ about a key, by bisecting the blocks whose ledgers the
  * node still has. Returns null if the node now agrees, or no longer has the tip.
  */
-export async function explainHoldings(visit: Visit, account: Account, others: number): Promise<Finding | null> {
+export async function explainHoldings(visit: Visit, account: Account, others: number): Promise<Violation | null> {
   // The final block itself may lose its ledger at any moment.
   const { line, finalHeight } = visit;
   const askable = line.filter(({ block }, index) => index === 0 || finalHeight === 0 || block.height > finalHeight);

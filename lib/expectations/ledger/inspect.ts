@@ -1,5 +1,5 @@
 import type { Account } from "../../model/node/chain-ledger.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { compareHoldings, compareOlderHoldings, explainHoldings } from "./holdings.ts";
 import { pendingButUnknown, readMempool } from "./mempool.ts";
 import type { AuditRecord } from "./record.ts";
@@ -77,7 +77,7 @@ async function inspectAccounts(visit: Visit, scope: Scope, record: AuditRecord):
     return doubts;
   }
   const suspects = scope.accounts.filter((account) => wrong.has(account));
-  const heightOf = ({ fields }: Finding) => Number(fields["height"]);
+  const heightOf = ({ fields }: Violation) => Number(fields["height"]);
   // The search goes on for as long as it finds only known bugs.
   while (suspects.length > 0 && !record.hasWrongWallet(visit.name)) {
     const some = suspects.splice(0, MOST_EXPLAINED);

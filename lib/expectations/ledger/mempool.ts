@@ -2,7 +2,7 @@
 
 import { type TxHash, ZERO_ID } from "../../model/chain/types.ts";
 import { counted } from "../../model/evidence/text.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { type Doubt, findingOn, type Visit } from "./visit.ts";
 
 /** The number of listed transactions whose status is asked for. */
@@ -31,7 +31,7 @@ export async function readMempool(visit: Visit): Promise<{ listed: readonly TxHa
  * Checks that listed transactions have a status. They may be in a block before a second visit, so this asks again at
  * once: a transaction doesn't leave the mempool and return to it twice within a few requests.
  */
-export async function pendingButUnknown(visit: Visit, listed: readonly TxHash[]): Promise<Finding | null> {
+export async function pendingButUnknown(visit: Visit, listed: readonly TxHash[]): Promise<Violation | null> {
   const { reader, options, state } = visit;
   let suspects = listed.filter((tx) => !state.included.get(tx)).slice(-SAMPLE);
   for (let round = 0; round < 2 && suspects.length > 0; round++) {

@@ -1,6 +1,6 @@
 import type { EventData, EventSink } from "../../model/events/events.ts";
 import { type KnownFault, recognises } from "../../model/node/known-fault.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { nameViolation } from "../titles.ts";
 import type { Replayed } from "./rules.ts";
 import { blockText } from "./state.ts";
@@ -37,7 +37,7 @@ export class AuditRecord {
   }
 
   /** Records the first violation of its kind and way on its node. */
-  violation(finding: Finding): void {
+  violation(finding: Violation): void {
     const { kind, node, text, fields } = finding;
     // A known bug must not use up the room of an unknown one.
     const known = this.#listed.map((fault) => recognises(fault, finding));
@@ -49,12 +49,12 @@ export class AuditRecord {
   }
 
   /** Records a node's first wrong balance. Later ones are likely to follow from it, and are costly to explain. */
-  wrongWallet(node: string, finding: Finding): void {
+  wrongWallet(node: string, finding: Violation): void {
     if (!this.isKnown(finding)) this.#wrongWallets.add(node);
     this.violation(finding);
   }
 
-  isKnown(finding: Finding): boolean {
+  isKnown(finding: Violation): boolean {
     return this.#listed.some((fault) => fault.expectation === "ledger" && recognises(fault, finding));
   }
 

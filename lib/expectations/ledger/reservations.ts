@@ -4,7 +4,7 @@ import { BoundedMap } from "../../core/bounded-map.ts";
 import type { NoteId, TxHash } from "../../model/chain/types.ts";
 import { atTime } from "../../model/evidence/text.ts";
 import type { DecodedBlock, Funding } from "../../model/node/chain-ledger.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 
 const REMEMBERED = 5_000;
 /** The run's view of a node can be this many blocks old. */
@@ -23,14 +23,14 @@ export type Reservation = Funding & {
 /** Finds the notes that one start of a node has given to two payments. */
 export class Reservations {
   readonly #reservedBlocks: number;
-  readonly #report: (finding: Finding) => void;
+  readonly #report: (finding: Violation) => void;
   /** The payments whose notes only a block can show. */
   readonly #unread = new BoundedMap<TxHash, Reservation>(REMEMBERED);
   /** By node, start and note. */
   readonly #known = new BoundedMap<string, Reservation>(REMEMBERED);
 
   /** @param reservedBlocks the number of blocks after which a reservation may end */
-  constructor(reservedBlocks: number, report: (finding: Finding) => void) {
+  constructor(reservedBlocks: number, report: (finding: Violation) => void) {
     this.#reservedBlocks = reservedBlocks;
     this.#report = report;
   }

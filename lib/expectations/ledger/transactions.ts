@@ -6,13 +6,13 @@ import { type Doubt, findingOn, type Visit } from "./visit.ts";
  * Chooses up to `count` transactions to ask about. Half are the newest of the chain, a quarter are spread over its
  * older blocks, and a quarter are outside it: accepted by a node, or in an abandoned block.
  */
-export function chooseTxs({ state, line, sightings }: Visit, count: number): TxHash[] {
+export function chooseTxs({ state, line, activity }: Visit, count: number): TxHash[] {
   const quarter = Math.ceil(count / 4);
   const inChain = line.flatMap(({ last }) => last.txs);
   const older = inChain.slice(2 * quarter);
   const stride = Math.ceil(older.length / quarter);
-  const abandoned = line.flatMap(({ block }) => sightings.rivalsOf(block).flatMap(({ txs }) => txs));
-  const outside = [...abandoned, ...[...sightings.accepted.keys()].slice(-4 * count)];
+  const abandoned = line.flatMap(({ block }) => activity.rivalsOf(block).flatMap(({ txs }) => txs));
+  const outside = [...abandoned, ...[...activity.accepted.keys()].slice(-4 * count)];
   return [
     ...new Set([
       ...inChain.slice(0, 2 * quarter),
@@ -50,15 +50,15 @@ function stillPending(visit: Visit, inclusion: Inclusion | undefined): Doubt[] {
 }
 
 /** True if the node may have got the block as part of a side branch, or the transaction back from one. */
-function hadRival({ name, line, sightings }: Visit, { tx, block }: Inclusion): boolean {
-  if (sightings.rivalsOf(block).length > 0 && !sightings.stayedOn(name, block)) return true;
-  return line.some((state) => sightings.rivalsOf(state.block).some(({ txs }) => txs.includes(tx)));
+function hadRival({ name, line, activity }: Visit, { tx, block }: Inclusion): boolean {
+  if (activity.rivalsOf(block).length > 0 && !activity.stayedOn(name, block)) return true;
+  return line.some((state) => activity.rivalsOf(state.block).some(({ txs }) => txs.includes(tx)));
 }
 
 /** A mempool that doesn't look at the chain rightly takes a transaction that reaches it after its block. */
-function mayHaveComeLate({ name, sightings, timeline }: Visit, { tx, block }: Inclusion, hasRival: boolean): boolean {
-  const accepted = sightings.accepted.get(tx);
-  const seenAt = sightings.seenAt(block) ?? Number.NEGATIVE_INFINITY;
+function mayHaveComeLate({ name, activity, timeline }: Visit, { tx, block }: Inclusion, hasRival: boolean): boolean {
+  const accepted = activity.accepted.get(tx);
+  const seenAt = activity.seenAt(block) ?? Number.NEGATIVE_INFINITY;
   if (accepted && (accepted.isRepeated || accepted.t >= seenAt)) return true;
   // Without a fork, only the node that accepted it is known to have had it before the block.
   return !hasRival && !(accepted?.node === name && timeline.isCalmSince(accepted.t));

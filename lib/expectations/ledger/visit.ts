@@ -4,8 +4,8 @@ import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import type { BlockFeed } from "../../model/feed.ts";
 import type { ChainLedger, LedgerReader } from "../../model/node/chain-ledger.ts";
 import type { CallOptions } from "../../model/node/node-client.ts";
-import type { Finding, Metric } from "../../model/verdict.ts";
-import type { Sightings } from "./sightings.ts";
+import type { Metric, Violation } from "../../model/verdict.ts";
+import type { RecentActivity } from "./recent-activity.ts";
 import type { BlockPlace, ModelState } from "./state.ts";
 
 /** One node at one tip, and the model's ledger at that tip. */
@@ -22,7 +22,7 @@ export interface Visit {
   readonly reader: LedgerReader;
   readonly options: CallOptions;
   readonly feed: BlockFeed;
-  readonly sightings: Sightings;
+  readonly activity: RecentActivity;
   readonly timeline: Timeline;
 }
 
@@ -33,7 +33,7 @@ export interface Visit {
 export interface Doubt {
   /** The transaction, key, channel or declaration that it is about. */
   readonly subject: string;
-  readonly finding: Finding;
+  readonly finding: Violation;
 }
 
 /** @param block the first block at which model and node part */
@@ -43,6 +43,6 @@ export function findingOn(
   text: string,
   block: BlockPlace,
   fields: Readonly<Record<string, Metric>> = {},
-): Finding {
+): Violation {
   return { kind, text: `${name} ${text}`, node: name, fields: { block: block.id, height: block.height, ...fields } };
 }

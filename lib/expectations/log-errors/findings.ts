@@ -1,7 +1,7 @@
 import type { EventData } from "../../model/events/events.ts";
 import type { FaultLife } from "../../model/evidence/folds/faults.ts";
 import { atTime, counted, few, names } from "../../model/evidence/text.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 
 export type Group = EventData<"log.read">["groups"][number];
 export type FaultsAt = (t: number) => readonly FaultLife[];
@@ -20,7 +20,7 @@ export function groupText(group: Group, active: FaultsAt): string {
   return `${what} of ${nodes.length > 2 ? `${nodes.length} nodes` : names(nodes)}, ${when}: ${message}`;
 }
 
-export function errorFinding(group: Group, active: FaultsAt): Finding {
+export function errorViolation(group: Group, active: FaultsAt): Violation {
   const { at, counts, module, template, message, lacksOwnTx, endsService } = group;
   const [node, ...others] = Object.keys(counts);
   const count = countOf(group);
@@ -47,7 +47,7 @@ export function errorFinding(group: Group, active: FaultsAt): Finding {
 const STANDS_OUT = { count: 20, factor: 10 };
 
 /** Returns a finding if one node logs a usual error far more often than the others, while no fault explains it. */
-export function frequentFinding({ usual, calmCounts = {}, message }: Group, nodes: number): Finding[] {
+export function frequentViolation({ usual, calmCounts = {}, message }: Group, nodes: number): Violation[] {
   const [[node, count] = ["", 0], [, next] = ["", 0]] = Object.entries(calmCounts).sort(([, a], [, b]) => b - a);
   // This needs three nodes, because one of two nodes may simply make most of the blocks.
   if (nodes < 3 || count < STANDS_OUT.count || count < STANDS_OUT.factor * next) return [];
@@ -56,10 +56,10 @@ export function frequentFinding({ usual, calmCounts = {}, message }: Group, node
   return [{ kind: "frequent-error", text, node, fields: { usualError: usual ?? null, count } }];
 }
 
-export function panicFinding(
+export function panicViolation(
   { node, at, location, message, count }: EventData<"log.panicked">,
   active: FaultsAt,
-): Finding {
+): Violation {
   const faults = at === undefined ? [] : active(at);
   const when = at === undefined ? "" : ` ${count === 1 ? "" : "first "}${atTime(Math.max(0, at))}${during(faults)}`;
   const where = location === undefined ? "" : ` in ${location}`;

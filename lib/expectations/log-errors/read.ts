@@ -8,9 +8,9 @@ import { asTextLine } from "../../model/logs/log-json.ts";
 import { isCutNote } from "../../model/logs/log-limit.ts";
 import { type LoggedPanic, panicIn, plainLine, shortened, timeOfLine } from "../../model/logs/log-text.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { KnownFaults, knownFaultsFor } from "../judging/known-faults.ts";
-import { countOf, errorFinding, type FaultsAt, type Group, panicFinding } from "./findings.ts";
+import { countOf, errorViolation, type FaultsAt, type Group, panicViolation } from "./findings.ts";
 import { missedTransactions, ownTransactions } from "./lacked-transactions.ts";
 import { foldCalmTimes, ranOn } from "./moments.ts";
 
@@ -134,7 +134,7 @@ class Errors {
     const others = [...this.#otherGroups.values()]
       .flatMap((groups) => [...groups.values()].map((group) => this.#recorded(group)))
       .sort((a, b) => Number(!a.isGrave) - Number(!b.isGrave) || countOf(a) - countOf(b) || a.at - b.at);
-    const byFault = Map.groupBy(others, (group) => this.#known.take(errorFinding(group, this.#active)));
+    const byFault = Map.groupBy(others, (group) => this.#known.take(errorViolation(group, this.#active)));
     const groups = [
       ...[...byFault.values()].flatMap((alike) => alike.slice(0, MOST_GROUPS)),
       ...[...this.#usualGroups].map(([usual, group]) => ({
@@ -164,7 +164,7 @@ class Errors {
     const lacksOwnTx = lacked === "own";
     if (lacksOwnTx) this.#ofOwnTx.add(first);
     const alone = () => this.#recorded({ first, firstAt: t, pieces: [], counts: new Map([[node, 1]]) });
-    const fits = this.#fits(() => errorFinding(alone(), this.#active));
+    const fits = this.#fits(() => errorViolation(alone(), this.#active));
     const groups = getOrMake(this.#otherGroups, fits, () => new Map<string, LineGroup>());
     addToGroup(groups, first, { node, t }, `${endsService} ${lacksOwnTx} ${first.module} ${first.template}`);
   }
@@ -201,7 +201,7 @@ class Errors {
   }
 
   #notePanic(panic: Panicked): void {
-    const fits = this.#fits(() => panicFinding(panic, this.#active));
+    const fits = this.#fits(() => panicViolation(panic, this.#active));
     const panics = getOrMake(this.#panics, `${panic.node} ${fits}`, () => new Map<string, Panicked>());
     // A fingerprint has only the start of a message, but a chain of errors ends with its cause.
     const end = panic.message.endsWith("...") ? "" : fingerprint(panic.message.split(" ").slice(-3).join(" "));
@@ -214,7 +214,7 @@ class Errors {
   }
 
   /** Returns a key for the known bugs that a single line fits. */
-  #fits(findingOf: () => Finding): string {
+  #fits(findingOf: () => Violation): string {
     return this.#ofLines.map((fault) => fault.take(findingOf()) !== undefined).join();
   }
 }

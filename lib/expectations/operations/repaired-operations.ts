@@ -6,7 +6,7 @@ import type { Timeline } from "../../model/evidence/folds/timeline.ts";
 import type { Window } from "../../model/evidence/folds/window.ts";
 import { atTime, counted } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { lateIn } from "../judging/lateness.ts";
 import { missedBlocksFinder } from "../judging/resends.ts";
 
@@ -17,7 +17,7 @@ const FAIR_ATTEMPTS = 3;
 const FAIR_BLOCKS = 3;
 
 /** Finds the valid transactions that a wallet had to send again, although no fault or rule of the protocol explains it. */
-export function unexplainedResends(evidence: Evidence, window: Window): Finding[] {
+export function unexplainedResends(evidence: Evidence, window: Window): Violation[] {
   const { events } = evidence;
   const offers = Map.groupBy(
     events.filter((event) => event.type === "operation.offered"),
@@ -29,7 +29,7 @@ export function unexplainedResends(evidence: Evidence, window: Window): Finding[
   const includedAt = new Map(canonical.flatMap(({ txs, t }) => txs.map((tx) => [tx, t] as const)));
   return events
     .filter((event) => event.type === "operation.made")
-    .flatMap(({ tx, role, after, twinOf, what, n }): Finding[] => {
+    .flatMap(({ tx, role, after, twinOf, what, n }): Violation[] => {
       const [first, ...others] = offers.get(tx) ?? [];
       const last = others.find(({ handedOver }) => handedOver) ?? others.at(-1);
       // A twin can have the id of its wrong transaction, which gossip has seen before.
@@ -47,7 +47,7 @@ export function unexplainedResends(evidence: Evidence, window: Window): Finding[
 }
 
 /** Finds the transactions that a wallet gave to another node without a fault. A rule of the protocol may explain that. */
-export function handOvers(events: readonly RunEvent[], timeline: Timeline): Finding[] {
+export function handOvers(events: readonly RunEvent[], timeline: Timeline): Violation[] {
   const offers = Map.groupBy(
     events.filter((event) => event.type === "operation.offered"),
     ({ tx }) => tx,
@@ -61,7 +61,7 @@ export function handOvers(events: readonly RunEvent[], timeline: Timeline): Find
 }
 
 /** Finds the kinds of operation that a node never carried out, although no fault explains that. */
-export function neverDone(events: readonly RunEvent[], timeline: Timeline): Finding[] {
+export function neverDone(events: readonly RunEvent[], timeline: Timeline): Violation[] {
   const begun = new Map(events.flatMap((event) => (event.type === "operation.started" ? [[event.n, event.t]] : [])));
   const ended = events
     .filter((event) => event.type === "action.ended")

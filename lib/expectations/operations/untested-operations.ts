@@ -8,7 +8,7 @@ import type { Window } from "../../model/evidence/folds/window.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import { epochSlots } from "../../model/node/chain-definition.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { actName } from "../../workloads/traffic/operations/plainest.ts";
 
 const BOTH_CAUSES = "Either nomos-run writes it in another form than this build reads, or the build has a fault";
@@ -17,13 +17,13 @@ function untested(
   act: string,
   why: string,
   { node, t }: { node: string; t: number },
-  more: Finding["fields"],
-): Finding {
+  more: Violation["fields"],
+): Violation {
   const what = actName(act);
   return { kind: "untested", text: `${what} is untested: ${why}`, node, atMs: t, fields: { act, what, ...more } };
 }
 
-export function untestedIn(probes: readonly EventOf<"operation.probed">[]): Finding[] {
+export function untestedIn(probes: readonly EventOf<"operation.probed">[]): Violation[] {
   return probes.flatMap((probe) => {
     const { act, node, outcome, said } = probe;
     if (outcome === "taken") return [];
@@ -47,7 +47,7 @@ const CLAIM_BLOCKS = 8;
 const REWARD_EPOCHS = 2;
 
 /** Returns a finding if no reward claim reached the chain, although the run was long enough for a reward. */
-export function untestedClaims({ events, plan }: Evidence, window: Window): Finding[] {
+export function untestedClaims({ events, plan }: Evidence, window: Window): Violation[] {
   const claims = events.filter((event) => event.type === "operation.claimed");
   if (claims.length === 0) return [];
   const { canonical } = foldChain(events, window.closedSeq);

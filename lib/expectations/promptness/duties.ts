@@ -6,7 +6,7 @@ import { slotStart, type Window } from "../../model/evidence/folds/window.ts";
 import { atTime, counted, seconds } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import { isWorkloadThat } from "../../model/traits.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { breach, foldLives, isOnlineAt, short, type View } from "../chain-rules/facts.ts";
 import type { Calm } from "./calms.ts";
 import { spreadMs } from "./record.ts";
@@ -17,7 +17,7 @@ export interface Scene extends Evidence {
 }
 
 /** One time that a duty was due. Null if the node did it. */
-type Kept = Finding | null;
+type Kept = Violation | null;
 
 /** A simulated message takes 25 ms. This is enough for a neighbour to fetch a thousand blocks. */
 const FETCH_MS = 1_000;
@@ -62,7 +62,7 @@ export function* blocksPassedOn({ plan, events, window, calms }: Scene): Iterabl
 }
 
 /** A node sends a transaction to its neighbours when it gets it, and to a new neighbour when that one connects. */
-export function* transactionsPassedOn({ plan, events, calms }: Scene): Iterable<Finding> {
+export function* transactionsPassedOn({ plan, events, calms }: Scene): Iterable<Violation> {
   const burst = events.find((event) => event.type === "operation.started" && event.kind === "byte-burst");
   for (const { tx, acceptedAt, pending, unknown, t } of events.filter((event) => event.type === "tx.uneven")) {
     const calm = calms.find(({ from, to }) => from + spreadMs(plan) <= t && t < to);
@@ -95,7 +95,7 @@ export function* turnsTaken({ events, window, calms }: Scene): Iterable<Kept> {
 }
 
 /** A node that says that it is bootstrapping hasn't made a block since its start. */
-export function* bootstrapsWithoutLeading({ events, window }: Scene): Iterable<Finding> {
+export function* bootstrapsWithoutLeading({ events, window }: Scene): Iterable<Violation> {
   const made = foldLeaders(events);
   const shifted = new Set(events.flatMap((event) => (event.type === "node.clock" ? event.node : [])));
   const lives = foldLives(events).filter(({ node }) => !shifted.has(node));
@@ -115,7 +115,7 @@ export function* bootstrapsWithoutLeading({ events, window }: Scene): Iterable<F
 }
 
 /** A node notices that a neighbour has come or gone. */
-export function* peersCounted({ events, calms }: Scene): Iterable<Finding> {
+export function* peersCounted({ events, calms }: Scene): Iterable<Violation> {
   for (const said of events.filter((event) => event.type === "peers.counted")) {
     const { node, peers, t } = said;
     // A node that starts has its peers a moment before the run hears from it.
@@ -127,7 +127,7 @@ export function* peersCounted({ events, calms }: Scene): Iterable<Finding> {
 }
 
 /** A mempool drops a transaction once a final one has spent its note. */
-export function* rivalsDropped({ events }: Scene): Iterable<Finding> {
+export function* rivalsDropped({ events }: Scene): Iterable<Violation> {
   for (const kept of events.filter((event) => event.type === "rival.kept")) {
     const did = `still had transaction ${kept.tx} in its mempool at the end, although its rival was final`;
     yield breach("rival-not-dropped", kept, did, { tx: kept.tx });

@@ -10,7 +10,7 @@ import { smallestPassing } from "../../model/evidence/judgement/bisect.ts";
 import type { Span } from "../../model/evidence/span.ts";
 import { atTime, counted, names } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
-import { percentOf, percentText } from "../judging/findings.ts";
+import { percentOf, percentText } from "../judging/judgements.ts";
 
 export function txName({ tx, workload, n }: TxLife): string {
   return `transaction ${tx} (${workload} ${n})`;

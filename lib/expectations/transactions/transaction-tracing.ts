@@ -3,7 +3,7 @@ import { Forgetting, type Traced } from "../../model/evidence/folds/traces.ts";
 import type { TxLife } from "../../model/evidence/folds/transactions.ts";
 import type { Window } from "../../model/evidence/folds/window.ts";
 import type { Evidence } from "../../model/expectation.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 
 /** The traces of a run, and what is needed to read them. */
 export interface Tracing {
@@ -17,6 +17,6 @@ export interface Tracing {
 
 /** A broken rule, and the transactions that were lost because of it. */
 export interface Loss {
-  readonly finding: Finding;
+  readonly finding: Violation;
   readonly txs: readonly string[];
 }

@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import type { Detail, Finding, KnownOccurrence } from "../verdict.ts";
+import type { Detail, KnownOccurrence, Violation } from "../verdict.ts";
 
 const id = v.string();
 const ms = v.number();
@@ -23,7 +23,7 @@ const knownOccurrence = v.object({
   count: int,
   unconfirmed: v.optional(v.literal(true)),
 });
-const findings: v.GenericSchema<readonly Finding[]> = v.array(finding);
+const findings: v.GenericSchema<readonly Violation[]> = v.array(finding);
 const occurrences: v.GenericSchema<readonly KnownOccurrence[]> = v.array(knownOccurrence);
 const details: v.GenericSchema<readonly Detail[]> = v.array(
   v.union([

@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import type { Finding, Metric } from "../verdict.ts";
+import type { Metric, Violation } from "../verdict.ts";
 
 const condition = v.union([
   v.string(),
@@ -42,7 +42,7 @@ export interface KnownFault extends v.InferOutput<typeof KnownFaultSchema> {
 export type BuildFault = KnownFault & Required<Pick<KnownFault, "confirmedIn">>;
 
 /** Returns true if a finding meets every condition of a known bug. */
-export function recognises({ kind, where, anyOf = [{}] }: KnownFault, finding: Finding): boolean {
+export function recognises({ kind, where, anyOf = [{}] }: KnownFault, finding: Violation): boolean {
   if (kind !== finding.kind) return false;
   const fields: Readonly<Record<string, Metric | undefined>> = { node: finding.node, ...finding.fields };
   const holds = (conditions: KnownFault["where"]) =>

@@ -29,7 +29,7 @@ import { compareMetrics, metricsOf, type Pair } from "./metrics.ts";
 import { isBlind, probeScenarios } from "./probes.ts";
 import { type Builds, Scenarios } from "./scenarios.ts";
 import { Seen } from "./seen.ts";
-import { type Background, isSaved, keyOf, type Round, type Sighting, Suspect } from "./suspect.ts";
+import { type Background, type FirstRun, isSaved, keyOf, type Round, Suspect } from "./suspect.ts";
 import { Together, WAYS } from "./together.ts";
 
 export interface Against {
@@ -75,7 +75,7 @@ export class Comparison {
   readonly #investigations = new Map<Suspect, Promise<void>>();
   /** The queue asks thousands of suspects again and again, but their answers change only with a run. */
   readonly #rounds = new Map<Suspect, Round | null>();
-  readonly #sample: Sighting[] = [];
+  readonly #sample: FirstRun[] = [];
   readonly #background: Background;
   #testingTogether: Promise<void> | undefined;
   #isStarted = false;
@@ -291,7 +291,7 @@ export class Comparison {
     this.#observe(sighting, "new");
   }
 
-  #observe(sighting: Sighting, side: Side): void {
+  #observe(sighting: FirstRun, side: Side): void {
     const { scenario, first: trial } = sighting;
     this.seen.add(sighting, side);
     this.#rounds.clear();
@@ -371,7 +371,7 @@ export class Comparison {
   }
 
   /** Returns true if an incompatibility, or the new build alone, accounts for what a mixed network has shown. */
-  #isExplained({ scenario, first }: Sighting, observation: Observation): boolean {
+  #isExplained({ scenario, first }: FirstRun, observation: Observation): boolean {
     if (!this.queue.table.resultsOf(scenario, "mixed").includes(first)) return false;
     if (this.together?.speaksFor(scenario, first)) return true;
     if (!hasManyCauses(observation)) return this.seen.by.new.has(observation);

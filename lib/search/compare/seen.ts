@@ -16,7 +16,7 @@ import {
   Shown,
 } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
-import { isSaved, type Sighting } from "./suspect.ts";
+import { type FirstRun, isSaved } from "./suspect.ts";
 
 export class Seen {
   readonly knownFaults: readonly KnownFault[];
@@ -47,7 +47,7 @@ export class Seen {
     this.#recalled = new Set(earlier.flatMap(({ seen }) => seen.map(currentName)));
   }
 
-  add({ scenario, first: trial }: Sighting, side: Side): void {
+  add({ scenario, first: trial }: FirstRun, side: Side): void {
     if (side === "old" && isSaved(scenario)) {
       if (this.#hasOwnVariables(trial)) this.#inSaved.add(trial);
       return;

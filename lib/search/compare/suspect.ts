@@ -29,7 +29,7 @@ export const STATES = [
 export type State = (typeof STATES)[number];
 
 /** The first run of a scenario that showed the observation. */
-export interface Sighting {
+export interface FirstRun {
   readonly scenario: Scenario;
   readonly first: Trial;
   readonly seconds: number;
@@ -39,18 +39,18 @@ export interface Sighting {
 export interface Background {
   readonly table: Pick<Table, "resultsOf">;
   /** The first trials that ran to their end. The old build runs them too. The list grows. */
-  readonly sample: readonly Sighting[];
+  readonly sample: readonly FirstRun[];
   /** Returns true if a side has shown the observation in any scenario. */
   hasShown(side: Side, observation: Observation): boolean;
   /** Returns true if the table of known bugs, or a saved file, suggests that the old build has it. */
   isPresumedOld(observation: Observation): boolean;
   /** Returns true if a run of both builds is reported in another way. */
-  isExplained(sighting: Sighting, observation: Observation): boolean;
+  isExplained(sighting: FirstRun, observation: Observation): boolean;
 }
 
 /** The runs of one scenario on both sides. */
 export interface Test extends Counts {
-  readonly sighting: Sighting;
+  readonly sighting: FirstRun;
   /** All runs of each side, including those that had no chance to show the observation. */
   readonly tries: { readonly own: number; readonly other: number };
   /** True if the other build has shown it in this scenario too. */
@@ -59,7 +59,7 @@ export interface Test extends Counts {
 
 /** The next runs of an investigation: each side is to have this many in all. */
 export interface Round {
-  readonly sighting: Sighting;
+  readonly sighting: FirstRun;
   readonly purpose: Purpose;
   readonly runs: Test["tries"];
 }
@@ -95,7 +95,7 @@ export class Suspect {
   readonly otherSide: Side;
   /** The number of scenarios that have shown it on this side. */
   scenarios = 0;
-  readonly #sightings: Sighting[] = [];
+  readonly #sightings: FirstRun[] = [];
   readonly #background: Background;
 
   constructor(observation: Observation, side: Side, background: Background) {
@@ -105,7 +105,7 @@ export class Suspect {
     this.#background = background;
   }
 
-  add(sighting: Sighting): void {
+  add(sighting: FirstRun): void {
     if (this.#sightings.some(({ scenario }) => scenario.id === sighting.scenario.id)) return;
     this.scenarios++;
     // A saved file can't decide for other scenarios, so it takes no room from them.
@@ -117,7 +117,7 @@ export class Suspect {
   }
 
   /** `observation` comes from the first of them. */
-  get sightings(): readonly Sighting[] {
+  get sightings(): readonly FirstRun[] {
     return this.#sightings;
   }
 

@@ -3,7 +3,7 @@
 import { type Action, listedActions } from "../../model/actions.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import type { Plan } from "../../model/plan.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import type { JsonObject, WrittenDocument } from "../../plan/written.ts";
 import { withoutWorkload } from "./document.ts";
 
@@ -87,7 +87,7 @@ export function busyBefore(atMs: number, events: readonly RunEvent[]): Listed[] 
  */
 export function cluesOf(
   workload: string,
-  violation: Finding | undefined,
+  violation: Violation | undefined,
   { plan, events }: { readonly plan: Plan; readonly events: readonly RunEvent[] },
 ): ActionClues | undefined {
   const ended = events.filter((event) => event.type === "action.ended");

@@ -46,7 +46,7 @@ export interface PageFacts extends Pick<FindingFacts, "build" | "elsewhere" | "j
 }
 
 /** The one run that a page describes. It is a run of the scenario on that page. */
-export interface Evidence {
+export interface DescribedRun {
   readonly failure: Failure;
   /** The run's further failures with the same cause, and the names of its other bugs. */
   readonly symptoms: readonly Failure[];
@@ -55,7 +55,7 @@ export interface Evidence {
   readonly folder: string | null;
 }
 
-export function evidenceIn(failures: readonly Failure[], wanted: Failure, folder: string | null): Evidence {
+export function evidenceIn(failures: readonly Failure[], wanted: Failure, folder: string | null): DescribedRun {
   const alike = failures.filter((one) => isSame(one, wanted));
   const failure = alike.find((one) => bugOf(one) === bugOf(wanted)) ?? alike[0] ?? wanted;
   const { own = [], others = [] } = Object.groupBy(bundlesOf(failures), ({ main }) =>
@@ -133,7 +133,7 @@ export class FailureFile {
   /** Records every run that shrinking makes. */
   readonly experiments: Experiments;
   /** Whoever writes another scenario must replace this too. */
-  evidence: Evidence;
+  evidence: DescribedRun;
   /** Set if the failure doesn't come from the clock of the search. */
   readonly #clock: ClockName | undefined;
   readonly #setting: SearchSetting;

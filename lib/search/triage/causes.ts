@@ -12,7 +12,7 @@ import { complaintIn } from "../../model/evidence/log-groups.ts";
 import { fingerprint, wholeWords } from "../../model/evidence/text.ts";
 import type { UsualError } from "../../model/node/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { brokenEnd, labelOf } from "../../report/metrics.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { busyBefore, cluesOf } from "../generate/actions.ts";
@@ -74,9 +74,9 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
     const details = texts.filter((text) => !failure.summary.includes(text)).slice(0, MAX_DETAILS);
     // Use the first finding as the symptom, because the summary of a check without violations only has counts.
     const found = judged.findings.find((line) => !judged.details?.some(({ text }) => text === line));
-    const nameOf = (violation: Finding | undefined) => named(violation, failure, judged, remains.events);
+    const nameOf = (violation: Violation | undefined) => named(violation, failure, judged, remains.events);
     return tracesOf(failure, judged, remains, warningsOf).map((trace) => {
-      const hasVariant = (one: Finding) => nameOf(one).variant === trace.variant;
+      const hasVariant = (one: Violation) => nameOf(one).variant === trace.variant;
       const alike = violations.filter((one) => trace.role !== "proof" || hasVariant(one));
       const violation = alike.find(({ node }) => node === trace.node) ?? alike[0];
       const { title, way, isPeriodic } = nameOf(violation);
@@ -126,7 +126,7 @@ function tracesOf(
   warningsOf: (node: string) => Warnings,
 ): readonly Trace[] {
   const bug = identityOf(failure);
-  const own = BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.kindsOfFinding;
+  const own = BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.kindsOfViolation;
   const violations = violationsOf(judged, failure.finding, remains);
   if (hasTrait("forbidsExits")(judged)) {
     const exits = remains.events.filter((event) => event.type === "node.ended").filter(({ expected }) => !expected);
@@ -146,14 +146,14 @@ function tracesOf(
     );
   }
   const [first] = violations;
-  const variantOf = (violation?: Finding) => named(violation, failure, judged, remains.events).variant;
+  const variantOf = (violation?: Violation) => named(violation, failure, judged, remains.events).variant;
   const proof = (variant: string | undefined, node?: string, atMs?: number): Trace => ({
     ...(variant === undefined ? { bug } : { bug: variant, variant }),
     role: "proof",
     node,
     atMs,
   });
-  const proofsOf = (some: readonly Finding[]) =>
+  const proofsOf = (some: readonly Violation[]) =>
     [...Map.groupBy(some, variantOf)].map(([variant, [one]]) => proof(variant, one?.node, one?.atMs));
   if (hasTrait("seesSymptoms")(judged) && (first?.lateSinceMs !== undefined || !first)) {
     // Lateness must not hide a broken rule that the same check has seen.
@@ -174,7 +174,7 @@ function tracesOf(
 
 /** Returns the title of a violation, or of a failure without one, and the name of its bug if the identity has several. */
 function named(
-  violation: Finding | undefined,
+  violation: Violation | undefined,
   failure: Failure,
   judged: JudgedExpectation,
   events: readonly RunEvent[],
@@ -269,7 +269,7 @@ function exitTrace(bug: string, exit: EventOf<"node.ended">, { events, expectati
 function symptomTrace(
   bug: string,
   judged: JudgedExpectation,
-  violation: Finding | undefined,
+  violation: Violation | undefined,
   { history }: Remains,
   warningsOf: (node: string) => Warnings,
 ): Trace {

@@ -4,7 +4,7 @@ import { Excuses } from "../../model/evidence/judgement/excuses.ts";
 import { ownFingerprint } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import { isExpectationThat } from "../../model/traits.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { brokenLimits, unequalMetrics } from "../../report/metrics.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import type { RunReport } from "../../runner/record/run-report.ts";
@@ -214,7 +214,10 @@ export function failuresOf(
 const namesKinds = ({ kind }: JudgedExpectation) => BUILT_IN_EXPECTATIONS.get(kind)?.results?.hasKnownFaults === true;
 
 /** One proof fails a judgement. Its other violations may still be the machine's doing, and so no bugs. */
-function unexplained({ violations = [] }: JudgedExpectation, { events }: Pick<Evidence, "events">): readonly Finding[] {
+function unexplained(
+  { violations = [] }: JudgedExpectation,
+  { events }: Pick<Evidence, "events">,
+): readonly Violation[] {
   const excuses = new Excuses(events);
   const own = violations.filter((one) => !excuses.explains(one));
   return own.length > 0 ? own : violations;
@@ -225,11 +228,11 @@ export function violationsOf(
   judged: JudgedExpectation,
   finding: string,
   recorded: Pick<Evidence, "plan" | "events">,
-): readonly Finding[] {
-  const { kindsOfFinding, metricBrokenBy = {} } = BUILT_IN_EXPECTATIONS.get(judged.kind)?.results ?? {};
+): readonly Violation[] {
+  const { kindsOfViolation, metricBrokenBy = {} } = BUILT_IN_EXPECTATIONS.get(judged.kind)?.results ?? {};
   const all = unexplained(judged, recorded);
-  if (kindsOfFinding)
-    return all.filter((one) => kindsOfFinding({ ...judged, violations: [one] }, recorded).includes(finding));
+  if (kindsOfViolation)
+    return all.filter((one) => kindsOfViolation({ ...judged, violations: [one] }, recorded).includes(finding));
   const limit = brokenLimits(judged).find(({ name }) => name === finding);
   const ofLimit = all.filter(({ kind }) => limit && (metricBrokenBy[kind] ?? limit.figure) === limit.figure);
   return ofLimit.length > 0 ? ofLimit : all;
@@ -238,7 +241,7 @@ export function violationsOf(
 function findingsOf(judged: JudgedExpectation, recorded: Pick<Evidence, "plan" | "events">): readonly string[] {
   const { kind, figures, limits } = judged;
   const forbidden = Object.keys(limits).filter((name) => limits[name] === 0 && Number(figures[name]) > 0);
-  const own = BUILT_IN_EXPECTATIONS.get(kind)?.results?.kindsOfFinding?.(judged, recorded);
+  const own = BUILT_IN_EXPECTATIONS.get(kind)?.results?.kindsOfViolation?.(judged, recorded);
   const found = own ?? [...brokenLimits(judged).map(({ name }) => name), ...unequalMetrics(judged), ...forbidden];
   return found.length === 0 ? [""] : [...new Set(found)];
 }

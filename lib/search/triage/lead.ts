@@ -11,7 +11,7 @@ import { findWindow } from "../../model/evidence/folds/window.ts";
 import { stemOf } from "../../model/evidence/log-groups.ts";
 import { atTime, counted, seconds } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
-import type { Finding, Verdict } from "../../model/verdict.ts";
+import type { Verdict, Violation } from "../../model/verdict.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { cutsShort, isExcused, reasonOf } from "../generate/coverage.ts";
 
@@ -165,7 +165,7 @@ export function leadsIn(
 }
 
 /** Returns true for a write error that is expected, because a fault has filled the node's disk. */
-function isOfFullDisk({ node, atMs = 0, fields }: Finding, events: Recorded["events"]): boolean {
+function isOfFullDisk({ node, atMs = 0, fields }: Violation, events: Recorded["events"]): boolean {
   if (!FAILED_WRITE.test(String(fields["message"] ?? ""))) return false;
   const disks = events.filter((event) => event.type === "node.disk").filter(({ t }) => t <= atMs + CLOCK_SLACK_MS);
   const isFull = (one: (typeof disks)[number]) =>
@@ -174,7 +174,7 @@ function isOfFullDisk({ node, atMs = 0, fields }: Finding, events: Recorded["eve
   return disks.some((one) => (node ?? one.node) === one.node && isFull(one));
 }
 
-function ofWarning(expectation: string, finding: Finding, recorded: Recorded): Lead[] {
+function ofWarning(expectation: string, finding: Violation, recorded: Recorded): Lead[] {
   const { kind: warning, text, atMs, count = 1, fields } = finding;
   const kind = OF_WARNING[warning];
   if (kind === null) return [];
@@ -232,7 +232,7 @@ function givenUp({ events }: Recorded): Lead[] {
 }
 
 /** Returns how often the node that logged an error most did so, and whether the error ended with its fault. */
-function courseOf({ count = 1, fields }: Finding, recorded: Recorded): Pick<Lead, "count" | "isDuringFault"> {
+function courseOf({ count = 1, fields }: Violation, recorded: Recorded): Pick<Lead, "count" | "isDuringFault"> {
   const groups = recorded.events
     .flatMap((event) => (event.type === "log.read" ? event.groups : []))
     .filter(({ module, template }) => module === fields["module"] && template === fields["template"]);

@@ -4,7 +4,7 @@ import type { FaultHistory, History } from "../../expectations/diagnosis/history
 import type { EventOf, RunEvent } from "../../model/events/events.ts";
 import { findWindow } from "../../model/evidence/folds/window.ts";
 import { counted } from "../../model/evidence/text.ts";
-import type { Finding } from "../../model/verdict.ts";
+import type { Violation } from "../../model/verdict.ts";
 import { faultHas } from "../../workloads/faults/kinds.ts";
 import { type Move, movesOf } from "./requests.ts";
 
@@ -63,7 +63,7 @@ const MAX_MOMENTS = 24;
 
 export function storyOf(
   { role, node, atMs, isPeriodic }: Trouble,
-  violation: Finding | undefined,
+  violation: Violation | undefined,
   events: readonly RunEvent[],
   history: History,
 ): Story {
@@ -204,7 +204,7 @@ function reorganisations(node: string | undefined, atMs: number, { nodes, end }:
 const REORGANISATION: Trigger = { name: "a reorganisation", of: "node" };
 
 /** Returns the history of the transactions that a violation names, or else of the last ones before the failure. */
-function traffic(role: Trouble["role"], violation: Finding | undefined, past: readonly RunEvent[], history: History) {
+function traffic(role: Trouble["role"], violation: Violation | undefined, past: readonly RunEvent[], history: History) {
   const ids = new Set(Object.values(violation?.fields ?? {}));
   const blocks = past.filter((one) => one.type === "block.seen");
   const made = past.filter((one) => one.type === "operation.made");
@@ -236,7 +236,7 @@ function traffic(role: Trouble["role"], violation: Finding | undefined, past: re
   });
 }
 
-function requestOf({ role, node, atMs }: Trouble, violation: Finding | undefined, events: readonly RunEvent[]) {
+function requestOf({ role, node, atMs }: Trouble, violation: Violation | undefined, events: readonly RunEvent[]) {
   const asked = events.filter((one) => one.type === "request.answered").filter((one) => one.node === node);
   if (atMs === undefined) return undefined;
   if (role === "crash") return asked.findLast((one) => (one.status ?? 500) >= 500 && isLastOf(one, atMs + SOON_MS));

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { builtIn } from "../../../lib/cli/registry.ts";
-import { notJudged } from "../../../lib/expectations/judging/findings.ts";
+import { notJudged } from "../../../lib/expectations/judging/judgements.ts";
 import { knownFaultsFor, withAbsentFaults } from "../../../lib/expectations/judging/known-faults.ts";
 import { judgeViolations } from "../../../lib/expectations/judging/violations.ts";
 import type { KnownFault } from "../../../lib/model/node/known-fault.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
-import type { Finding } from "../../../lib/model/verdict.ts";
+import type { Violation } from "../../../lib/model/verdict.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import type { KnownBugOptions } from "../../../lib/scenario/builder/known-faults.ts";
 import { planOf, Recording } from "../../support/recording.ts";
@@ -22,7 +22,7 @@ const FAULT: KnownFault = {
 };
 const { id, title, upstream } = FAULT;
 
-function fall(fields: Finding["fields"] = {}, rest: Partial<Finding> = {}): Finding {
+function fall(fields: Violation["fields"] = {}, rest: Partial<Violation> = {}): Violation {
   const usual = { after: "restart", blocks: 2, said: "uncle refused" };
   return { kind: "height-fell", text: "it fell", node: "validator-0", fields: { ...usual, ...fields }, ...rest };
 }
@@ -31,7 +31,7 @@ function recorded(changes: Partial<Plan> = {}): Recording {
   return new Recording(planOf({ validators: 2, executors: 0 }, changes));
 }
 
-function judged(violations: readonly Finding[], fault = FAULT, recording = recorded(), warnings: Finding[] = []) {
+function judged(violations: readonly Violation[], fault = FAULT, recording = recorded(), warnings: Violation[] = []) {
   const evidence = { ...recording.evidence(), knownFaults: [fault] };
   return judgeViolations(evidence, { facts: "all was read", figures: {}, violations, warnings });
 }

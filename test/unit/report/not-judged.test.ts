@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { foldHistory } from "../../../lib/expectations/diagnosis/fold-history.ts";
-import { notJudged } from "../../../lib/expectations/judging/findings.ts";
+import { notJudged } from "../../../lib/expectations/judging/judgements.ts";
 import type { RunEvent } from "../../../lib/model/events/events.ts";
 import { excused } from "../../../lib/model/evidence/folds/machine-trouble.ts";
 import { commandResult } from "../../../lib/report/command-result.ts";

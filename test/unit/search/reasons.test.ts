@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { conclude, summarise } from "../../../lib/expectations/judging/findings.ts";
+import { conclude, summarise } from "../../../lib/expectations/judging/judgements.ts";
 import { reasonOf } from "../../../lib/search/generate/coverage.ts";
 
 test("a search groups inconclusive checks by their reason, whatever else the summary says", () => {

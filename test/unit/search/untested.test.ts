@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { scenario } from "../../../lib/index.ts";
 import type { RunEvent } from "../../../lib/model/events/events.ts";
-import type { Finding } from "../../../lib/model/verdict.ts";
+import type { Violation } from "../../../lib/model/verdict.ts";
 import { CoverageTotals, coverageOf } from "../../../lib/search/generate/coverage.ts";
 import { plannerOf } from "./support.ts";
 
@@ -12,7 +12,7 @@ const written = scenario("calm")
 const { plan, customs } = plannerOf(written).resolve(written.document);
 
 /** Returns the untested types after trials that each had this probe of a configuration, and these warnings. */
-function untestedAfter(...trials: (readonly [outcome: string | null, warnings: readonly Finding[]])[]) {
+function untestedAfter(...trials: (readonly [outcome: string | null, warnings: readonly Violation[]])[]) {
   const totals = new CoverageTotals();
   for (const [outcome, warnings] of trials) {
     const events = outcome ? [{ v: 1, seq: 1, t: 1, type: "operation.probed", act: "configure", outcome }] : [];

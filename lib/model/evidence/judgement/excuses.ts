@@ -1,5 +1,5 @@
 import type { RunEvent } from "../../events/events.ts";
-import type { Finding, Judgement } from "../../verdict.ts";
+import type { Judgement, Violation } from "../../verdict.ts";
 import { foldFinalConflict } from "../folds/final-conflict.ts";
 import { foldIntervals, withCause } from "../folds/intervals.ts";
 import { excused, foldMachineTrouble } from "../folds/machine-trouble.ts";
@@ -12,7 +12,7 @@ import { joined, type Span, touch } from "../span.ts";
 const LEAST_SHARE = 0.25;
 
 /** The part of a finding that says when something was late. */
-export type Lateness = Pick<Finding, "lateSinceMs" | "atMs" | "lateByMs">;
+export type Lateness = Pick<Violation, "lateSinceMs" | "atMs" | "lateByMs">;
 
 /** The machine's trouble in a run, and the lateness that it explains. */
 export class Excuses {

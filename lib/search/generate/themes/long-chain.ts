@@ -9,7 +9,7 @@ import { withOwnWallets } from "../../../workloads/traffic/own-wallets.ts";
 import { checked, type Planner } from "../planner.ts";
 import type { Space } from "../space.ts";
 import { TRANSFER_WALLETS } from "./basic.ts";
-import { FEW, possible, Story } from "./story.ts";
+import { FaultSequence, FEW, possible } from "./fault-sequence.ts";
 import { type Theme, withDrive, withExpectation, withWallets } from "./theme.ts";
 
 /** `growth` judges 300 blocks. The rest is for chance, and for forks. */
@@ -29,10 +29,10 @@ export const longChain: Theme = {
     if (!draw.isGrown)
       return withDrive(withExpectation(document, "growth"), LONG_BLOCKS * draw.resolved.forecast.blockIntervalMs);
     if (possible(draw, ["wipe"]).length === 0) return document;
-    const story = new Story(document, draw, FEW);
-    return story
-      .wait(5 * story.blockMs)
-      .hit("wipe", story.blockMs)
+    const sequence = new FaultSequence(document, draw, FEW);
+    return sequence
+      .wait(5 * sequence.blockMs)
+      .hit("wipe", sequence.blockMs)
       .end();
   },
   *cut({ snapshot, ...fresh }) {

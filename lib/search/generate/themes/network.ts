@@ -2,8 +2,8 @@
 import { DEFAULT_STAKE } from "../../../plan/bounds.ts";
 import { roster } from "../../../plan/topology/topology.ts";
 import { byIndex, faultsOf } from "../document.ts";
+import { FaultSequence, FEW } from "./fault-sequence.ts";
 import { lacksSetting, withSettings } from "./settings.ts";
-import { FEW, Story } from "./story.ts";
 import type { Theme } from "./theme.ts";
 
 /** The smallest possible stake. Next to default stakes, such a node leads about once in a few thousand blocks. */
@@ -39,11 +39,11 @@ export const crowd: Theme = {
     const small = added.map(({ index }) => [index, random.pick([NO_STAKE, DEFAULT_STAKE / 4])]);
     const stakes = { ...topology.stakes, ...Object.fromEntries(small) };
     const names = added.map(({ name }) => name);
-    const story = new Story({ ...document, topology: { ...grown, stakes } }, draw, names);
-    return story
-      .wait(story.finalityMs * (0.2 + random.float()))
+    const sequence = new FaultSequence({ ...document, topology: { ...grown, stakes } }, draw, names);
+    return sequence
+      .wait(sequence.finalityMs * (0.2 + random.float()))
       .hit("join", 0)
-      .end(5 * story.blockMs);
+      .end(5 * sequence.blockMs);
   },
 };
 
@@ -60,10 +60,14 @@ export const lowLimits: Theme = {
     const set = withSettings(document, draw, random.shuffle(taken).slice(0, random.int(1, taken.length)));
     // If another theme has added faults, its nodes already have a chain to download.
     if (faultsOf(set).length > 0) return set;
-    const story = new Story(set, draw, FEW);
-    return story
-      .wait(story.finalityMs / 2)
-      .outage({ by: { wipe: 2, stop: 1, kill: 1 }, inside: { nothing: 1, partition: 1 }, forMs: story.finalityMs / 3 })
-      .end(5 * story.blockMs);
+    const sequence = new FaultSequence(set, draw, FEW);
+    return sequence
+      .wait(sequence.finalityMs / 2)
+      .outage({
+        by: { wipe: 2, stop: 1, kill: 1 },
+        inside: { nothing: 1, partition: 1 },
+        forMs: sequence.finalityMs / 3,
+      })
+      .end(5 * sequence.blockMs);
   },
 };

@@ -7,8 +7,8 @@ import { momentsFor } from "../../../workloads/faults/checks/moments.ts";
 import { FAULT_KINDS, faultsThat } from "../../../workloads/faults/kinds.ts";
 import { faultsOf, withFaults } from "../document.ts";
 import { RECONNECT_MS } from "../episodes.ts";
+import { ANY, FaultSequence, FEW, possible } from "./fault-sequence.ts";
 import { lacksSetting, withChain, withSettings } from "./settings.ts";
-import { ANY, FEW, possible, Story } from "./story.ts";
 import type { Theme } from "./theme.ts";
 
 /** A node with a third of the stake that makes none of this many blocks is suspect, and the run then watches it. */
@@ -27,14 +27,14 @@ export const initialDownload: Theme = {
   lacks: (subject) => lacksSetting(subject, "initialDownload"),
   add(document, draw) {
     const { random, resolved } = draw;
-    const story = new Story(withSettings(document, draw, ["initialDownload", "downloadGivesUp"]), draw, FEW);
-    const { blockMs } = story;
-    story.wait(blockMs * random.int(4, resolved.plan.consensus.k + 5));
+    const sequence = new FaultSequence(withSettings(document, draw, ["initialDownload", "downloadGivesUp"]), draw, FEW);
+    const { blockMs } = sequence;
+    sequence.wait(blockMs * random.int(4, resolved.plan.consensus.k + 5));
     for (let left = random.int(1, 2); left > 0; left--) {
       const inside = { partition: 8, nothing: 2, ...BAD_LINKS };
-      story.outage({ by: { ...DOWN, wipe: 3 }, inside, forMs: story.absenceMs(12 * blockMs) }).recover();
+      sequence.outage({ by: { ...DOWN, wipe: 3 }, inside, forMs: sequence.absenceMs(12 * blockMs) }).recover();
     }
-    return story.end(5 * blockMs);
+    return sequence.end(5 * blockMs);
   },
 };
 
@@ -45,12 +45,12 @@ export const bootstrap: Theme = {
   lacks: (subject) => lacksSetting(subject, "bootstrapPeriodMs"),
   add(document, draw) {
     const set = withSettings(document, draw, ["bootstrapPeriodMs", "offlineGraceMs"]);
-    const story = new Story(set, draw, FEW);
-    const forMs = (set.chain?.settings?.offlineGraceMs ?? 0) + 5 * story.blockMs;
-    story.wait(story.blockMs * draw.random.int(4, 2 * draw.resolved.plan.consensus.k));
-    if (draw.random.int(0, 2) === 0) story.outage({ by: DOWN, inside: { nothing: 3, partition: 1 }, forMs });
-    else story.hit(story.arrival, story.blockMs);
-    return story.end(LEADING_BLOCKS * story.blockMs);
+    const sequence = new FaultSequence(set, draw, FEW);
+    const forMs = (set.chain?.settings?.offlineGraceMs ?? 0) + 5 * sequence.blockMs;
+    sequence.wait(sequence.blockMs * draw.random.int(4, 2 * draw.resolved.plan.consensus.k));
+    if (draw.random.int(0, 2) === 0) sequence.outage({ by: DOWN, inside: { nothing: 3, partition: 1 }, forMs });
+    else sequence.hit(sequence.arrival, sequence.blockMs);
+    return sequence.end(LEADING_BLOCKS * sequence.blockMs);
   },
 };
 
@@ -59,11 +59,11 @@ export const longAbsence: Theme = {
   about: "nodes with final blocks are away for anything from a slot to several epochs, and must lead again",
   needs: ["node.stop", "node.kill"],
   add(document, draw) {
-    const story = new Story(document, draw, ANY);
-    const { finalityMs } = story;
+    const sequence = new FaultSequence(document, draw, ANY);
+    const { finalityMs } = sequence;
     const inside = { nothing: 8, partition: 2, "clock-offset": 1, ...BAD_LINKS };
-    story.wait(finalityMs).outage({ by: DOWN, inside, forMs: story.absenceMs(2.5 * finalityMs) });
-    return story.end(LEADING_BLOCKS * story.blockMs);
+    sequence.wait(finalityMs).outage({ by: DOWN, inside, forMs: sequence.absenceMs(2.5 * finalityMs) });
+    return sequence.end(LEADING_BLOCKS * sequence.blockMs);
   },
 };
 
@@ -80,14 +80,14 @@ export const blackout: Theme = {
     const skipsEpochs = plan.chain?.epoch && !plan.chain.blend && !lacksSetting(draw, "learningRate");
     const settings = { ...document.chain?.settings, learningRate: 0 };
     const set = skipsEpochs ? { ...document, chain: { ...document.chain, settings } } : document;
-    const story = new Story(set, draw, { all: 1 });
+    const sequence = new FaultSequence(set, draw, { all: 1 });
     const epochMs = epochSlots(plan) * plan.consensus.slotMs;
     // Nobody sends shares again, so a blob is lost if all disks lose it.
     const hasBlobs = document.workloads.some(isWorkloadThat("sendsBlobs"));
     const kind = random.pick(possible(draw, hasBlobs ? ["stop", "kill"] : ["stop", "kill", "power-cut"]));
-    const forMs = skipsEpochs ? epochMs * random.pick([0.5, 1.5, 2.5]) : story.blockMs * random.int(1, 15);
-    story.wait(story.finalityMs).hit(kind, forMs);
-    return story.end(LEADING_BLOCKS * story.blockMs);
+    const forMs = skipsEpochs ? epochMs * random.pick([0.5, 1.5, 2.5]) : sequence.blockMs * random.int(1, 15);
+    sequence.wait(sequence.finalityMs).hit(kind, forMs);
+    return sequence.end(LEADING_BLOCKS * sequence.blockMs);
   },
 };
 
@@ -102,12 +102,14 @@ export const loneStart: Theme = {
     // A node that gives up is started again and then waits, so one trial tests both.
     const givesUp = !lacksSetting(draw, "downloadGivesUp") && { downloadGivesUp: true };
     // Two nodes on one side of the cut could download from each other.
-    const story = new Story(withChain(set, { settings: { ...set.chain?.settings, ...givesUp } }), draw, { spare: 1 });
-    const { blockMs } = story;
+    const sequence = new FaultSequence(withChain(set, { settings: { ...set.chain?.settings, ...givesUp } }), draw, {
+      spare: 1,
+    });
+    const { blockMs } = sequence;
     const outlastedMs = Math.max(random.int(...ALONE_MS), random.int(...ALONE_MS));
-    return story
+    return sequence
       .wait(blockMs * random.int(4, 10))
-      .outage({ by: DOWN, inside: { partition: 1 }, forMs: story.absenceMs(3 * blockMs), outlastedMs })
+      .outage({ by: DOWN, inside: { partition: 1 }, forMs: sequence.absenceMs(3 * blockMs), outlastedMs })
       .end(LEADING_BLOCKS * blockMs);
   },
 };
@@ -120,20 +122,20 @@ export const troubledDownload: Theme = {
     const isInitial = !lacksSetting(draw, "initialDownload") && draw.random.int(0, 1) === 0;
     const set = isInitial ? withSettings(document, draw, ["initialDownload"]) : document;
     // Target a leaf node, because the run skips a fault that would split an already split network.
-    const story = new Story(set, draw, { leaf: 1 });
-    const { blockMs } = story;
+    const sequence = new FaultSequence(set, draw, { leaf: 1 });
+    const { blockMs } = sequence;
     const kind = draw.random.pick(possible(draw, ["kill", "stop", "pause", "bandwidth", "delay", "loss"]));
-    story.wait(blockMs * draw.random.int(15, 40));
+    sequence.wait(blockMs * draw.random.int(15, 40));
     // A link that is bad from before the wipe can't miss even the shortest download. A node that is down has no links.
     if (FAULT_KINDS[kind].links) {
-      story.hit(kind, (draw.isSimulated ? 0 : RECONNECT_MS) + 6 * blockMs);
-      story.wait(1_000).hit("wipe", blockMs);
+      sequence.hit(kind, (draw.isSimulated ? 0 : RECONNECT_MS) + 6 * blockMs);
+      sequence.wait(1_000).hit("wipe", blockMs);
     } else
-      story
-        .hit(story.arrival, blockMs)
+      sequence
+        .hit(sequence.arrival, blockMs)
         .wait(1_000)
         .hit(kind, 2 * blockMs, { when: "downloading" });
-    return story.end((draw.isSimulated ? 0 : RECONNECT_MS) + 5 * blockMs);
+    return sequence.end((draw.isSimulated ? 0 : RECONNECT_MS) + 5 * blockMs);
   },
 };
 
@@ -147,17 +149,17 @@ export const badMoments: Theme = {
     const { isSimulated, nodeKind, random, resolved } = draw;
     const { plan } = resolved;
     const epochMs = epochSlots(plan) * plan.consensus.slotMs;
-    const story = new Story(document, draw, { any: 1 }).wait(5_000);
-    const gapMs = (isSimulated ? 0 : RECONNECT_MS) + 20 * story.blockMs;
+    const sequence = new FaultSequence(document, draw, { any: 1 }).wait(5_000);
+    const gapMs = (isSimulated ? 0 : RECONNECT_MS) + 20 * sequence.blockMs;
     for (let left = random.int(2, 3); left > 0; left--) {
       const kind = random.pick(possible(draw, ["kill", "kill", "kill", "restart", "pause", "power-cut"]));
       const moments = momentsFor(kind, { isService: false, joins: false }, plan, nodeKind);
       const when = random.pick(
         moments.filter((one) => one !== "downloading" && (one !== "epoch-change" || epochMs <= gapMs)),
       );
-      story.hit(kind, 2 * story.blockMs, { when }).wait(gapMs);
+      sequence.hit(kind, 2 * sequence.blockMs, { when }).wait(gapMs);
     }
-    return story.end(gapMs);
+    return sequence.end(gapMs);
   },
   *cut(document) {
     const faults = faultsOf(document);
@@ -180,12 +182,12 @@ export const providers: Theme = {
     const others = plan.topology.nodes.map(({ name }) => name).filter((name) => !declared.includes(name));
     const comes = others.length > 0;
     const node = draw.random.pick(comes ? others : declared.slice(1));
-    const story = new Story(document, draw, [node]).wait(draw.random.float() * epochMs + 1_000);
-    if (comes) story.hit("declare", 0).wait(draw.random.int(1, 3) * epochMs);
+    const sequence = new FaultSequence(document, draw, [node]).wait(draw.random.float() * epochMs + 1_000);
+    if (comes) sequence.hit("declare", 0).wait(draw.random.int(1, 3) * epochMs);
     if (!comes || draw.random.int(0, 1) === 0) {
-      story.hit("withdraw", 0, { targets: [draw.random.pick([...declared.slice(1), node])] });
+      sequence.hit("withdraw", 0, { targets: [draw.random.pick([...declared.slice(1), node])] });
     }
-    return story.end(3 * epochMs);
+    return sequence.end(3 * epochMs);
   },
 };
 

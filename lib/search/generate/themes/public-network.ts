@@ -1,8 +1,8 @@
 /** The theme that runs nodes as operators do. Its trials last for hours, so only the fast clock can afford them. */
 import { epochSlots } from "../../../model/node/chain-definition.ts";
 import { PUBLIC_CONSENSUS, withPublicValues } from "../../../plan/public-network.ts";
+import { FaultSequence, possible } from "./fault-sequence.ts";
 import { lacksFeature, SHORTEST_EPOCH, withChain, without } from "./settings.ts";
-import { possible, Story } from "./story.ts";
 import { type Theme, withDrive } from "./theme.ts";
 
 const MINUTE_MS = 60_000;
@@ -29,7 +29,7 @@ export const publicNetwork: Theme = {
     const plan = { ...resolved.plan, consensus, chain: theirs.chain };
     const awayMs = random.pick(ABSENCES_MS);
     const changeMs = epoch ? epochSlots(plan) * consensus.slotMs : 0;
-    return new Story(withDrive(theirs, changeMs), { ...draw, resolved: { ...resolved, plan } }, { spare: 1 })
+    return new FaultSequence(withDrive(theirs, changeMs), { ...draw, resolved: { ...resolved, plan } }, { spare: 1 })
       .wait(epoch ? changeMs - random.float() * awayMs : random.pick([10 * MINUTE_MS, FINAL_MS]))
       .hit(random.pick(possible(draw, ["stop", "kill"])), awayMs)
       .end();

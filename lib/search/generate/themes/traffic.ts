@@ -11,7 +11,7 @@ import { FLAW_KINDS } from "../../../workloads/traffic/operations/flaws.ts";
 import { KINDS, OPERATION_KINDS, type OperationKind } from "../../../workloads/traffic/operations/kinds.ts";
 import { carried, OPERATION_WALLETS, OperationsOptionsSchema } from "../../../workloads/traffic/operations/options.ts";
 import { withOwnWallets } from "../../../workloads/traffic/own-wallets.ts";
-import { FEW, possible, Story } from "./story.ts";
+import { FaultSequence, FEW, possible } from "./fault-sequence.ts";
 import { type Subject, type Theme, type ThemeDraw, withDrive, withExpectation, withWorkload } from "./theme.ts";
 
 /** In this many blocks, each of a theme's kinds has some turns. */
@@ -134,12 +134,12 @@ export const fundingAcrossCuts: Theme = {
   needs: ["link.partition"],
   lacks: lacking("funding", "wallets that fund transactions"),
   add(document, draw) {
-    const story = new Story(withKinds(document, draw, ["funded"], { rate: 2 }), draw, { leaf: 1 });
-    story.wait(story.blockMs);
+    const sequence = new FaultSequence(withKinds(document, draw, ["funded"], { rate: 2 }), draw, { leaf: 1 });
+    sequence.wait(sequence.blockMs);
     for (let left = CUTS; left > 0; left--) {
-      story.hit("partition", story.blockMs * draw.random.int(...CUT_BLOCKS), { oneWay: false }).recover();
+      sequence.hit("partition", sequence.blockMs * draw.random.int(...CUT_BLOCKS), { oneWay: false }).recover();
     }
-    return story.end();
+    return sequence.end();
   },
 };
 
@@ -157,11 +157,11 @@ export const largeMessages: Theme = {
       ["message", "large-message"],
       options,
     );
-    const story = new Story(busy, draw, FEW);
-    const { arrival, blockMs } = story;
+    const sequence = new FaultSequence(busy, draw, FEW);
+    const { arrival, blockMs } = sequence;
     if (possible(draw, [arrival]).length === 0) return busy;
     // A node that comes early has no long message to download.
-    return story
+    return sequence
       .wait(blockMs * draw.random.int(25, DRIVE_BLOCKS))
       .hit(arrival, blockMs)
       .end(5 * blockMs);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { Sightings } from "../../../../lib/expectations/ledger/sightings.ts";
+import { RecentActivity } from "../../../../lib/expectations/ledger/recent-activity.ts";
 import { compareTxs } from "../../../../lib/expectations/ledger/transactions.ts";
 import type { Visit } from "../../../../lib/expectations/ledger/visit.ts";
 import { Timeline } from "../../../../lib/model/evidence/folds/timeline.ts";
@@ -12,12 +12,12 @@ const [NODE, OTHER] = ["validator-0", "validator-1"];
 async function pendingAfter(blocks: (run: Recording) => unknown) {
   const run = new Recording(planOf({ validators: 2, executors: 0 })).boot();
   blocks(run.at(1_000, "tx.accepted", { tx: "tx", node: NODE } as never));
-  const sightings = new Sightings();
-  sightings.update(run.events);
+  const activity = new RecentActivity();
+  activity.update(run.events);
   const block = { id: "b1", height: 1 };
   const state = { block, included: new Map([["tx", { tx: "tx", block }]]) };
   const timeline = new Timeline(run);
-  const visit = { name: NODE, ledger: { mempoolKnowsChain: false }, sightings, timeline, state, line: [state] };
+  const visit = { name: NODE, ledger: { mempoolKnowsChain: false }, activity, timeline, state, line: [state] };
   const { doubts } = await compareTxs(visit as unknown as Visit, [], ["tx"]);
   return doubts.map(({ finding }) => finding.fields["after"]);
 }

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { getOrMake } from "../../../../lib/core/get-or-make.ts";
 import { randomStream } from "../../../../lib/core/random.ts";
 import { isBlind } from "../../../../lib/search/compare/probes.ts";
-import { keyOf, type Sighting, Suspect } from "../../../../lib/search/compare/suspect.ts";
+import { type FirstRun, keyOf, Suspect } from "../../../../lib/search/compare/suspect.ts";
 import { Together, WAYS, type Way } from "../../../../lib/search/compare/together.ts";
 import type { Side } from "../../../../lib/search/runs/entries.ts";
 import type { Scenario } from "../../../../lib/search/runs/table.ts";
@@ -48,7 +48,7 @@ function results() {
 function suspecting(showing: () => Trial, { side = "new" as Side, isPresumedOld = false } = {}) {
   const table = results();
   const shown = { new: new Shown(), old: new Shown(), mixed: new Shown() };
-  const sample: Sighting[] = [];
+  const sample: FirstRun[] = [];
   const [observation] = observationsOf(showing());
   assert.ok(observation);
   const suspect = new Suspect(observation, side, {

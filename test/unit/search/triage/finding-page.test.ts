@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history.ts";
 import { scenario } from "../../../../lib/index.ts";
-import type { Finding } from "../../../../lib/model/verdict.ts";
+import type { Violation } from "../../../../lib/model/verdict.ts";
 import { faultsOf } from "../../../../lib/search/generate/document.ts";
 import type { Need } from "../../../../lib/search/shrink/experiments.ts";
 import { withPlannedRestart } from "../../../../lib/search/shrink/planned-restart.ts";
@@ -68,7 +68,7 @@ test("a page asks for a private report only if the evidence shows that a strange
   assert.match(pageOf({ harm: "crash", shrunk: null }), /Shrink the scenario before you publish this page/);
 });
 
-function storyAt(atMs: number, { events }: Recording, violation?: Finding) {
+function storyAt(atMs: number, { events }: Recording, violation?: Violation) {
   return storyOf({ role: "proof", node, atMs }, violation, events, foldHistory({ plan, events, occupancy: () => 0.9 }));
 }
 

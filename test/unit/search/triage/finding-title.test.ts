@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history.ts";
 import { nameViolation } from "../../../../lib/expectations/titles.ts";
 import { scenario } from "../../../../lib/index.ts";
-import type { Finding } from "../../../../lib/model/verdict.ts";
+import type { Violation } from "../../../../lib/model/verdict.ts";
 import type { JudgedExpectation } from "../../../../lib/runner/record/judged.ts";
 import { traced } from "../../../../lib/search/triage/causes.ts";
 import { bugOf, type Failure, failuresOf, isSame, withFormerName } from "../../../../lib/search/triage/failure.ts";
@@ -21,7 +21,7 @@ const written = three().build();
 const { plan } = plannerOf(written).resolve(written.document);
 const node = "validator-1";
 
-function violation(kind: string, fields: Finding["fields"] = {}): Finding {
+function violation(kind: string, fields: Violation["fields"] = {}): Violation {
   return { kind, text: `${node} did something at 12.5s`, node, atMs: 60_000, fields };
 }
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { scenario } from "../../../../lib/index.ts";
 import type { RunEvent } from "../../../../lib/model/events/events.ts";
-import type { Finding, Judgement } from "../../../../lib/model/verdict.ts";
+import type { Judgement, Violation } from "../../../../lib/model/verdict.ts";
 import { leavesTrialDecided } from "../../../../lib/search/generate/coverage.ts";
 import { fixedFault, withFaults } from "../../../../lib/search/generate/document.ts";
 import { followUp } from "../../../../lib/search/triage/follow-ups.ts";
@@ -16,7 +16,7 @@ const written = scenario("calm")
   .build();
 const { plan } = plannerOf(written).resolve(written.document);
 
-function leadsOfWarnings(expectation: string, warnings: readonly Finding[], figures = {}, events: RunEvent[] = []) {
+function leadsOfWarnings(expectation: string, warnings: readonly Violation[], figures = {}, events: RunEvent[] = []) {
   const judged = { expectation, kind: expectation, outcome: "passed", summary: "", limits: {}, findings: [] } as const;
   return leadsIn([{ ...judged, figures, warnings }], [], { plan, events });
 }

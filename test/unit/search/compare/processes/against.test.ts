@@ -6,7 +6,7 @@ import type { JsonObject } from "../../../../../lib/plan/written.ts";
 import { scenario } from "../../../../../lib/scenario/builder/scenario.ts";
 import { outcomeOf } from "../../../../../lib/search/compare/entries.ts";
 import { comparedVerdict, entriesOf, type Outcome } from "../../../../../lib/search/compare/outcome.ts";
-import type { Sighting } from "../../../../../lib/search/compare/suspect.ts";
+import type { FirstRun } from "../../../../../lib/search/compare/suspect.ts";
 import { Exploration } from "../../../../../lib/search/explore/exploring.ts";
 import { settingsDigest } from "../../../../../lib/search/explore/given-settings.ts";
 import { exploreResult } from "../../../../../lib/search/explore/results.ts";
@@ -121,7 +121,7 @@ test("a broken rule is decided in a smaller scenario than the one that showed it
   const { verdict, comparison } = await comparing(t)(buggy("keep-spent-notes"), HEALTHY);
   assert.equal(verdict, "failed");
   const suspect = comparison.suspects.find(({ state, observation }) => state === "new" && observation.failure);
-  const driveOf = (sighting?: Sighting) => Number(sighting?.first.run?.document.durationMs);
+  const driveOf = (sighting?: FirstRun) => Number(sighting?.first.run?.document.durationMs);
   const drives = suspect?.openTests.filter(({ hits }) => hits > 0).map(({ sighting }) => driveOf(sighting)) ?? [];
   assert.ok(Math.min(...drives) < driveOf(suspect?.sightings[0]), drives.join());
 });

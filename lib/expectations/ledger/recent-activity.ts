@@ -14,7 +14,7 @@ interface Accepted {
 }
 
 /** The recent forks and submissions, which can explain a node's answers. */
-export class Sightings {
+export class RecentActivity {
   readonly accepted = new BoundedMap<TxHash, Accepted>(REMEMBERED_TXS);
   /** Nodes whose state came from a node with other keys. */
   readonly withForeignWallet = new Set<string>();

@@ -38,7 +38,7 @@ interface Outage {
 /**
  * Builds a sequence of faults on the same nodes, after the trial's existing faults, and extends the drive to fit them.
  */
-export class Story {
+export class FaultSequence {
   readonly targets: string[];
   readonly blockMs: number;
   readonly #draw: ThemeDraw;
