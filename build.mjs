@@ -22,7 +22,7 @@ import { isDeepStrictEqual, parseArgs } from "node:util";
 import { bundle } from "./scripts/build/bundle.mjs";
 import { compileClock } from "./scripts/build/clock.mjs";
 import { declarations, packedTexts } from "./scripts/build/declarations.mjs";
-import { makeExecutable, objectionTo } from "./scripts/build/executable.mjs";
+import { makeExecutable, validationErrorOf } from "./scripts/build/executable.mjs";
 import { inputDigest } from "./scripts/build/inputs.mjs";
 import { withLock } from "./scripts/build/lock.mjs";
 import { manual, packManual } from "./scripts/build/manual.mjs";
@@ -124,9 +124,9 @@ async function make(wanted) {
   }
 }
 
-const objection = wants.npm && !wants.all ? null : objectionTo(process.versions.node);
-if (objection !== null) {
-  console.error(`nomos-run: ${objection}\n  scripts/run installs the right Node, and builds with it.`);
+const refusal = wants.npm && !wants.all ? null : validationErrorOf(process.versions.node);
+if (refusal !== null) {
+  console.error(`nomos-run: ${refusal}\n  scripts/run installs the right Node, and builds with it.`);
   process.exit(3);
 }
 

@@ -30,7 +30,7 @@ import { referenceKind } from "../lib/nodes/embedded/kind.ts";
 import { offerTx } from "../lib/workloads/traffic/offer.ts";
 import { Lane } from "../lib/workloads/traffic/transactions/lane.ts";
 import { transactions } from "../lib/workloads/traffic/transactions/transactions.ts";
-import { pieceOf, planOf } from "../test/support/recording.ts";
+import { componentOf, planOf } from "../test/support/recording.ts";
 import { walletsWithoutChain } from "../test/support/wallets.ts";
 
 const { values, positionals } = parseArgs({
@@ -205,7 +205,7 @@ async function openLoop(node: RunningNode) {
       lags.push(Math.max(0, systemClock.now() - event.intended));
     },
   });
-  const workload = transactions.create(pieceOf("transactions", { rate: RATE, per: "second" }), ctx.plan);
+  const workload = transactions.create(componentOf("transactions", { rate: RATE, per: "second" }), ctx.plan);
   process.stdout.write("begins\n");
   const blocks = setInterval(() => chain.makeBlock(), 1_000);
   await workload.start(ctx);

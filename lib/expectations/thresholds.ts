@@ -83,7 +83,7 @@ export function createThresholds(
     comes: "on-request",
     needsChain: false,
     dependsOnPace: true,
-    traits: ["limitsFigures"],
+    traits: ["limitsMetrics"],
 
     planning: {
       describe: ({ limits }) => limits.map(limitText),

@@ -70,7 +70,7 @@ export type Trait =
   | "hasSeveralStates"
   | "forbidsExits"
   | "readsPanics"
-  | "limitsFigures"
+  | "limitsMetrics"
   | "limitsLag"
   | "limitsRate"
   | "runsQueries"

@@ -68,7 +68,7 @@ const SUFFIXES = [
 
 /** Returns the name and the unit of a metric or a limit. An unknown identifier is split into words. */
 export function labelOf(id: string, owner?: Owner): Pick<ShownMetric, "name" | "unit"> {
-  if (owner && hasTrait("limitsFigures")(owner)) return thresholdLabel(id);
+  if (owner && hasTrait("limitsMetrics")(owner)) return thresholdLabel(id);
   // These identifiers are queries and patterns that the user wrote.
   if (!/^[a-z][A-Za-z0-9]*$/.test(id) || (owner && hasTrait("runsQueries")(owner))) return { name: id, unit: "" };
   if (owner && hasTrait("limitsRate")(owner) && (id === "rate" || id === "atLeast")) {
@@ -265,7 +265,7 @@ export function unequalMetrics(judged: JudgedExpectation): readonly string[] {
 export function headlineLimits(judged: JudgedExpectation): readonly ShownLimit[] {
   const broken = judged.outcome === "failed" ? brokenLimits(judged) : [];
   const isOmitted = (one: Detail) => one.kind === "result" && !broken.some(({ figure }) => figure === one.figure);
-  return hasTrait("limitsFigures")(judged) && judged.details?.some(isOmitted) ? [] : broken;
+  return hasTrait("limitsMetrics")(judged) && judged.details?.some(isOmitted) ? [] : broken;
 }
 
 /** Words a metric and its limit: `p95 latency was 7.67s, limit 6s`. */

@@ -84,7 +84,7 @@ function rowOf(judged: JudgedExpectation): Row {
   const [near] = tight(limits).flatMap((margin) => limits.filter((limit) => limit === margin));
   if (near) return { name, outcome, judged, text: `near its limit: ${limitSentence(near)}`, isNear: true };
   // The summary of thresholds repeats their identifiers.
-  const isRaw = hasTrait("limitsFigures")(judged) && limits.length === Object.keys(judged.limits).length;
+  const isRaw = hasTrait("limitsMetrics")(judged) && limits.length === Object.keys(judged.limits).length;
   return {
     name,
     outcome,
@@ -131,7 +131,7 @@ function summaryOf(judged: JudgedExpectation): ReturnType<typeof splitMessage> {
   const { summary, source, unplaced = summary, details = [] } = judged;
   if (source) return splitMessage(unplaced);
   const results = details.flatMap((one) => (one.kind === "result" ? inWords(one, judged) : [])).join("; ");
-  if (results === "" || !hasTrait("limitsFigures")(judged)) return { first: summary, quoted: [] };
+  if (results === "" || !hasTrait("limitsMetrics")(judged)) return { first: summary, quoted: [] };
   return { first: details.some(({ kind }) => kind === "machine") ? excuseText(results) : results, quoted: [] };
 }
 

@@ -25,7 +25,7 @@ const SEAL_CACHES = fileURLToPath(new URL("./seal-caches.mjs", import.meta.url))
  * Explains why a version of Node can't become the executable; null if it can.
  * @param {string} version such as `24.21.0`
  */
-export function validationErrorTo(version) {
+export function validationErrorOf(version) {
   const [major = 0, minor = 0] = version.split(".").map(Number);
   if (major > OLDEST_NODE.major || (major === OLDEST_NODE.major && minor >= OLDEST_NODE.minor)) return null;
   return `this is Node ${version}, but the executable needs ${OLDEST_NODE.major}.${OLDEST_NODE.minor} or newer`;

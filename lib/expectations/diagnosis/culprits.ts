@@ -108,7 +108,7 @@ export function talliesOf(judged: Judged, history: () => History): readonly Tall
   const topics = new Set([...own, ...margins.flatMap(({ topic }) => topic ?? [])]);
   return [
     ...[...topics].map((topic) => tally(topic, margins.find((margin) => margin.topic === topic) ?? null, history())),
-    ...(hasFailed && hasTrait("limitsFigures")(judged) ? sampleTallies(judged, history()) : []),
+    ...(hasFailed && hasTrait("limitsMetrics")(judged) ? sampleTallies(judged, history()) : []),
   ].filter(({ culprits }) => culprits.length > 0);
 }
 

@@ -9,7 +9,7 @@ import type { MetricHistory, MetricLimit } from "./history.ts";
 /** Returns the plan's thresholds. */
 export function thresholdsOf({ expectations }: Plan): readonly Pick<MetricLimit, "subject" | "op" | "limit">[] {
   return expectations
-    .filter(hasTrait("limitsFigures"))
+    .filter(hasTrait("limitsMetrics"))
     .flatMap(({ options }) => (options["limits"] ?? []) as readonly ThresholdLimit[])
     .map((one) => ({ subject: one.subject, op: one.op, limit: "limitMs" in one ? one.limitMs : one.limit }));
 }

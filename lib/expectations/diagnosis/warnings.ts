@@ -97,8 +97,8 @@ function mentions(text: string, word: string): boolean {
   return false;
 }
 
-function quoted({ components }: LineGroup): string {
-  const text = shortIds(components.join(""))
+function quoted({ pieces }: LineGroup): string {
+  const text = shortIds(pieces.join(""))
     .replaceAll(/ {2,}/g, " ")
     .replaceAll(/ (?=[:,] )/g, "")
     .trim();

@@ -36,7 +36,7 @@ export type ThresholdSubject =
 const CALL = /^([\w.]+)\(\s*(.+?)\s*\)$/;
 const METRIC = /^[a-zA-Z_:][\w:]*(?:\{[^}]*\})?$/;
 const MEMBER = /^([A-Za-z0-9][\w-]*)\.(\w+)$/;
-const METRIC = /^([A-Za-z0-9][\w-]*)\.([^()<>=]*[^()<>=\s])$/;
+const CHECK_METRIC = /^([A-Za-z0-9][\w-]*)\.([^()<>=]*[^()<>=\s])$/;
 const FORM = /^\s*(.+?)\s*(<=|>=|<|>|==)\s*(-?\d+(?:\.\d+)?)\s*((?:ms|s|m|h)(?:[\d.]+(?:ms|s|m))*)?\s*$/;
 const MALFORMED: ThresholdRefusal = {
   message: "is not a threshold",
@@ -76,7 +76,7 @@ export function readSubject(written: string): ThresholdSubject | ThresholdRefusa
   const text = written.replace(ON_NODE, "");
   const [, over = "", argument = ""] = CALL.exec(text) ?? [];
   if (over === "") {
-    const [, expectation = "", figure = ""] = METRIC.exec(text) ?? [];
+    const [, expectation = "", figure = ""] = CHECK_METRIC.exec(text) ?? [];
     return figure === "" ? MALFORMED : { kind: "figure", expectation, figure };
   }
   const [, component = "", member = ""] = MEMBER.exec(argument) ?? [];

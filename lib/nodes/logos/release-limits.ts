@@ -44,7 +44,7 @@ const thresholdsSchema = v.object({ limits: v.array(v.object({ subject: v.string
 
 function thresholdValidationErrors({ expectations }: Plan, lack: string): ValidationError[] {
   return expectations.flatMap(({ kind, name, options, custom }) => {
-    if (!hasTrait("limitsFigures")({ kind, custom }) || !v.is(thresholdsSchema, options)) return [];
+    if (!hasTrait("limitsMetrics")({ kind, custom }) || !v.is(thresholdsSchema, options)) return [];
     return options.limits.flatMap(({ subject }, i) => {
       const read = readSubject(subject);
       if (!("kind" in read) || read.kind !== "metric") return [];

@@ -52,7 +52,7 @@ export function plannedLines(
     .filter(({ name, custom }) => !custom && !judged.some(({ expectation }) => expectation === name))
     .flatMap(({ name, kind, options }) => {
       const limits = Object.fromEntries(
-        hasTrait("limitsFigures")({ kind })
+        hasTrait("limitsMetrics")({ kind })
           ? thresholds.map(({ subject, op, limit }) => [`${subject} ${op}`, limit])
           : Object.entries(options).flatMap(([key, value]) => (typeof value === "number" ? [[key, value]] : [])),
       );

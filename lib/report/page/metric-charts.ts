@@ -23,7 +23,7 @@ export function metricCharts(
   nodes: readonly string[],
 ): { readonly charts: readonly MetricChart[]; readonly limits: readonly Limit[] } {
   const broken = judged
-    .filter((one) => hasTrait("limitsFigures")(one) && one.outcome !== "passed")
+    .filter((one) => hasTrait("limitsMetrics")(one) && one.outcome !== "passed")
     .flatMap((one) => brokenMetrics(one, history).map(({ limit }) => limit));
   const views = (history.metrics ?? []).flatMap(viewsOf).map((view, i) => ({ ...view, name: `metric ${i}` as const }));
   return {

@@ -128,7 +128,7 @@ function walletCalls({ wallets: { count, totalFunds, named = [], ofNodes }, work
 
 function expectationCalls({ kind, options }: WrittenComponent): string[] {
   const keys = Object.keys(options).join();
-  if (hasTrait("limitsFigures")({ kind }) && keys === "limits") {
+  if (hasTrait("limitsMetrics")({ kind }) && keys === "limits") {
     return v.parse(EXPECTATIONS.thresholds.options, options).limits.map((one) => {
       const limit = "limitMs" in one ? durationText(one.limitMs) : one.limit.toLocaleString("en", PLAIN_DIGITS);
       return call("expectThreshold", `${one.subject} ${one.op} ${limit}`);

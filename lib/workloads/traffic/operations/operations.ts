@@ -47,7 +47,7 @@ export const operations: WorkloadKind<OperationsOptions> = {
       network,
     ),
     ...(actions ?? []).flatMap((action, i) =>
-      misfits(action).map((one) => validationErrorTo(i, "NR-PLAN-OPTION", one)),
+      misfits(action).map((one) => validationErrorOf(i, "NR-PLAN-OPTION", one)),
     ),
   ],
 
@@ -64,7 +64,7 @@ export const operations: WorkloadKind<OperationsOptions> = {
         return actions.flatMap((action, i) => {
           const name = option === "kinds" ? action.kind : action.flaw;
           const message = `has the ${option === "kinds" ? "kind" : "flaw"} ${name}, which this chain of ${kindName(plan.nodeKind)} nodes can't carry`;
-          return name && !possible.includes(name) ? validationErrorTo(i, "NR-PLAN-NODE-KIND", { message, hint }) : [];
+          return name && !possible.includes(name) ? validationErrorOf(i, "NR-PLAN-NODE-KIND", { message, hint }) : [];
         });
       }
       const asked: readonly string[] = options[option] ?? [];
@@ -84,7 +84,7 @@ export const operations: WorkloadKind<OperationsOptions> = {
         ? checkTimes(actions, plan)
         : tooRare("options.rate", wanted, blockIntervalMs(plan, nodeKind) / options.rate, plan)),
       ...(actions ?? []).flatMap((action, i) =>
-        beyondLimits(action, limitsOf(options, chain.limits)).map((one) => validationErrorTo(i, "NR-PLAN-COUNT", one)),
+        beyondLimits(action, limitsOf(options, chain.limits)).map((one) => validationErrorOf(i, "NR-PLAN-COUNT", one)),
       ),
     ];
   },
@@ -114,7 +114,7 @@ export const operations: WorkloadKind<OperationsOptions> = {
   create: ({ name, options }) => new OperationsWorkload(name, v.parse(OperationsOptionsSchema, options)),
 };
 
-function validationErrorTo(
+function validationErrorOf(
   i: number,
   code: ValidationError["code"],
   { message, hint }: Pick<ValidationError, "message" | "hint">,

@@ -7,16 +7,16 @@ import { buildScript } from "../../../needs/release/support/builds.ts";
 import { REPOSITORY } from "../../../needs/release/support/installed.ts";
 import { scratch } from "../../../support/program.ts";
 
-const { validationErrorTo, tryOut } = await buildScript<{
-  validationErrorTo: (version: string) => string | null;
+const { validationErrorOf, tryOut } = await buildScript<{
+  validationErrorOf: (version: string) => string | null;
   tryOut: (executable: string, folder: string, scenario: string) => void;
 }>("executable.mjs");
 const { NODE_PACKAGES } = await buildScript<{ NODE_PACKAGES: Record<string, string> }>("targets.mjs");
 
 test("the build refuses a Node that can't become the executable", () => {
   for (const version of ["20.20.2", "22.23.3", "24.0.0", "24.7.0"])
-    assert.match(validationErrorTo(version) ?? "", /needs 24\.8/);
-  for (const version of ["24.8.0", "24.21.0", "25.0.0"]) assert.equal(validationErrorTo(version), null);
+    assert.match(validationErrorOf(version) ?? "", /needs 24\.8/);
+  for (const version of ["24.8.0", "24.21.0", "25.0.0"]) assert.equal(validationErrorOf(version), null);
 });
 
 test("the pinned Node of every system can become the executable and run the npm package", () => {
@@ -24,7 +24,7 @@ test("the pinned Node of every system can become the executable and run the npm 
   assert.equal(Object.keys(NODE_PACKAGES).length, 4);
   for (const [system, name] of Object.entries(NODE_PACKAGES)) {
     const { version, os, cpu, integrity } = packages[`node_modules/${name}`];
-    assert.deepEqual([`${os}-${cpu}`, validationErrorTo(version), isNewEnough(version)], [system, null, true]);
+    assert.deepEqual([`${os}-${cpu}`, validationErrorOf(version), isNewEnough(version)], [system, null, true]);
     assert.match(integrity, /^sha512-/);
   }
 });

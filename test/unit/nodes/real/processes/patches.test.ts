@@ -12,7 +12,7 @@ import { planOf } from "../../../../support/recording.ts";
 const STAND_INS = resolve(import.meta.dirname, "../../../../stand-in");
 
 /** Gives each validator one of the patches, and returns `path: message` of each validation error. */
-async function validationErrorsTo({ program }: NodeKind, patches: readonly Json[]): Promise<string[]> {
+async function validationErrorsOf({ program }: NodeKind, patches: readonly Json[]): Promise<string[]> {
   const plan = planOf({ validators: patches.length, executors: 0 });
   const nodes = plan.topology.nodes.map((node, i) => ({ ...node, configPatch: patches[i] ?? {} }));
   const prepared = await program.prepare({ runId: "test", plan: { ...plan, topology: { ...plan.topology, nodes } } });
@@ -21,7 +21,7 @@ async function validationErrorsTo({ program }: NodeKind, patches: readonly Json[
 
 test("a patch that the logos program refuses is traced to its node and key", async () => {
   const fine = { tracing: { level: "DEBUG" } };
-  const found = await validationErrorsTo(createLogosKind({}, join(STAND_INS, "logos-blockchain-node")), [
+  const found = await validationErrorsOf(createLogosKind({}, join(STAND_INS, "logos-blockchain-node")), [
     fine,
     { api: { backend: { max_body_sise: 1_000 } } },
     { ...fine, cryptarchia: { service: { bootstrap: { prolonged_bootstrap_period: "5s" } } } },
@@ -52,7 +52,7 @@ exit 1
   const wrong = { http: { backend_settings: { timeout: 5 } }, tracing: { level: "LOUD" } };
   const kind = createNomosKind({ NOMOS_CIRCUITS: join(STAND_INS, "nomos/circuits") }, path);
   assert.deepEqual(
-    await validationErrorsTo(kind, [wrong, { tracing: { level: "DEBUG" } }, wrong]),
+    await validationErrorsOf(kind, [wrong, { tracing: { level: "DEBUG" } }, wrong]),
     [0, 2].map(
       (i) =>
         `topology.configPatch.${i}: nodeConfigPatch(${i}, ...) for validator-${i}: tracing.level: nomos-node refuses it: invalid log level`,
