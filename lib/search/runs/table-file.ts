@@ -14,6 +14,7 @@ export const TABLE_FILE = "runs.ndjson";
 
 /** The first line of the file. Two searches that begin together may both write it. */
 const HEADING = '{"nomos-run":"runs 1"}';
+const ENTRY_START = '{"type":';
 /** A longer file loses the entries that no view uses. */
 const MAX_CHARACTERS = 8 * 2 ** 20;
 /** It then keeps this many of the newest trials with new coverage, and as many rows of old builds, for each subject. */
@@ -57,13 +58,16 @@ export class TableFile {
 
   #parse(text: string): Entry[] {
     const lines = text.replace(/^\uFEFF/, "").split(/\r?\n/);
-    if (text !== "" && lines[0] !== HEADING) throw this.#damaged(1);
+    if (text !== "" && !beginsLike(lines[0] ?? "", HEADING)) throw this.#damaged(1);
     return lines.flatMap((line, i) => {
       if (line === "" || line === HEADING) return [];
-      const entry = v.safeParse(EntrySchema, jsonOrNull(line));
-      if (entry.success) return entry.output;
-      // A full disk can cut the last line short.
-      if (i === lines.length - 1 && line.startsWith('{"type":')) return [];
+      const entry = entryIn(line);
+      if (entry) return entry;
+      // A full disk can cut a line short. It stays the last one, or another search appends a whole line to it.
+      if (beginsLike(line, ENTRY_START) || beginsLike(line, HEADING)) {
+        const appended = entryAtEnd(line);
+        if (appended || line.endsWith(HEADING) || i === lines.length - 1) return appended ?? [];
+      }
       throw this.#damaged(i + 1);
     });
   }
@@ -96,6 +100,25 @@ export class TableFile {
   #linesOf(entries: readonly Entry[]): string {
     return entries.map((entry) => `${JSON.stringify(this.#hide(entry))}\n`).join("");
   }
+}
+
+function entryIn(text: string): Entry | undefined {
+  const entry = v.safeParse(EntrySchema, jsonOrNull(text));
+  return entry.success ? entry.output : undefined;
+}
+
+/** Returns true if a line begins with `start`, or with a part of it that a cut write has left. */
+function beginsLike(line: string, start: string): boolean {
+  const [first] = /^\{[^{]*/.exec(line) ?? [];
+  return first !== undefined && (first.startsWith(start) || start.startsWith(first));
+}
+
+function entryAtEnd(line: string): Entry | undefined {
+  for (let at = line.lastIndexOf(ENTRY_START); at > 0; at = line.lastIndexOf(ENTRY_START, at - 1)) {
+    const entry = entryIn(line.slice(at));
+    if (entry) return entry;
+  }
+  return undefined;
 }
 
 function isOfLaterUse(entry: Entry): boolean {

@@ -90,6 +90,22 @@ test("a table opens with Windows line ends, a byte order mark, or a last line th
   assert.equal(open(folder).earlierRows.length, 2);
 });
 
+test("a write that is cut at any place costs only its own row, although another search appends to it", (t) => {
+  const folder = scratch(t);
+  const path = join(folder, TABLE_FILE);
+  const going = open(folder);
+  addTrial(going);
+  const whole = readFileSync(path, "utf8");
+  for (let length = 1; length < whole.length; length++) {
+    writeFileSync(path, whole.slice(0, length));
+    assert.doesNotThrow(() => open(folder));
+    addTrial(going);
+    appendFileSync(path, '{"ty{"type":"run","sea');
+    addTrial(going);
+    assert.equal(open(folder).earlierRows.length, 2, `cut after ${length}`);
+  }
+});
+
 test("a long table drops the rows that no view uses, and keeps its leads and kept trials", (t) => {
   const folder = scratch(t);
   const path = join(folder, TABLE_FILE);
