@@ -72,10 +72,12 @@ nomos-run:compare:
   cache:
     - { key: "nomos-compared-$CI_MERGE_REQUEST_IID", paths: [nomos-findings], when: always }
     - key: { prefix: nomos-cargo, files: [Cargo.lock, rust-toolchain.toml] }
-      paths: [.nomos/cargo/registry, .nomos/cargo/git, target]
+      paths: [.nomos/cargo/registry, .nomos/cargo/git, .nomos/cache/logos/blockchain, target]
       when: always
   script:
     - |
+      # The node's build downloads its circuits to this folder, and GitLab caches only what lies in the project.
+      [ -n "${XDG_CACHE_HOME:-}" ] || NOMOS_NODE_BUILD="export XDG_CACHE_HOME=\"\$PWD/.nomos/cache\"; $NOMOS_NODE_BUILD"
       # The image has neither Rust nor Clang, which RocksDB needs.
       if [ -f Cargo.toml ] && ! command -v cargo; then
         apt-get update -qq
