@@ -1,8 +1,10 @@
-/** The values of the public network, which `chainWith({ publicNetwork: true })` makes the defaults. */
+/** The values of a public network, which the option `publicNetwork` of `chainWith` makes the defaults. */
+import { TESTNETS, testnetName } from "../model/node/chain-definition.ts";
 import type { NodeSettings } from "../model/node/node-settings.ts";
 import type { WrittenDocument } from "./written.ts";
 
-export const PUBLIC_CONSENSUS = { slotMs: 1_000, k: 120, f: 1 / 30 };
+/** The consensus of testnet 0.2. That of testnet 0.3 differs only in k. */
+export const PUBLIC_CONSENSUS = { slotMs: 1_000, k: TESTNETS["testnet-0.2"].k, f: 1 / 30 };
 
 const PUBLIC_SETTINGS: NodeSettings = {
   bootstrapPeriodMs: 3_600_000,
@@ -19,5 +21,6 @@ export function withPublicValues(document: WrittenDocument): WrittenDocument {
   // Steps that start the nodes also choose whom those download from.
   const downloads = chain.settings?.initialDownload ?? !topology.startedBySteps;
   const settings = { ...PUBLIC_SETTINGS, initialDownload: downloads, downloadGivesUp: downloads, ...chain.settings };
-  return { ...document, consensus: { ...PUBLIC_CONSENSUS, ...consensus }, chain: { ...chain, settings } };
+  const { k } = TESTNETS[testnetName(chain.publicNetwork)];
+  return { ...document, consensus: { ...PUBLIC_CONSENSUS, k, ...consensus }, chain: { ...chain, settings } };
 }

@@ -45,10 +45,24 @@ const mining = v.object({
 });
 export type MiningSettings = v.InferOutput<typeof mining>;
 
+export const TESTNET_NAMES = ["testnet-0.2", "testnet-0.3"] as const;
+type TestnetName = (typeof TESTNET_NAMES)[number];
+
+/** The values in which the public networks differ. Blend's difficulty aims at `transactionsPerBlock`. */
+export const TESTNETS = {
+  "testnet-0.2": { k: 120, transactionsPerBlock: 512 },
+  "testnet-0.3": { k: 1_000, transactionsPerBlock: 12 },
+} as const satisfies Record<TestnetName, object>;
+
+/** Returns the network that `publicNetwork` names. The meaning of `true` never changes, because stored plans have it. */
+export function testnetName(publicNetwork: true | TestnetName): TestnetName {
+  return publicNetwork === true ? "testnet-0.2" : publicNetwork;
+}
+
 /** Schema of the settings that `chainWith` makes. */
 export const ChainDefinitionSchema = v.object({
-  /** Set if the chain has the public network's values wherever the scenario names no others. */
-  publicNetwork: v.optional(v.literal(true)),
+  /** Set if the chain has a public network's values wherever the scenario names no others. */
+  publicNetwork: v.optional(v.union([v.literal(true), v.picklist(TESTNET_NAMES)])),
   blend: v.optional(blend),
   epoch: v.optional(epoch),
   mining: v.optional(mining),

@@ -1,7 +1,13 @@
 import { leavesOf } from "../../core/canonical-json.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { counted } from "../../model/evidence/text.ts";
-import { type BlendSettings, blendDelaySlots, epochSlots, providersOf } from "../../model/node/chain-definition.ts";
+import {
+  type BlendSettings,
+  blendDelaySlots,
+  epochSlots,
+  providersOf,
+  testnetName,
+} from "../../model/node/chain-definition.ts";
 import { optionOf } from "../../model/node/node-settings.ts";
 import type { Plan } from "../../model/plan.ts";
 
@@ -9,6 +15,8 @@ import type { Plan } from "../../model/plan.ts";
 export function chainEntries(plan: Plan): [label: string, texts: string[]][] {
   const { blend, epoch, mining, genesisInMs, genesisAgoMs, settings = {}, deploymentPatch } = plan.chain ?? {};
   const entries: [string, string[]][] = [];
+  if (plan.chain?.publicNetwork)
+    entries.push(["defaults", [`those of the public ${testnetName(plan.chain.publicNetwork)}`]]);
   if (genesisInMs !== undefined) entries.push(["genesis", [`${formatDuration(genesisInMs)} after the start`]]);
   if (genesisAgoMs !== undefined) entries.push(["genesis", [`${formatDuration(genesisAgoMs)} before the start`]]);
   const set = Object.entries(settings).map(

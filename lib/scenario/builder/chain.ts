@@ -7,6 +7,7 @@ import {
   LATEST_GENESIS_MS,
   LEAST_INACTIVITY,
   LEAST_PROVIDERS,
+  TESTNET_NAMES,
 } from "../../model/node/chain-definition.ts";
 import { LONGEST_TIMER_MS, optionOf, type SettingName } from "../../model/node/node-settings.ts";
 import { isNot, type Read, readDuration, readFlag, readJsonObject, readWhole, refusal } from "../../plan/read.ts";
@@ -80,8 +81,11 @@ export interface SettingsOptions {
 
 /** The settings that all nodes of a chain share, besides those of consensus. */
 export interface ChainOptions {
-  /** Makes the public network's values the defaults: a block every 30 s, epochs of 10 hours, and an operator's timers. */
-  readonly publicNetwork?: boolean;
+  /**
+   * Makes a public network's values the defaults: a block every 30 s, and an operator's timers. `true` means
+   * `"testnet-0.2"`, with k = 120 and epochs of 10 hours. `"testnet-0.3"` has k = 1,000 and epochs of 83 hours.
+   */
+  readonly publicNetwork?: boolean | "testnet-0.2" | "testnet-0.3";
   /** Sends blocks through Blend. With `{}`, every node is a provider. */
   readonly blend?: BlendOptions;
   /** Sets the lengths of an epoch's phases. */
@@ -115,7 +119,7 @@ export function takeChain(draft: Draft, at: Site, options: ChainOptions): void {
   );
   const chain: ChainDefinition = { ...draft.document.chain };
   if (publicNetwork !== undefined)
-    part.set(chain as { publicNetwork?: boolean }, "publicNetwork", readFlag(`${CALL} publicNetwork`, publicNetwork));
+    part.set(chain as { publicNetwork?: boolean | string }, "publicNetwork", readNetwork(publicNetwork));
   if (!chain.publicNetwork) delete chain.publicNetwork;
   if (blend !== undefined) chain.blend = numbers(part, "blend", blend, DEFAULT_BLEND);
   if (epoch !== undefined) chain.epoch = numbers(part, "epoch", epoch, DEFAULT_EPOCH);
@@ -127,6 +131,12 @@ export function takeChain(draft: Draft, at: Site, options: ChainOptions): void {
     part.set(chain, "deploymentPatch", readJsonObject(`${CALL} deploymentPatch`, deploymentPatch));
   }
   if (Object.keys(chain).length > 0 || draft.document.chain) draft.document.chain = chain;
+}
+
+function readNetwork(written: unknown): Read<boolean | string> {
+  const value = [true, false, ...TESTNET_NAMES].find((known) => known === written);
+  const hint = `Write ${TESTNET_NAMES.map((name) => shown(name)).join(" or ")}. The value true means the first.`;
+  return value === undefined ? isNot(`${CALL} publicNetwork`, written, "a public network", hint) : { value };
 }
 
 /** Reads an option that holds whole numbers, and fills in the defaults. */

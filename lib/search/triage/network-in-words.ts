@@ -2,7 +2,7 @@
 
 import { formatDuration } from "../../core/duration.ts";
 import { counted, names, wholeWords } from "../../model/evidence/text.ts";
-import { type ChainDefinition, DEFAULT_BLEND, DEFAULT_MINING } from "../../model/node/chain-definition.ts";
+import { type ChainDefinition, DEFAULT_BLEND, DEFAULT_MINING, testnetName } from "../../model/node/chain-definition.ts";
 import type { Json } from "../../model/plan.ts";
 import { roster } from "../../plan/topology/topology.ts";
 import type { JsonObject, Layout, WrittenDocument } from "../../plan/written.ts";
@@ -56,7 +56,7 @@ function ofChain(chain: ChainDefinition): string[] {
   const { blend, epoch, mining, genesisInMs, genesisAgoMs, publicNetwork, settings = {}, deploymentPatch } = chain;
   const phases = epoch && [epoch.stakeStabilization, epoch.nonceBuffer, epoch.nonceStabilization];
   return [
-    ...(publicNetwork ? ["the public network's values"] : []),
+    ...(publicNetwork ? [`the values of the public ${testnetName(publicNetwork)}`] : []),
     ...(blend ? [`Blend${optionsText(changed(blend, DEFAULT_BLEND))}`] : []),
     ...(phases ? [`epochs of (${phases.join(" + ")}) k/f slots`] : []),
     ...(mining ? [`mining${optionsText(changed(mining, DEFAULT_MINING))}`] : []),

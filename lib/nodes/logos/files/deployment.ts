@@ -1,4 +1,4 @@
-import { type BlendSettings, DEFAULT_BLEND } from "../../../model/node/chain-definition.ts";
+import { type BlendSettings, DEFAULT_BLEND, TESTNETS, testnetName } from "../../../model/node/chain-definition.ts";
 import type { Consensus } from "../../../model/node/node-chain.ts";
 import type { Json } from "../../../model/plan.ts";
 import { isWorkloadThat } from "../../../model/traits.ts";
@@ -123,6 +123,12 @@ function blendOf({ layout }: Dialect, { chain }: NetworkPlan): { readonly common
   };
 }
 
+function blendWorkOf({ chain }: NetworkPlan): object {
+  if (!chain?.publicNetwork) return chain?.blend ? EASY_BLEND_WORK : BLEND_WORK;
+  const { transactionsPerBlock } = TESTNETS[testnetName(chain.publicNetwork)];
+  return { ...BLEND_WORK, target_transactions_per_block: transactionsPerBlock };
+}
+
 function consensusOf({ layout }: Dialect, plan: NetworkPlan): object {
   const { consensus, chain } = plan;
   const service = { inactivity_period: (chain?.blend ?? NO_BLEND).inactivityEpochs };
@@ -147,7 +153,7 @@ function consensusOf({ layout }: Dialect, plan: NetworkPlan): object {
       layout.earlyWindow === undefined && {
         uncle_reference_window_in_block: window,
         pow_config: {
-          blend: chain?.blend && !chain.publicNetwork ? EASY_BLEND_WORK : BLEND_WORK,
+          blend: blendWorkOf(plan),
           ...(layout.hasRewards && { reward }),
         },
       }),

@@ -1,5 +1,5 @@
 import { CodedError } from "../../../core/errors.ts";
-import { DEFAULT_BLEND } from "../../../model/node/chain-definition.ts";
+import { DEFAULT_BLEND, TESTNETS, testnetName } from "../../../model/node/chain-definition.ts";
 import type { Json } from "../../../model/plan.ts";
 import { epochConfig, type NetworkPlan } from "../../real/network.ts";
 import { BLEND_WORK, EASY_BLEND_WORK, fraction, minStakeOf, NO_BLEND, UNCLE_WINDOW } from "../files/deployment.ts";
@@ -62,6 +62,7 @@ export function fillTemplate(template: Json, plan: NetworkPlan, path: string): J
       minimum_network_size: DEFAULT_BLEND.minProviders,
       data_replication_factor: 1,
       base_difficulty: BLEND_WORK.base_difficulty,
+      target_transactions_per_block: TESTNETS[testnetName(chain.publicNetwork)].transactionsPerBlock,
     }),
     ...needed,
   });

@@ -261,6 +261,21 @@ test("publicNetwork gives the nodes the public network's values, except those th
   assert.partialDeepStrictEqual(planned(options).chain?.settings, { initialDownload: true, bootstrapPeriodMs: 3.6e6 });
 });
 
+test("publicNetwork names either testnet, and true means testnet 0.2", () => {
+  for (const [publicNetwork, k, target, name] of [
+    [true, 120, 512, "testnet-0.2"],
+    ["testnet-0.2", 120, 512, "testnet-0.2"],
+    ["testnet-0.3", 1_000, 12, "testnet-0.3"],
+  ] as const) {
+    assert.partialDeepStrictEqual(filesFor({ publicNetwork }).deployment.cryptarchia, {
+      security_param: k,
+      pow_config: { blend: { target_transactions_per_block: target } },
+    });
+    assert.deepEqual(chainEntries(planned({ publicNetwork }))[0], ["defaults", [`those of the public ${name}`]]);
+  }
+  assert.throws(() => planned({ publicNetwork: "mainnet" as never }), /"mainnet" is not a public network/);
+});
+
 test("the wallets of operations can back a declaration under the public network's values", () => {
   const sending = scenario("chain")
     .topologyWith((t) => t.networkFull().validators(3))
