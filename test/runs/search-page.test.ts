@@ -19,10 +19,17 @@ test("report latest opens a search's page until the next run, and the other comm
   assert.equal(passed.code, 0, passed.stderr);
   assert.ok(!("history" in JSON.parse(passed.stdout)));
   assert.match((await say("report", "latest")).stdout, /\.nomos-run\/search\.html\n$/);
+  assert.equal((await say("report", "latest", "--to", "calm.html")).code, 0);
+  assert.match(readFileSync(join(cwd, "calm.html"), "utf8"), /<title>passed: /);
+  assert.match((await say("report", "latest", "--to", "calm.html")).stderr, /already exists/);
   assert.match((await say("why", "latest")).stderr, /has no failed run there/);
 
   await say("explore", writeBuggy(cwd, { kind: "panic-in-task" }, 3, SMALL), "--trials", "1", ...QUICK);
   assert.match((await say("report", "latest")).stdout, /search\.html\n$/);
+  await say("report", "latest", "--to", "pages/new/search.html");
+  const copy = readFileSync(join(cwd, "pages/new/search.html"), "utf8");
+  const [, link = "none"] = /href="([^"]+report\.html)"/.exec(copy) ?? [];
+  assert.ok(existsSync(join(cwd, "pages/new", link)), link);
   assert.match((await say("logs", "latest")).stdout, /the queue of metrics is closed/);
   await say("run", "calm.scenario.ts", "--backend", "sim");
   assert.match((await say("report", "latest")).stdout, /\/report\.html\n$/);

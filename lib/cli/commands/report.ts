@@ -1,9 +1,10 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { existsSync, readFileSync } from "node:fs";
+import { dirname, relative, resolve, sep } from "node:path";
 import { valueError } from "../../core/refusals.ts";
 import { Secrets } from "../../core/secrets.ts";
+import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
 import { makeFolder } from "../../host/files/paths.ts";
 import { latestSearchPage } from "../../host/run-folder/latest.ts";
@@ -31,18 +32,28 @@ export const reportCommand: CommandDetail = {
     ["report ./main/run latest", "compare two runs; writes comparison.html into the second one's folder"],
   ],
   async run(args, context) {
-    const isLatest = args.positionals.join() === "latest" && !args.has("to");
-    const path = (isLatest && latestSearchPage(outFolder(args, context))) || (await writeReport(args, context));
+    const to = args.value("to");
+    if (to !== undefined && existsSync(resolve(context.folder, to))) {
+      throw valueError(`--to ${to} already exists`, "Name a new file.");
+    }
+    const page = args.positionals.join() === "latest" && latestSearchPage(outFolder(args, context));
+    const path = page ? await searchPageAt(to, page, context) : await writeReport(to, args, context);
     context.output.write(`${printable(path)}\n`);
     if (args.has("open")) await open(path, context);
   },
 };
 
-async function writeReport(args: Arguments, context: CliContext): Promise<string> {
-  const to = args.value("to");
-  if (to !== undefined && existsSync(resolve(context.folder, to))) {
-    throw valueError(`--to ${to} already exists`, "Name a new file.");
-  }
+/** Returns the path of a search's page, or of a copy whose links still lead to the reports of its runs. */
+async function searchPageAt(to: string | undefined, page: string, { folder }: CliContext): Promise<string> {
+  if (to === undefined) return page;
+  const copy = resolve(folder, to);
+  const back = relative(dirname(copy), dirname(page)).split(sep).map(encodeURIComponent).join("/") || ".";
+  await orWriteError(makeFolder(dirname(copy)), to, "file");
+  await writeFileAtomically(copy, readFileSync(page, "utf8").replaceAll(/<a href="(?!#)/g, `$&${back}/`));
+  return copy;
+}
+
+async function writeReport(to: string | undefined, args: Arguments, context: CliContext): Promise<string> {
   keepYoungGenerationSmall();
   const { hide } = new Secrets(context.env);
   const records = args.positionals.map((run): RunRecord => {
