@@ -12,6 +12,7 @@ import { folderContent } from "../../scenario/loader/folder.ts";
 import { PROJECT_FILE } from "../../scenario/loader/project/config.ts";
 import { PIPELINES, type Pipeline, pipelineText } from "../../scenario/loader/project/pipelines.ts";
 import { PROJECT, STARTER, STARTER_NAME, TSCONFIG } from "../../scenario/loader/project/starter.ts";
+import { missingEntries } from "../../scenario/loader/project/tsconfig.ts";
 import type { CommandDetail } from "../command.ts";
 
 /** Prepares a folder for writing scenarios. */
@@ -47,7 +48,7 @@ export const initCommand: CommandDetail = {
     ]) {
       const made = await writeNew(join(target, name), content);
       output.write(made ? `wrote ${shown(name)}\n` : `kept  ${shown(name)}, which already existed\n`);
-      if (!made && name === "tsconfig.json") output.write(TSCONFIG_ADVICE);
+      if (!made && name === "tsconfig.json") output.write(tsconfigAdvice(join(target, name)));
     }
     const count = await writeDeclarations(target);
     output.write(`wrote ${shown(DECLARATIONS_FOLDER)}: ${count} files of type declarations\n`);
@@ -92,10 +93,13 @@ async function writePipeline({ file, template, beside }: Pipeline, scenarios: st
   return `${await write(file)}${await write(beside.file)}      ${beside.advice(repository.isNode)}\n${next}`;
 }
 
-const TSCONFIG_ADVICE = `      for editors to find nomos-run, add to its compilerOptions:
-        "paths": { "nomos-run": ["./${DECLARATIONS_FOLDER}/nomos-run/lib/index.d.ts"] }
-        "typeRoots": ["./${DECLARATIONS_FOLDER}/@types"]
-`;
+/** Names the entries that an existing tsconfig.json lacks. */
+function tsconfigAdvice(path: string): string {
+  const missing = missingEntries(path).map((entry) => `        ${entry}\n`);
+  return missing.length === 0
+    ? ""
+    : `      for editors to find nomos-run, add to its compilerOptions:\n${missing.join("")}`;
+}
 
 /** Writes a file unless it exists. Resolves with true if the file was written. */
 async function writeNew(path: string, content: string): Promise<boolean> {

@@ -35,9 +35,10 @@ export const planCommand: CommandDetail = {
     const kind = registry.nodeKinds.get(planned.plan.nodeKind);
     const { found, ...resolved } = kind ? await withNamedProgram(planned, kind) : { ...planned, found: undefined };
     const shown = withoutSecretsIn(resolved, new Secrets(context.env));
+    const columns = context.output.isTerminal ? context.output.columns() : undefined;
     const text = args.has("json")
       ? printableJson(planDocument(shown, registry, found), 2)
-      : describePlan(shown, registry, found).trimEnd().split("\n").map(printableOutput).join("\n");
+      : describePlan(shown, registry, found, columns).trimEnd().split("\n").map(printableOutput).join("\n");
     context.output.writeNow(`${text}\n`);
   },
 };

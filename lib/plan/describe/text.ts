@@ -25,8 +25,18 @@ const COLUMNS = 110;
 /** A label and its text. Each string starts on a new line. */
 type Entry = readonly [label: string, texts: readonly string[]];
 
-/** Returns the output of the `plan` command: the parts of the run, its forecast, and how it will be judged. */
-export function describePlan(resolved: ResolvedPlan, registry: Registry, found?: FoundProgram): string {
+/**
+ * Returns the output of the `plan` command: the parts of the run, its forecast, and how it will be judged.
+ * @param columns the width of the terminal, if there is one
+ */
+export function describePlan(
+  resolved: ResolvedPlan,
+  registry: Registry,
+  found?: FoundProgram,
+  columns = Infinity,
+): string {
+  const section = (title: string, entries: readonly Entry[]) =>
+    sectionLines(title, entries, Math.min(COLUMNS, columns));
   const { plan, digest, warnings } = resolved;
   const by = overrides(resolved);
   const scaled = `durations, scaled by ${metric(plan.timeScale)} for the profile ${plan.profile}`;
@@ -48,18 +58,27 @@ export function describePlan(resolved: ResolvedPlan, registry: Registry, found?:
     ...section("expectations", expectationEntries(resolved, registry)),
     ...section(scaled, durationEntries(resolved)),
     ...section(`capabilities of ${plan.deployer} with ${kindName(plan.nodeKind)} nodes`, capabilityEntries(resolved)),
-    ...(warnings.length > 0 ? ["", "warnings", ...warnings.map(problemText)] : []),
+    ...(warnings.length > 0
+      ? ["", "warnings", ...warnings.flatMap((warning) => problemText(warning).split("\n"))]
+      : []),
   ];
-  return `${lines.join("\n")}\n`;
+  return `${lines.flatMap((line) => withinWidth(line, columns)).join("\n")}\n`;
+}
+
+/** Wraps a line between words, and keeps its indentation. */
+function withinWidth(line: string, columns: number): string[] {
+  const text = line.trimStart();
+  const indent = line.slice(0, line.length - text.length);
+  return wrapped(text, columns - indent.length).map((part) => indent + part);
 }
 
 /** Returns a heading and a column of labels, each with wrapped text next to it. Empty sections are omitted. */
-function section(title: string, entries: readonly Entry[]): string[] {
+function sectionLines(title: string, entries: readonly Entry[], columns: number): string[] {
   if (entries.length === 0) return [];
   const width = Math.max(...entries.map(([label]) => label.length));
   const rows = entries.flatMap(([label, texts]) =>
     texts
-      .flatMap((text) => wrapped(text, COLUMNS - width - 4))
+      .flatMap((text) => wrapped(text, columns - width - 4))
       .map((line, i) => `  ${(i === 0 ? label : "").padEnd(width)}  ${line}`),
   );
   return ["", title, ...rows];

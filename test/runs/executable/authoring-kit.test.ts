@@ -87,6 +87,15 @@ test("an editor shows completions and doc comments in a folder that init wrote",
   assert.match(await editor.hover(file, place), /Creates genesis wallets with 100 tokens each/);
 });
 
+test("init asks only for the entries that tsconfig.json lacks", (t) => {
+  const folder = scratch(t);
+  const advised = () => nomosRun(folder, ["init"]).stdout.match(/"paths"|"typeRoots"/g);
+  assert.deepEqual([advised(), advised()], [null, null]);
+  writeFileSync(join(folder, "base.json"), readFileSync(join(folder, "tsconfig.json")));
+  writeFileSync(join(folder, "tsconfig.json"), '{ "extends": "./base.json", "compilerOptions": { "typeRoots": [] } }');
+  assert.deepEqual(advised(), ['"typeRoots"']);
+});
+
 test("init overwrites nothing", (t) => {
   const folder = scratch(t);
   writeFileSync(join(folder, "tsconfig.json"), "{}");

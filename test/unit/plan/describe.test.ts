@@ -188,3 +188,21 @@ test("warns if a run is too short to judge fair shares, and names the required d
   );
   assert.match(warning?.hint ?? "", /^Use a run of 132s or more/);
 });
+
+test("the plan output keeps all its words within the width of a terminal", () => {
+  const warning = {
+    code: "NR-PLAN-VALUE",
+    path: "",
+    message: "a long message ".repeat(12),
+    hint: "Shorten it.",
+  } as const;
+  const resolved = { ...resolve(chaos, { drawnSeed: "7" }, registry), warnings: [warning] };
+  for (const columns of [60, 80, 100]) {
+    const text = describePlan(resolved, registry, undefined, columns);
+    assert.deepEqual(
+      text.split("\n").filter((line) => line.length > columns && line !== resolved.digest),
+      [],
+    );
+    assert.deepEqual(text.split(/\s+/), describePlan(resolved, registry).split(/\s+/));
+  }
+});

@@ -1,0 +1,16 @@
+import { parseTsconfig } from "get-tsconfig";
+import { attempt } from "../../../host/files/attempt.ts";
+import { DECLARATIONS_FOLDER } from "../declarations.ts";
+
+const INDEX = `${DECLARATIONS_FOLDER}/nomos-run/lib/index.d.ts`;
+const TYPES = `${DECLARATIONS_FOLDER}/@types`;
+
+/** Returns the compiler options that editors need to find nomos-run, and that neither this file nor its bases have. */
+export function missingEntries(tsconfig: string): string[] {
+  const { paths, typeRoots } = attempt(() => parseTsconfig(tsconfig))?.compilerOptions ?? {};
+  const has = (list: unknown, path: string) => Array.isArray(list) && list.some((item) => String(item).includes(path));
+  return [
+    ...(has(paths?.["nomos-run"], INDEX) ? [] : [`"paths": { "nomos-run": ["./${INDEX}"] }`]),
+    ...(has(typeRoots, TYPES) ? [] : [`"typeRoots": ["./${TYPES}"]`]),
+  ];
+}
