@@ -223,24 +223,29 @@ export interface ShownLimit extends Margin, Pick<ShownMetric, "name" | "unit"> {
 
 /** Returns the numeric limits of a judgement. Custom expectations have none. */
 export function limitsOf(judged: JudgedExpectation): readonly ShownLimit[] {
-  return (BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.margins?.(judged) ?? []).map((margin) => {
-    const { value, limit, figure } = margin;
-    const { name, unit } = labelOf(figure, judged);
-    const digits = [3, 4, 5, 6, 9].find((n) => valueText(value, unit, n) !== valueText(limit, unit, n)) ?? 3;
-    return {
-      ...margin,
-      name,
-      unit,
-      valueText: valueText(value, unit, digits),
-      limitText: valueText(limit, unit, digits),
-    };
-  });
+  return (BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.margins?.(judged) ?? []).map((margin) =>
+    showLimit(margin, judged),
+  );
+}
+
+/** Adds the name, the unit and the texts to a margin. */
+export function showLimit(margin: Margin, judged: JudgedExpectation): ShownLimit {
+  const { value, limit, figure } = margin;
+  const { name, unit } = labelOf(figure, judged);
+  const digits = [3, 4, 5, 6, 9].find((n) => valueText(value, unit, n) !== valueText(limit, unit, n)) ?? 3;
+  return {
+    ...margin,
+    name,
+    unit,
+    valueText: valueText(value, unit, digits),
+    limitText: valueText(limit, unit, digits),
+  };
 }
 
 /** Returns the limits that a judgement broke. It can also fail for a reason that has no limit; its summary says which. */
-export function brokenLimits(judged: JudgedExpectation): readonly ShownLimit[] {
+export function brokenLimits(judged: JudgedExpectation, limits = limitsOf(judged)): readonly ShownLimit[] {
   if (judged.outcome === "passed") return [];
-  return limitsOf(judged).filter(({ figure, value, side, limit }) => {
+  return limits.filter(({ figure, value, side, limit }) => {
     if (value === limit) return judged.limits[`${figure} ${side === "at most" ? "<" : ">"}`] === limit;
     return side === "at most" ? value > limit : value < limit;
   });

@@ -39,8 +39,12 @@ export function focusOf(judged: readonly JudgedExpectation[], history: History, 
 }
 
 /** Returns the charts that can explain a verdict, the best first. */
-export function explainingCharts({ step, charts }: Focus, limits: readonly Limit[]): readonly ChartName[] {
+export function explainingCharts(
+  { step, charts }: Focus,
+  limits: readonly Limit[],
+  ofFailedChecks: readonly ChartName[],
+): readonly ChartName[] {
   const broken = limits.filter(({ isBroken }) => isBroken).map(({ chart }) => chart);
   const metrics = limits.map(({ chart }) => chart).filter((chart) => chart.startsWith("metric "));
-  return [...(step === null ? [...broken, ...charts] : charts), ...metrics, "latency", "heights"];
+  return [...(step === null ? [...broken, ...ofFailedChecks, ...charts] : charts), ...metrics, "latency", "heights"];
 }

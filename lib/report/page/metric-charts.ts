@@ -1,11 +1,12 @@
 import { largest, smallest } from "../../core/statistics/extremes.ts";
-import { hasTrait } from "../../expectations/built-in.ts";
+import { BUILT_IN_EXPECTATIONS, hasTrait } from "../../expectations/built-in.ts";
 import { brokenMetrics, limitsTotal, samplesUnder } from "../../expectations/diagnosis/bad-samples.ts";
 import type { History, MetricHistory, MetricLimit } from "../../expectations/diagnosis/history.ts";
 import type { TimedSample } from "../../model/evidence/folds/samples.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
-import { labelOf, valueText } from "../metrics.ts";
-import { type Limit, type MetricChart, MOST_LINES } from "./data.ts";
+import { brokenLimits, labelOf, valueText } from "../metrics.ts";
+import { type ChartName, type Limit, type MetricChart, MOST_LINES } from "./data.ts";
+import { ownLimitsOf } from "./own-limits.ts";
 
 /** A line keeps one sample in each cell of this grid, because more would overlap. */
 const COLUMNS = 250;
@@ -15,18 +16,38 @@ const SIDES = { "<": "limit", "<=": "limit", ">": "minimum", ">=": "minimum", "=
 
 /**
  * Returns a chart for each metric, and its limits. A limit on a total gets a chart of its own, which adds the samples up.
+ * `ofFailed` names the charts of the metrics that failed custom checks have recorded.
  * @param nodes the nodes in the order in which they deserve a line of their own
  */
 export function metricCharts(
   history: History,
   judged: readonly JudgedExpectation[],
   nodes: readonly string[],
-): { readonly charts: readonly MetricChart[]; readonly limits: readonly Limit[] } {
+): {
+  readonly charts: readonly MetricChart[];
+  readonly limits: readonly Limit[];
+  readonly ofFailed: readonly ChartName[];
+} {
   const broken = judged
     .filter((one) => hasTrait("limitsMetrics")(one) && one.outcome !== "passed")
     .flatMap((one) => brokenMetrics(one, history).map(({ limit }) => limit));
   const views = (history.metrics ?? []).flatMap(viewsOf).map((view, i) => ({ ...view, name: `metric ${i}` as const }));
+  const own = views.flatMap(({ name: chart, metric }) =>
+    judged
+      .filter(({ outcome, kind }) => outcome === "failed" && !BUILT_IN_EXPECTATIONS.has(kind))
+      .filter(({ expectation }) => metric?.startsWith(`${expectation}.`))
+      .map((check) => ({ chart, metric, check })),
+  );
+  const ownLines = own.flatMap(({ chart, metric, check }) =>
+    brokenLimits(check, ownLimitsOf(check))
+      .filter(({ figure }) => metric === `${check.expectation}.${figure}`)
+      .map(({ name, side, limit, limitText }): Limit => {
+        const label = `${name}: ${side === "at most" ? "limit" : "minimum"} ${limitText}`;
+        return { chart, value: limit, label, isBroken: true };
+      }),
+  );
   return {
+    ofFailed: own.map(({ chart }) => chart),
     charts: views.map(({ name, title, unit, isTotal, samples }) => ({
       name,
       title,
@@ -34,18 +55,23 @@ export function metricCharts(
       isTotal,
       lines: linesOf(samples, nodes, history.end),
     })),
-    limits: views.flatMap(({ name, unit, limits }) =>
-      limits.map((one) => ({
-        chart: name,
-        value: one.limit,
-        label: `${one.over}${one.node === null ? "" : ` on ${one.node}`}: ${SIDES[one.op]} ${valueText(one.limit, unit)}`,
-        isBroken: broken.includes(one),
-      })),
-    ),
+    limits: [
+      ...ownLines,
+      ...views.flatMap(({ name, unit, limits }) =>
+        limits.map((one) => ({
+          chart: name,
+          value: one.limit,
+          label: `${one.over}${one.node === null ? "" : ` on ${one.node}`}: ${SIDES[one.op]} ${valueText(one.limit, unit)}`,
+          isBroken: broken.includes(one),
+        })),
+      ),
+    ],
   };
 }
 
 interface View extends Pick<MetricChart, "title" | "unit" | "isTotal"> {
+  /** Set if the view shows the samples of this metric as they are. */
+  readonly metric?: string;
   readonly samples: readonly TimedSample[];
   readonly limits: readonly MetricLimit[];
 }
@@ -57,6 +83,7 @@ function viewsOf(metric: MetricHistory): readonly View[] {
   const totals = [...Map.groupBy(metric.limits.filter(limitsTotal), ({ subject }) => subject).values()];
   return [
     {
+      metric: name,
       title: `Samples of ${name}`,
       unit,
       isTotal: false,

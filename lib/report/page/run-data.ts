@@ -71,7 +71,7 @@ export function runData(record: RunRecord, registry: Registry): RunData {
       description: descriptionOf(shown, history),
       keyMetrics: tilesOf(record, history, series),
       failure: report && shownFailure(record, failures, reasons, warnings, history),
-      focus: { ...focus, charts: explainingCharts(focus, limits) },
+      focus: { ...focus, charts: explainingCharts(focus, limits, metrics.ofFailed) },
       limits,
       metrics: metrics.charts,
       facts: factsOf(shown),

@@ -11,6 +11,7 @@ import { brokenLimits, type KeyMetric, keyMetrics, labelOf, limitsOf, showMetric
 import { remarksOf, remarkText } from "../remarks.ts";
 import type { Row } from "../results.ts";
 import type { Change, Pairs, Series, ShownExpectation, ShownMetric } from "./data.ts";
+import { ownLimitsOf } from "./own-limits.ts";
 
 /** The first screen has room for this many metrics in a row. */
 const MOST_TILES = 7;
@@ -22,8 +23,9 @@ export function worstFirst({ report }: RunRecord): readonly JudgedExpectation[] 
 }
 
 function marginsOf(judged: JudgedExpectation): readonly ShownMetric[] {
-  const broken = brokenLimits(judged);
-  return limitsOf(judged).map((margin) => ({
+  const limits = [...limitsOf(judged), ...ownLimitsOf(judged)];
+  const broken = brokenLimits(judged, limits);
+  return limits.map((margin) => ({
     name: margin.name,
     text: margin.valueText,
     limit: {

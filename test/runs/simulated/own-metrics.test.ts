@@ -145,3 +145,30 @@ test("in a network of one node, why speaks of no other node, and nothing quotes 
   assert.match(JSON.stringify(run.report), /Error: the disk is full/);
   assert.doesNotMatch(JSON.stringify(run.report) + run.stream, /\.ts:\d+/);
 });
+
+test("the page of a failed custom check opens with its metric and its broken limit", async () => {
+  let limits = {};
+  const written = scenario("own-chart")
+    .topologyWith((t) => t.validators(2))
+    .withRunDuration("16s")
+    .withExpectation({
+      name: "backlog",
+      metrics: ["pending"],
+      observe: async (ctx) => ctx.metric("pending", 16),
+      judge: () => ({ outcome: "failed", summary: "wrong", figures: { pending: 16, peers: 8 }, limits }),
+    });
+  for (const [own, broken] of [
+    [{ pending: 5 }, ["limit 5"]],
+    [{ pending: 20 }, ["minimum 20"]],
+    [{ pending: 5, "peers >=": 2 }, ["limit 5"]],
+    [{}, []],
+  ] as const) {
+    limits = own;
+    const { focus, keyMetrics } = pageOf(await simulate(written.build(), { seed: "1" }));
+    assert.equal(focus.charts[0], "metric 0");
+    assert.deepEqual(
+      keyMetrics.flatMap(({ limit }) => (limit?.isBroken ? limit.text : [])),
+      broken,
+    );
+  }
+});

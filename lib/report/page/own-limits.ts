@@ -1,0 +1,19 @@
+import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
+import { type Bound, comparisonMargins, marginsOf } from "../../expectations/judging/margins.ts";
+import type { JudgedExpectation } from "../../runner/record/judged.ts";
+import { type ShownLimit, showLimit } from "../metrics.ts";
+
+/**
+ * Pairs the metrics of a custom check that failed with its limits, by their names. Only the page uses that guess: the
+ * terminal keeps the author's summary, and a search keeps the names of its findings.
+ */
+export function ownLimitsOf(judged: JudgedExpectation): readonly ShownLimit[] {
+  if (judged.outcome !== "failed" || BUILT_IN_EXPECTATIONS.has(judged.kind)) return [];
+  const names = Object.keys(judged.limits);
+  const bounds = names.map((name): Bound => {
+    // A single limit is the one that broke, which tells its side.
+    const isMinimum = names.length === 1 && Number(judged.figures[name]) < Number(judged.limits[name]);
+    return [name, isMinimum ? "at least" : "at most", name];
+  });
+  return [...marginsOf(bounds)(judged), ...comparisonMargins(judged)].map((margin) => showLimit(margin, judged));
+}
