@@ -9,6 +9,7 @@ import { foldReorganisations } from "../model/evidence/folds/reorganisations.ts"
 import { aggregate } from "../model/evidence/folds/samples.ts";
 import { slotStart, type Window } from "../model/evidence/folds/window.ts";
 import { GRACES } from "../model/evidence/graces.ts";
+import { type DeadLink, judgeLinks, type Turn } from "../model/evidence/judgement/dead-links.ts";
 import { judgeLostBlocks, type Lost, type Unheard } from "../model/evidence/judgement/lost-blocks.ts";
 import { counted, duration } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
@@ -63,8 +64,11 @@ export const propagation: BuiltInExpectation<typeof schema> = {
       const fates = foldBlockFates(events, chain, window);
       let arrivals: readonly Arrival[] | undefined;
       const ways = () => (arrivals ??= foldArrivals({ events, plan }, chain, window));
-      const blocks = { canonical: chain.canonical, fates, arrivals: ways };
-      const { unheard, suspects: nodes } = judgeLostBlocks(evidence, window, blocks, options);
+      const blocks = { ...chain, fates, arrivals: ways };
+      const { unheard, suspects } = judgeLostBlocks(evidence, window, blocks, options);
+      const links = judgeLinks(evidence, window, blocks, options);
+      // A dead link may be the first sign of a node that nobody hears, so the watch for that node goes on.
+      const nodes = suspects.length > 0 || links.dead.length > 0 ? suspects : links.suspects;
       const forMs = options.afterFaultMs + (WATCHED_BLOCKS * window.slotMs) / fullOccupancy(evidence);
       return unheard.length > 0 || nodes.length === 0 ? null : { nodes, forMs };
     }),
@@ -117,18 +121,29 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
     deepestReorg: largest(depths, 0),
   };
   const limits = { maxLostPercent: options.maxLostPercent, falseAlarm: options.falseAlarm };
-  const blocks = { canonical: chain.canonical, fates, arrivals: () => arrivals };
+  const blocks = { ...chain, fates, arrivals: () => arrivals };
   const faults = new KnownFaults(evidence);
   const all = judgeLostBlocks(evidence, window, blocks, options).unheard;
-  const unheard = all.filter((one) => {
-    const fault = faults.take(findingOf(one, evidence, window, fates));
+  // An unheard node explains its own links.
+  const allDead = judgeLinks(evidence, window, blocks, options).dead.filter(
+    ({ from, to }) => !all.some(({ node }) => node === from || node === to),
+  );
+  const fails = (violation: Violation) => {
+    const fault = faults.take(violation);
     return !fault || faults.isRetired(fault) || plan.failOnKnownFaults;
-  });
+  };
+  const unheard = all.filter((node) => fails(findingOf(node, evidence, window, fates)));
+  const dead = allDead.filter((link) => fails(linkViolation(link, evidence)));
   const known = faults.occurred.length > 0 && { known: faults.occurred };
-  if (unheard.length > 0) {
-    const findings = listed(unheard.flatMap(({ node, unexplained }) => unexplained.map((one) => lostText(node, one))));
-    const summary = [...unheard.map(unheardText), switchedOffBy("propagation")].join("; ");
-    const trouble = unheard.some(({ isCertain }) => isCertain) ? [] : foldMachineTrouble(events);
+  if (unheard.length + dead.length > 0) {
+    const findings = listed([
+      ...unheard.flatMap(({ node, unexplained }) => unexplained.map((one) => lostText(node, one))),
+      ...dead.flatMap((link) => link.missed.map((turn) => missedText(link, turn))),
+    ]);
+    const summary = [...unheard.map(unheardText), ...listed(dead.map(deadText)), switchedOffBy("propagation")].join(
+      "; ",
+    );
+    const trouble = [...unheard, ...dead].some(({ isCertain }) => isCertain) ? [] : foldMachineTrouble(events);
     return excused({ outcome: "failed", summary, figures, limits, findings, ...known }, trouble);
   }
   const inWindowed = chain.canonical.filter(({ slot }) => slot >= window.fromSlot && slot <= window.toSlot).length;
@@ -138,7 +153,8 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
     p50 === null || p95 === null
       ? "no block's way to another node was measured"
       : `blocks reached the nodes within ${duration(p50)} (p50) and ${duration(p95)} (p95)`;
-  const heard = all.length > 0 ? all.map(unheardText) : [keptText(kept, figures.blocks, inWindowed - kept)];
+  const broken = [...all.map(unheardText), ...listed(allDead.map(deadText))];
+  const heard = broken.length > 0 ? broken : [keptText(kept, figures.blocks, inWindowed - kept)];
   const summary = [...heard, way].join("; ");
   const hasNothingTravelled = ways.length === 0 && (figures.blocks === 0 || evidence.plan.topology.nodes.length === 1);
   if (hasNothingTravelled) return { ...notJudged(summary, figures), limits };
@@ -189,6 +205,22 @@ function findingOf(
         : Math.round((100 * ofOthers.filter(({ id }) => received.has(id)).length) / ofOthers.length),
   };
   return { kind: "unheard", text: unheardText(unheard), node, atMs, fields };
+}
+
+/** Describes a dead link by its sender's last restart before the middle miss, because a stray miss may come earlier. */
+function linkViolation(link: DeadLink, { events }: Evidence): Violation {
+  const { from, to, missed } = link;
+  const atMs = missed[Math.floor(missed.length / 2)]?.sent.t ?? 0;
+  const downMs = restartFinder(events)(from, atMs)?.downMs ?? null;
+  return { kind: "dead-link", text: deadText(link), node: from, atMs, fields: { peer: to, downMs } };
+}
+
+function deadText({ from, to, turns, missed }: DeadLink): string {
+  return `the blocks of ${from} don't reach ${to}: it built on a shorter chain after ${missed.length} of ${turns}, and neither a tie nor a fault explains that`;
+}
+
+function missedText({ from, to }: DeadLink, { sent, next }: Turn): string {
+  return `${to} still lacked block ${sent.block} of ${from} from slot ${sent.slot} when it led slot ${next.slot}`;
 }
 
 function unheardText({ node, made, inChain, unexplained, sinceSlot }: Unheard): string {

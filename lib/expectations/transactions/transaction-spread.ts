@@ -94,23 +94,23 @@ function stuckFinder(
   { evidence: { events, plan }, window, rules, forgetting, accepted }: Tracing,
   wasRestarted: (node: string, t: number) => boolean,
 ): (traced: Traced) => Stuck[] {
-  const { isUndisturbed } = foldStakeAlive({ events, plan }, window);
+  const { wasLinked } = foldStakeAlive({ events, plan }, window);
   const neighbours = new Map(plan.topology.nodes.map((node) => [node.name, node.neighbours]));
   const pauses = new Timeline({ events, plan }).of("paused");
   const refusals = Map.groupBy(
     accepted.flatMap((life) => life.refusals),
     ({ node }) => node,
   );
-  const since = (t: number, ms: number) => Math.max(window.openedAt, t - ms);
   return ({ tx, acceptances: [first], traces, blocks }) => {
     if (!first || first.duplicate) return [];
-    const calmFrom = since(first.t, rules.reconnectMs);
+    const calmFrom = Math.max(window.openedAt, first.t - rules.reconnectMs);
     const couldSend = (node: string, to: number) =>
-      isUndisturbed(node, since(first.t, GRACES.connect.ms), to) &&
+      wasLinked(node, { from: first.t, to }, GRACES.connect.ms, window.openedAt) &&
       !pauses.some((one) => one.node === node && touch(one, { from: calmFrom, to }));
     // A node that refuses clients, such as with a full mempool, refuses its neighbours too.
     const couldTake = (node: string, to: number) =>
-      isUndisturbed(node, calmFrom, to) && !refusals.get(node)?.some(({ t }) => Math.abs(t - to) <= rules.reconnectMs);
+      wasLinked(node, { from: first.t, to }, rules.reconnectMs, window.openedAt) &&
+      !refusals.get(node)?.some(({ t }) => Math.abs(t - to) <= rules.reconnectMs);
     const heldSince = new Map([[first.node, first.t]]);
     return traces.flatMap(({ t, askedAt, waiting, pending, unknown }): Stuck[] => {
       for (const node of pending) if (!heldSince.has(node)) heldSince.set(node, t);

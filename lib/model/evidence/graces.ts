@@ -100,7 +100,8 @@ export const GRACES = {
   },
   overload: {
     ms: 5_000,
-    excuses: "lateness, after a stall or too little CPU, whose own length is added; lost blocks, after a short silence",
+    excuses:
+      "lateness, after a stall or too little CPU, whose own length is added; lost blocks and transactions, after a short silence",
     why: "nodes work off their backlog, and then reconnect",
   },
   apiServer: {

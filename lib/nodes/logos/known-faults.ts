@@ -111,6 +111,15 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     confirmedIn: AUGUST_2026,
   },
   {
+    id: "dead-link-after-restart",
+    title: "after a quick restart, a node sends no more blocks to some of its peers",
+    expectation: "propagation",
+    kind: "dead-link",
+    where: { downMs: { atMost: 10_000 } },
+    upstream: "libp2p/rust-libp2p#5097",
+    confirmedIn: AUGUST_2026,
+  },
+  {
     id: "withdrawal-lost",
     title: "a withdrawal gets the same nonce as the node's pending proof of activity, and is dropped without a word",
     expectation: "chain-rules",

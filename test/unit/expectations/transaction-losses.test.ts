@@ -47,6 +47,10 @@ const restart = (node: string, t: number) => (it: Recording) =>
     .at(t, "node.ended", { node, start: 1, expected: true, why: "stopped" })
     .at(t + 500, "node.started", { node, start: 2, handle: "pid", by: "fault" })
     .at(t + 1_000, "node.answered", { node, start: 2 });
+const silence = (from: number, to: number) => (it: Recording) =>
+  it
+    .at(from, "node.reachable", { node: HUB, reachable: false, why: "timeout" })
+    .at(to, "node.reachable", { node: HUB, reachable: true, why: "" });
 const leads = (it: Recording) => it.at(104_000, "block.proposed", { node: A, block: "x2" });
 const removes = (evicted: number) => (it: Recording) =>
   it.at(104_000, "block.proposed", { node: A, block: "x2", evicted });
@@ -74,6 +78,13 @@ const STORIES: readonly (readonly [string, Story, string | null])[] = [
   ["its node does so after a restart", { pending: [A], before: restart(A, 70_000) }, "mute-after-restart"],
   ["its node was cut off", { pending: [A], before: cut }, null],
   ["its node's neighbour had just restarted", { pending: [A], before: restart(HUB, 90_000) }, null],
+  [
+    "its node's neighbour was briefly silent long before",
+    { pending: [A], before: silence(80_000, 81_000) },
+    "transactions-not-passed-on",
+  ],
+  ["its node's neighbour was briefly silent just before", { pending: [A], before: silence(96_000, 97_000) }, null],
+  ["its node's neighbour was silent for long", { pending: [A], before: silence(70_000, 81_000) }, null],
   ["all nodes have it", { pending: [HUB, A, B] }, null],
 ];
 for (const [what, story, kind] of STORIES) {

@@ -5,6 +5,7 @@ import type { RunEvent } from "../../events/events.ts";
 import type { Evidence } from "../../expectation.ts";
 import type { PlannedNode } from "../../plan.ts";
 import { stakeOf } from "../../stake.ts";
+import { GRACES } from "../graces.ts";
 import { overlap, type Span } from "../span.ts";
 import type { IntervalOf } from "./intervals.ts";
 import { connectedGroups, foldUnconnected } from "./peering.ts";
@@ -58,8 +59,11 @@ export interface StakeAlive {
   slotsWithout(node: string): number;
   /** Returns true if no link was impaired between two times, and the node counts in every slot that they touch. */
   isUndisturbed(node: string, from: number, to: number): boolean;
-  /** The same, but it overlooks silences that are too short to break a connection. */
-  stayedConnected(node: string, from: number, to: number): boolean;
+  /**
+   * The same for a period and a grace before it. A silence that is too short to break a connection has a short grace.
+   * @param earliest the time before which nothing counts; by default, the start of the window's first slot
+   */
+  wasLinked(node: string, span: Span, graceMs: number, earliest?: number): boolean;
 }
 
 /** The network's state is assumed constant from this long after the last event, and until this long before the first. */
@@ -97,6 +101,8 @@ export function foldStakeAlive({ events, plan }: Recorded, window: Window): Stak
     for (let slot = slotNearRun(from); slot <= slotNearRun(to); slot++) if (!isMember(slot, node)) return false;
     return true;
   };
+  const isUndisturbed = throughout(counts);
+  const stayedConnected = throughout(membership(mainGroupFinder((node) => timeline.lossyAbsencesOf(node))));
   return {
     counts,
     stakes: (slot) =>
@@ -104,8 +110,13 @@ export function foldStakeAlive({ events, plan }: Recorded, window: Window): Stak
         .filter(({ name }) => ![isStakeless, isBootstrapping].some((is) => is(name, slotStart(window, slot))))
         .map(({ stake }) => stake),
     slotsWithout: (node) => slotsOf(window).filter((slot) => !counts(slot, node)).length,
-    isUndisturbed: throughout(counts),
-    stayedConnected: throughout(membership(mainGroupFinder((node) => timeline.lossyAbsencesOf(node)))),
+    isUndisturbed,
+    wasLinked(node, { from, to }, graceMs, earliest = slotStart(window, window.fromSlot)) {
+      const since = (ms: number) => Math.max(earliest, from - ms);
+      // A node that was only busy has its peers still, and needs just a moment for its backlog.
+      const backlogMs = Math.min(graceMs, GRACES.overload.ms);
+      return stayedConnected(node, since(graceMs), to) && isUndisturbed(node, since(backlogMs), to);
+    },
   };
 }
 

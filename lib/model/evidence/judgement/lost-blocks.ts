@@ -8,12 +8,11 @@ import { foldLeaders, type Made } from "../folds/leaders.ts";
 import { foldStakeAlive } from "../folds/reach.ts";
 import { aggregate } from "../folds/samples.ts";
 import { slotStart, type Window } from "../folds/window.ts";
-import { GRACES } from "../graces.ts";
 import { unexplainedMs, wasClockSet } from "./excuses.ts";
 
 /** Two blocks tie if their slots are at most this far apart, or this many times the median way of other blocks. */
-const LEAST_TIE_MS = 1_000;
-const TIE_MEDIANS = 2;
+export const LEAST_TIE_MS = 1_000;
+export const TIE_MEDIANS = 2;
 /** A node is suspect if it lost this many blocks outside ties and faults, and none got in since. */
 const SUSPECT_LOSSES = 2;
 /** The same for losses that include ties. A healthy node wins about every second one. */
@@ -45,7 +44,7 @@ interface Blocks {
   readonly arrivals: () => readonly Arrival[];
 }
 
-interface Limits {
+export interface Limits {
   readonly maxLostPercent: number;
   readonly falseAlarm: number;
   readonly afterFaultMs: number;
@@ -63,17 +62,11 @@ export function judgeLostBlocks(
 ): { readonly unheard: readonly Unheard[]; readonly suspects: readonly string[] } {
   const { nodes } = plan.topology;
   const made = foldLeaders(events);
-  const { isUndisturbed, stayedConnected } = foldStakeAlive({ events, plan }, window);
+  const { isUndisturbed, wasLinked } = foldStakeAlive({ events, plan }, window);
   // The winner counts too: a node that comes back with a longer branch displaces the blocks of healthy nodes.
   const isFault = (node: string, { slot, loss: { rival, forkSlot } }: Lost, afterMs = afterFaultMs) => {
-    const from = (graceMs: number) =>
-      Math.max(slotStart(window, window.fromSlot), slotStart(window, forkSlot) - graceMs);
-    const to = slotStart(window, Math.max(slot, rival.slot));
-    // A node that was only busy has its peers still, and needs just a moment for its backlog.
-    const backlogMs = Math.min(afterMs, GRACES.overload.ms);
-    return [node, ...(made.get(rival.block)?.leaders ?? [])].some(
-      (name) => !stayedConnected(name, from(afterMs), to) || !isUndisturbed(name, from(backlogMs), to),
-    );
+    const span = { from: slotStart(window, forkSlot), to: slotStart(window, Math.max(slot, rival.slot)) };
+    return [node, ...(made.get(rival.block)?.leaders ?? [])].some((name) => !wasLinked(name, span, afterMs));
   };
   const isMachine = ({ slot, loss: { rival } }: Lost) => {
     const from = slotStart(window, Math.min(slot, rival.slot));

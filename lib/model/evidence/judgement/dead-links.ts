@@ -1,0 +1,134 @@
+import { binomialAtLeast } from "../../../core/statistics/binomial.ts";
+import type { Evidence } from "../../expectation.ts";
+import { blendDelaySlots } from "../../node/chain-definition.ts";
+import type { Arrival } from "../folds/arrivals.ts";
+import type { ChainEvidence, SeenEvent } from "../folds/chain.ts";
+import { foldLeaders } from "../folds/leaders.ts";
+import { foldStakeAlive } from "../folds/reach.ts";
+import { aggregate } from "../folds/samples.ts";
+import { slotStart, type Window } from "../folds/window.ts";
+import { unexplainedMs, wasClockSet } from "./excuses.ts";
+import { LEAST_TIE_MS, type Limits, TIE_MEDIANS } from "./lost-blocks.ts";
+
+/** A link can die late in a run, so these last shares of its turns are each tested. */
+const LAST_SHARES = [1, 1 / 2, 1 / 4];
+/** A link is worth watching if a healthy one misses as much with at most this probability. */
+const SUSPECT_CHANCE = 0.01;
+
+/** A block of a link's sender, and the first block that its receiver made once it should have had that one. */
+export interface Turn {
+  readonly sent: SeenEvent;
+  readonly next: SeenEvent;
+}
+
+/** One direction of a link, whose receiver too often built below the sender's blocks. */
+export interface DeadLink {
+  readonly from: string;
+  readonly to: string;
+  readonly turns: number;
+  readonly missed: readonly Turn[];
+  /** True if it missed too many even while the machine was well. */
+  readonly isCertain: boolean;
+}
+
+/**
+ * Finds the directions of links that carry no blocks. Downloads hide those from the count of a leader's lost blocks.
+ * `suspects` are the senders of links that missed many, but too few to tell.
+ */
+export function judgeLinks(
+  { events, plan }: Evidence,
+  window: Window,
+  { blocks, arrivals }: Pick<ChainEvidence, "blocks"> & { readonly arrivals: () => readonly Arrival[] },
+  { maxLostPercent, falseAlarm, afterFaultMs }: Limits,
+): { readonly dead: readonly DeadLink[]; readonly suspects: readonly string[] } {
+  const made = foldLeaders(events);
+  const inWindow = [...blocks.values()].filter(({ slot }) => slot >= window.fromSlot && slot <= window.toSlot);
+  // A block that several nodes made says nothing about a single link, and matches no name here.
+  const byLeader = Map.groupBy(
+    inWindow.sort((a, b) => a.slot - b.slot),
+    ({ block }) => made.get(block)?.leaders.join(),
+  );
+  const links = plan.topology.nodes.flatMap(({ name, neighbours }) => neighbours.map((to) => ({ from: name, to })));
+  const blendMs = blendDelaySlots(plan) * window.slotMs;
+  const { isUndisturbed, wasLinked } = foldStakeAlive({ events, plan }, window);
+  const isMachine = ({ sent, next }: Turn) => {
+    const [from, to] = [sent.t, slotStart(window, next.slot + 1)];
+    return wasClockSet(events) || unexplainedMs(events, { from, to }) < to - from;
+  };
+  const tooMany = (turns: readonly Turn[], chance: number) =>
+    binomialAtLeast(turns.length, maxLostPercent / 100, turns.filter(isMissed).length) <=
+    chance / links.length / LAST_SHARES.length;
+
+  let tieMs: number | undefined;
+  const suspects = new Set<string>();
+  const dead = links.flatMap(({ from, to }): DeadLink[] => {
+    const turnsAfter = (ms: number) => turnsOf(byLeader.get(from) ?? [], byLeader.get(to) ?? [], ms + blendMs, window);
+    // Few links get past this line, and the rest takes long in a large network.
+    if (!turnsAfter(LEAST_TIE_MS).some(isMissed)) return [];
+    tieMs ??= Math.max(LEAST_TIE_MS, TIE_MEDIANS * workingWayMs(arrivals()));
+    const calm = turnsAfter(tieMs).filter((turn) => {
+      const since = isMissed(turn) ? forkOf(turn, blocks, plan.consensus.k) : turn.sent;
+      const span = since && { from: slotStart(window, since.slot), to: slotStart(window, turn.next.slot) };
+      return span !== undefined && [from, to].every((node) => wasLinked(node, span, afterFaultMs));
+    });
+    const parts = LAST_SHARES.map((share) => calm.slice(-Math.ceil(share * calm.length)));
+    const isUp = [from, to].every((node) => isUndisturbed(node, window.closedAt, window.closedAt));
+    if (isUp && parts.some((part) => tooMany(part, SUSPECT_CHANCE))) suspects.add(from);
+    const proof = parts.find((part) => tooMany(part, falseAlarm));
+    if (!proof) return [];
+    const isCertain = tooMany(
+      proof.filter((turn) => !isMachine(turn)),
+      falseAlarm,
+    );
+    return [{ from, to, turns: proof.length, missed: proof.filter(isMissed), isCertain }];
+  });
+  return { dead: dead.sort((a, b) => b.missed.length - a.missed.length), suspects: [...suspects] };
+}
+
+/** A leader builds on the longest chain that it knows, so its block is higher than every block that it has received. */
+function isMissed({ sent, next }: Turn): boolean {
+  return next.height <= sent.height;
+}
+
+/** Uses each block at most once, so that one lost message never counts twice. */
+function turnsOf(
+  ofSender: readonly SeenEvent[],
+  ofReceiver: readonly SeenEvent[],
+  wayMs: number,
+  window: Window,
+): Turn[] {
+  let due = 0;
+  return ofReceiver.flatMap((next) => {
+    let sent: SeenEvent | undefined;
+    while ((ofSender[due]?.t ?? Infinity) + wayMs < slotStart(window, next.slot)) sent = ofSender[due++];
+    return sent ? { sent, next } : [];
+  });
+}
+
+/** Returns the last block that both branches share. Undefined if the receiver may not roll back that far. */
+function forkOf({ sent, next }: Turn, blocks: ChainEvidence["blocks"], k: number): SeenEvent | undefined {
+  const parentOf = ({ parent, height }: SeenEvent) => {
+    const block = blocks.get(parent);
+    return block && block.height < height ? block : undefined;
+  };
+  let [theirs, own]: (SeenEvent | undefined)[] = [sent, next];
+  while (theirs && own && next.height - own.height <= k) {
+    if (theirs === own) return own;
+    if (theirs.height > own.height) theirs = parentOf(theirs);
+    else own = parentOf(own);
+  }
+  return undefined;
+}
+
+/** Returns the median way in a quick direction. The median of all ways would let dead links excuse each other. */
+function workingWayMs(arrivals: readonly Arrival[]): number {
+  const directions = [...Map.groupBy(arrivals, ({ from, node }) => `${from.join()}>${node}`).values()];
+  const medians = directions.flatMap(
+    (ways) =>
+      aggregate(
+        "p50",
+        ways.map(({ t, madeAt }) => t - madeAt),
+      ) ?? [],
+  );
+  return aggregate("p25", medians) ?? 0;
+}
