@@ -19,6 +19,7 @@ import {
   worstText,
 } from "./judging/percentiles.ts";
 import { recordMetrics, recordUsage } from "./judging/poll-nodes.ts";
+import { hasStoppedLooking } from "./judging/stopped-looking.ts";
 import {
   COMPARISONS,
   type Known,
@@ -207,8 +208,11 @@ function check(limit: ThresholdLimit, context: Context): Checked {
   // The samples that were never recorded may have broken the limit.
   const recorder = subject.kind === "usage" ? context.evidence.plan.expectations.find(measuresNodes) : undefined;
   const observer = isOwn ? subject.component : (recorder?.name ?? "thresholds");
-  const hasStopped = context.evidence.events.some((event) => event.type === "warning" && event.observer === observer);
-  return hasStopped && checked.outcome === "passed"
+  return unlessStopped(checked, observer, context);
+}
+
+function unlessStopped(checked: Checked, observer: string, { evidence }: Context): Checked {
+  return checked.outcome === "passed" && hasStoppedLooking(evidence.events, observer)
     ? undecided(`${observer} stopped observing early`, checked.value)
     : checked;
 }
@@ -229,7 +233,9 @@ function checkMetric(limit: ThresholdLimit, { expectation, figure }: Subject<"fi
   if (typeof value !== "number") return undecided(`the figure is ${value}`);
   const checked = checkValue(limit, value, samples ? (percent ?? null) : null, samples ?? [], context);
   const isEmpty = checked.outcome === "passed" && judged.notJudged;
-  return isEmpty ? undecided(`${expectation} was not judged: ${judged.summary}`, value) : checked;
+  return isEmpty
+    ? undecided(`${expectation} was not judged: ${judged.summary}`, value)
+    : unlessStopped(checked, expectation, context);
 }
 
 /** Checks a metric that a custom workload or expectation recorded. All of its samples count, even outside the window. */

@@ -55,7 +55,7 @@ export function makeExpectations(
     const expectation: Expectation = {
       name: component.name,
       observe: async (ctx) => kind.observing?.observe?.(ctx, options),
-      collect: async (ctx) => kind.observing?.collect?.(ctx, options),
+      ...(kind.observing?.collect && { collect: async (ctx) => kind.observing?.collect?.(ctx, options) }),
       judge: (evidence) => kind.judge(evidence, options),
     };
     return {
@@ -63,7 +63,7 @@ export function makeExpectations(
       custom: false,
       dependsOnPace: kind.dependsOnPace,
       expectation,
-      lookBeforeStop: async (ctx, node, stop) => kind.observing?.lookBeforeStop?.(ctx, node, stop),
+      lookBeforeStop: kind.observing?.lookBeforeStop?.bind(kind.observing),
       readLogs: (ctx) => kind.observing?.readLogs?.(ctx, options),
     };
   });

@@ -18,18 +18,19 @@ export function withLastLooks({ clock, plan, recorder, signal: over }: Run, { cl
     const paused = recorder.events.findLast((event) => event.type === "node.paused" && event.node === name);
     if (!node || (paused?.type === "node.paused" && paused.paused)) return;
     const timeoutMs = LOOK_MS[stop] + (stop === "stop" ? STOP_SLOTS * plan.consensus.slotMs : 0);
-    try {
-      await withDeadline({ clock, what: "the look", timeoutMs, signal }, (inner) =>
-        Promise.all(lastLooks.map((lastLook) => lastLook(node, stop, inner))),
-      );
-    } catch (thrown) {
-      // Other expectations judge a node that doesn't answer.
-      if (signal.aborted || hasCode(thrown, "NR-CORE-DEADLINE")) return;
-      recorder.emit("warning", {
-        text: `the look at ${name} before its ${stop} failed: ${errorText(thrown)}`,
-        gaveUp: true,
-      });
-    }
+    const limit = { clock, what: "the look", timeoutMs, signal };
+    await Promise.all(
+      lastLooks.map(async (lastLook) => {
+        try {
+          await withDeadline(limit, (inner) => lastLook.look(node, stop, inner));
+        } catch (thrown) {
+          // Other expectations judge a node that doesn't answer.
+          if (signal.aborted || hasCode(thrown, "NR-CORE-DEADLINE")) return;
+          const text = `the look at ${name} before its ${stop} failed: ${errorText(thrown)}`;
+          recorder.emit("warning", { text, gaveUp: true, observer: lastLook.observer });
+        }
+      }),
+    );
   };
   const after = (stop: StopKind) => async (name: string, signal?: AbortSignal) => {
     const own = look(name, stop, signal ?? over).finally(() => looking.delete(own));

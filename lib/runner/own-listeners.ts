@@ -14,27 +14,25 @@ export function guardListeners(
   events: EventSink,
 ): Sources {
   let hasThrown = false;
+  const record = (thrown: unknown) => {
+    if (hasThrown) return;
+    hasThrown = true;
+    const { text, ...place } = ownError(thrown, "its listener threw: ");
+    if (component.isWorkload) {
+      events.emit("workload.ended", { workload: component.name, outcome: "failed", why: text, figures: {}, ...place });
+    } else {
+      const said = `expectation ${component.name} missed evidence: ${text}`;
+      events.emit("warning", { text: said, gaveUp: true, observer: component.name });
+    }
+  };
   const guarded =
-    <Value>(listener: (value: Value) => void) =>
+    <Value>(listener: (value: Value) => unknown) =>
     (value: Value) => {
       try {
-        listener(value);
+        const result = listener(value);
+        if (result instanceof Promise) result.catch(record);
       } catch (thrown) {
-        if (hasThrown) return;
-        hasThrown = true;
-        const { text, ...place } = ownError(thrown, "its listener threw: ");
-        if (component.isWorkload) {
-          events.emit("workload.ended", {
-            workload: component.name,
-            outcome: "failed",
-            why: text,
-            figures: {},
-            ...place,
-          });
-        } else {
-          const said = `expectation ${component.name} missed evidence: ${text}`;
-          events.emit("warning", { text: said, gaveUp: true, observer: component.name });
-        }
+        record(thrown);
       }
     };
   return {

@@ -203,7 +203,11 @@ export function currentSlot({ clock, plan }: Run, { chainStart }: Network): numb
   return Math.floor((clock.now() - chainStart) / plan.consensus.slotMs);
 }
 
-export type LastLook = (node: RunningNode, stop: StopKind, signal: AbortSignal) => Promise<void>;
+export interface LastLook {
+  /** The name of the expectation that looks. */
+  readonly observer: string;
+  look(node: RunningNode, stop: StopKind, signal: AbortSignal): Promise<void>;
+}
 
 /** A failure to look for: the name of an expectation, and the kind of its finding. */
 export interface SoughtFailure {

@@ -55,7 +55,10 @@ export function openWindow(
   });
   for (const { expectation, lookBeforeStop } of expectations) {
     if (lookBeforeStop)
-      network.lastLooks.push((node, stop, signal) => lookBeforeStop(context(expectation.name, signal), node, stop));
+      network.lastLooks.push({
+        observer: expectation.name,
+        look: (node, stop, signal) => lookBeforeStop(context(expectation.name, signal), node, stop),
+      });
   }
   const settling = new AbortController();
   const resending: Promise<void>[] = [];

@@ -83,7 +83,7 @@ async function followFinals(ctx: RunContext, watch: Watch, name: string): Promis
       if (feed.views().some((view) => view.node === name && view.start === node.start)) {
         if ((await readFinals(ctx, watch, node)) === "flooded") {
           const text = `${name} streamed over ${MOST_ODD_LINES} repeated or unknown final blocks, so its stream is no longer read`;
-          return ctx.events.emit("warning", { text, gaveUp: true });
+          return ctx.events.emit("warning", { text, gaveUp: true, observer: "chain-rules" });
         }
         const isSame = () =>
           cluster.running().some(({ planned, start }) => planned.name === name && start === node.start);

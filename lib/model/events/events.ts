@@ -362,7 +362,7 @@ export const EVENT_SCHEMAS = {
     text: v.string(),
     /** Set if the run gave up on something. The verdict then repeats the text. */
     gaveUp: v.optional(v.literal(true)),
-    /** The expectation whose observer has failed. */
+    /** The expectation that has stopped looking. It can then fail, but can't pass. */
     observer: v.optional(v.string()),
   }),
   error: v.object({

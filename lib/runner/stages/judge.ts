@@ -7,6 +7,7 @@ import type { History } from "../../expectations/diagnosis/history.ts";
 import { versionTexts } from "../../expectations/diagnosis/versions.ts";
 import { cutShort } from "../../expectations/judging/cut-short.ts";
 import { knownFaultsFor, withAbsentFaults } from "../../expectations/judging/known-faults.ts";
+import { unlessBlind } from "../../expectations/judging/stopped-looking.ts";
 import { withFirst } from "../../model/details.ts";
 import type { EventSink, RunEvent } from "../../model/events/events.ts";
 import { foldMachineTrouble } from "../../model/evidence/folds/machine-trouble.ts";
@@ -103,7 +104,7 @@ export function judgeAll(
     const evidence = { ...recorded, knownFaults: knownFaultsFor(recorded, name), judgementOf };
     const bare = judgeOne(found.expectation, found.custom ? copyOfEvidence(evidence) : evidence);
     const judged = found.custom ? bare : withCulprits(bare, found.kind, () => (history ??= foldHistory(recorded)));
-    const weighed = excuses.weigh(judged, found.dependsOnPace);
+    const weighed = unlessBlind(excuses.weigh(judged, found.dependsOnPace), recorded.events, name);
     // Such a failure doesn't come from a lack of time.
     const isProof = weighed.outcome === "failed" && !weighed.violations && !found.dependsOnPace;
     const judgement =

@@ -1,6 +1,7 @@
 import { errorText } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
 import { hasOwnPace } from "../../model/node/node-kind.ts";
+import type { RunContext } from "../../model/run-context.ts";
 import { slotsToJudge } from "../../plan/checks/window.ts";
 import { pollUnitMs } from "../../plan/clock.ts";
 import { knownExpectations } from "../../plan/components.ts";
@@ -22,6 +23,7 @@ export async function settle(
 ): Promise<void> {
   const { recorder, signal, stages } = run;
   let waitingFor = "the workloads, so no expectation collected its evidence";
+  const uncollected = new Set(window.observers.filter((observer) => observer.collect !== undefined));
   const work = async (inner: AbortSignal, timeoutMs: number) => {
     await window.stopResending();
     await untilEarlyEnd(early, inner, (waiting) =>
@@ -30,9 +32,17 @@ export async function settle(
     early?.stop();
     if (early?.signal.aborted) for (const one of window.workloads) one.abandon?.(window.context(one.name, inner));
     waitingFor = "the expectations to collect their evidence";
-    await collect(run, window, inner);
+    await Promise.all(
+      [...uncollected].map(async (observer) => {
+        await collect(run, observer, window.context(observer.name, inner));
+        // A collector that returns because its time is up hasn't finished.
+        if (!inner.aborted) uncollected.delete(observer);
+      }),
+    );
   };
   await stages.runForEvidence("settle", work, () => waitingFor);
+  for (const { name } of uncollected)
+    recorder.emit("warning", { text: `expectation ${name} had no time to collect its evidence`, observer: name });
   early?.stop();
   if (!early?.signal.aborted) await watchSuspects(run, network, plannedMs > 0);
   const slot = currentSlot(run, network) - 1;
@@ -86,20 +96,15 @@ async function settleWorkloads(
   );
 }
 
-async function collect({ recorder }: Run, { context, observers }: Window, signal: AbortSignal): Promise<void> {
-  await Promise.all(
-    observers.map(async (expectation) => {
-      const { name } = expectation;
-      try {
-        await expectation.collect?.(context(name, signal));
-      } catch (thrown) {
-        signal.throwIfAborted();
-        recorder.emit("warning", {
-          text: `expectation ${name} failed to collect its evidence: ${errorText(thrown)}`,
-          gaveUp: true,
-          observer: name,
-        });
-      }
-    }),
-  );
+async function collect({ recorder }: Run, observer: Window["observers"][number], context: RunContext): Promise<void> {
+  try {
+    await observer.collect?.(context);
+  } catch (thrown) {
+    context.signal.throwIfAborted();
+    recorder.emit("warning", {
+      text: `expectation ${observer.name} failed to collect its evidence: ${errorText(thrown)}`,
+      gaveUp: true,
+      observer: observer.name,
+    });
+  }
 }

@@ -70,11 +70,12 @@ test("on a slow chain, a stalled node fails and a restarted one passes", async (
   assert.equal(report.verdict, "passed", report.why);
 });
 
-test("the verdict of a run that passes says that an expectation couldn't collect its evidence", async () => {
+test("the verdict of a run says that an expectation couldn't collect its evidence", async () => {
   const judgement = { outcome: "passed" as const, summary: "fine", figures: {}, limits: {}, findings: [] };
   const written = scenario("blind")
     .topologyWith((t) => t.validators(2))
     .withExpectation({ name: "blind", collect: () => Promise.reject(new Error("no answer")), judge: () => judgement });
   const { report } = await simulate(written.build(), { seed: "blind" });
-  assert.match(report.why, /passed; expectation blind failed to collect its evidence: no answer$/);
+  assert.equal(report.verdict, "inconclusive");
+  assert.match(report.why, /; expectation blind failed to collect its evidence: no answer$/);
 });

@@ -29,6 +29,10 @@ export class Migration {
       case "workload.ended":
         if (!event.source || event.unplaced !== undefined) return event;
         return { ...event, unplaced: event.why.replace(` (${event.source.file}:${event.source.line})`, "") };
+      case "warning": {
+        const observer = event.observer ?? STOPPED_LOOKING.exec(event.text)?.[1];
+        return observer === undefined ? event : { ...event, observer };
+      }
       case "error":
         return withQuoted(event);
       case "blob.read":
@@ -39,6 +43,7 @@ export class Migration {
   }
 }
 
+const STOPPED_LOOKING = /^expectation (.+?) (?:stopped observing|failed to collect its evidence|missed evidence): /;
 const QUOTING = new Set(["NR-HOST-COMMAND", "NR-RUN-NODE-DIED", "NR-RUN-READY"]);
 
 /** Adds the lines that an error quotes. `run.json` has copies of the errors, which need the same. */
