@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { CodedError } from "../core/errors.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import { readSystemFile } from "../host/machine/system-file.ts";
+import { SignalInterrupt } from "../host/processes/command-groups.ts";
 import { exitIfStuck } from "../host/runtime/stuck-watch.ts";
 import { renderError } from "../report/error-text.ts";
 import { uncaughtError } from "../runner/own-error-text.ts";
@@ -82,7 +83,7 @@ export function listenForSignals(context: CliContext, onFirst?: (signal: EndSign
     void debounce(released.signal).then((passed) => {
       isDuplicate = !passed;
     });
-    first.abort(new CodedError("NR-CORE-INTERRUPTED", `interrupted by ${name}`));
+    first.abort(new SignalInterrupt(name));
     onFirst?.(name);
   };
   const listeners = handledSignals().map((name) => [name, () => onSignal(name)] as const);

@@ -1,3 +1,4 @@
+import { stripVTControlCharacters } from "node:util";
 import type { Clock } from "../core/clock.ts";
 import { formatDuration } from "../core/duration.ts";
 import type { TaskEvent } from "../model/task.ts";
@@ -83,14 +84,16 @@ function statusLine(clock: Clock) {
         running = { task: event.task, startedAt: clock.now() };
         doing = "";
       }
-      if (event.type === "progress") doing = printable(`${event.text}${share(event.done, event.total)}`);
-      if (event.type === "output") doing = printable(printableOutput(event.text));
+      if (event.type === "progress") doing = `${event.text}${share(event.done, event.total)}`;
+      if (event.type === "output") doing = event.text;
       if (event.type === "ended") running = null;
     },
     text(): string | null {
       if (!running) return null;
       const seconds = Math.floor((clock.now() - running.startedAt) / 1_000);
-      return `${running.task} (${seconds}s)${doing === "" ? "" : `: ${doing}`}`;
+      // Only the line that is shown is escaped, because a command may print millions.
+      const shown = printable(stripVTControlCharacters(doing));
+      return `${running.task} (${seconds}s)${shown === "" ? "" : `: ${shown}`}`;
     },
   };
 }

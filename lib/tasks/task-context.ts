@@ -42,6 +42,7 @@ export function openTaskContext(prepared: PreparedTask, runner: TaskRunner, { ou
     signal,
     marks,
     secrets: secretEnv,
+    scratch,
     onLine: (text, from) => report({ type: "output", task, text: from === "command" ? `$ ${text}` : text }),
   });
   const progress: TaskContext["progress"] = (text, done, total) =>

@@ -25,6 +25,7 @@ import type { CliContext } from "../context.ts";
 import { EXIT, SIGNAL_EXIT } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notes } from "../notes.ts";
+import { passSignalsToCommands } from "../pass-signals.ts";
 import { SCENARIO_API } from "../scenario-api.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
 import { taskVariables } from "../setup/task-variables.ts";
@@ -79,6 +80,7 @@ export const taskCommand: CommandDetail = {
     const interrupts = listenForInterrupts(context, (signal) => {
       if (!json) notes.warn(`${signal}: stopping the task; a second signal exits immediately`);
     });
+    const stopPassing = passSignalsToCommands();
     const uncaught = new AbortController();
     const stopCatching = context.onUncaught((error) =>
       uncaught.abort(commandError(error, "a command") ?? uncaughtError(error)),
@@ -105,6 +107,7 @@ export const taskCommand: CommandDetail = {
       throw thrown;
     } finally {
       stopCatching();
+      stopPassing();
       progress?.close();
       interrupts.release();
     }

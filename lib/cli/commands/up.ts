@@ -90,7 +90,8 @@ export const upCommand: CommandDetail = {
     const options = { parts, resolved, scenarioDigest: digest, scenario, out, onStart, ...stay };
     const interrupts = listenForInterrupts(context, (signal) => notes.warn(interruptNotice(signal)));
     try {
-      const run = await startInterruptible(options, interrupts);
+      const first = command?.endsBefore(interrupts.first) ?? interrupts.first;
+      const run = await startInterruptible(options, { ...interrupts, first });
       const report = await run.report;
       if (!report.kept) {
         const code = await command?.exitCode();

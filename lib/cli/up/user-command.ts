@@ -1,24 +1,26 @@
 /** `up FILE -- COMMAND`. The command is the only step of a run, so it is judged, reported and ended like any other. */
 
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { constants } from "node:os";
 import { basename, join } from "node:path";
 import { digestOf } from "../../core/canonical-json.ts";
 import { formatDuration } from "../../core/duration.ts";
+import { systemCode } from "../../core/errors.ts";
 import { argumentError } from "../../core/refusals.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
+import { CommandGroups } from "../../host/processes/command-groups.ts";
 import { identify, sweepProcesses } from "../../host/processes/processes.ts";
 import { markVariables } from "../../host/processes/run-marks.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
-import { openShell } from "../../host/programs/shell.ts";
 import type { Node } from "../../model/backend/cluster.ts";
 import { names } from "../../model/evidence/text.ts";
 import type { NodeKind } from "../../model/node/node-kind.ts";
 import type { Plan, PlannedComponent } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { serviceNames } from "../../model/service.ts";
-import type { CommandOptions } from "../../model/shell.ts";
 import { STEPS } from "../../model/steps.ts";
 import { builtInKind } from "../../plan/components.ts";
 import { forecast } from "../../plan/forecast.ts";
@@ -28,10 +30,14 @@ import { StepFailure } from "../../workloads/steps/failure.ts";
 import type { Steps } from "../../workloads/steps/steps.ts";
 import type { CliContext } from "../context.ts";
 import { notes } from "../notes.ts";
+import { passSignalsToCommands } from "../pass-signals.ts";
 import type { NetworkDocument } from "./network.ts";
 
 /** The exit code of timeout(1). */
 const TIMED_OUT = 124;
+/** The exit codes of a shell for a program that it can't start. */
+const NOT_FOUND = 127;
+const NOT_EXECUTABLE = 126;
 /** The run's own limit is this much later than the command's, which leaves time to end the command. */
 const SPARE_MS = 60_000;
 const LABEL = "up:command";
@@ -50,6 +56,7 @@ export class UserCommand {
   readonly #name: string;
   #ended: Promise<unknown> = Promise.resolve();
   #exitCode = 0;
+  readonly #interrupt = new AbortController();
 
   constructor(request: Request) {
     this.#request = request;
@@ -77,6 +84,16 @@ export class UserCommand {
     return { ...network, plan, customs, digest: digestOf(plan), forecast: forecast(plan, kind, registry) };
   }
 
+  /** Ends the command on an interrupt. Returns the run's interrupt, which follows later: a clean-up may need the nodes. */
+  endsBefore(interrupt: AbortSignal): AbortSignal {
+    const later = new AbortController();
+    interrupt.addEventListener("abort", () => {
+      this.#interrupt.abort(interrupt.reason);
+      void this.exitCode().then(() => later.abort(interrupt.reason));
+    });
+    return later.signal;
+  }
+
   /** Waits until the command's processes are gone. Resolves with 0 if the run ended it, or never started it. */
   async exitCode(): Promise<number> {
     await Promise.allSettled([this.#ended]);
@@ -95,43 +112,63 @@ export class UserCommand {
 
   #step({ ctx: { cluster, plan, signal }, step }: Steps): Promise<unknown> {
     const nodes = [...cluster.nodes(), ...serviceNames(plan).map((name) => cluster.node(name))];
-    const work = () => {
-      this.#ended = this.#run(this.#request.describe(nodes), signal);
-      return this.#ended;
+    const { signal: interrupt } = this.#interrupt;
+    const work = async () => {
+      this.#ended = this.#run(this.#request.describe(nodes), AbortSignal.any([signal, interrupt]));
+      await Promise.allSettled([this.#ended]);
+      // The run must learn of the interrupt first, or it would count this step as failed.
+      if (interrupt.aborted && !signal.aborted) await once(signal, "abort");
+      return await this.#ended;
     };
     return step(`run ${this.#name}`, work, { mayBeEmpty: true });
   }
 
   async #run(network: NetworkDocument, stopped: AbortSignal): Promise<void> {
-    const { words, timeoutMs, context } = this.#request;
+    const { timeoutMs, context } = this.#request;
     const file = join(network.folder, "network.json");
     await orWriteError(writeFile(file, `${JSON.stringify(network, null, 2)}\n`), file, "file");
     const runner = identify(process.pid);
     // With these marks, the guardian ends the command if this process is killed.
     const marks = markVariables({ runId: network.run, role: "runner", node: LABEL, ...(runner && { runner }) });
-    const env = { ...context.env, ...variablesOf(network), NOMOS_NETWORK_FILE: file, ...marks };
+    const env = {
+      ...context.env,
+      ...proxyExceptions(network, context.env),
+      ...variablesOf(network),
+      NOMOS_NETWORK_FILE: file,
+      ...marks,
+    };
     const late = AbortSignal.timeout(timeoutMs);
     const signal = AbortSignal.any([stopped, late]);
-    const shell = openShell({ folder: context.folder, env, clock: systemClock, signal, killsLeftovers: true });
-    // The command has its own session, so the terminal's Ctrl-Z doesn't reach it.
-    const suspend = () => {
-      shell.send("SIGSTOP");
-      process.kill(process.pid, "SIGSTOP");
-    };
-    const resume = () => shell.send("SIGCONT");
-    process.on("SIGTSTP", suspend).on("SIGCONT", resume);
+    const groups = new CommandGroups(systemClock, signal, true);
+    const stopPassing = passSignalsToCommands();
     try {
-      const $ = shell.$({ stdio: "inherit", nothrow: true } as CommandOptions);
-      const end = await $`${[this.#program(), ...words.slice(1)]}`;
+      stopped.throwIfAborted();
+      const end = await this.#execute(env, groups);
       stopped.throwIfAborted();
       if (late.aborted)
         throw this.#failure(TIMED_OUT, `it still ran after ${formatDuration(timeoutMs)}, the limit of --timeout`);
       if (end.signal) throw this.#failure(128 + constants.signals[end.signal], `it was killed by ${end.signal}`);
-      if (!end.ok) throw this.#failure(end.exitCode || 1, `it exited with code ${end.exitCode}`);
+      if (end.exitCode !== 0) throw this.#failure(end.exitCode || 1, `it exited with code ${end.exitCode}`);
     } finally {
-      process.off("SIGTSTP", suspend).off("SIGCONT", resume);
-      await shell.close();
+      stopPassing();
+      await groups.close();
       await sweepProcesses({ runId: network.run, clock: systemClock, except: ({ node }) => node !== LABEL });
+    }
+  }
+
+  /** Runs the program without a shell, which would read its start-up files and change variables. */
+  async #execute(env: NodeJS.ProcessEnv, groups: CommandGroups) {
+    const { words, context } = this.#request;
+    const program = this.#program();
+    try {
+      const child = spawn(program, words.slice(1), { cwd: context.folder, env, stdio: "inherit", detached: true });
+      groups.add(child);
+      await once(child, "close");
+      return { exitCode: child.exitCode, signal: child.signalCode };
+    } catch (error) {
+      const code = systemCode(error);
+      if (code === "ENOENT") throw this.#failure(NOT_FOUND, "it couldn't start, because its interpreter is missing");
+      throw this.#failure(NOT_EXECUTABLE, `it couldn't start (${code})`);
     }
   }
 
@@ -139,6 +176,17 @@ export class UserCommand {
     this.#exitCode = exitCode;
     return new StepFailure({ nodes: [], expected: `${this.#name} to succeed`, seen });
   }
+}
+
+/** Exempts the nodes from the caller's proxy. Each address is listed, because many clients don't understand ranges. */
+function proxyExceptions({ nodes }: NetworkDocument, env: CliContext["env"]): Record<string, string> {
+  if (!Object.keys(env).some((name) => /^(https?|all)_proxy$/i.test(name) && env[name])) return {};
+  const hosts = nodes.map(({ api }) => new URL(api).hostname.replaceAll(/[[\]]/g, ""));
+  // A star exempts every host, but only if it stands alone.
+  const extended = (list = "") =>
+    list === "*" ? list : [...new Set([...list.split(","), ...hosts])].filter(Boolean).join(",");
+  const { no_proxy: lower, NO_PROXY: upper } = env;
+  return { no_proxy: extended(lower || upper), NO_PROXY: extended(upper || lower) };
 }
 
 function variablesOf({ nodes, wallets }: NetworkDocument): Record<string, string | undefined> {

@@ -1,6 +1,8 @@
 /** Follows zx's log, to pass on whole lines and to know which command a failure belongs to. */
+
 import type { LogEntry } from "zx/core";
 import { CodedError, quotedText, systemCode } from "../../core/errors.ts";
+import { OutputStore } from "./output-store.ts";
 
 export type OnLine = (line: string, from: "command" | "output") => void;
 
@@ -84,17 +86,22 @@ export class CommandLog {
  */
 export function commandError(thrown: unknown, command: string): CodedError | null {
   const output = thrown as (Ending & { stdall?: unknown; cause?: unknown }) | null;
-  if (!(thrown instanceof Error) || typeof output?.stdall !== "string") return null;
+  const text = OutputStore.endOfLarge(thrown) ?? output?.stdall;
+  if (!(thrown instanceof Error) || !output || typeof text !== "string") return null;
   if (output.cause instanceof CodedError) return output.cause;
   if (systemCode(output.cause) === "ENOENT") {
     const message = `${command} couldn't start: its program or its working folder is missing`;
     return new CodedError("NR-HOST-COMMAND", message, { hint: "Check the command's cwd.", cause: thrown });
   }
-  const printed = output.stdall.trim();
+  if (output.cause instanceof Error && output.exitCode === null && output.signal === null)
+    return new CodedError("NR-HOST-COMMAND", `${command} couldn't start: ${output.cause.message}`, { cause: thrown });
+  const printed = text.trim();
   return failureError(command, output, printed === "" ? [] : printed.split("\n").slice(-SHOWN_LINES), thrown);
 }
 
-function failureError(command: string, { exitCode, signal }: Ending, quoted: readonly string[], cause: unknown) {
+function failureError(command: string, { exitCode, signal }: Ending, quoted: readonly string[], result: unknown) {
+  // The message of zx's result reads the whole output.
+  const cause = OutputStore.endOfLarge(result) === null ? result : undefined;
   const how = typeof signal === "string" ? `was killed by ${signal}` : `exited with code ${String(exitCode)}`;
   const shown = quoted.length === 0 ? " and printed nothing" : `:${quotedText(quoted)}`;
   const hint = "Use --verbose to see the command's full output.";

@@ -1,22 +1,18 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import { type ChildProcess, type SpawnSyncOptions, spawn, spawnSync } from "node:child_process";
+import { type SpawnOptions, type SpawnSyncOptions, spawn, spawnSync } from "node:child_process";
+import { tmpdir } from "node:os";
 import { basename, resolve } from "node:path";
 import { $, defaults, type LogEntry, within } from "zx/core";
 import type { Clock } from "../../core/clock.ts";
 import type { CodedError } from "../../core/errors.ts";
 import type { Shell } from "../../model/shell.ts";
 import { attempt } from "../files/attempt.ts";
-import { descendantsOf, liveGroups, processTable } from "../processes/process-table.ts";
-import { endings } from "../processes/processes.ts";
+import { CommandGroups, signalCommand, signalCommands } from "../processes/command-groups.ts";
 import { CommandLog, type OnLine } from "./command-log.ts";
 import { commandWords, quoteWord } from "./command-words.ts";
 import { findShell } from "./find-tool.ts";
+import { OutputStore } from "./output-store.ts";
 
-/** Time between SIGTERM and SIGKILL for commands. */
-const GRACE_MS = 3_000;
-const POLL_MS = 20;
-/** A scan of all processes costs far more than a poll. */
-const POLLS_PER_SCAN = 5;
 /** This is also zx's default. */
 const BASH_PREFIX = "set -euo pipefail;";
 
@@ -26,10 +22,8 @@ export interface OpenShell {
   readonly $: Shell;
   /** Runs work in which the `$` that zx itself exports belongs to this shell too. */
   lend<T>(work: () => Promise<T>): Promise<T>;
-  /** Terminates all running commands: sends SIGTERM to their process groups, and SIGKILL 3 s later. */
+  /** Ends all running commands with their process groups. */
   close(): Promise<void>;
-  /** Sends a signal to all running commands. */
-  send(name: NodeJS.Signals): void;
   /** Returns the error for a failed command of this shell; null if `thrown` is another error. */
   explain(thrown: unknown): CodedError | null;
 }
@@ -45,6 +39,8 @@ export interface ShellOptions {
   readonly secrets?: Readonly<Record<string, string>>;
   /** Variables that a command gets even if it brings an environment of its own. */
   readonly marks?: Readonly<Record<string, string>>;
+  /** The folder for output that is too large for memory; the temporary folder by default. */
+  readonly scratch?: string;
   /** Called with each command as it starts, and with every line of its output. */
   readonly onLine?: OnLine;
   /**
@@ -60,50 +56,25 @@ export interface ShellOptions {
  */
 export function openShell(given: ShellOptions): OpenShell {
   const { folder, env, clock, signal, onLine, secrets = {}, killsLeftovers = process.platform !== "linux" } = given;
-  const leftGroups = new Set<number>();
   replaceDefaults();
-  const running = new Set<number>();
+  const groups = new CommandGroups(clock, signal, killsLeftovers);
   const log = new CommandLog(onLine);
-  const start = ((command: string, _: readonly string[], options: Parameters<typeof spawn>[2]) => {
-    if (signal.aborted) throw signal.reason;
-    // zx itself would kill only the shell; close() kills the whole process group.
-    const { signal: aborted, shell, ...rest } = options as typeof options & { signal?: AbortSignal };
-    const own = { ...rest, env: { ...rest.env, ...given.marks, ...secrets }, detached: true };
-    const child =
-      shell === DIRECTLY ? spawnDirectly(command, own) : spawn(command, [], { ...own, ...(shell && { shell }) });
-    const { pid } = child;
-    if (pid === undefined) return child;
+  const marked = (options: SpawnOptions) => ({ ...options, env: { ...options.env, ...given.marks, ...secrets } });
+  const start = function (this: { store: unknown }, command: string, _: readonly string[], options: SpawnOptions) {
+    // zx itself would kill only the shell, and not the whole process group.
+    const { signal: aborted, ...rest } = options;
+    signal.throwIfAborted();
+    aborted?.throwIfAborted();
+    // All commands would share the store of zx's settings. `this` is zx's state of this one command.
+    this.store = new OutputStore(given.scratch ?? tmpdir());
+    const child = spawn(...invocation(command, { ...marked(rest), detached: true }));
     // A command may end without reading its input.
     child.stdin?.on("error", () => undefined);
-    running.add(pid);
-    ownGroups.add(pid);
-    const abort = () => signalGroup(pid, "SIGTERM");
-    aborted?.addEventListener("abort", abort);
-    child.once("close", () => {
-      aborted?.removeEventListener("abort", abort);
-      running.delete(pid);
-      ownGroups.delete(pid);
-      if (killsLeftovers && signalGroup(pid, 0)) leftGroups.add(pid);
-    });
+    groups.add(child, aborted);
     return child;
-  }) as unknown as typeof spawn;
-  const startSync = ((command: string, args: readonly string[], options: SpawnSyncOptions) =>
-    spawnSync(command, args, { ...options, env: { ...options.env, ...given.marks, ...secrets } })) as typeof spawnSync;
-
-  let ending: Promise<void> | undefined;
-  const closing = () => void close();
-  // A second SIGTERM would break off a command's own clean-up.
-  const close = async () => {
-    signal.removeEventListener("abort", closing);
-    // If the leader's pid is in use again, the group ended and this is another one.
-    const groups = [...running, ...[...leftGroups].filter((pid) => processTable.look(pid) === null)];
-    const own = (ending ??= endGroups(groups, clock));
-    endings.add(own);
-    await own.finally(() => endings.delete(own));
-    leftGroups.clear();
-    ending = undefined;
-  };
-  signal.addEventListener("abort", closing, { once: true });
+  } as unknown as typeof spawn;
+  const startSync = ((command: string, _: readonly string[], options: SpawnSyncOptions) =>
+    spawnSync(...invocation(command, marked(options)))) as typeof spawnSync;
 
   const { shell, prefix } = dialect(env);
   const settings = {
@@ -126,20 +97,20 @@ export function openShell(given: ShellOptions): OpenShell {
     },
   };
   return {
-    close,
-    send(name) {
-      for (const pid of running) signalGroup(pid, name);
-    },
+    close: () => groups.close(),
     explain: (thrown) => log.explain(thrown),
     $: $(settings) as unknown as Shell,
     lend: (work) =>
       within(async () => {
         const before = process.cwd();
-        // The file's own `$.env`, `$.cwd` and `$.prefix` hold, and so do its changes to `process.env`.
+        // The file's own settings hold, and so do its changes to `process.env`.
         Object.assign($, settings, {
           env: $.env,
           cwd: $.cwd ?? folder,
-          prefix: $.prefix && $.prefix !== BASH_PREFIX ? $.prefix : prefix,
+          shell: typeof $.shell === "string" ? $.shell : shell,
+          prefix: $.prefix ?? prefix,
+          postfix: $.postfix,
+          nothrow: $.nothrow,
         });
         try {
           return await lender.run(settings, work);
@@ -151,24 +122,6 @@ export function openShell(given: ShellOptions): OpenShell {
   };
 }
 
-/** Waits for whole groups, because a shell ends at once while the script that it has started may still clean up. */
-async function endGroups(leaders: readonly number[], clock: Clock): Promise<void> {
-  let left = leaders.filter((pid) => signalGroup(pid, "SIGTERM"));
-  const deadline = clock.now() + GRACE_MS;
-  let wasLive = new Set(left);
-  for (let polls = 1; left.length > 0 && clock.now() < deadline; polls++) {
-    await clock.sleep(POLL_MS);
-    left = left.filter((pid) => signalGroup(pid, 0));
-    if (left.length === 0 || polls % POLLS_PER_SCAN !== 0) continue;
-    // An orphan stays a zombie until the first process reaps it, which in a container may be never.
-    const live = liveGroups();
-    // One scan can miss a member that is being created.
-    left = left.filter((pid) => live.has(pid) || wasLive.has(pid));
-    wasLive = live;
-  }
-  for (const pid of left) signalGroup(pid, "SIGKILL");
-}
-
 /** Quotes a word for the shell: `'Bearer '"$NOMOS_RUN_SECRET_1"` for `Bearer canary`. */
 function quoteSecrets(word: string, variables: readonly (readonly [name: string, secret: string])[]): string {
   const found = variables.find(([, secret]) => word.includes(secret));
@@ -178,8 +131,6 @@ function quoteSecrets(word: string, variables: readonly (readonly [name: string,
   return parts.join(`"$${name}"`);
 }
 
-/** The process groups of the running commands of all shells. */
-const ownGroups = new Set<number>();
 let zxKill: typeof defaults.kill | undefined;
 
 /** The shell of the task that is running. */
@@ -193,20 +144,16 @@ function replaceDefaults(): void {
   if (zxKill) return;
   for (const name of ["spawn", "spawnSync"] as const) {
     const plain = defaults[name];
-    const forward = (...args: unknown[]) => Reflect.apply(lender.getStore()?.[name] ?? plain, undefined, args);
+    function forward(this: unknown, ...args: unknown[]) {
+      return Reflect.apply(lender.getStore()?.[name] ?? plain, this, args);
+    }
     Object.assign(defaults, { [name]: forward });
   }
   // A task may call `process.exit`, and has no guardian.
-  process.on("exit", () => {
-    for (const pid of ownGroups) signalGroup(pid, "SIGKILL");
-  });
+  process.on("exit", () => signalCommands("SIGKILL"));
   zxKill = defaults.kill;
   defaults.kill = async (pid, name = "SIGTERM") => {
-    if (!ownGroups.has(Number(pid))) return await zxKill?.(pid, name);
-    // Programs such as timeout(1) leave the group.
-    const strays = descendantsOf(Number(pid)).filter((each) => each.group !== Number(pid));
-    signalGroup(Number(pid), name);
-    for (const stray of strays) attempt(() => process.kill(stray.pid, name), ["ESRCH", "EPERM"]);
+    if (!signalCommand(Number(pid), name)) await zxKill?.(pid, name);
   };
 }
 
@@ -220,12 +167,17 @@ function dialect(env: ShellOptions["env"]) {
   return { shell, prefix: basename(shell) === "bash" ? BASH_PREFIX : "set -eu;" };
 }
 
-function spawnDirectly(command: string, options: object): ChildProcess {
-  const [program = "", ...args] = commandWords(command);
-  return spawn(program, args, options);
-}
-
-/** Returns false if the group has ended, or belongs to another user (sudo). */
-function signalGroup(leader: number, name: NodeJS.Signals | 0): boolean {
-  return attempt(() => process.kill(-leader, name), ["ESRCH", "EPERM"]) ?? false;
+/** Returns the arguments of `spawn` for a command. */
+function invocation(command: string, options: SpawnOptions): [program: string, args: string[], SpawnOptions] {
+  const { shell, ...rest } = options;
+  if (shell === DIRECTLY) {
+    const [program = "", ...args] = commandWords(command);
+    return [program, args, rest];
+  }
+  if (typeof shell !== "string" || basename(shell) !== "bash") return [command, [], options];
+  // Start-up files would override the caller's variables. bash reads the one of BASH_ENV, and also ~/.bashrc if its
+  // input is a socket, as Node's pipes are. The programs that the command starts still get BASH_ENV.
+  const { BASH_ENV: file, ...env } = rest.env ?? {};
+  const restore = file === undefined ? "" : `export BASH_ENV=${quoteWord(file)};`;
+  return [shell, ["--norc", "-c", restore + command], { ...rest, env }];
 }

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { waitFor } from "../../../lib/core/wait.ts";
@@ -14,9 +16,9 @@ const GUIDE = readFileSync(join(import.meta.dirname, "../../../docs/own-tests.md
 const shown = (language: string) => GUIDE.split(`\`\`\`${language}\n`)[1]?.split("```")[0] ?? "";
 const ONE_NODE = shown("ts").replace("validators(2))", "validators(1)).wallets(1).expectConsensusLiveness()");
 
-function up(t: TestContext, cwd: string, words: readonly string[], scenario = ONE_NODE) {
+function up(t: TestContext, cwd: string, words: readonly string[], scenario = ONE_NODE, env = {}) {
   writeFileSync(join(cwd, "net.scenario.ts"), scenario);
-  return start(t, ["up", "net.scenario.ts", "--profile", "fast", ...words], { cwd, env: { MARK: cwd } });
+  return start(t, ["up", "net.scenario.ts", "--profile", "fast", ...words], { cwd, env: { MARK: cwd, ...env } });
 }
 
 function left(cwd: string): string[] {
@@ -119,9 +121,9 @@ test("a variable that would stand for two wallets stays unset, with a warning", 
   assert.match(stderr, /^warning: NOMOS_WALLET_A_B isn't set, because it would stand for a-b and a_b$/m);
 });
 
-test("Ctrl-Z stops the command with up, and after Ctrl-C it gets one SIGTERM and time to clean up", async (t) => {
+test("Ctrl-Z stops the command with up, and after Ctrl-C it gets one SIGINT and time to clean up", async (t) => {
   const cwd = scratch(t);
-  const script = "trap 'sleep 0.5 && echo tidy; exit' TERM; echo $$ > pid; sleep 600 & : > began; wait";
+  const script = "trap 'sleep 0.5 && echo tidy; exit' INT; echo $$ > pid; sleep 600 & : > began; wait";
   const run = up(t, cwd, ["--", "sh", "-c", script]);
   await until("the command to begin", () => existsSync(join(cwd, "began")));
   const isStopped = (pid: unknown) => readFileSync(`/proc/${Number(pid)}/stat`, "utf8").includes(") T ");
@@ -135,4 +137,32 @@ test("Ctrl-Z stops the command with up, and after Ctrl-C it gets one SIGTERM and
   run.child.kill("SIGINT");
   const { code, stdout } = await run.finished;
   assert.deepEqual([code, stdout], [130, "tidy\n"]);
+});
+
+test("the command gets the caller's variables and signals, and reaches the nodes while it cleans up", async (t) => {
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, "defaults.sh"), "export SUITE=smoke");
+  const script = `const { SUITE, SHLVL, NOMOS_API, no_proxy, NO_PROXY } = process.env;
+console.log(SUITE, SHLVL, [no_proxy, NO_PROXY].join(" ").replaceAll(new URL(NOMOS_API).hostname, "NODE"));
+for (const name of ["SIGQUIT", "SIGWINCH", "SIGUSR2"]) process.on(name, () => fs.writeFileSync(name, ""));
+const alive = setInterval(() => {}, 1000);
+process.on("SIGINT", () => setTimeout(async () => {
+  clearInterval(alive);
+  console.log(String((await fetch(NOMOS_API + "/cryptarchia/info")).status));
+}, 1000));
+fs.writeFileSync("began", "");`;
+  const proxy = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
+  t.after(() => proxy.close());
+  await once(proxy, "listening");
+  const http_proxy = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  const env = { BASH_ENV: join(cwd, "defaults.sh"), SUITE: "full", SHLVL: "7", http_proxy, NO_PROXY: "localhost" };
+  const run = up(t, cwd, ["--", process.execPath, "-e", script], ONE_NODE, env);
+  await until("the command to begin", () => existsSync(join(cwd, "began")));
+  for (const name of ["SIGQUIT", "SIGWINCH", "SIGUSR2"] as const) {
+    run.child.kill(name);
+    await until(`the command to get ${name}`, () => existsSync(join(cwd, name)));
+  }
+  run.child.kill("SIGINT");
+  const { code, stdout, stderr } = await run.finished;
+  assert.deepEqual([code, stdout], [130, "full 7 localhost,NODE localhost,NODE\n200\n"], stderr);
 });

@@ -68,6 +68,20 @@ test("the imported $ follows process.env and the file's own settings", async (t)
   assert.equal(readFileSync(join(cwd, "sub/got"), "utf8"), "ab\n");
 });
 
+test("the imported $ keeps the file's shell, postfix, nothrow and empty prefix", async (t) => {
+  const cwd = withTask(t, "await $`false; echo $0 > got`;");
+  const settings = '$.shell = "/bin/sh"; $.prefix = ""; $.postfix = "; echo end >> got; false"; $.nothrow = true;';
+  appendFileSync(join(cwd, "nomos.tasks.ts"), settings);
+  const { code, stderr } = await nomosRun(t, ["task", "own"], { cwd });
+  assert.equal(code, 0, stderr);
+  assert.equal(readFileSync(join(cwd, "got"), "utf8"), "/bin/sh\nend\n");
+});
+
+test("a command whose signal has already aborted doesn't start", async (t) => {
+  const cwd = withTask(t, "await $({ signal: AbortSignal.abort() })`true`;");
+  assert.match((await nomosRun(t, ["task", "own"], { cwd })).stderr, /couldn't start: .*aborted/);
+});
+
 test("the imported $ keeps a secret out of the command's text", async (t) => {
   const cwd = withTask(t, `await $\`echo \${options.token} > got\`;`, '{ token: { summary: "t", variable: "T" } }');
   const { stdout } = await nomosRun(t, ["task", "own", "--verbose"], { cwd, env: { T: "canary-1234" } });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import fc from "fast-check";
@@ -170,4 +170,28 @@ test("closing doesn't wait for a command's ended children that nobody reaps", as
   await shell.close();
   await work;
   assert.ok(waitedMs < 3_000, "it waited for the whole grace");
+});
+
+test("the start-up files of bash don't change a command's variables", async (t) => {
+  const folder = scratch(t);
+  const file = join(folder, ".bashrc");
+  writeFileSync(file, "export SUITE=smoke");
+  for (const SHLVL of ["0", "3"]) {
+    const env = { PATH: process.env.PATH, HOME: folder, BASH_ENV: file, SUITE: "full", SHLVL };
+    const { $ } = openShell({ folder, env, clock, signal });
+    assert.deepEqual(await $`printenv SUITE; printenv BASH_ENV`.lines(), ["full", file]);
+  }
+});
+
+test("large output stays complete, and the error of its command has only the end", async (t) => {
+  const folder = scratch(t);
+  const { $ } = openShell({ folder, env: process.env, clock, signal, scratch: folder });
+  const numbers = Array.from({ length: 500_000 }, (_, i) => `${i + 1}\n`).join("");
+  const both = $`seq 500000 >&2 & seq 500000; wait`;
+  const { stdout, stderr, stdall } = await both;
+  assert.ok(stdout === numbers && stderr === numbers && stdall.length === 2 * numbers.length);
+  assert.ok((await both.pipe($`cat`)).stdout === numbers);
+  const error = commandError(await $`seq 500000; exit 3`.nothrow(), "seq");
+  assert.deepEqual([error?.quoted?.length, error?.quoted?.at(-1), error?.cause === undefined], [20, "500000", true]);
+  assert.deepEqual(readdirSync(folder), []);
 });

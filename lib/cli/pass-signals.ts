@@ -1,0 +1,29 @@
+import { signalCommands } from "../host/processes/command-groups.ts";
+
+/**
+ * Passes on the signals that don't interrupt this program. Commands have their own sessions, so those of the terminal
+ * wouldn't reach them. Returns a function that stops it.
+ */
+export function passSignalsToCommands(): () => void {
+  const listeners = Object.entries({
+    SIGTSTP() {
+      // The system discards SIGTSTP for a group whose parent is in another session.
+      signalCommands("SIGSTOP");
+      process.kill(process.pid, "SIGSTOP");
+    },
+    SIGQUIT() {
+      if (signalCommands("SIGQUIT")) return;
+      stop();
+      process.kill(process.pid, "SIGQUIT");
+    },
+    SIGCONT: () => signalCommands("SIGCONT"),
+    SIGWINCH: () => signalCommands("SIGWINCH"),
+    SIGUSR1: () => signalCommands("SIGUSR1"),
+    SIGUSR2: () => signalCommands("SIGUSR2"),
+  });
+  function stop(): void {
+    for (const [name, listener] of listeners) process.off(name, listener);
+  }
+  for (const [name, listener] of listeners) process.on(name, listener);
+  return stop;
+}
