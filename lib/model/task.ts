@@ -91,6 +91,8 @@ export interface Task {
   readonly needs: readonly string[];
   /** A version tag for the task's implementation. Change it when the same inputs give different outputs. */
   readonly recipe: string;
+  /** The files whose code defined the task, innermost call first. Empty if the task has its own `recipe`. */
+  readonly definedIn: readonly string[];
   /** Time limit in ms. */
   readonly timeoutMs: number;
   /** Set if the task's notes are its output, so that `nomos-run task` prints them and nothing else. */

@@ -3,7 +3,7 @@ import { DURATION_HINT, type Duration, parseDuration } from "../core/duration.ts
 import { CodedError, errorText } from "../core/errors.ts";
 import { isSecretName } from "../core/secret-variables.ts";
 import type { Task, TaskContext, TaskGiven, TaskInputs, TaskOption } from "../model/task.ts";
-import { callSite } from "./call-site.ts";
+import { callSite, callStack } from "./call-site.ts";
 import { didYouMean } from "./nearest.ts";
 import { readName } from "./read.ts";
 import { shown } from "./shown.ts";
@@ -69,13 +69,13 @@ export interface TaskDefinition<Option extends string = string, Output extends s
   /** Time limit; `"30m"` by default. */
   readonly timeout?: Duration;
   /**
-   * Creates each output at its path in `ctx.out`. The task runs again when this function's own text changes, but not for
-   * a constant or a function outside it.
+   * Creates each output at its path in `ctx.out`. The task runs again when the file that defines it changes, or one
+   * that this file imports.
    * @example run: async ({ $, out }) => void (await $`openssl rand -out ${out.key} 32`)
    */
   run(context: TaskContext<Option, Output>): Promise<void>;
   /**
-   * A version tag that is used instead of the source of `run` to detect changes. Change it when the same inputs should
+   * A version tag that is used instead of the task's code to detect changes. Change it when the same inputs should
    * give a new result.
    */
   readonly recipe?: string;
@@ -131,6 +131,7 @@ export function task<const Option extends string = never, const Output extends s
     handed: new Map<string, string>(),
     needs: checkedPart(name, "tasks", needs.tasks ?? [], at),
     recipe: definition.recipe ?? definition.run.toString(),
+    definedIn: definition.recipe === undefined ? callStack(task).map(({ file }) => file) : [],
     timeoutMs,
     tools: part("tools", needs.tools ?? []),
     inputs: (given: TaskGiven): TaskInputs => ({ files: readInputs(given), values: readValues(given) }),

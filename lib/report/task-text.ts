@@ -45,7 +45,7 @@ export function outlookJson({ prepared: { task, given, inputs, outputs, tools, h
     runs,
     why,
     options: given.options,
-    inputs: inputs.files,
+    inputs: inputs().files,
     outputs,
     tools,
     steps: stepsOf(task, given, hide),
@@ -56,7 +56,7 @@ export function outlookText({ prepared: { task, given, inputs, outputs, hide }, 
   const lines = [
     `${task.name} would ${runs ? "run" : "be skipped"}: ${why}`,
     ...(runs ? stepsOf(task, given, hide).map((step) => `  ${step}`) : []),
-    ...inputs.files.map((path) => `  reads ${path}`),
+    ...inputs().files.map((path) => `  reads ${path}`),
     ...Object.values(outputs).map((path) => `  ${runs ? "makes" : "has made"} ${path}`),
   ];
   return `${printable(hide(lines)).join("\n")}\n`;

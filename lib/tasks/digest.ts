@@ -1,61 +1,67 @@
 import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
-import { lstat, readdir, readlink, stat } from "node:fs/promises";
+import { closeSync, lstatSync, openSync, readdirSync, readlinkSync, readSync, type Stats } from "node:fs";
+import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { CodedError, errorText, systemCode } from "../core/errors.ts";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { ifExists } from "../host/files/paths.ts";
 
-/** The owner's execute bit, which is the only permission that affects a digest. */
+/** The owner's execute bit, which is the only permission that affects an output's digest. */
 const OWNER_EXECUTE = 0o100;
+const CHUNK_BYTES = 2 ** 18;
+const STEPS_PER_TURN = 128;
+
+/** Reads many files with synchronous calls, which are several times cheaper, and lets other work run in between. */
+export class TreeReader {
+  readonly #signal: AbortSignal;
+  readonly #buffer = Buffer.allocUnsafe(CHUNK_BYTES);
+  #steps = 0;
+
+  constructor(signal: AbortSignal) {
+    this.#signal = signal;
+  }
+
+  /** Counts a small piece of work. @throws the signal's reason */
+  async step(): Promise<void> {
+    if (++this.#steps % STEPS_PER_TURN === 0) await nextTurn();
+    this.#signal.throwIfAborted();
+  }
+
+  /** Passes on a file's content. Each chunk overwrites the one before it. */
+  async read(path: string, take: (chunk: Buffer) => unknown): Promise<void> {
+    const file = openSync(path, "r");
+    try {
+      for (let length = readSync(file, this.#buffer); length > 0; length = readSync(file, this.#buffer)) {
+        take(this.#buffer.subarray(0, length));
+        await this.step();
+      }
+    } finally {
+      closeSync(file);
+    }
+  }
+
+  /** Yields a path and everything below it in a fixed order, without following links. */
+  async *entries(path: string, entry: Stats = lstatSync(path)): AsyncGenerator<readonly [path: string, entry: Stats]> {
+    await this.step();
+    yield [path, entry];
+    if (entry.isDirectory()) for (const name of readdirSync(path).sort()) yield* this.entries(join(path, name));
+  }
+}
 
 /**
  * Returns `sha256:<hex>` of a file, or of a folder with its names, contents, execute permissions and link targets.
  * Returns null if nothing exists at the path. Follows a link at the path itself.
- * @param isInput true to leave out generated folders, and to read the files that links lead to
  */
-export async function contentDigest(path: string, signal: AbortSignal, isInput = false): Promise<string | null> {
+export async function contentDigest(path: string, signal: AbortSignal): Promise<string | null> {
   const root = await ifExists(stat(path));
   if (root === null) return null;
   const hash = createHash("sha256");
-  const add = async (at: string, name: string, entry: typeof root) => {
-    signal.throwIfAborted();
-    if (entry.isDirectory()) {
-      hash.update(`folder\0${name}\0`);
-      for (const inner of (await readdir(at)).filter((each) => !isInput || !DERIVED.has(each)).sort()) {
-        const below = join(at, inner);
-        await add(below, `${name}/${inner}`, await lstat(below));
-      }
-    } else if (entry.isSymbolicLink()) {
-      hash.update(`link\0${name}\0${await readlink(at)}\0`);
-      const target = isInput ? await stat(at).catch(() => null) : null;
-      if (target?.isFile()) await add(at, name, target);
-    } else {
-      const runs = (entry.mode & OWNER_EXECUTE) > 0;
-      hash.update(`file\0${name}\0${runs ? "x" : "-"}\0${entry.size}\0`);
-      if (!entry.isFile()) return;
-      for await (const chunk of createReadStream(at, { signal })) hash.update(chunk as Buffer);
-    }
-  };
-  await add(path, "", root);
+  const reader = new TreeReader(signal);
+  for await (const [at, entry] of reader.entries(path, root)) {
+    const name = at.slice(path.length);
+    if (entry.isDirectory()) hash.update(`folder\0${name}\0`);
+    else if (entry.isSymbolicLink()) hash.update(`link\0${name}\0${readlinkSync(at)}\0`);
+    else hash.update(`file\0${name}\0${entry.mode & OWNER_EXECUTE ? "x" : "-"}\0${entry.size}\0`);
+    if (entry.isFile()) await reader.read(at, (chunk) => hash.update(chunk));
+  }
   return `sha256:${hash.digest("hex")}`;
-}
-
-/** Generated folders, which are left out of input digests because the task itself may change them. */
-const DERIVED: ReadonlySet<string> = new Set([".git", "node_modules", "target"]);
-
-/**
- * Returns the {@link contentDigest} of something that must exist, without folders in it named `.git`, `target` or
- * `node_modules`.
- *
- * @throws CodedError NR-TASK-INPUT
- */
-export async function inputDigest(path: string, signal: AbortSignal): Promise<string> {
-  const digest = await contentDigest(path, signal, true).catch((error: unknown) => {
-    if (signal.aborted || systemCode(error) === undefined) throw error;
-    throw new CodedError("NR-TASK-INPUT", `${path} can't be read: ${errorText(error)}`, { cause: error });
-  });
-  if (digest !== null) return digest;
-  throw new CodedError("NR-TASK-INPUT", `${path} doesn't exist`, {
-    hint: "The task needs this file or folder as an input. Check the path.",
-  });
 }

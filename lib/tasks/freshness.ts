@@ -1,20 +1,65 @@
+import { resolve } from "node:path";
 import { digestOf } from "../core/canonical-json.ts";
-import { CodedError } from "../core/errors.ts";
+import { CodedError, systemCode } from "../core/errors.ts";
+import { findTool } from "../host/programs/find-tool.ts";
 import type { Task } from "../model/task.ts";
 import { isSecret } from "../plan/task.ts";
-import { contentDigest, inputDigest } from "./digest.ts";
-import { type Build, isForeignLink, isRealFolder, readRecord } from "./outputs.ts";
+import { contentDigest } from "./digest.ts";
+import { type InputFiles, readInputFiles, touchedBetween } from "./input-files.ts";
+import { type Build, hasAliases, isForeignLink, isRealFolder, readRecord } from "./outputs.ts";
 import type { PreparedTask } from "./prepare.ts";
+import type { TaskRunner } from "./task-context.ts";
 
 /** The result of checking whether a task's outputs are up to date. */
 export interface Freshness {
   readonly fresh: boolean;
   /** The reason for running or skipping the task. */
   readonly why: string;
-  /** Digest of everything that affects the result. */
-  readonly inputs: string;
+  /** The same reason for a task that has run, if that needs another tense. */
+  readonly whyItRan?: string;
+  readonly inputs: Fingerprint;
   /** Records of the builds that produced the existing outputs. */
   readonly makings: readonly Build[];
+}
+
+interface Fingerprint {
+  /** Digest of everything that affects the result. */
+  readonly digest: string;
+  readonly files: InputFiles;
+}
+
+async function fingerprint(prepared: PreparedTask, { env, signal }: TaskRunner): Promise<Fingerprint> {
+  const { task, given, code, tools } = prepared;
+  const { files: paths, values } = prepared.inputs();
+  const files = await readInputFiles(paths, prepared, signal);
+  const contents: (string | null)[] = files.stamps.size === 0 ? [] : [files.digest];
+  for (const tool of tools) {
+    const content = await contentDigest(resolve(findTool(tool, env) ?? tool), signal).catch((error: unknown) => {
+      // Some systems let users run sudo, but not read it.
+      if (systemCode(error) === "EACCES") return null;
+      throw error;
+    });
+    contents.push(content);
+  }
+  const options = Object.fromEntries(
+    Object.entries(given.options).filter(([name, value]) => affectsOutputs(task, name, value)),
+  );
+  return { digest: digestOf({ task: task.name, recipe: code, options, values, files: contents }), files };
+}
+
+/** Names an input that has changed since the task began, even if the change was undone; null if there is none. */
+export async function changedInput(
+  prepared: PreparedTask,
+  runner: TaskRunner,
+  before: Fingerprint,
+): Promise<string | null> {
+  try {
+    const after = await fingerprint(prepared, runner);
+    return touchedBetween(before.files, after.files) ?? (after.digest === before.digest ? null : "an input");
+  } catch (error) {
+    if (runner.signal.aborted || !(error instanceof CodedError)) throw error;
+    return "an input";
+  }
 }
 
 /**
@@ -22,24 +67,12 @@ export interface Freshness {
  * @throws CodedError NR-TASK-INPUT; NR-TASK-ALTERED and NR-TASK-FOREIGN if a run would overwrite something that the
  *   task didn't make
  */
-export async function freshnessOf(
-  { task, given, inputs, outputs }: PreparedTask,
-  force: boolean,
-  signal: AbortSignal,
-): Promise<Freshness> {
-  const files: string[] = [];
-  for (const path of inputs.files) files.push(await inputDigest(path, signal));
-  // The order of the input files matters, but their paths don't.
-  const digest = digestOf({
-    task: task.name,
-    recipe: task.recipe,
-    options: Object.fromEntries(
-      Object.entries(given.options).filter(([name, value]) => affectsOutputs(task, name, value)),
-    ),
-    values: inputs.values,
-    files,
-  });
-  const stale = (why: string, makings: readonly Build[] = []) => ({ fresh: false, why, inputs: digest, makings });
+export async function freshnessOf(prepared: PreparedTask, runner: TaskRunner): Promise<Freshness> {
+  const { task, outputs } = prepared;
+  const { signal } = runner;
+  const force = runner.force && prepared.asked;
+  const inputs = await fingerprint(prepared, runner);
+  const stale = (why: string, makings: readonly Build[] = []) => ({ fresh: false, why, inputs, makings });
   if (Object.keys(outputs).length === 0) return stale("it has no outputs, so it always runs");
 
   const known = await readRecord(task.name, outputs);
@@ -56,13 +89,19 @@ export async function freshnessOf(
   const makings = known.filter((build) => Object.keys(present).some((name) => build.outputs[name] === present[name]));
   if (force) return stale("--force was given", makings);
   const missing = Object.keys(outputs).filter((name) => present[name] === undefined);
-  if (missing.length > 0) return stale(`${missing.map((name) => outputs[name]).join(" and ")} is missing`, makings);
+  if (missing.length > 0) {
+    const paths = missing.map((name) => outputs[name]).join(" and ");
+    const [is, was] = missing.length === 1 ? ["is", "was"] : ["are", "were"];
+    return { ...stale(`${paths} ${is} missing`, makings), whyItRan: `it ran because ${paths} ${was} missing` };
+  }
   const complete = makings.filter((build) =>
     Object.keys(outputs).every((name) => build.outputs[name] === present[name]),
   );
   if (complete.length === 0) return stale("it was interrupted while replacing its outputs", makings);
-  if (!complete.some((build) => build.inputs === digest)) return stale("its inputs have changed", makings);
-  return { fresh: true, why: "its outputs are up to date", inputs: digest, makings };
+  const same = complete.find((build) => build.inputs === inputs.digest);
+  if (!same) return stale("its inputs have changed", makings);
+  if (!hasAliases(same, outputs)) return stale("a path that its outputs mention has changed", makings);
+  return { fresh: true, why: "its outputs are up to date", inputs, makings };
 }
 
 /** Returns true if an option affects the outputs. Secrets don't, and they are never recorded. */

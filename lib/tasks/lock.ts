@@ -9,6 +9,8 @@ import { ifExists, makeFolder } from "../host/files/paths.ts";
 import { identify, lookAt } from "../host/processes/processes.ts";
 
 const POLL_MS = 200;
+/** Runs of one process have the same mark, but must wait for each other too. */
+const held = new Set<string>();
 
 /** Returns `pid-start`, which identifies this process in locks and in the names of unfinished outputs. */
 export function ownMark(): string {
@@ -63,8 +65,12 @@ export async function withLock<T>(
     code: "NR-TASK-BUSY",
     facets: { hint: `If that process no longer exists, remove the lock: rm ${path}` },
     look: async () => {
-      const owner = await take(path, own);
-      if (owner === null) return { done: true, value: null };
+      const other = held.has(path) ? String(process.pid) : await take(path, own);
+      if (other === null && !held.has(path)) {
+        held.add(path);
+        return { done: true, value: null };
+      }
+      const owner = other ?? String(process.pid);
       if (!hasNotified) onWait(owner);
       hasNotified = true;
       return { done: false, seen: `held by pid ${owner}` };
@@ -73,8 +79,12 @@ export async function withLock<T>(
   try {
     return await work();
   } finally {
-    if ((await ifExists(readlink(path))) === own) await rm(path, { force: true });
+    await release(path, own).finally(() => held.delete(path));
   }
+}
+
+async function release(path: string, own: string): Promise<void> {
+  if ((await ifExists(readlink(path))) === own) await rm(path, { force: true });
 }
 
 /** Tries to acquire the lock. Returns null on success, or else the current owner. */

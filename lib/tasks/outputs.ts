@@ -1,15 +1,17 @@
-import { lstat, mkdtemp, readdir, readFile, readlink, rename, rm } from "node:fs/promises";
+import { readlinkSync, realpathSync } from "node:fs";
+import { lstat, mkdtemp, readdir, readFile, readlink, realpath, rename, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import * as v from "valibot";
 import { CodedError } from "../core/errors.ts";
 import { linkAtomically, writeFileAtomically } from "../host/files/atomic-files.ts";
-import { jsonOrNull } from "../host/files/attempt.ts";
+import { attempt, jsonOrNull } from "../host/files/attempt.ts";
 import { writeError } from "../host/files/disk-errors.ts";
 import { ifExists, makeFolder } from "../host/files/paths.ts";
 import { contentDigest } from "./digest.ts";
 import { markLives, ownMark } from "./lock.ts";
 import type { PreparedTask } from "./prepare.ts";
+import { relocate } from "./relocation.ts";
 
 /** Absolute paths by output name. */
 type Outputs = Readonly<Record<string, string>>;
@@ -27,7 +29,11 @@ export interface Staging {
   remove(): Promise<void>;
 }
 
-const PART = "part";
+const PART = ".part";
+/** Matches the hidden folder that an output's link leads to, and captures the output's name. */
+const VERSION = /^\.([^/]+)\.\d+-\d+-\d+$/;
+/** Matches a task's record or lock, and all that lies in a temporary folder. */
+const BOOKKEEPING = /\/\.[^/]+\.(task\.(json|lock)$|\d+-\d+(-\d+)?\.part(\/|$))/;
 /** A user's copy with a date, such as `.out.2026-01-15`, has the form of a version. No process starts that early. */
 const DATED = /^\d+-(0\d*|\d{1,2})-/;
 
@@ -43,13 +49,15 @@ export async function stage(task: string, outputs: Outputs): Promise<Staging> {
   }
   const parts = new Map<string, string>();
   const remove = async () => {
-    for (const part of parts.values()) await rm(part, { recursive: true, force: true });
+    const kept = await keptParts(task, outputs);
+    for (const part of parts.values())
+      await rm(kept.includes(basename(part)) ? join(part, "scratch") : part, { recursive: true, force: true });
   };
   try {
     for (const [name, path] of paths) {
       await makeFolder(dirname(path));
-      await sweep(path);
-      const part = besideOutput(path, `${ownMark()}.${PART}`);
+      await sweep(path, await keptParts(task, outputs));
+      const part = await freeName(path, PART);
       parts.set(name, part);
       await makeFolder(join(part, "out"));
       await makeFolder(join(part, "scratch"));
@@ -65,31 +73,67 @@ export async function stage(task: string, outputs: Outputs): Promise<Staging> {
 /**
  * Moves new outputs to their final paths. At any moment each output is either the old or the new one, and the record
  * contains both.
- * @throws CodedError NR-TASK-OUTPUT if an output is missing
+ * @throws CodedError NR-TASK-OUTPUT if an output is missing, or has a link to a temporary file
  */
 export async function commit(
   { task: { name: task }, outputs }: PreparedTask,
   staging: Staging,
   { inputs, makings: before }: { readonly inputs: string; readonly makings: readonly Build[] },
   signal: AbortSignal,
+  note: (text: string) => void,
 ): Promise<void> {
-  const digests: Record<string, string> = {};
-  for (const name of Object.keys(outputs)) {
-    const made = staging.out[name] as string;
-    const digest = await contentDigest(made, signal);
-    if (digest === null) {
+  const moves = [];
+  for (const [name, to] of Object.entries(outputs)) {
+    const from = staging.out[name] as string;
+    // An output that is itself a link leads nowhere between its correction and its move.
+    const content = await ifExists(realpath(from));
+    if (content === null) {
       throw new CodedError("NR-TASK-OUTPUT", `task ${task} finished without creating its output ${name}`, {
         hint: `The task's run function must write this output to the path in ctx.out.${name}.`,
       });
     }
-    digests[name] = digest;
+    moves.push({ name, part: partOf(from), from, to, content });
   }
-  const build: Build = { inputs, outputs: digests };
+  const mentioned = await relocate(moves, signal, note);
+  const digests: Record<string, string> = {};
+  for (const { name, content } of moves) digests[name] = (await contentDigest(content, signal)) ?? "";
+  const aliases = moves.filter((move) => mentioned.includes(move)).map(({ name, from }) => [name, from] as const);
+  const build: Build = { inputs, outputs: digests, aliases: Object.fromEntries(aliases) };
   // From here on, signals are ignored: a partial set of outputs would be useless.
   await writeRecord(task, outputs, [build, ...before]);
-  for (const [name, path] of Object.entries(outputs)) await place(staging.out[name] as string, path);
+  for (const { from, to } of moves) await place(from, to);
+  for (const { from, to } of mentioned) await symlink(relative(dirname(from), to), from);
   await writeRecord(task, outputs, [build]);
-  for (const path of Object.values(outputs)) await sweep(path);
+  for (const { to } of moves) await sweep(to, await keptParts(task, outputs));
+}
+
+function partOf(temporaryOutput: string): string {
+  return dirname(dirname(temporaryOutput));
+}
+
+/** Returns the names of the temporary folders that must stay, because the present outputs mention them. */
+async function keptParts(task: string, outputs: Outputs): Promise<readonly string[]> {
+  const builds = await readRecord(task, outputs);
+  return builds.flatMap(({ aliases }) => Object.values(aliases).map((alias) => basename(partOf(alias))));
+}
+
+/** Returns true if the paths that a build's files mention lead to its outputs. They don't once the project has moved. */
+export function hasAliases({ aliases }: Build, outputs: Outputs): boolean {
+  return Object.entries(aliases).every(([name, alias]) =>
+    attempt(() => realpathSync(alias) === realpathSync(outputs[name] ?? "")),
+  );
+}
+
+/** Returns true if `name` has the form of the hidden folder behind this output. */
+export function isVersionOf(output: string, name: string): boolean {
+  return VERSION.exec(name)?.[1] === basename(output);
+}
+
+/** Returns true for the hidden files and folders that tasks keep beside their outputs. */
+export function isBookkeeping(path: string): boolean {
+  const [version, output] = VERSION.exec(basename(path)) ?? [];
+  if (output === undefined) return BOOKKEEPING.test(path);
+  return attempt(() => readlinkSync(join(dirname(path), output))) === version;
 }
 
 /** Returns true if a path is a folder and not a link to one. A task's output can't replace such a folder. */
@@ -107,7 +151,7 @@ async function place(made: string, path: string): Promise<void> {
   const entry = await lstat(made);
   try {
     if (!entry.isDirectory()) return await rename(made, path);
-    const version = await freeVersion(path);
+    const version = await freeName(path);
     await rename(made, version);
     await linkAtomically(basename(version), path);
   } catch (error) {
@@ -116,9 +160,9 @@ async function place(made: string, path: string): Promise<void> {
 }
 
 /** Returns a hidden name beside the final path that this process hasn't used yet. */
-async function freeVersion(path: string): Promise<string> {
+async function freeName(path: string, ending = ""): Promise<string> {
   for (let n = 1; ; n++) {
-    const version = besideOutput(path, `${ownMark()}-${n}`);
+    const version = besideOutput(path, `${ownMark()}-${n}${ending}`);
     if ((await ifExists(lstat(version))) === null) return version;
   }
 }
@@ -127,7 +171,7 @@ async function freeVersion(path: string): Promise<string> {
  * Removes unused hidden folders of an output: those that it doesn't point to and whose processes have ended. Also removes
  * links and records that a killed process was about to move into place; the task's lock keeps others from creating any.
  */
-async function sweep(path: string): Promise<void> {
+async function sweep(path: string, kept: readonly string[]): Promise<void> {
   const current = (await ifExists(lstat(path)))?.isSymbolicLink() ? await readlink(path) : null;
   const prefix = `.${basename(path)}.`;
   for (const name of await readdir(dirname(path))) {
@@ -135,10 +179,12 @@ async function sweep(path: string): Promise<void> {
       await rm(join(dirname(path), name), { force: true });
       continue;
     }
-    const mark = /^(\d+-\d+)(?:-\d+|\.part)$/.exec(name.startsWith(prefix) ? name.slice(prefix.length) : "")?.[1];
-    if (mark === undefined || name === current || DATED.test(name.slice(prefix.length))) continue;
-    const isOwnVersion = mark === ownMark() && !name.endsWith(PART);
-    if (isOwnVersion || !markLives(mark)) await rm(join(dirname(path), name), { recursive: true, force: true });
+    const mark = /^(\d+-\d+)(?:-\d+|(?:-\d+)?\.part)$/.exec(
+      name.startsWith(prefix) ? name.slice(prefix.length) : "",
+    )?.[1];
+    if (mark === undefined || name === current || kept.includes(name) || DATED.test(name.slice(prefix.length)))
+      continue;
+    if (mark === ownMark() || !markLives(mark)) await rm(join(dirname(path), name), { recursive: true, force: true });
   }
 }
 
@@ -152,6 +198,8 @@ const build = v.object({
   inputs: v.string(),
   /** Content digest of each output, by name. */
   outputs: v.record(v.string(), v.string()),
+  /** The temporary paths that the outputs' files mention, by name. Each stays as a link to its output. */
+  aliases: v.optional(v.record(v.string(), v.string()), {}),
 });
 /** One build of a task's outputs. */
 export type Build = v.InferOutput<typeof build>;

@@ -2,10 +2,11 @@ import { join, resolve } from "node:path";
 import { CodedError, errorText, systemCode } from "../core/errors.ts";
 import { textRedactor } from "../core/redaction.ts";
 import { findTool } from "../host/programs/find-tool.ts";
-import type { Task, TaskGiven } from "../model/task.ts";
+import type { Task, TaskGiven, TaskInputs } from "../model/task.ts";
 import { ENVIRONMENT } from "../plan/environment.ts";
 import { didYouMean } from "../plan/nearest.ts";
 import { isSecret, meaningOf, validationError } from "../plan/task.ts";
+import { codeDigest } from "./task-code.ts";
 
 /** The folder and environment of tasks. */
 export interface TaskPlace {
@@ -24,7 +25,10 @@ export interface PreparedTask {
   readonly task: Task;
   readonly asked: boolean;
   readonly given: TaskGiven;
-  readonly inputs: { readonly files: readonly string[]; readonly values: Readonly<Record<string, string>> };
+  /** Lists the inputs with absolute paths. A pattern may match other files each time, as after an earlier task. */
+  inputs(): TaskInputs;
+  /** Changes whenever the task's code does. */
+  readonly code: string;
   /** Absolute paths by name. */
   readonly outputs: Readonly<Record<string, string>>;
   readonly tools: readonly string[];
@@ -39,8 +43,7 @@ export interface PreparedTask {
 export function prepareTask({ task, options, asked }: TaskRequest, place: TaskPlace): PreparedTask {
   const given: TaskGiven = { folder: place.folder, options: readOptions(task, options, place) };
   const hide = textRedactor(secretsOf(task, given));
-  const { inputs, outputs, tools } = callDefinition(task, hide, () => ({
-    inputs: task.inputs(given),
+  const { outputs, tools } = callDefinition(task, hide, () => ({
     outputs: task.outputs(given),
     tools: task.tools(given),
   }));
@@ -49,7 +52,11 @@ export function prepareTask({ task, options, asked }: TaskRequest, place: TaskPl
     task,
     asked,
     given,
-    inputs: { files: inputs.files.map(absolute), values: inputs.values },
+    inputs() {
+      const { files, values } = callDefinition(task, hide, () => task.inputs(given));
+      return { files: files.map(absolute), values };
+    },
+    code: codeDigest(task, place.env),
     outputs: Object.fromEntries(Object.entries(outputs).map(([name, path]) => [name, absolute(path)])),
     tools,
     hide,
@@ -73,7 +80,7 @@ export function taskConfiguration(request: TaskRequest, place: TaskPlace) {
   const options = Object.fromEntries(
     Object.keys(task.options).map((name) => [name, optionValue(task, name, request.options, place)]),
   );
-  return hide({ task: task.name, options, inputs: inputs.files, outputs, tools, steps: stepsOf(task, given, hide) });
+  return hide({ task: task.name, options, inputs: inputs().files, outputs, tools, steps: stepsOf(task, given, hide) });
 }
 
 /** Returns a task's steps, one line each. @throws CodedError as {@link prepareTask} */

@@ -1,9 +1,12 @@
 import { once } from "node:events";
+import { relative } from "node:path";
 import type { Clock } from "../core/clock.ts";
 import { formatDuration } from "../core/duration.ts";
 import { CodedError, errorText } from "../core/errors.ts";
+import { isInside } from "../host/files/paths.ts";
+import { names } from "../model/evidence/text.ts";
 import type { Task, TaskEvent, TaskOutcome } from "../model/task.ts";
-import { type Freshness, freshnessOf } from "./freshness.ts";
+import { changedInput, type Freshness, freshnessOf } from "./freshness.ts";
 import { isAbandoned, withLock } from "./lock.ts";
 import { commit, type Staging, stage, taskFile } from "./outputs.ts";
 import { type AskedTask, checkTools, hiddenError, inOrder, type PreparedTask, prepareTask } from "./prepare.ts";
@@ -29,7 +32,7 @@ export async function taskOutlooks(asked: readonly AskedTask[], runner: TaskRunn
   for (const prepared of prepareAll(asked, runner)) {
     const earlier = outlooks.filter(({ runs }) => runs).map((outlook) => outlook.prepared);
     const pending = earlier.flatMap(({ outputs }) => Object.values(outputs));
-    if (pending.some((path) => prepared.inputs.files.includes(path))) {
+    if (prepared.inputs().files.some((file) => pending.some((path) => isInside(path, file) || isInside(file, path)))) {
       const awaited = prepared.task.needs.filter((need) => earlier.some(({ task }) => task.name === need));
       outlooks.push({
         prepared,
@@ -38,7 +41,7 @@ export async function taskOutlooks(asked: readonly AskedTask[], runner: TaskRunn
       });
       continue;
     }
-    const { fresh, why } = await freshness(prepared, runner);
+    const { fresh, why } = await freshnessOf(prepared, runner);
     outlooks.push({ prepared, runs: !fresh, why });
   }
   return outlooks;
@@ -64,14 +67,15 @@ function prepareAll(asked: readonly AskedTask[], runner: TaskRunner): readonly P
   const prepared = inOrder(asked, runner.known).map((request) => prepareTask(request, runner));
   for (const each of prepared) checkTools(each, runner);
   return prepared.map((each) => {
-    const needed = prepared.filter(({ task }) => each.task.needs.includes(task.name));
-    const files = [...each.inputs.files, ...needed.flatMap(({ outputs }) => Object.values(outputs))];
-    return { ...each, inputs: { ...each.inputs, files: [...new Set(files)] } };
+    const needs = new Set(each.task.needs);
+    for (const need of needs) for (const further of runner.known.get(need)?.needs ?? []) needs.add(further);
+    const made = prepared.flatMap(({ task, outputs }) => (needs.has(task.name) ? Object.values(outputs) : []));
+    const inputs = () => {
+      const { files, values } = each.inputs();
+      return { files: [...new Set([...files, ...made])], values };
+    };
+    return { ...each, inputs };
   });
-}
-
-function freshness(prepared: PreparedTask, { force, signal }: TaskRunner): Promise<Freshness> {
-  return freshnessOf(prepared, force && prepared.asked, signal);
 }
 
 async function runOne(prepared: PreparedTask, runner: TaskRunner): Promise<void> {
@@ -121,6 +125,12 @@ async function make(prepared: PreparedTask, runner: TaskRunner): Promise<Made> {
   const { clock, signal } = runner;
   const progress = (text: string) =>
     runner.report({ type: "progress", task: task.name, text, done: null, total: null });
+  const note = (text: string) => runner.report({ type: "note", task: task.name, text });
+  const skipped = (found: Freshness) => {
+    const folders = [...found.inputs.files.leftOut.keys()].map((folder) => relative(runner.folder, folder));
+    if (folders.length > 0) note(`generated folders count only if the inputs list them: ${names(folders)}`);
+    return found;
+  };
   const staged = async (work: (staging: Staging) => Promise<Made>) => {
     const staging = await stage(task.name, outputs);
     try {
@@ -137,18 +147,21 @@ async function make(prepared: PreparedTask, runner: TaskRunner): Promise<Made> {
   }
   progress("checking its outputs");
   const path = taskFile(outputs, "lock");
-  const before = await freshness(prepared, runner);
-  if (before.fresh && !(await isAbandoned(path))) return before;
+  const before = await freshnessOf(prepared, runner);
+  if (before.fresh && !(await isAbandoned(path))) return skipped(before);
   const onWait = (owner: string) => progress(`waiting for pid ${owner}, which is running the same task`);
   return await withLock({ path, clock, timeoutMs: task.timeoutMs, signal, onWait }, () =>
     staged(async (staging) => {
       // Another process may have built the outputs while this one waited for the lock.
-      const now = await freshness(prepared, runner);
-      if (now.fresh) return now;
+      const now = await freshnessOf(prepared, runner);
+      if (now.fresh) return skipped(now);
       await execute(prepared, runner, staging);
       progress("moving the outputs into place");
-      await commit(prepared, staging, now, signal);
-      return now;
+      const changed = await changedInput(prepared, runner, now.inputs);
+      if (changed !== null) note(`${changed} changed while the task ran, so it will run again next time`);
+      const inputs = changed === null ? now.inputs.digest : "unknown";
+      await commit(prepared, staging, { inputs, makings: now.makings }, signal, note);
+      return { fresh: false, why: now.whyItRan ?? now.why };
     }),
   );
 }

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, realpathSync } from "node:fs";
 import { mkdir, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { systemCode } from "../../core/errors.ts";
@@ -48,6 +48,19 @@ async function isFolder(path: string): Promise<boolean> {
 export function foldersAbove(path: string): readonly string[] {
   const folder = dirname(path);
   return folder === path ? [] : [folder, ...foldersAbove(folder)];
+}
+
+/** Returns true if an absolute path is this folder or lies below it. */
+export function isInside(path: string, folder: string): boolean {
+  return path === folder || path.startsWith(`${folder}/`);
+}
+
+/** Resolves the links in the folders of an absolute path, as far as those exist. Its last name stays. */
+export function physicalPath(path: string): string {
+  const folder = dirname(path);
+  return folder === path
+    ? path
+    : join(attempt(() => realpathSync.native(folder)) ?? physicalPath(folder), basename(path));
 }
 
 const ASCII = /^[\0-\x7f]*$/;

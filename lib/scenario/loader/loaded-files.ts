@@ -48,6 +48,17 @@ export function loadedText(path: string): string | null {
   return attempt(() => LOADED.get(moduleUrl(path))?.text ?? readFileSync(path, "utf8"));
 }
 
+/** Returns the texts of these files and of all that they import, by path. Leaves out files that no scenario has loaded. */
+export function loadedWithImports(paths: readonly string[]): ReadonlyMap<string, string> {
+  const urls = paths.flatMap((path) => attempt(() => [...withImports(moduleUrl(path))]) ?? []);
+  return new Map(
+    urls.flatMap((url) => {
+      const source = LOADED.get(url);
+      return source ? [[fileURLToPath(url), source.text] as const] : [];
+    }),
+  );
+}
+
 /** Returns `sha256:<hex>` of these texts and their paths relative to `folder`. */
 export function digestOfSources(texts: ReadonlyMap<string, string>, folder: string): string {
   const hash = createHash("sha256");

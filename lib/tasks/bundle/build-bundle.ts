@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { chmod, copyFile, cp, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
@@ -33,6 +34,7 @@ export const buildBundle = task("build-bundle", {
       check: nameList,
     },
     profile: { summary: "cargo profile", default: "debug", check: nameList },
+    rustflags: { summary: "further flags for the compiler", variable: "RUSTFLAGS" },
     toolchain: {
       summary: "rustup toolchain",
       variable: "BUNDLE_RUSTUP_TOOLCHAIN",
@@ -50,6 +52,12 @@ export const buildBundle = task("build-bundle", {
   inputs: (given) => {
     const { tar, path } = sourceOf(given);
     return [tar ?? path, given.options["circuits"]].filter((each) => each !== undefined);
+  },
+  // A bundle names its commit, which can change while all files stay the same.
+  values: (given): Record<string, string> => {
+    if (sourceOf(given).path === undefined) return {};
+    const words = ["-C", buildOf(given).checkout, "rev-parse", "HEAD"];
+    return { commit: spawnSync("git", words, { encoding: "utf8", timeout: 10_000 }).stdout ?? "" };
   },
   outputs: (given): Record<string, string> => {
     const { dir, output } = given.options as { dir: string; output: string };
@@ -183,7 +191,7 @@ function cargoArguments(given: TaskGiven): string[] {
 async function cargoBuild(ctx: TaskContext): Promise<ReadonlyMap<string, string>> {
   const { checkout, packages } = buildOf(ctx);
   ctx.progress(`building ${packages.join(", ")} with cargo`);
-  const flags = [ctx.env["RUSTFLAGS"] ?? "", DEV_MODE].join(" ").trim();
+  const flags = [ctx.options["rustflags"] ?? "", DEV_MODE].join(" ").trim();
   const { stdout } = await ctx.$({ env: { ...ctx.env, RUSTFLAGS: flags } })`cargo ${cargoArguments(ctx)}`;
   const programs = new Map<string, string>();
   for (const line of stdout.split("\n")) {

@@ -83,6 +83,10 @@ test("builds and bundles binaries, and restores them only for the right revision
     "features=extra",
   ];
   assert.match((await run(...again)).stdout, /build-bundle skipped/);
+  assert.match((await run(...again, "rustflags=-O", "--dry-run")).stdout, /would run/);
+  execFileSync("git", ["-C", root, ..."-c user.name=t -c user.email=t@t commit -q --allow-empty -m two".split(" ")]);
+  assert.match((await run(...again, "--dry-run")).stdout, /would run/);
+  execFileSync("git", ["-C", root, "reset", "-q", head]);
 
   const other = "1234567890abcdef1234567890abcdef12345678";
   assert.match(

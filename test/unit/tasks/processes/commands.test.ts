@@ -54,14 +54,40 @@ test("a task runs again if a linked input, or the output of a task that it needs
   }
 });
 
-test("a script may clean up after SIGTERM, even if the shell that started it has ended", async (t) => {
-  const { cwd } = project(t);
-  writeFileSync(join(cwd, "tidy.sh"), "trap 'sleep 0.3 && echo tidy; exit' TERM; sleep 60 & : > began; wait");
-  const { child, finished } = startProgram(t, ["task", "tidy"], { cwd });
-  await until("the script to begin", () => existsSync(join(cwd, "began")));
-  child.kill("SIGINT");
-  await finished;
-  assert.equal(readFileSync(join(cwd, "log"), "utf8"), "tidy\n");
+for (const name of ["INT", "TERM", "HUP", "QUIT"] as const) {
+  test(`a script gets the task's SIG${name} and may clean up, even if the shell that started it has ended`, async (t) => {
+    const { cwd } = project(t);
+    const script = `trap 'sleep 0.3 && echo tidy; kill $! 2>/dev/null; exit' ${name}; sleep 60 & : > began; wait`;
+    writeFileSync(join(cwd, "tidy.sh"), script);
+    const { child, finished } = startProgram(t, ["task", "tidy"], { cwd });
+    await until("the script to begin", () => existsSync(join(cwd, "began")));
+    child.kill(`SIG${name}`);
+    await finished;
+    assert.equal(readFileSync(join(cwd, "log"), "utf8"), "tidy\n");
+  });
+}
+
+test("a task runs again after a change to a file that it imports, a variable that it names, or its tool (slow)", async (t) => {
+  const cwd = scratch(t);
+  writeFileSync(
+    join(cwd, "nomos.tasks.ts"),
+    `import { task } from "nomos-run";
+import { WORD } from "./word.ts";
+export default task("say", { needs: { tools: ["./tool"] }, outputs: { said: "said" },
+  run: async ({ $, out }) => void (await $\`./tool \${WORD} $MODE > \${out.said}\`) });`,
+  );
+  const say = async (tool: string, word: string, MODE: string, OTHER = "") => {
+    writeFileSync(join(cwd, "tool"), `echo ${tool} "$@"`, { mode: 0o755 });
+    writeFileSync(join(cwd, "word.ts"), `export const WORD = "${word}";`);
+    const { stdout, stderr } = await runProgram(t, ["task", "say"], { cwd, env: { MODE, OTHER } });
+    assert.equal(readFileSync(join(cwd, "said"), "utf8"), `${tool} ${word} ${MODE}\n`, stderr);
+    return stdout;
+  };
+  await say("a", "a", "a");
+  await say("a", "b", "a");
+  await say("a", "b", "b");
+  await say("b", "b", "b");
+  assert.match(await say("b", "b", "b", "changed"), /skipped/);
 });
 
 test("an error names the command that failed, and not one that ran beside it", async (t) => {

@@ -100,7 +100,10 @@ function prepare(t: TestContext) {
 test("runs a task again only if its inputs, options, code or outputs have changed", async (t) => {
   const { cwd, ok, run } = prepare(t);
   const runs = () => readFileSync(join(cwd, "ran"), "utf8").length / "ran\n".length;
-  assert.match(await ok("shout"), /^shout done after [\d.]+m?s: \S+made\/loud is missing\n {2}\S+made\/loud\n$/m);
+  assert.match(
+    await ok("shout"),
+    /^shout done after [\d.]+m?s: it ran because \S+made\/loud was missing\n {2}\S+made\/loud\n$/m,
+  );
   assert.equal(readFileSync(join(cwd, "made/loud"), "utf8"), "HELLO\n!");
   assert.match(await ok("shout"), /^shout skipped: its outputs are up to date$/m);
   assert.equal(runs(), 1);
@@ -109,7 +112,7 @@ test("runs a task again only if its inputs, options, code or outputs have change
   writeFileSync(join(cwd, "text"), "bye\n");
   assert.match(await ok("shout", "mark=?"), /its inputs have changed/);
   rmSync(join(cwd, "made/loud"));
-  assert.match(await ok("shout", "mark=?"), /is missing/);
+  assert.match(await ok("shout", "mark=?"), /was missing/);
   assert.match(await ok("shout", "mark=?", "--force"), /--force was given/);
   assert.equal(runs(), 5);
   writeFileSync(join(cwd, "nomos.tasks.ts"), TASKS.replace("echo ran >> ran", "echo ran  >> ran"));

@@ -1,0 +1,151 @@
+/** Reads the files and folders that a task depends on. */
+
+import { createHash } from "node:crypto";
+import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync, type Stats, statSync } from "node:fs";
+import { basename, dirname, join, relative } from "node:path";
+import { CodedError, errorText, systemCode } from "../core/errors.ts";
+import { getOrMake } from "../core/get-or-make.ts";
+import { attempt } from "../host/files/attempt.ts";
+import { isInside, physicalPath } from "../host/files/paths.ts";
+import { TreeReader } from "./digest.ts";
+import { isBookkeeping, isVersionOf } from "./outputs.ts";
+import type { PreparedTask } from "./prepare.ts";
+
+/** Folders that tools fill, each with files that prove it. A folder that only has such a name counts as a source. */
+const GENERATED = new Map([
+  [".git", ["HEAD"]],
+  ["node_modules", ["../package.json"]],
+  ["target", ["CACHEDIR.TAG", "../Cargo.toml", "../pom.xml"]],
+  [".nomos-run", ["."]],
+]);
+const LEADS_NOWHERE = ["ENOENT", "ENOTDIR", "ELOOP"];
+const PERMISSIONS = 0o777;
+
+export interface InputFiles {
+  /** The digest of their paths, contents, permissions and link targets. */
+  readonly digest: string;
+  /** A value for each path that every write changes, even one that is undone later. */
+  readonly stamps: ReadonlyMap<string, string>;
+  /** The generated folders that don't count, each with a value that changes when it is created anew. */
+  readonly leftOut: ReadonlyMap<string, string>;
+}
+
+/**
+ * Reads a task's input files through all links, without the task's own outputs.
+ * @throws CodedError NR-TASK-INPUT
+ */
+export async function readInputFiles(
+  paths: readonly string[],
+  { given: { folder }, outputs }: PreparedTask,
+  signal: AbortSignal,
+): Promise<InputFiles> {
+  const walk = new InputWalk(Object.values(outputs), signal);
+  for (const path of paths) {
+    await walk.addListed(path, relative(folder, path)).catch((error: unknown) => {
+      if (signal.aborted || error instanceof CodedError || systemCode(error) === undefined) throw error;
+      throw new CodedError("NR-TASK-INPUT", `${path} can't be read: ${errorText(error)}`, { cause: error });
+    });
+  }
+  return { digest: walk.hash.digest("hex"), stamps: walk.stamps, leftOut: walk.leftOut };
+}
+
+/** Returns a path that was written to between two readings, if there is one. */
+export function touchedBetween(before: InputFiles, after: InputFiles): string | undefined {
+  // A build that creates its folder `target` writes to the folder around it.
+  const created = [...after.leftOut].filter(([path, birth]) => before.leftOut.get(path) !== birth);
+  const excused = new Set(created.map(([path]) => dirname(path)));
+  return [...before.stamps.keys(), ...after.stamps.keys()].findLast(
+    (path) => before.stamps.get(path) !== after.stamps.get(path) && !excused.has(path),
+  );
+}
+
+class InputWalk {
+  readonly hash = createHash("sha256");
+  readonly stamps = new Map<string, string>();
+  readonly leftOut = new Map<string, string>();
+  readonly #reader: TreeReader;
+  readonly #outputs: readonly string[];
+  /** The first name of each folder. Links may lead to a folder again, or in a circle. */
+  readonly #visited = new Map<string, string>();
+  readonly #parents = new Map<string, string | null>();
+
+  constructor(outputs: readonly string[], signal: AbortSignal) {
+    this.#reader = new TreeReader(signal);
+    this.#outputs = outputs.map(physicalPath).flatMap((path) => {
+      const target = attempt(() => readlinkSync(path)) ?? "";
+      return isVersionOf(path, target) ? [path, join(dirname(path), target)] : [path];
+    });
+  }
+
+  async addListed(path: string, name: string): Promise<void> {
+    const parent = this.#listedParent(dirname(path));
+    // A pattern may match the hidden files of a task.
+    if (isBookkeeping(path)) return;
+    if (parent !== null && attempt(() => statSync(path), LEADS_NOWHERE))
+      return await this.#add(join(parent, basename(path)), name, false);
+    throw new CodedError("NR-TASK-INPUT", `${path} doesn't exist`, {
+      hint: "The task needs this file or folder as an input. Check the path.",
+    });
+  }
+
+  /** Resolves a folder on the way to a listed input, and stamps the links on that way. */
+  #listedParent(path: string): string | null {
+    return getOrMake(this.#parents, path, () => {
+      const real = realPath(path);
+      if (real === null || real === path) return real;
+      this.#listedParent(dirname(path));
+      const entry = lstatSync(path);
+      if (entry.isSymbolicLink()) this.stamps.set(path, stampOf(entry));
+      return real;
+    });
+  }
+
+  /** @param isMade true within the output of another task, where generated folders count too */
+  async #add(path: string, name: string, isMade: boolean): Promise<void> {
+    if (this.#isOwnOutput(path)) return;
+    await this.#reader.step();
+    const entry = lstatSync(path);
+    this.stamps.set(path, stampOf(entry));
+    if (entry.isSymbolicLink()) return await this.#addLink(path, name, isMade);
+    if (entry.isDirectory()) return await this.#addFolder(path, name, isMade);
+    this.hash.update(`file\0${name}\0${entry.mode & PERMISSIONS}\0${entry.size}\0`);
+    if (entry.isFile()) await this.#reader.read(path, (chunk) => this.hash.update(chunk));
+  }
+
+  async #addLink(path: string, name: string, isMade: boolean): Promise<void> {
+    const target = readlinkSync(path);
+    // Each build of an output folder has another hidden name, even if its content is the same.
+    const isOutput = isVersionOf(path, target);
+    if (!isOutput) this.hash.update(`link\0${name}\0${target}\0`);
+    const real = realPath(path);
+    if (real !== null) await this.#add(real, name, isMade || isOutput);
+  }
+
+  async #addFolder(path: string, name: string, isMade: boolean): Promise<void> {
+    const first = this.#visited.get(path);
+    this.hash.update(`folder\0${name}\0${first ?? name}\0`);
+    if (first !== undefined) return;
+    this.#visited.set(path, name);
+    for (const inner of readdirSync(path).sort()) {
+      const below = join(path, inner);
+      if (isBookkeeping(below) || this.#isOwnOutput(below)) continue;
+      if (!isMade && GENERATED.get(inner)?.some((proof) => existsSync(join(below, proof))) && existsSync(`${below}/`)) {
+        const { ino, birthtimeMs } = lstatSync(below);
+        this.leftOut.set(below, `${ino} ${birthtimeMs}`);
+      } else await this.#add(below, `${name}/${inner}`, isMade);
+    }
+  }
+
+  #isOwnOutput(path: string): boolean {
+    return this.#outputs.some((output) => isInside(path, output));
+  }
+}
+
+function realPath(path: string): string | null {
+  return attempt(() => realpathSync.native(path), LEADS_NOWHERE);
+}
+
+/** Programs can set a file's time of modification back, but not its time of change. */
+function stampOf({ ino, ctimeMs }: Stats): string {
+  return `${ino} ${ctimeMs}`;
+}

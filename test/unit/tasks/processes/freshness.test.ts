@@ -1,0 +1,197 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import fs from "node:fs";
+import { join } from "node:path";
+import test, { type TestContext } from "node:test";
+import fc from "fast-check";
+import { attempt } from "../../../../lib/host/files/attempt.ts";
+import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
+import type { Task, TaskEvent } from "../../../../lib/model/task.ts";
+import { type TaskDefinition, task } from "../../../../lib/plan/task.ts";
+import { runTasks } from "../../../../lib/tasks/run-tasks.ts";
+import { scratch } from "../../../support/program.ts";
+
+const sh = (cwd: string, line: string) => execFileSync("sh", ["-ec", line], { cwd, encoding: "utf8" });
+
+function project(t: TestContext, setup: string): string {
+  const folder = scratch(t);
+  sh(folder, setup);
+  return folder;
+}
+
+/** Runs tasks, and returns the outcome of the last one and all notes. */
+async function run(folder: string, tasks: readonly Task[], force = false) {
+  const events: TaskEvent[] = [];
+  await runTasks(
+    tasks.map((asked) => ({ task: asked, options: {} })),
+    {
+      folder,
+      force,
+      env: { PATH: process.env.PATH },
+      variables: {},
+      known: new Map(tasks.map((known) => [known.name, known])),
+      clock: systemClock,
+      signal: new AbortController().signal,
+      runId: `task-freshness-${process.pid}`,
+      report: (event) => events.push(event),
+    },
+  );
+  const notes = events.flatMap((event) => (event.type === "note" ? [event.text] : [])).join("\n");
+  return { outcome: events.findLast((event) => event.type === "ended")?.outcome, notes };
+}
+
+/** Returns a task whose script finds its outputs and its scratch folder in variables. */
+function script(line: string, parts: Partial<TaskDefinition> = {}, name = "script"): Task {
+  return task<string, string>(name, {
+    outputs: { made: "made" },
+    ...parts,
+    run: async ({ $, out, env, scratch }) => void (await $({ env: { ...env, ...out, scratch } })`sh -ec ${line}`),
+  });
+}
+
+const PATHS = ["src/a", "src/b", "src/target", "src/target/a", "src/linked", "other/a", "other/b"];
+const EDITS = {
+  write: (path: string, other: string) => {
+    fs.writeFileSync(path, other.slice(-1));
+    fs.utimesSync(path, 1, 1);
+  },
+  rename: (path: string, other: string) => fs.renameSync(path, other),
+  link: (path: string, other: string) => fs.symlinkSync(other, path),
+  hardLink: (path: string, other: string) => fs.linkSync(other, path),
+  remove: (path: string) => fs.rmSync(path, { recursive: true }),
+  folder: (path: string) => fs.mkdirSync(path),
+  protect: (path: string) => fs.chmodSync(path, fs.statSync(path).mode ^ 0o040),
+};
+
+/** Describes all that a program can read at a path. The depth ends circles of links. */
+function listing(path: string, depth = 3): unknown {
+  const entry = attempt(() => fs.statSync(path));
+  const link = attempt(() => fs.readlinkSync(path));
+  if (entry?.isFile()) return [path, link, entry.mode, fs.readFileSync(path, "utf8")];
+  const names = entry && depth > 0 ? fs.readdirSync(path).sort() : null;
+  return [path, link, names?.map((name) => listing(join(path, name), depth - 1))];
+}
+
+test("a task's output equals that of a forced run after random edits, also while it runs (slow)", async (t) => {
+  const path = fc.constantFrom(...PATHS);
+  const edit = fc.tuple(fc.constantFrom(...(Object.keys(EDITS) as (keyof typeof EDITS)[])), path, path);
+  const edits = fc.array(edit, { maxLength: 3 });
+  const round = fc.record({ before: edits, during: edits, undo: fc.constantFrom("never", "during", "after") });
+  const property = fc.asyncProperty(
+    fc.boolean(),
+    fc.array(round, { minLength: 3, maxLength: 3 }),
+    async (lists, rounds) => {
+      const folder = project(
+        t,
+        "mkdir -p src/target other; echo 1 | tee src/a src/target/a other/a; ln -s ../other src/linked",
+      );
+      const at = (name: string) => join(folder, name);
+      const apply = (some: (typeof rounds)[number]["before"]) => {
+        for (const [kind, from, to] of some) attempt(() => EDITS[kind](at(from), at(to)));
+      };
+      const restore = () => sh(folder, "rm -r src other; mv saved/* .");
+      const inputs = () => (lists ? PATHS : ["src"]).map(at).filter((file) => fs.existsSync(file));
+      let meanwhile: (typeof rounds)[number] | undefined;
+      const list = task("list", {
+        inputs,
+        outputs: { made: "made" },
+        async run({ out }) {
+          apply(meanwhile?.during ?? []);
+          fs.writeFileSync(out.made, JSON.stringify(inputs().map((file) => listing(file))));
+          if (meanwhile?.undo === "during") restore();
+        },
+      });
+      const check = async () => {
+        await run(folder, [list]);
+        const made = fs.readFileSync(at("made"), "utf8");
+        await run(folder, [list], true);
+        assert.equal(made, fs.readFileSync(at("made"), "utf8"));
+        assert.equal((await run(folder, [list])).outcome, "skipped");
+      };
+      for (const current of rounds) {
+        sh(folder, "rm -rf saved; mkdir saved; cp -a src other saved");
+        meanwhile = current;
+        await run(folder, [list], true);
+        meanwhile = undefined;
+        if (current.undo === "after") restore();
+        await check();
+        apply(current.before);
+        await check();
+      }
+    },
+  );
+  await fc.assert(property, { seed: 1, numRuns: 12, endOnFailure: true });
+});
+
+for (const [what, line] of [
+  ["is edited and restored with its old time", "cp -p src/a old; echo 2 > src/a; cp -p old src/a"],
+  ["appears and disappears", "touch src/b; rm src/b"],
+  ["is moved away and back", "mv src away; mv away src"],
+] as const) {
+  test(`a task runs again if an input ${what} while it runs`, async (t) => {
+    const folder = project(t, "mkdir src; echo 1 > src/a");
+    const tasks = [script(`sleep 0.02; ${line}; touch $made`, { inputs: ["src"] })];
+    assert.match((await run(folder, tasks)).notes, /src\S* changed while the task ran/);
+    assert.equal((await run(folder, tasks)).outcome, "done");
+  });
+}
+
+test("a task's own outputs aren't its inputs, and a skipped task names the generated folders", async (t) => {
+  const matches = ({ folder }: { folder: string }) => sh(folder, "find -L app -type f | sort").trim().split("\n");
+  for (const inputs of [["."], ["linked"], matches]) {
+    const folder = project(t, "mkdir app; touch app/Cargo.toml; ln -s app linked");
+    const outputs = { made: "app/deep/dist", note: "app/note" };
+    const tasks = [script("mkdir -p $made app/target; echo $$ | tee $made/a $note", { inputs, outputs })];
+    await run(folder, tasks);
+    const { outcome, notes } = await run(folder, tasks);
+    assert.equal(outcome, "skipped");
+    if (inputs !== matches) assert.match(notes, /app\/target/);
+  }
+});
+
+test("a pattern of inputs sees the files that an earlier task has just written", async (t) => {
+  const folder = project(t, "mkdir src");
+  const tasks = [
+    script("mktemp src/XXXXXX", { outputs: {} }, "first"),
+    script("ls src > $made", { inputs: () => fs.globSync("src/*", { cwd: folder }) }),
+  ];
+  await run(folder, tasks);
+  assert.equal((await run(folder, tasks.slice(1))).outcome, "skipped");
+  assert.equal((await run(folder, tasks)).outcome, "done");
+});
+
+test("links in outputs work at their final place, and a link into the scratch folder is refused", async (t) => {
+  const folder = project(t, "echo 3 > source");
+  const line = `mkdir $made; cd $made; echo 1 > a; echo 2 > $other; ln -s $made/a b; ln -s $other c
+ln -s ../source d; ln -s ../../../source e; ln -s $made/b $top`;
+  const tasks = [script(line, { outputs: { made: "made", other: "deep/other", top: "top" } })];
+  await run(folder, tasks);
+  assert.equal(sh(folder, "cat made/* top"), "1\n1\n2\n3\n3\n1\n");
+  assert.equal((await run(folder, tasks)).outcome, "skipped");
+  await assert.rejects(run(scratch(t), [script("touch $scratch/a; ln -s $scratch/a $made")]), {
+    code: "NR-TASK-OUTPUT",
+  });
+});
+
+test("a path that an output mentions works after a failed build, a new build and a move", async (t) => {
+  const root = project(t, "mkdir first");
+  const [first, second] = [join(root, "first"), join(root, "second")];
+  const tasks = [script("mkdir $made; echo 1 > $made/a; echo cat $made/a > $made/show")];
+  await run(first, tasks);
+  await assert.rejects(run(first, [script("false")], true));
+  assert.equal(sh(first, "sh made/show"), "1\n");
+  assert.equal((await run(first, tasks)).outcome, "skipped");
+  const count = fs.readdirSync(first).length;
+  await run(first, tasks, true);
+  assert.equal(sh(first, "sh made/show"), "1\n");
+  fs.renameSync(first, second);
+  await run(second, tasks);
+  assert.deepEqual([sh(second, "sh made/show"), fs.readdirSync(second).length], ["1\n", count]);
+});
+
+test("two runs in one process build an output once", async (t) => {
+  const folder = scratch(t);
+  const tasks = [script("echo 1 >> $made; echo 1 >> ran")];
+  await Promise.all([run(folder, tasks), run(folder, tasks)]);
+  assert.equal(sh(folder, "cat made ran"), "1\n1\n");
+});
