@@ -45,9 +45,10 @@ export class CommandLog {
     const command = "id" in entry ? this.#running.get(entry.id) : undefined;
     if (!command) return;
     if (entry.kind === "stdout" || entry.kind === "stderr") {
-      const lines = `${command.rests.get(entry.kind) ?? ""}${entry.data.toString()}`.split(/[\r\n]/);
+      const lines = entry.data.toString().split(/[\r\n]/);
+      lines[0] = `${command.rests.get(entry.kind) ?? ""}${lines[0]}`;
       const rest = lines.pop() ?? "";
-      // Each chunk would copy an endless line once more.
+      // An endless line would fill the memory.
       if (rest.length > LONGEST_LINE) lines.push(rest);
       command.rests.set(entry.kind, rest.length > LONGEST_LINE ? "" : rest);
       for (const line of lines) this.#emit(command, line);
@@ -75,7 +76,8 @@ export class CommandLog {
 
   #emit({ lastLines }: Command, line: string): void {
     if (line.trim() === "") return;
-    if (lastLines.push(line.trimEnd()) > SHOWN_LINES) lastLines.shift();
+    if (line.length > LONGEST_LINE) lastLines.length = 0;
+    else if (lastLines.push(line.trimEnd()) > SHOWN_LINES) lastLines.shift();
     this.#onLine(line.trimEnd(), "output");
   }
 }
