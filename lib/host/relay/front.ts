@@ -1,7 +1,7 @@
 import type { RemoteInfo, Socket } from "node:dgram";
 import type { Address } from "../../model/backend/binding.ts";
 
-/** A sender that has been silent for this long has lost its connection, so its socket is closed. In ms. */
+/** A sender that has neither sent nor received for this long has lost its connection, so its socket is closed. In ms. */
 const IDLE_MS = 120_000;
 
 export interface FrontOptions {
@@ -56,11 +56,12 @@ export class Front {
       if (now() - usedAt > IDLE_MS && this.#flows.delete(old)) socket.close();
     }
     const flow = { sender: senderAt({ host, port }), socket: open(), usedAt: now() };
-    flow.socket.on("message", (packet) =>
+    flow.socket.on("message", (packet) => {
+      flow.usedAt = now();
       carry(flow.sender, "out", packet, (due) => {
         if (this.#flows.get(key) === flow) front.send(due, port, host);
-      }),
-    );
+      });
+    });
     this.#flows.set(key, flow);
     return flow;
   }

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import type { Address } from "../../model/backend/binding.ts";
 import type { Line } from "./line.ts";
+import { Side } from "./side.ts";
 
 /** A sender has to wait once this many bytes are on their way, as with the window of TCP. */
 const WINDOW_BYTES = 2 ** 22;
@@ -50,7 +51,7 @@ export class Gate {
   async #serve(caller: Socket): Promise<void> {
     const { target, isFaulty, linesTo } = this.#options;
     const from = { host: caller.remoteAddress ?? "", port: caller.remotePort ?? 0 };
-    this.#keep(caller);
+    const near = this.#keep(caller);
     // Finding the caller takes milliseconds, so only connections that meet a fault pay for it.
     let lines: ReturnType<typeof linesTo> | undefined;
     const line = (way: "in" | "out") => {
@@ -61,20 +62,19 @@ export class Gate {
     this.#finders.add(find);
     caller.once("close", () => this.#finders.delete(find));
     await (await line("in")?.send(NO_DATA))?.arrived;
-    if (caller.destroyed) return;
-    const callee = this.#keep(connect({ ...target, allowHalfOpen: true, noDelay: true }));
-    await Promise.all([pump(caller, callee, () => line("in")), pump(callee, caller, () => line("out"))]);
+    if (!this.#server.listening) return;
+    const far = this.#keep(connect({ ...target, allowHalfOpen: true, noDelay: true }));
+    await Promise.all([pump(near, far, () => line("in")), pump(far, near, () => line("out"))]);
   }
 
-  #keep(socket: Socket): Socket {
+  #keep(socket: Socket): Side {
     this.#sockets.add(socket);
-    // `pump` passes an error on to the other side.
-    return socket.on("error", () => undefined).once("close", () => this.#sockets.delete(socket));
+    return new Side(socket.once("close", () => this.#sockets.delete(socket)));
   }
 }
 
 /** Passes on one direction of a connection in order, and then the way in which it has ended. */
-async function pump(source: Socket, sink: Socket, lineNow: () => Line | undefined): Promise<void> {
+async function pump(source: Side, sink: Side, lineNow: () => Line | undefined): Promise<void> {
   let delivered: Promise<unknown> = Promise.resolve();
   let underWay = 0;
   const pass = async (piece: Uint8Array, deliver: () => unknown) => {
@@ -86,20 +86,15 @@ async function pump(source: Socket, sink: Socket, lineNow: () => Line | undefine
     });
     if (underWay > WINDOW_BYTES) await delivered;
   };
-  try {
-    for await (const chunk of source.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-      for (let at = 0; at < chunk.length; ) {
-        const piece = chunk.subarray(at, at + (lineNow()?.mostBytes ?? chunk.length));
-        at += piece.length;
-        await pass(piece, () => new Promise((written) => sink.write(piece, written)));
-      }
+  for await (const chunk of source.received()) {
+    if (typeof chunk === "string") {
+      await pass(NO_DATA, () => sink.send(chunk));
+      continue;
     }
-    await pass(NO_DATA, () => sink.end());
-    // A side that has only stopped sending may still be reset, and then nobody reads what the other one sends.
-    if (source.errored || (!source.closed && (await new Promise((closed) => source.once("close", closed))))) {
-      await pass(NO_DATA, () => sink.destroy());
+    for (let at = 0; at < chunk.length; ) {
+      const piece = chunk.subarray(at, at + (lineNow()?.mostBytes ?? chunk.length));
+      at += piece.length;
+      await pass(piece, () => sink.send(piece));
     }
-  } catch {
-    await pass(NO_DATA, () => (sink.connecting || sink.writableEnded ? sink.destroy() : sink.resetAndDestroy()));
   }
 }

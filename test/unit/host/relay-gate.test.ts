@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
@@ -8,9 +8,11 @@ import test, { type TestContext } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { randomStream } from "../../../lib/core/random.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { Front } from "../../../lib/host/relay/front.ts";
 import { Gate } from "../../../lib/host/relay/gate.ts";
 import { Line } from "../../../lib/host/relay/line.ts";
 import { Relay } from "../../../lib/host/relay/relay.ts";
+import { compareExchanges } from "./exchanges/compare.ts";
 
 const [HOST, GATE] = ["127.0.0.1", "127.0.8.1"];
 const CUT = { from: "a", to: "b", delayMs: 0, jitterMs: 0, loss: 1 };
@@ -67,6 +69,12 @@ test("a gate resets the caller if the program resets it or doesn't listen", onLi
   await assert.rejects(buffer(dial()), { code: "ECONNRESET" });
 });
 
+test(
+  "random exchanges with resets and half-closed connections end through a gate as they do directly (slow)",
+  { skip: onLinux.skip || (spawnSync("python3", ["--version"]).error && "needs Python") },
+  compareExchanges,
+);
+
 test("a gate carries UDP too, and a cut drops it", onLinux, async (t) => {
   const [a, b] = [createSocket("udp4").bind(0, "127.0.0.2"), createSocket("udp4").bind(0, "127.0.0.3")];
   await Promise.all([once(a, "listening"), once(b, "listening")]);
@@ -86,6 +94,36 @@ test("a gate carries UDP too, and a cut drops it", onLinux, async (t) => {
   relay.set({ links: [], clockOffsetsMs: {} });
   a.send("kept", port, GATE);
   assert.equal(String((await once(b, "message"))[0]), "kept");
+});
+
+test("a UDP caller that only receives keeps its way through a gate", async (t) => {
+  const open = () => createSocket("udp4").bind(0, HOST);
+  const sockets = [open(), open(), open(), open()] as const;
+  await Promise.all(sockets.map((socket) => once(socket, "listening")));
+  const [socket, server, subscriber, newcomer] = sockets;
+  let now = 0;
+  const front = new Front({
+    socket,
+    target: { host: HOST, port: server.address().port },
+    now: () => now,
+    open,
+    senderAt: () => null,
+    carry: (_sender, _way, packet, deliver) => deliver(packet),
+  });
+  t.after(() => {
+    for (const opened of [front, ...sockets]) opened.close();
+  });
+  subscriber.send("subscribe", socket.address().port, HOST);
+  const [, { port }] = await once(server, "message");
+  const publish = () => {
+    server.send("news", port, HOST);
+    return once(subscriber, "message", { signal: AbortSignal.timeout(20_000) });
+  };
+  now = 3_600_000;
+  await publish();
+  newcomer.send("subscribe", socket.address().port, HOST);
+  await once(server, "message");
+  await publish();
 });
 
 test("a caller that has closed its socket neither crosses a cut nor counts as its effect", onLinux, async (t) => {

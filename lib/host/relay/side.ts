@@ -1,0 +1,62 @@
+import type { Socket } from "node:net";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { systemCode } from "../../core/errors.ts";
+
+/**
+ * One of the two sockets of a connection through a gate. The kernel lets a program read what arrived before a reset,
+ * and so does this. A socket's own stream drops that data with the first error.
+ */
+export class Side {
+  readonly #socket: Socket;
+  #failure: Error | undefined;
+  #wakeReader: (() => void) | undefined;
+
+  constructor(socket: Socket) {
+    this.#socket = socket;
+    const fail = (error: Error) => {
+      this.#failure ??= error;
+      this.#wakeReader?.();
+    };
+    socket.on("error", fail);
+    for (const event of ["readable", "end", "close"]) socket.on(event, () => this.#wakeReader?.());
+    // The stream must not learn of a failed write, because it would close the socket before all is read.
+    const write = socket._write.bind(socket);
+    socket._write = (chunk, encoding, done) =>
+      write(chunk, encoding, (error) => {
+        if (error) fail(error);
+        done();
+      });
+  }
+
+  /** Yields all that the peer has sent, then "end" if it has stopped sending in order, and "reset" if it is gone. */
+  async *received(): AsyncGenerator<Buffer | "end" | "reset"> {
+    const socket = this.#socket;
+    for (;;) {
+      const chunk = socket.read() as Buffer | null;
+      if (chunk) yield chunk;
+      else if (socket.readableEnded || socket.destroyed) break;
+      else await this.#nextEvent();
+    }
+    // If a write has met the reset, reading ends as usual. That write reports EPIPE only if an orderly end came first.
+    await nextTurn();
+    if (socket.readableEnded && (!this.#failure || systemCode(this.#failure) === "EPIPE")) yield "end";
+    while (!this.#failure && !socket.destroyed) await this.#nextEvent();
+    socket.destroy();
+    if (this.#failure) yield "reset";
+  }
+
+  /** Each call must wait for the one before. A peer that is gone takes everything. */
+  send(what: Uint8Array | "end" | "reset"): Promise<unknown> {
+    const socket = this.#socket;
+    return new Promise((done) => {
+      if (this.#failure || socket.destroyed) done(null);
+      else if (what === "reset") done(socket.resetAndDestroy());
+      else if (what === "end") socket.end(() => done(null));
+      else socket.write(what, done);
+    });
+  }
+
+  #nextEvent(): Promise<void> {
+    return new Promise((wake) => (this.#wakeReader = wake));
+  }
+}
