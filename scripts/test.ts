@@ -4,6 +4,7 @@ import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { hasCluster, withCluster } from "../test/cluster/cluster.ts";
+import { GLIBC_LOADER } from "../test/needs/glibc/library.ts";
 import { ACTIONLINT, ZIZMOR } from "../test/needs/pipelines/actionlint.ts";
 import { engineAnswers } from "../test/support/docker-engine.ts";
 import { FEW, REPEATS_FILE, THOROUGH } from "../test/support/repeats.ts";
@@ -24,7 +25,7 @@ run few rounds, and slow files run only the tests of a feature's main path (scri
 ends with "(slow)" are left out
 
 usage: scripts/test [--quick] [--all] [--thorough] [--only TEXT] [--checks-only]
-                    [--require compose,k8s,browser,deno,chroot,machine,etcd,prometheus,vitest,release,pipelines,llvm]
+                    [--require compose,k8s,browser,deno,chroot,machine,etcd,prometheus,vitest,release,pipelines,llvm,glibc]
 
   --quick          run only the static checks and the short tests, which start no nodes
   --all            run the usual rounds, and all slow tests. --require, --thorough and --only imply it
@@ -69,6 +70,7 @@ const COMPONENTS = {
     there: () => ["clang", "llvm-profdata", "llvm-cov"].every((tool) => existsSync(`/usr/bin/${tool}`)),
     get: "apt-get install clang libclang-rt-dev llvm",
   },
+  glibc: { there: () => existsSync(GLIBC_LOADER), get: "test/needs/glibc/install, on Debian" },
   deno: { there: () => existsSync("node_modules/@deno"), get: "npm ci on Linux x64" },
 } as const;
 type Component = keyof typeof COMPONENTS;

@@ -2,17 +2,21 @@
  * This part of the preloaded library tells the keeper about new processes. A parent may end before its child has had a
  * CPU, and nothing would then lead the keeper to that child. So both announce it.
  */
-#define _GNU_SOURCE
-#include <errno.h>
+#include "library.h"
 #include <fcntl.h>
 #include <pthread.h>
-#include <unistd.h>
-#include "shared.h"
-
-static struct shared *shared;
+#include <sys/prctl.h>
 
 static void announce(int pid) { shared->arrivals[shared->arrived++ % MAX_ARRIVALS] = pid; }
-static void announce_self(void) { announce(getpid()); }
+
+void announce_self(void) {
+  int error = errno;
+  /* Without this, Yama hides from the keeper in which system call a thread sleeps. */
+  prctl(PR_SET_PTRACER, (long)shared->keeper, 0L, 0L, 0L);
+  shared->members[getpid()].has_clock = true;
+  announce(getpid());
+  errno = error;
+}
 
 /* This also runs at the exit, because vfork and posix_spawn call no handlers. It must be safe in a signal handler. */
 __attribute__((destructor)) static void announce_newest_child(void) {
@@ -31,8 +35,7 @@ __attribute__((destructor)) static void announce_newest_child(void) {
   errno = error;
 }
 
-void announce_processes(struct shared *memory) {
-  shared = memory;
+void announce_processes(void) {
   announce_self();
   pthread_atfork(NULL, announce_newest_child, announce_self);
 }

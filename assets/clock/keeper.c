@@ -3,22 +3,14 @@
  * their CPU time, so it slows down while they wait for a CPU or the disk.
  *
  * The runner is the parent, and doesn't have the preloaded library. It sends commands to standard input, and gets a
- * byte on standard output when its deadline has come. The keeper ends with its input.
+ * zero byte on standard output when its deadline has come. Any text there says why the clock is refused.
+ * The keeper ends with its input.
  */
-#define _GNU_SOURCE
-#include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
+#include "keeper.h"
 #include <sched.h>
-#include <stdbool.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
-#include <unistd.h>
-#include "shared.h"
+#include <sys/wait.h>
 
 /* lib/host/fast-clock/keeper.ts has the same numbers. */
 enum command { SET_DEADLINE, SET_PACE, ADD_PROCESS };
@@ -37,39 +29,18 @@ enum pace { REAL_TIME, NO_JUMPS, JUMPS };
 /* The kernel may hide for ever where a thread sleeps, so the keeper waits only this long for one that reaps a child. */
 #define MAX_REAPING SECOND
 
-enum kind {
-  FOLLOWER, /* it has the preloaded library, and so have its children */
-  HELPER,   /* it keeps real time, but only reacts to others: the runner, its guardian, and its other early children */
-  COMMAND   /* the runner has started it since. It keeps real time, so time doesn't jump while it lives */
-};
+/* The trial of the waits takes a few ms on an idle machine. */
+#define MAX_TRIAL (20 * SECOND)
 
-struct thread {
-  int id;
-  int stat; /* its open file in /proc */
-};
-
-static struct process {
-  struct process *next;
-  int pid;
-  enum kind kind;
-  bool is_stopped; /* by a signal */
-  bool has_run;    /* since all its threads were last seen asleep */
-  long listed_at;  /* the machine's newest thread id when its threads were listed */
-  clockid_t cpu_clock;
-  nanos cpu;
-  size_t count;
-  struct thread *threads;
-  struct thread awake; /* the last one that was seen busy, or was woken */
-} *processes; /* The runner comes first. */
-
-static struct shared *shared;
+struct process *processes;
+struct shared *shared;
 static enum pace pace = REAL_TIME;
 static nanos runner_deadline;
 static int newest_id_file;
 /* The real time at which a process last came or went, or 0 if all threads were seen to sleep since. */
 static nanos changed_at;
 
-static void require(bool holds, const char *what) {
+void require(bool holds, const char *what) {
   if (holds) return;
   perror(what);
   exit(1);
@@ -79,7 +50,7 @@ static nanos least(nanos a, nanos b) { return a < b ? a : b; }
 static nanos most(nanos a, nanos b) { return a > b ? a : b; }
 
 /* Returns -1 for the clock of a process that has ended. */
-static nanos read_clock(clockid_t id) {
+nanos read_clock(clockid_t id) {
   struct timespec time;
   return clock_gettime(id, &time) ? -1 : to_nanos(&time);
 }
@@ -93,13 +64,20 @@ static int open_proc(int pid, const char *thread, const char *name) {
   return file;
 }
 
+/* A later process may get the id of one that has ended. */
+static void forget_member(int pid) {
+  shared->members[pid] = (struct member){0};
+  forget_timers(pid);
+}
+
 /* A new process goes to the end of the list, so that a pass over the list reaches it. */
 static void add_process(int pid, enum kind kind) {
   struct process **end = &processes;
   while (*end && (*end)->pid != pid) end = &(*end)->next;
   if (*end && kind == FOLLOWER) (*end)->kind = kind;
   clockid_t clock;
-  if (*end || pid == getpid() || clock_getcpuclockid(pid, &clock)) return;
+  if (*end || pid == getpid()) return;
+  if (clock_getcpuclockid(pid, &clock)) return forget_member(pid);
   require((*end = malloc(sizeof **end)), "malloc");
   **end = (struct process){.pid = pid, .kind = kind, .has_run = true, .cpu_clock = clock, .cpu = read_clock(clock)};
 }
@@ -107,7 +85,9 @@ static void add_process(int pid, enum kind kind) {
 static void add_children(int pid, const char *thread, enum kind kind) {
   FILE *children = fdopen(open_proc(pid, thread, "children"), "r");
   if (!children) return;
-  for (int child; fscanf(children, "%d", &child) == 1;) add_process(child, kind);
+  char *child = NULL;
+  for (size_t size = 0; getdelim(&child, &size, ' ', children) > 0;) add_process((int)decimal(child), kind);
+  free(child);
   fclose(children);
 }
 
@@ -115,12 +95,12 @@ static void add_children(int pid, const char *thread, enum kind kind) {
 static void list_threads(struct process *process) {
   char text[24] = "";
   require(pread(newest_id_file, text, sizeof text - 1, 0) > 0, "ns_last_pid");
-  if (process->listed_at == atol(text)) return;
-  process->listed_at = atol(text);
+  if (process->listed_at == decimal(text)) return;
+  process->listed_at = decimal(text);
   DIR *folder = fdopendir(open_proc(process->pid, ".", "."));
   if (!folder) return;
   for (struct dirent *entry; (entry = readdir(folder));) {
-    int id = atoi(entry->d_name);
+    int id = (int)decimal(entry->d_name);
     if (!id) continue;
     if (process->kind == FOLLOWER) add_children(process->pid, entry->d_name, FOLLOWER);
     else if (id == processes->pid) add_children(id, entry->d_name, pace == REAL_TIME ? HELPER : COMMAND);
@@ -137,13 +117,21 @@ static void list_threads(struct process *process) {
 static void remove_thread(struct process *process, size_t index) {
   struct thread thread = process->threads[index];
   close(thread.stat);
-  shared->waiters[thread.id].deadline = 0;
-  shared->waiters[thread.id].is_parked = false;
+  shared->waiters[thread.id] = (struct waiter){0};
   process->threads[index] = process->threads[--process->count];
 }
 
+static void remove_process(struct process **link) {
+  struct process *process = *link;
+  while (process->count) remove_thread(process, 0);
+  forget_member(process->pid);
+  *link = process->next;
+  free(process->threads);
+  free(process);
+}
+
 /* Returns the letter of proc(5), or X for a thread that has ended. */
-static char state_of(struct thread thread) {
+char state_of(struct thread thread) {
   char text[48] = "";
   const char *name_end = pread(thread.stat, text, sizeof text - 1, 0) > 0 ? strrchr(text, ')') : NULL;
   return name_end ? name_end[2] : 'X';
@@ -173,6 +161,10 @@ static bool has_busy_thread(struct process *process) {
   return false;
 }
 
+/*
+ * This also keeps two facts true. If `has_run` is false, the list of threads is complete, and all of them slept at the
+ * CPU time `cpu`. If `listed_at` isn't 0, the list lacks no thread with an id up to that one.
+ */
 static bool is_busy(struct process *process, bool is_overdue) {
   bool is_awake = has_busy_thread(process);
   if (!process->has_run || (is_awake && !is_overdue)) return process->has_run = is_awake;
@@ -215,16 +207,14 @@ static nanos cpu_used(void) {
     nanos cpu = read_clock(process->cpu_clock);
     if (cpu < 0) {
       if (process == processes) exit(0);
-      while (process->count) remove_thread(process, 0);
-      *link = process->next;
-      free(process->threads);
-      free(process);
+      remove_process(link);
       changed_at = read_clock(CLOCK_MONOTONIC);
       used++;
       continue;
     }
     if (cpu > process->cpu) used += cpu - process->cpu;
     process->has_run |= cpu != process->cpu;
+    process->is_plain &= cpu == process->cpu;
     process->cpu = cpu;
     link = &process->next;
   }
@@ -247,7 +237,7 @@ static bool take_news(void) {
     processes->listed_at = 0;
     pace = (enum pace)value;
   }
-  bool has_news = bytes > 0;
+  bool has_news = take_new_files() || bytes > 0;
   for (unsigned i = 0; i < MAX_ARRIVALS; i++) {
     if (!shared->arrivals[i]) continue;
     add_process(atomic_exchange(&shared->arrivals[i], 0), FOLLOWER);
@@ -257,27 +247,24 @@ static bool take_news(void) {
   return has_news;
 }
 
-static bool is_held(void) {
-  for (struct process *process = processes; process; process = process->next)
-    if (process->kind == COMMAND) return true;
-  bool has_hold = false;
-  for (struct hold *hold = shared->holds; hold < shared->holds + MAX_HOLDS; hold++) {
-    if (hold->pid <= 0) continue;
-    char path[48];
-    struct stat status;
-    snprintf(path, sizeof path, "/proc/%d/fd/%d", hold->pid, hold->file);
-    if (stat(path, &status) || status.st_ino != hold->inode) hold->pid = 0;
-    /* A process may have woken and closed the file since it was seen asleep, so this also holds one last time. */
-    has_hold = true;
-  }
-  return has_hold;
+/* Sends SIGALRM if it is due. Returns its time, or INT64_MAX if the process has no alarm. */
+static nanos ring_alarm(struct process *process, nanos now) {
+  struct member *member = &shared->members[process->pid];
+  nanos due = member->alarm, interval = member->interval;
+  if (!due || due > now) return due ? due : INT64_MAX;
+  nanos next = interval ? now + interval - (now - due) % interval : 0;
+  if (atomic_compare_exchange_strong(&member->alarm, &due, next)) kill(process->pid, SIGALRM);
+  process->has_run = true;
+  return now;
 }
 
 /* Ends the waits that are due. Returns the first deadline, including theirs, or INT64_MAX if there is none. */
 static nanos wake_due(void) {
   nanos now = shared->now, first = runner_deadline ? runner_deadline : INT64_MAX;
   for (struct process *process = processes; process; process = process->next) {
-    if (process->kind != FOLLOWER || process->is_stopped) continue;
+    if (process->kind != FOLLOWER) continue;
+    first = least(first, ring_alarm(process, now));
+    if (process->is_stopped) continue;
     for (size_t i = 0; i < process->count; i++) {
       int id = process->threads[i].id;
       nanos deadline = shared->waiters[id].deadline;
@@ -325,29 +312,31 @@ static void set_up(nanos wall_offset) {
   require(fcntl(STDIN_FILENO, F_SETFL, O_NONBLOCK) == 0, "fcntl");
   shared->now = read_clock(CLOCK_MONOTONIC);
   shared->wall_offset = wall_offset;
-  add_process(getppid(), HELPER);
-  require(processes, "the runner's CPU clock");
+  shared->keeper = getpid();
   /* The keeper shouldn't take the CPU from a thread only to see that it runs. It also works without this. */
   sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
-  /* The first byte tells the runner that the clock is ready. */
-  runner_deadline = 1;
 }
 
-int main(int count, char **arguments) {
-  require(count == 2, "usage: keeper WALL_OFFSET");
-  set_up(atoll(arguments[1]));
+/* Returns once the trial's process has ended, with its status. Without a trial, it never returns. */
+static int keep_time(int trial) {
+  nanos began = shared->now = read_clock(CLOCK_MONOTONIC);
   nanos last_look = shared->now, last_jump = last_look;
   for (int64_t looks = 1;; looks++) {
+    int status;
+    if (trial && waitpid(trial, &status, WNOHANG) > 0) return status;
+    if (trial && last_look - began > MAX_TRIAL) kill(trial, SIGKILL);
+    if (!trial) report_refusal();
     take_news();
     nanos used = cpu_used();
     int busy = 0;
     /* A process that never sleeps can have new threads too, and they need to be woken. */
     for (struct process *process = processes; process; process = process->next) busy += is_busy(process, looks % 8 == 0);
     if (!busy) busy = is_reaping();
+    bool is_free = !busy && pace == JUMPS && !is_held(last_look);
     /* A thread that ran during this look may have woken one that had already been seen asleep. */
     nanos meanwhile = busy ? 0 : cpu_used();
     bool is_idle = !busy && !meanwhile && !take_news();
-    bool may_jump = is_idle && pace == JUMPS && !is_held();
+    bool may_jump = is_idle && is_free;
 
     nanos real = read_clock(CLOCK_MONOTONIC) - last_look;
     last_look += real;
@@ -366,4 +355,25 @@ int main(int count, char **arguments) {
     }
     wait_for_known_work(last_jump, last_look + most(MIN_STEP, least(first - shared->now, MAX_STEP)));
   }
+}
+
+int main(int count, char **arguments) {
+  require(count == 2, "usage: keeper WALL_OFFSET");
+  if (!strcmp(arguments[1], "trial")) return try_waits();
+  set_up(decimal(arguments[1]));
+
+  add_process(start_trial(), FOLLOWER);
+  require(processes, "the trial's CPU clock");
+  pace = JUMPS;
+  int status = keep_time(processes->pid);
+  if (WIFSIGNALED(status)) fputs("its trial of timed waits hangs or crashes on this machine", stderr);
+  if (status) return 1;
+  remove_process(&processes);
+
+  add_process(getppid(), HELPER);
+  require(processes, "the runner's CPU clock");
+  pace = REAL_TIME;
+  /* The first byte tells the runner that the clock is ready. */
+  runner_deadline = 1;
+  return keep_time(0);
 }

@@ -1,6 +1,7 @@
 /* The memory that the keeper of a fast clock shares with the processes of its run. All times are in nanoseconds. */
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
 
@@ -18,32 +19,63 @@ typedef int64_t nanos;
 
 #define MAX_THREAD_ID (1 << 22) /* PID_MAX_LIMIT of Linux */
 #define MAX_ARRIVALS 256u
-#define MAX_HOLDS 64
+#define MAX_NEW_FILES 256
+#define MAX_TIMERS 4096
+/* This stands for the inode of any timerfd, because they have none of their own. */
+#define ANY_TIMERFD UINT64_MAX
+
+enum refusal { NO_REFUSAL, TAKES_SIGNAL, HAS_MANY_TIMERS, WAITS_FOR_REAL_DATE };
 
 struct shared {
   _Atomic nanos now;  /* the monotonic time. It comes first, because the runner reads it there */
   nanos wall_offset;  /* the time of day minus the monotonic time */
+  int keeper;         /* its process id */
 
   /* A ring of processes that were announced. A daemon can't be found through its parent. */
   _Atomic unsigned arrived;
   _Atomic int arrivals[MAX_ARRIVALS];
 
-  /* Open files whose events come in real time. Time doesn't jump while there is one. */
-  struct hold {
+  /* The inodes of files whose events come in real time. The keeper takes them from here, and leaves 0. */
+  _Atomic uint64_t new_files[MAX_NEW_FILES];
+  /* Until this real time, the answer to a datagram may come from another machine. */
+  _Atomic nanos answer_due;
+  /* The process that last began to listen at each TCP port of 127.0.0.1. */
+  _Atomic int listeners[1 << 16];
+  /* The id of a process that can't use the clock times 256, plus its `enum refusal`. */
+  _Atomic int refusal;
+
+  /* POSIX timers keep real time. No entry from `timer_count` on was ever used. */
+  _Atomic int timer_count;
+  struct timer {
     _Atomic int pid; /* 0 if the entry is free, and -1 while it is being filled */
-    int file;
-    uint64_t inode;
-  } holds[MAX_HOLDS];
+    timer_t id;
+    clockid_t clock;
+    _Atomic nanos ends; /* the real time at which it last fires */
+  } timers[MAX_TIMERS];
 
   /* The index is the thread's id. Only the pages that are used take memory. */
   struct waiter {
     _Atomic nanos deadline; /* 0 outside a timed wait */
     _Atomic int is_parked;  /* set in a wait that no other process can end */
+    _Atomic int is_in_epoll; /* set in the library's epoll_wait without a timeout */
   } waiters[MAX_THREAD_ID];
+
+  /* The index is the id of a process. So an alarm survives exec, and a child doesn't inherit it. */
+  struct member {
+    _Atomic nanos alarm; /* the time of its next SIGALRM, or 0 */
+    _Atomic nanos interval;
+    _Atomic bool has_clock;
+  } members[MAX_THREAD_ID];
 };
 
-/* The library calls this once. It announces the process, and from then on its children. */
-__attribute__((visibility("hidden"))) void announce_processes(struct shared *memory);
+__attribute__((visibility("hidden"))) extern struct shared *shared;
+
+static inline void refuse(int pid, enum refusal reason) { shared->refusal = pid * 256 + (int)reason; }
+
+static inline void forget_timers(int pid) {
+  for (int i = 0; i < shared->timer_count; i++)
+    if (shared->timers[i].pid == pid) shared->timers[i].pid = 0;
+}
 
 static inline nanos to_nanos(const struct timespec *time) {
   if (time->tv_sec < 0) return 0;

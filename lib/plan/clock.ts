@@ -18,10 +18,8 @@ export function clockObstacle({ deployer, observability }: Plan): string | null 
   return hasServer ? "the scenario's metrics server keeps real time" : null;
 }
 
-export function noFastClock(why: string): CodedError {
-  return new CodedError("NR-CLOCK-UNSUPPORTED", `the fast clock can't be used, because ${why}`, {
-    hint: "Use --clock real.",
-  });
+export function noFastClock(why: string, hint = "Use --clock real."): CodedError {
+  return new CodedError("NR-CLOCK-UNSUPPORTED", `the fast clock can't be used, because ${why}`, { hint });
 }
 
 export function checkClock(plan: Plan): readonly ValidationError[] {

@@ -50,7 +50,7 @@ export async function inFastTime(
   options: RunOptions,
   execute: (options: RunOptions) => Promise<RunReport>,
 ): Promise<RunReport> {
-  const { interrupt, listeners, watchMachine } = options;
+  const { interrupt, listeners, watchMachine, signAhead } = options;
   let started: FastClock;
   try {
     started = await FastClock.start(startTime(options.plan, options.registry));
@@ -70,6 +70,8 @@ export async function inFastTime(
       // The run doesn't wait for the timers of its reporters, nor for those that watch the machine.
       listeners: [(event) => realWaits.ignore(() => listeners.forEach((listener) => listener(event)))],
       ...(watchMachine && { watchMachine: (given) => realWaits.ignore(() => watchMachine(given)) }),
+      // This worker has no timers, and the keeper sees when it computes.
+      ...(signAhead && { signAhead: (rows) => realWaits.ignore(() => signAhead(rows)) }),
     }),
   );
 }

@@ -1,10 +1,23 @@
 import { spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 /** Debian's names of the compilers for other processors. */
 const CROSS_COMPILERS = { x64: "x86_64-linux-gnu-gcc", arm64: "aarch64-linux-gnu-gcc" };
 const FLAGS = ["-O2", "-s", "-Wall", "-Wextra", "-Wconversion", "-Wshadow"];
-const PARTS = { keeper: ["keeper.c"], preload: ["-shared", "-fPIC", "preload.c", "announce.c"] };
+const PARTS = {
+  keeper: ["keeper.c", "holds.c", "trial.c"],
+  preload: ["-shared", "-fPIC", "preload.c", "waits.c", "timers.c", "sockets.c", "announce.c"],
+};
+/** Releases promise to run with glibc 2.34, but a compiler's headers can choose newer functions. */
+const GLIBC_MINOR = 34;
+
+/** @param {string} path */
+function checkGlibc(path) {
+  for (const [version, minor] of readFileSync(path, "latin1").matchAll(/GLIBC_2\.(\d+)/g)) {
+    if (Number(minor) > GLIBC_MINOR) throw new Error(`${path} needs ${version}, but must run with 2.${GLIBC_MINOR}`);
+  }
+}
 
 /**
  * Compiles the native parts of the fast clock. If that fails, only a release ends with an error. Other builds then lack
@@ -31,6 +44,7 @@ export function compileClock({ root, folder, target, isRequired = false, flags =
       if (!error) console.error(`nomos-run: this build has no fast clock: ${why}`);
       return new Map();
     }
+    if (isRequired) checkGlibc(join(folder, name));
     files.set(name, join(folder, name));
   }
   return files;

@@ -3,6 +3,7 @@ import { CodedError } from "../../core/errors.ts";
 import { EventQueue } from "../../core/event-queue.ts";
 import { Interruptions } from "../../core/interruptions.ts";
 import { pause } from "../../core/wait.ts";
+import { noFastClock } from "../../plan/clock.ts";
 import type { Guardian } from "../guardian/client.ts";
 import { systemClock } from "../machine/system-clock.ts";
 import { checkProcess, checkProgram, programsUnder } from "./followers.ts";
@@ -31,7 +32,7 @@ interface Sleeper {
 export class FastClock implements Clock, AsyncDisposable {
   /** The time of day at which the clock showed 0, in ms since 1970. */
   readonly wallAtStart: number;
-  readonly realWaits = new RealWaits(() => this.#changed());
+  readonly realWaits: RealWaits = new RealWaits(this, () => this.#changed());
   readonly #keeper: Keeper;
   readonly #sleepers = new EventQueue<Sleeper>();
   readonly #interruptions = new Interruptions();
@@ -56,6 +57,7 @@ export class FastClock implements Clock, AsyncDisposable {
       this.#sent = { ...this.#sent, deadline: null };
       this.#wakeDue();
     });
+    keeper.onRefusal((why) => this.#failed.abort(noFastClock(why)));
     void keeper.ended.then((why) => {
       this.#leadMs = keeper.now() - systemClock.now();
       if (this.#stopped.signal.aborted) return;

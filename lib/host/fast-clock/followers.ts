@@ -1,5 +1,6 @@
 /** Finds the programs that can't follow a fast clock, because they don't ask the C library for the time. */
 import { readlinkSync } from "node:fs";
+import { realpath } from "node:fs/promises";
 import { basename } from "node:path";
 import { systemCode } from "../../core/errors.ts";
 import { noFastClock } from "../../plan/clock.ts";
@@ -8,13 +9,18 @@ import { readSystemFile } from "../machine/system-file.ts";
 import { descendantsOf } from "../processes/process-table.ts";
 import { isGoProgram, linuxProgram } from "../programs/elf.ts";
 
+const IN_GO = "is written in Go";
+/** The loader of glibc looks like a static program, but it preloads libraries for the program that it starts. */
+const LOADER = /^ld-linux.*\.so/;
+
 /** The clients of container engines are written in Go, so this also finds a wrapper that starts a container. */
 async function obstacleIn(path: string): Promise<string | null> {
   try {
     const program = await linuxProgram(path);
     if (!program) return null;
-    if (await isGoProgram(path)) return "is written in Go";
-    return program.dynamic ? null : "is linked statically";
+    if (await isGoProgram(path)) return IN_GO;
+    if (program.dynamic) return null;
+    return LOADER.test(basename(await realpath(path).catch(() => path))) ? null : "is linked statically";
   } catch (thrown) {
     // A process may have ended, and a missing program is reported when it is started.
     if (systemCode(thrown) === undefined) throw thrown;
@@ -44,7 +50,13 @@ export async function checkProcess(name: string, root: number): Promise<void> {
     const sleeps = () => read("stat").includes(") S ");
     const isOutside = lacksClock() && sleeps() && lacksClock() && sleeps();
     const program = read("comm").trim();
-    const obstacle = (await obstacleIn(`/proc/${pid}/exe`)) ?? (isOutside ? "runs without the clock's library" : null);
+    const own = `/proc/${pid}/exe`;
+    // The program that a loader has started is one of the files whose code is mapped.
+    const isLoader = LOADER.test(basename(attempt(() => readlinkSync(own)) ?? ""));
+    for (const path of (isLoader && read("maps").match(/(?<= r-xp [^/\n]*)\/.*/g)) || []) {
+      if ((await obstacleIn(path)) === IN_GO) throw noFastClock(`the program ${basename(path)} of ${name} ${IN_GO}`);
+    }
+    const obstacle = (await obstacleIn(own)) ?? (isOutside ? "runs without the clock's library" : null);
     if (obstacle) throw noFastClock(`the program ${program} of ${name} ${obstacle}`);
   }
 }

@@ -3,7 +3,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync, readSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { errorText } from "../../core/errors.ts";
+import { errorText, systemCode } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
 import { noFastClock } from "../../plan/clock.ts";
 import { temporaryFolder } from "../files/temporary-folder.ts";
@@ -35,6 +35,8 @@ export interface Keeper {
   /** Replaces the time at which the listener of `onDue` is called. */
   wakeAt(time: number): void;
   onDue(listener: () => void): void;
+  /** The listener gets the reason if a program does something that the clock can neither follow nor wait for. */
+  onRefusal(listener: (why: string) => void): void;
   setPace(pace: Pace): void;
   /** Makes time wait for a process that has those variables, and for its children. */
   watch(pid: number): void;
@@ -66,7 +68,7 @@ function launch(parts: NativeParts, wallOffset: bigint): ChildProcessWithoutNull
 }
 
 /**
- * Starts a keeper at the pace of real time. It ends with this process at the latest.
+ * Starts a keeper at the pace of real time, once it has tried its waits. It ends with this process at the latest.
  * @param wallAtStart the time of day that its clock shows now, in ms since 1970
  * @throws CodedError NR-CLOCK-UNSUPPORTED
  */
@@ -76,13 +78,18 @@ export async function startKeeper(wallAtStart: number, parts = builtParts()): Pr
   try {
     child = launch(parts, BigInt(Math.round(wallAtStart)) * 1_000_000n - origin);
     const ended = endOf(child);
+    await once(child, "spawn");
     const ready = Promise.race([once(child.stdout, "data").then(() => null), ended]);
     const failure = await withDeadline({ clock: systemClock, what: "it", timeoutMs: START_MS }, () => ready);
     if (failure !== null) throw new Error(failure);
     return connect(child, ended, origin);
   } catch (thrown) {
     child?.kill("SIGKILL");
-    throw noFastClock(`its process didn't start: ${errorText(thrown)}`);
+    const hint = "Set TMPDIR to a folder in which programs may run, or use --clock real.";
+    throw noFastClock(
+      `its process didn't start: ${errorText(thrown)}`,
+      systemCode(thrown) === "EACCES" ? hint : undefined,
+    );
   }
 }
 
@@ -119,6 +126,11 @@ function connect(child: ChildProcessWithoutNullStreams, ended: Promise<string>, 
     },
     wakeAt: (time) => send("deadline", origin + BigInt(Math.ceil(Math.min(time, MAX_DEADLINE_MS) * 1e6))),
     onDue: (listener) => void child.stdout.on("data", listener),
+    onRefusal(listener) {
+      child.stdout.on("data", (bytes: Buffer) => {
+        if (bytes.some(Boolean)) listener(String(bytes).replaceAll("\0", ""));
+      });
+    },
     setPace: (pace) => send("pace", PACES.indexOf(pace)),
     watch: (pid) => send("process", pid),
     async stop() {

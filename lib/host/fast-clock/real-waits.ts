@@ -1,9 +1,11 @@
 import { AsyncLocalStorage, createHook } from "node:async_hooks";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Socket } from "node:net";
+import type { Clock } from "../../core/clock.ts";
 
+/** A timer, or the handle of a worker. */
 interface Timer {
-  hasRef(): boolean;
+  hasRef(): boolean | undefined;
   /** Node sets this on a timer that has fired or was cleared. */
   readonly _destroyed?: boolean;
 }
@@ -11,23 +13,40 @@ interface Timer {
 const NEW_CONNECTION = "net.client.socket";
 
 /** Nodes and services have loopback addresses of their own. Any server may listen on the usual one. */
-const isOfRun = (address = "") => address.startsWith("127.") && !address.startsWith("127.0.0.");
+const isOfRun = (address = "") => /^(::ffff:)?127\.(?!0\.0\.)/.test(address);
+
+const realTimeout = AbortSignal.timeout.bind(AbortSignal);
 
 /**
- * Notices when a run waits for something that keeps real time: a timer, or a server outside the run. Such a
- * wait looks like sleep, so a fast clock would jump to its deadline at once. The keeper itself notices commands.
+ * Notices when a run waits for something that keeps real time: a timer, a worker, or a server outside the run.
+ * Such a wait looks like sleep, so a fast clock would jump to its deadline at once. The keeper itself notices commands.
  */
 export class RealWaits implements Disposable {
+  static readonly #open = new Set<RealWaits>();
+  readonly #clock: Clock;
   readonly #isWatched = new AsyncLocalStorage<boolean>();
   readonly #onChange: () => void;
   readonly #hook: ReturnType<typeof createHook>;
   /** Each function returns true while its wait lasts. */
   #waits: (() => boolean)[] = [];
 
-  constructor(onChange: () => void) {
+  /** Nothing shows whether anybody still waits for such a signal, so in a run it follows the run's clock. */
+  static #timeout(this: void, ms: number): AbortSignal {
+    const run = [...RealWaits.#open].find((waits) => waits.#isWatched.getStore());
+    if (!run || !Number.isInteger(ms) || ms < 0) return realTimeout(ms);
+    const late = new AbortController();
+    const reason = new DOMException("The operation was aborted due to timeout", "TimeoutError");
+    void run.#clock.sleep(ms).then(() => late.abort(reason));
+    return late.signal;
+  }
+
+  constructor(clock: Clock, onChange: () => void) {
+    RealWaits.#open.add(this);
+    AbortSignal.timeout = RealWaits.#timeout;
+    this.#clock = clock;
     this.#onChange = onChange;
     const init = (_id: number, type: string, _trigger: number, timer: Timer) => {
-      if (type === "Timeout") this.#add(() => !timer._destroyed && timer.hasRef());
+      if (type === "Timeout" || type === "WORKER") this.#add(() => !timer._destroyed && timer.hasRef() === true);
     };
     const callbacks = { init, trackPromises: false };
     this.#hook = createHook(callbacks).enable();
@@ -49,6 +68,8 @@ export class RealWaits implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    RealWaits.#open.delete(this);
+    if (RealWaits.#open.size === 0) AbortSignal.timeout = realTimeout;
     this.#hook.disable();
     this.#isWatched.disable();
     unsubscribe(NEW_CONNECTION, this.#onConnection);

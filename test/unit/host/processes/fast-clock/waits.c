@@ -1,22 +1,29 @@
 /* Waits in the way that its first argument names, for as many seconds as the second says. Prints the ms that passed. */
 #define _GNU_SOURCE
+#include <arpa/inet.h>
 #include <assert.h>
+#include <dlfcn.h>
 #include <errno.h>
+#include <gnu/libc-version.h>
 #include <linux/futex.h>
+#include <mqueue.h>
 #include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <setjmp.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/sem.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
+#include <threads.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -43,6 +50,16 @@ static void *sleep_and_post(void *semaphore) {
 
 static void on_signal(int signal) {}
 
+static void sleep_briefly(int signal) { sleep(1); }
+
+static sigjmp_buf way_out;
+static void jump_out(int signal) { siglongjmp(way_out, 1); }
+
+static void *signal_often(void *condition) {
+  for (int i = 0; i < 12; i++) usleep(1000), pthread_cond_signal(condition);
+  return NULL;
+}
+
 static void *lock_for_ever(void *lock) {
   pthread_rwlock_wrlock(lock);
   pause();
@@ -68,6 +85,9 @@ static void before_libraries(int count, char **arguments) {
 __attribute__((section(".preinit_array"), used)) static void (*const first)(int, char **) = before_libraries;
 
 int main(int count, char **arguments) {
+#ifdef GLIBC
+  assert(!strcmp(gnu_get_libc_version(), GLIBC));
+#endif
   seconds = atoi(arguments[2]);
   struct timespec span = {seconds, 0};
   struct timeval old_span = {seconds, 0};
@@ -153,6 +173,111 @@ int main(int count, char **arguments) {
     assert(nanosleep(&span, &span) < 0 && errno == EINTR && labs(span.tv_sec - seconds) <= 1);
   }
 
+  /* glibc counts signals beside a condition's flags. */
+  WAY("signalled condition") {
+    struct timespec *end = deadline(CLOCK_REALTIME);
+    pthread_create(&thread, NULL, signal_often, &condition);
+    while (!pthread_cond_timedwait(&condition, &mutex, end));
+  }
+  WAY("odd arguments") {
+    void *volatile nothing = NULL;
+    assert(gettimeofday(nothing, NULL) == 0 && clock_gettime(99, &span) < 0 && errno == EINVAL);
+    sleep(seconds);
+  }
+  WAY("reset signals") {
+    for (int i = 1; i < NSIG; i++) signal(i, SIG_DFL);
+    sleep(seconds);
+  }
+  WAY("own handler") signal(SIGRTMIN + 7, on_signal), pause();
+  WAY("_Fork") {
+    usleep(1);
+    if (!_Fork()) _exit(sleep(seconds));
+    wait(NULL);
+  }
+  signal(SIGALRM, on_signal);
+  WAY("alarm") assert(alarm(5) == 0 && alarm(seconds) == 5 && sleep(2 * seconds) > 0 && alarm(0) == 0);
+  WAY("interval timer") {
+    setitimer(ITIMER_REAL, &(struct itimerval){{seconds / 4, 0}, {seconds / 4, 0}}, NULL);
+    for (int i = 0; i < 4; i++) assert(sleep(seconds) > 0);
+  }
+  WAY("alarm across exec") {
+    if (!fork()) _exit(alarm(seconds) || execlp("sleep", "sleep", "7000", NULL));
+    assert(wait(&word) > 0 && WTERMSIG(word) == SIGALRM);
+  }
+  WAY("wait in a handler") {
+    signal(SIGUSR1, sleep_briefly);
+    if (!fork()) _exit(sleep(5) || kill(getppid(), SIGUSR1));
+    assert(pthread_cond_timedwait(&condition, &mutex, deadline(CLOCK_REALTIME)) == ETIMEDOUT);
+  }
+  WAY("jump from a handler") {
+    signal(SIGALRM, jump_out);
+    if (!fork()) _exit(sleep(seconds) || write(pair[1], "", 1));
+    if (!sigsetjmp(way_out, 1)) alarm(5), sleep(10), abort();
+    assert(poll(&silent, 1, -1) == 1);
+  }
+  cnd_t c11_condition;
+  mtx_t c11_mutex;
+  cnd_init(&c11_condition), mtx_init(&c11_mutex, mtx_timed), mtx_lock(&c11_mutex);
+  WAY("C11 sleep") assert(thrd_sleep(&span, NULL) == 0);
+  WAY("C11 condition") assert(cnd_timedwait(&c11_condition, &c11_mutex, deadline(CLOCK_REALTIME)) == thrd_timedout);
+  WAY("C11 mutex") assert(mtx_timedlock(&c11_mutex, deadline(CLOCK_REALTIME)) == thrd_timedout);
+  WAY("sigtimedwait") assert(sigtimedwait(&all, NULL, &span) < 0 && errno == EAGAIN);
+  WAY("message queue") {
+    char name[32];
+    sprintf(name, "/fast-clock-test-%d", getpid());
+    mqd_t queue = mq_open(name, O_CREAT | O_EXCL | O_RDWR, 0600, &(struct mq_attr){.mq_maxmsg = 1, .mq_msgsize = 1});
+    assert(queue >= 0 && !mq_unlink(name));
+    assert(mq_timedreceive(queue, bytes, 1, NULL, deadline(CLOCK_REALTIME)) < 0 && errno == ETIMEDOUT);
+  }
+  WAY("ended timers") {
+    timer_t timers[2];
+    for (int i = 0; i < 2; i++)
+      assert(!timer_create(CLOCK_MONOTONIC, NULL, &timers[i]) && !timer_settime(timers[i], 0, &(struct itimerspec){span, span}, NULL));
+    timer_delete(timers[0]);
+    timer_settime(timers[1], 0, &(struct itimerspec){0}, NULL);
+    setsockopt(pair[0], SOL_SOCKET, SO_RCVTIMEO, &old_span, sizeof old_span);
+    close(pair[0]);
+    sleep(seconds);
+  }
+  if (!strncmp(arguments[1], "own server", 10)) {
+    struct sockaddr_in own = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
+    int server = socket(AF_INET, SOCK_STREAM, 0);
+    assert(!bind(server, &own, sizeof own) && !listen(server, 1) && !getsockname(server, &own, &(socklen_t){sizeof own}));
+    struct sockaddr_in6 mapped = {AF_INET6, own.sin_port};
+    inet_pton(AF_INET6, "::ffff:127.0.0.1", &mapped.sin6_addr);
+    WAY("own server") assert(!connect(socket(AF_INET, SOCK_STREAM, 0), &own, sizeof own));
+    else assert(!connect(socket(AF_INET6, SOCK_STREAM, 0), &mapped, sizeof mapped));
+    sleep(seconds);
+  }
+
+  WAY("POSIX timer") {
+    timer_t timer;
+    timer_create(CLOCK_REALTIME, NULL, &timer);
+    timer_settime(timer, TIMER_ABSTIME, &(struct itimerspec){.it_value = *deadline(CLOCK_REALTIME)}, NULL);
+    assert(sleep(100 * seconds) > 0);
+  }
+  WAY("last of many sockets") {
+    int others[300];
+    for (int i = 0; i < 300; i++) setsockopt(others[i] = socket(AF_UNIX, SOCK_STREAM, 0), SOL_SOCKET, SO_RCVTIMEO, &old_span, sizeof old_span);
+    setsockopt(pair[0], SOL_SOCKET, SO_RCVTIMEO, &old_span, sizeof old_span);
+    for (int i = 0; i < 300; i++) close(others[i]);
+    assert(read(pair[0], bytes, 1) < 0 && errno == EAGAIN);
+  }
+  WAY("inherited socket") {
+    setsockopt(pair[0], SOL_SOCKET, SO_RCVTIMEO, &old_span, sizeof old_span);
+    if (!fork()) _exit(read(pair[0], bytes, 1));
+    close(pair[0]);
+    wait(NULL);
+  }
+  WAY("direct sleep") assert(syscall(SYS_nanosleep, &span, NULL) == 0);
+  WAY("direct wait for a date") {
+    long (*direct)(long, ...) = dlsym(dlopen("libc.so.6", RTLD_NOW), "syscall");
+    direct(SYS_clock_nanosleep, CLOCK_REALTIME, TIMER_ABSTIME, deadline(CLOCK_REALTIME), NULL);
+  }
+  WAY("semtimedop") {
+    int semaphores = semget(IPC_PRIVATE, 1, 0600), result = semtimedop(semaphores, &(struct sembuf){0, -1}, 1, &span);
+    assert(!semctl(semaphores, 0, IPC_RMID) && result < 0);
+  }
   WAY("timerfd") {
     int timer = timerfd_create(CLOCK_REALTIME, 0);
     timerfd_settime(timer, TFD_TIMER_ABSTIME, &(struct itimerspec){.it_value = *deadline(CLOCK_REALTIME)}, NULL);

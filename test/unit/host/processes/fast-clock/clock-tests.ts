@@ -1,0 +1,243 @@
+import assert from "node:assert/strict";
+import { execFile, execFileSync, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { after, before, describe, test } from "node:test";
+import { setTimeout as realSleep } from "node:timers/promises";
+import { promisify } from "node:util";
+import { Worker } from "node:worker_threads";
+import { withDeadline } from "../../../../../lib/core/wait.ts";
+import { FastClock } from "../../../../../lib/host/fast-clock/fast-clock.ts";
+import { checkProgram } from "../../../../../lib/host/fast-clock/followers.ts";
+import type { NativeParts } from "../../../../../lib/host/fast-clock/keeper.ts";
+import { temporaryFolder } from "../../../../../lib/host/files/temporary-folder.ts";
+
+const ROOT = join(import.meta.dirname, "../../../../..");
+const HOUR_MS = 3_600_000;
+/** The clock begins a year ahead, so that a real time of day can't pass for its own. */
+const WALL = Date.now() + 365 * 24 * HOUR_MS;
+const skip = (process.platform !== "linux" || spawnSync("cc", ["--version"]).error) && "needs Linux and a C compiler";
+
+/** @param waitFlags the compiler's flags for the program that waits. The clock itself is always built in the same way */
+export function testFastClock(how: string, waitFlags: readonly string[] = []): void {
+  void describe(`the fast clock, ${how}`, { skip, timeout: 600_000 }, () => defineTests(waitFlags));
+}
+
+function defineTests(waitFlags: readonly string[]): void {
+  let folder: ReturnType<typeof temporaryFolder>;
+  let parts: NativeParts;
+  let waits: string;
+  const compileWaits = (name: string, ...flags: string[]) => {
+    execFileSync("cc", [...flags, "-o", join(folder.path, name), join(import.meta.dirname, "waits.c")], {
+      stdio: "pipe",
+    });
+    return join(folder.path, name);
+  };
+  before(async () => {
+    folder = temporaryFolder("fast-clock-test-");
+    const { compileClock } = await import(join(ROOT, "scripts/build/clock.mjs"));
+    const target = { name: "test", platform: "linux", isHost: true };
+    const flags = ["-Werror", "-fsanitize=undefined", "-fsanitize-undefined-trap-on-error"];
+    const files = compileClock({ root: ROOT, folder: folder.path, target, isRequired: true, flags });
+    const read = (part: string) => readFileSync(files.get(`clock-${part}-test`));
+    parts = { keeper: read("keeper"), preload: read("preload") };
+    waits = compileWaits("waits", ...waitFlags);
+  });
+  after(() => folder[Symbol.dispose]());
+
+  /** Starts a process on the clock. It is killed at the end of its scope. */
+  function start(clock: FastClock, program: string, ...args: string[]) {
+    const running = promisify(execFile)(program, args, { env: clock.variablesFor({ PATH: "/usr/bin:/bin" }) });
+    clock.add("the test", Number(running.child.pid), Promise.allSettled([running]));
+    return Object.assign(running, { [Symbol.dispose]: () => void running.child.kill("SIGKILL") });
+  }
+
+  async function timeOf(way: string, seconds: number, ...wrapper: string[]): Promise<number> {
+    await using clock = await FastClock.start(WALL, parts);
+    const [program, ...args] = [...wrapper, waits, way, String(seconds)];
+    using running = start(clock, program, ...args);
+    const { stdout } = await withDeadline({ clock, what: way, timeoutMs: 3 * HOUR_MS }, () => running);
+    const [ms = 0, wallSeconds = 0] = stdout.split(" ").map(Number);
+    assert.ok(Math.abs(1_000 * wallSeconds - WALL - ms) < 30_000, `the time of day is ${wallSeconds}`);
+    return ms;
+  }
+
+  const within = (ms: number, least: number, most: number) => assert.ok(least <= ms && ms <= most, `${ms} ms passed`);
+
+  for (const way of [
+    ...["sleep", "usleep", "nanosleep", "clock_nanosleep", "epoll_wait", "epoll_pwait", "poll", "ppoll", "select"],
+    ...["pselect", "condition", "monotonic condition", "mutex", "semaphore", "futex", "futex with a deadline"],
+    ...["thread with blocked signals", "daemon", "interrupted sleep", "fortified ppoll", "join"],
+    ...["shared lock to read", "shared lock to write", "signalled condition", "odd arguments", "reset signals"],
+    ...["alarm", "interval timer", "alarm across exec", "wait in a handler", "jump from a handler", "_Fork"],
+    ...["C11 sleep", "C11 condition", "C11 mutex", "sigtimedwait", "message queue", "ended timers"],
+    ...["own server", "own server at a mapped address"],
+  ]) {
+    test(`it skips a wait of an hour: ${way}`, async () => within(await timeOf(way, 3_600), HOUR_MS, HOUR_MS + 500));
+  }
+
+  // The orphan computes for 300 ms. A jump past it would add at least a second.
+  for (const way of ["forked orphan", "spawned orphan"])
+    test(`it waits for a new process whose parent has already ended: ${way}`, async () =>
+      within(await timeOf(way, 3_600), HOUR_MS, HOUR_MS + 1_000));
+
+  /** Without a jump, the clock is never ahead of real time. Returns the real ms. */
+  async function withoutJump(way: string, seconds: number): Promise<number> {
+    const began = performance.now();
+    const ms = await timeOf(way, seconds);
+    const realMs = performance.now() - began;
+    within(ms, 0, realMs);
+    return realMs;
+  }
+
+  for (const way of [
+    "timerfd",
+    "socket timeout",
+    "POSIX timer",
+    "last of many sockets",
+    "inherited socket",
+    "direct sleep",
+    "semtimedop",
+  ])
+    test(`it doesn't jump while the kernel keeps a timer: ${way}`, async () =>
+      within(await withoutJump(way, 1), 1_000, 60_000));
+
+  test("it doesn't jump while a process waits for a local server outside the run", async () => {
+    await using server = createServer().on("connection", (socket) => setTimeout(() => socket.end("late\n"), 300));
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    await using clock = await FastClock.start(WALL, parts);
+    const { port } = server.address() as AddressInfo;
+    using running = start(clock, "bash", "--norc", "-c", `read -t 5 answer < /dev/tcp/127.0.0.1/${port}; echo $answer`);
+    assert.equal((await running).stdout, "late\n");
+  });
+
+  for (const [way, message] of [
+    ["direct wait for a date", /the program waits sets a timer for a date/],
+    ["own handler", /the program waits handles the signal SIGRTMIN\+7/],
+  ] as const) {
+    test(`it refuses what it can neither follow nor wait for: ${way}`, async () => {
+      await using clock = await FastClock.start(WALL, parts);
+      using _running = start(clock, waits, way, "3600");
+      await assert.rejects(clock.sleep(60_000, clock.failed), { code: "NR-CLOCK-UNSUPPORTED", message });
+    });
+  }
+
+  test("it refuses to start if one of its own waits ends too early", async () => {
+    const library = join(folder.path, "hasty.so");
+    execFileSync("cc", ["-shared", "-o", library, "-xc", "-"], { input: "unsigned sleep(unsigned s) { return 0; }" });
+    const started = FastClock.start(WALL, { ...parts, preload: readFileSync(library) });
+    await assert.rejects(
+      started.then((clock) => clock[Symbol.asyncDispose]()),
+      { code: "NR-CLOCK-UNSUPPORTED", message: /sleep doesn't follow the clock/ },
+    );
+  });
+
+  test("it accepts a program that is started through the loader", async () => {
+    const [loader = ""] = /\/[^\0]*ld-linux[^\0]*/.exec(readFileSync(waits, "latin1")) ?? [];
+    await checkProgram(loader);
+    await using clock = await FastClock.start(WALL, parts);
+    using _running = start(clock, loader, waits, "sleep", "3600");
+    await clock.sleep(60_000, clock.failed);
+  });
+
+  test("AbortSignal.timeout follows it in the run, and keeps real time outside", async () => {
+    await using clock = await FastClock.start(WALL, parts);
+    using _sleeper = start(clock, waits, "sleep", "1000000");
+    const [inside, outside] = [clock.realWaits.watch(() => AbortSignal.timeout(600_000)), AbortSignal.timeout(600_000)];
+    await clock.sleep(500_000, inside);
+    await assert.rejects(clock.sleep(200_000, inside), { name: "TimeoutError" });
+    assert.equal(outside.aborted, false);
+  });
+
+  test("it doesn't jump while processes hand work to each other, or start", async () => {
+    await withoutJump("ping-pong", 3_600);
+  });
+
+  test("it doesn't jump while a process reaps its children (slow)", async () => {
+    await withoutJump("reaping", 3_600);
+  });
+
+  test("a thread that spins doesn't stop the time", async () => {
+    within(await timeOf("spin beside a sleeper", 1), 1_000, 2_000);
+  });
+
+  test("computing takes its CPU time, although five other processes share its core (slow)", async (t) => {
+    const [, core = "0"] = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync("/proc/self/status", "utf8")) ?? [];
+    for (let i = 0; i < 5; i++) {
+      const rival = spawn("taskset", ["-c", core, waits, "compute", "10"]);
+      t.after(() => rival.kill("SIGKILL"));
+    }
+    within(await timeOf("compute", 3, "taskset", "-c", core), 150, 750);
+  });
+
+  test("time goes on without a paused process, whose wait ends when it resumes", async () => {
+    await using clock = await FastClock.start(WALL, parts);
+    using running = start(clock, waits, "sleep", "60");
+    await clock.sleep(30_000);
+    running.child.kill("SIGSTOP");
+    await clock.sleep(HOUR_MS - 30_000);
+    running.child.kill("SIGCONT");
+    within(Number.parseInt((await running).stdout, 10), HOUR_MS - 9_000, HOUR_MS + 9_000);
+  });
+
+  test("it waits for the run's real timers, commands, workers and requests, and then jumps again", async () => {
+    await using server = createServer((_, response) => {
+      setTimeout(() => response.setHeader("connection", "close").end(), 100);
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    await using clock = await FastClock.start(WALL, parts);
+    using _sleeper = start(clock, waits, "sleep", "1000000");
+    const works: Record<string, () => Promise<unknown>> = {
+      timer: () => realSleep(100),
+      command: () => promisify(execFile)("sleep", ["0.1"]),
+      "blocking command": async () => execFileSync("sleep", ["0.1"]),
+      worker: () => once(new Worker("setTimeout(() => {}, 100)", { eval: true }), "exit"),
+      request: () => fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`),
+    };
+    for (const [what, work] of Object.entries(works)) {
+      await clock.realWaits.watch(() => withDeadline({ clock, what, timeoutMs: HOUR_MS }, work));
+      await clock.sleep(HOUR_MS);
+    }
+    within(clock.now(), 5 * HOUR_MS, 5.1 * HOUR_MS);
+  });
+
+  test("static programs and those in Go are refused, also behind a script", async () => {
+    const fixed = compileWaits("static", "-static");
+    await checkProgram(waits);
+    await assert.rejects(checkProgram(fixed), { code: "NR-CLOCK-UNSUPPORTED", message: /static is linked statically/ });
+    await assert.rejects(checkProgram(join(ROOT, `node_modules/@esbuild/linux-${process.arch}/bin/esbuild`)), /in Go/);
+    for (const [command, reason] of [
+      [fixed, /static of the test is linked statically/],
+      [`env -i ${waits}`, /waits of the test runs without the clock's library/],
+    ] as const) {
+      await using clock = await FastClock.start(WALL, parts);
+      using _running = start(clock, "sh", "-c", `exec ${command} sleep 60`);
+      await assert.rejects(clock.sleep(HOUR_MS, clock.failed), reason);
+    }
+  });
+
+  test("a static program is also refused if a script starts it minutes later", async () => {
+    await using clock = await FastClock.start(WALL, parts);
+    using _running = start(clock, "sh", "-c", `sleep 300; exec ${compileWaits("late", "-static")} sleep 60`);
+    await assert.rejects(clock.sleep(HOUR_MS, clock.failed), /late of the test is linked statically/);
+  });
+
+  test("a program with the sanitizer for addresses runs on it", async () => {
+    const checked = compileWaits("addresses", "-fsanitize=address");
+    await using clock = await FastClock.start(WALL, parts);
+    using running = start(clock, checked, "sleep", "3600");
+    within(Number.parseInt((await running).stdout, 10), HOUR_MS, HOUR_MS + 500);
+  });
+
+  test("if its keeper is killed, it reports that and goes on in real time", async () => {
+    await using clock = await FastClock.start(WALL, parts);
+    process.kill(Number(clock.variablesFor({})["LD_PRELOAD"]?.split("/")[2]), "SIGKILL");
+    await assert.rejects(clock.sleep(HOUR_MS, clock.failed), { code: "NR-CLOCK-ENDED" });
+    const began = clock.now();
+    await clock.sleep(20);
+    within(clock.now() - began, 20, 30_000);
+  });
+}
