@@ -4,7 +4,7 @@ import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { hasCluster, withCluster } from "../test/cluster/cluster.ts";
-import { GLIBC_LOADER } from "../test/needs/glibc/library.ts";
+import { GLIBCS } from "../test/needs/glibc/library.ts";
 import { ACTIONLINT, ZIZMOR } from "../test/needs/pipelines/actionlint.ts";
 import { engineAnswers } from "../test/support/docker-engine.ts";
 import { FEW, REPEATS_FILE, THOROUGH } from "../test/support/repeats.ts";
@@ -70,7 +70,10 @@ const COMPONENTS = {
     there: () => ["clang", "llvm-profdata", "llvm-cov"].every((tool) => existsSync(`/usr/bin/${tool}`)),
     get: "apt-get install clang libclang-rt-dev llvm",
   },
-  glibc: { there: () => existsSync(GLIBC_LOADER), get: "test/needs/glibc/install, on Debian" },
+  glibc: {
+    there: () => GLIBCS.every(({ loader }) => existsSync(loader)),
+    get: "test/needs/glibc/install, which needs Debian and micromamba",
+  },
   deno: { there: () => existsSync("node_modules/@deno"), get: "npm ci on Linux x64" },
 } as const;
 type Component = keyof typeof COMPONENTS;

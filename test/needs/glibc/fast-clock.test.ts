@@ -1,7 +1,10 @@
+import { dirname } from "node:path";
 import { testFastClock } from "../../unit/host/processes/fast-clock/clock-tests.ts";
-import { GLIBC, GLIBC_LOADER } from "./library.ts";
+import { GLIBCS } from "./library.ts";
 
-testFastClock("built for this machine, in programs with glibc 2.41", [
-  `-Wl,--dynamic-linker=${GLIBC_LOADER},-rpath=${GLIBC},--disable-new-dtags`,
-  '-DGLIBC="2.41"',
-]);
+for (const { version, loader } of GLIBCS) {
+  testFastClock(`built for this machine, in programs with glibc ${version}`, [
+    `-Wl,--dynamic-linker=${loader},-rpath=${dirname(loader)},--disable-new-dtags`,
+    `-DGLIBC="${version}"`,
+  ]);
+}
