@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
@@ -12,7 +12,6 @@ import { Front } from "../../../lib/host/relay/front.ts";
 import { Gate } from "../../../lib/host/relay/gate.ts";
 import { Line } from "../../../lib/host/relay/line.ts";
 import { Relay } from "../../../lib/host/relay/relay.ts";
-import { compareExchanges } from "./exchanges/compare.ts";
 
 const [HOST, GATE] = ["127.0.0.1", "127.0.8.1"];
 const CUT = { from: "a", to: "b", delayMs: 0, jitterMs: 0, loss: 1 };
@@ -68,12 +67,6 @@ test("a gate resets the caller if the program resets it or doesn't listen", onLi
   server.close();
   await assert.rejects(buffer(dial()), { code: "ECONNRESET" });
 });
-
-test(
-  "random exchanges with resets and half-closed connections end through a gate as they do directly (slow)",
-  { skip: onLinux.skip || (spawnSync("python3", ["--version"]).error && "needs Python") },
-  compareExchanges,
-);
 
 test("a gate carries UDP too, and a cut drops it", onLinux, async (t) => {
   const [a, b] = [createSocket("udp4").bind(0, "127.0.0.2"), createSocket("udp4").bind(0, "127.0.0.3")];

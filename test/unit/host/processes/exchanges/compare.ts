@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { randomStream } from "../../../../lib/core/random.ts";
-import { Gate } from "../../../../lib/host/relay/gate.ts";
+import { randomStream } from "../../../../../lib/core/random.ts";
+import { Gate } from "../../../../../lib/host/relay/gate.ts";
 
 const GATE = "127.0.8.2";
 
