@@ -31,7 +31,7 @@ export async function compareExchanges(): Promise<void> {
   try {
     await gate.listen({ host: GATE, port });
     player.stdin.end(`${JSON.stringify([GATE, exchanges])}\n`);
-    const outcomes: [unknown, unknown][] = JSON.parse((await lines.next()).value);
+    const outcomes: [unknown, unknown][] = JSON.parse((await lines.next()).value ?? "[]");
     const differences = exchanges.flatMap((exchange, index) => {
       const [direct, gated] = outcomes[index]?.map((outcome) => JSON.stringify(outcome)) ?? assert.fail("no outcome");
       return direct === gated ? [] : [`${JSON.stringify(exchange)} gives ${gated} instead of ${direct}`];
