@@ -7,13 +7,14 @@
  * The keeper ends with its input.
  */
 #include "keeper.h"
+#include <netinet/in.h>
 #include <sched.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
 /* lib/host/fast-clock/keeper.ts has the same numbers. */
-enum command { SET_DEADLINE, SET_PACE, ADD_PROCESS };
+enum command { SET_DEADLINE, SET_PACE, ADD_PROCESS, ADD_SERVER };
 enum pace { REAL_TIME, NO_JUMPS, JUMPS };
 #define SHARED_FILE 4
 
@@ -230,6 +231,7 @@ static bool take_news(void) {
     int64_t command = commands[i][0], value = commands[i][1];
     if (command == SET_DEADLINE) runner_deadline = value;
     if (command == ADD_PROCESS) add_process((int)value, FOLLOWER);
+    if (command == ADD_SERVER) shared->listeners[htons((uint16_t)value)] = getpid();
     if (command != SET_PACE) continue;
     /* The pace decides the kind of the runner's new children, so list those that it has now. */
     list_threads(processes);
@@ -313,6 +315,7 @@ static void set_up(nanos wall_offset) {
   shared->now = read_clock(CLOCK_MONOTONIC);
   shared->wall_offset = wall_offset;
   shared->keeper = getpid();
+  shared->members[getpid()].has_clock = true;
   /* The keeper shouldn't take the CPU from a thread only to see that it runs. It also works without this. */
   sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
 }

@@ -39,7 +39,7 @@ struct shared {
   _Atomic uint64_t new_files[MAX_NEW_FILES];
   /* Until this real time, the answer to a datagram may come from another machine. */
   _Atomic nanos answer_due;
-  /* The process that last began to listen at each TCP port of 127.0.0.1. */
+  /* The process that last began to listen at each TCP port of 127.0.0.1. The keeper stands for the runner. */
   _Atomic int listeners[1 << 16];
   /* The id of a process that can't use the clock times 256, plus its `enum refusal`. */
   _Atomic int refusal;

@@ -32,7 +32,11 @@ interface Sleeper {
 export class FastClock implements Clock, AsyncDisposable {
   /** The time of day at which the clock showed 0, in ms since 1970. */
   readonly wallAtStart: number;
-  readonly realWaits: RealWaits = new RealWaits(this, () => this.#changed());
+  readonly realWaits: RealWaits = new RealWaits(
+    this,
+    () => this.#changed(),
+    (port) => this.#keeper.addServer(port),
+  );
   readonly #keeper: Keeper;
   readonly #sleepers = new EventQueue<Sleeper>();
   readonly #interruptions = new Interruptions();

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage, createHook } from "node:async_hooks";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
-import type { Socket } from "node:net";
+import type { Server, Socket } from "node:net";
 import type { Clock } from "../../core/clock.ts";
 
 /** A timer, or the handle of a worker. */
@@ -11,6 +11,7 @@ interface Timer {
 }
 
 const NEW_CONNECTION = "net.client.socket";
+const NEW_SERVER = "tracing:net.server.listen:asyncEnd";
 
 /** Nodes and services have loopback addresses of their own. Any server may listen on the usual one. */
 const isOfRun = (address = "") => /^(::ffff:)?127\.(?!0\.0\.)/.test(address);
@@ -26,6 +27,7 @@ export class RealWaits implements Disposable {
   readonly #clock: Clock;
   readonly #isWatched = new AsyncLocalStorage<boolean>();
   readonly #onChange: () => void;
+  readonly #onServer: (port: number) => void;
   readonly #hook: ReturnType<typeof createHook>;
   /** Each function returns true while its wait lasts. */
   #waits: (() => boolean)[] = [];
@@ -40,16 +42,19 @@ export class RealWaits implements Disposable {
     return late.signal;
   }
 
-  constructor(clock: Clock, onChange: () => void) {
+  /** @param onServer gets the port of each server that the run opens, such as the one for metrics. Its waits are watched too */
+  constructor(clock: Clock, onChange: () => void, onServer: (port: number) => void) {
     RealWaits.#open.add(this);
     AbortSignal.timeout = RealWaits.#timeout;
     this.#clock = clock;
     this.#onChange = onChange;
+    this.#onServer = onServer;
     const init = (_id: number, type: string, _trigger: number, timer: Timer) => {
       if (type === "Timeout" || type === "WORKER") this.#add(() => !timer._destroyed && timer.hasRef() === true);
     };
     const callbacks = { init, trackPromises: false };
     this.#hook = createHook(callbacks).enable();
+    subscribe(NEW_SERVER, this.#onListening);
     subscribe(NEW_CONNECTION, this.#onConnection);
   }
 
@@ -72,6 +77,7 @@ export class RealWaits implements Disposable {
     if (RealWaits.#open.size === 0) AbortSignal.timeout = realTimeout;
     this.#hook.disable();
     this.#isWatched.disable();
+    unsubscribe(NEW_SERVER, this.#onListening);
     unsubscribe(NEW_CONNECTION, this.#onConnection);
   }
 
@@ -79,6 +85,11 @@ export class RealWaits implements Disposable {
     const { socket } = message as { readonly socket: Socket };
     this.#add(() => !socket.destroyed && !isOfRun(socket.remoteAddress));
     socket.once("connect", this.#onChange).once("close", this.#onChange);
+  };
+
+  readonly #onListening = (message: unknown): void => {
+    const at = (message as { readonly server: Server }).server.address();
+    if (this.#isWatched.getStore() && at && typeof at === "object" && !isOfRun(at.address)) this.#onServer(at.port);
   };
 
   #add(lasts: () => boolean): void {

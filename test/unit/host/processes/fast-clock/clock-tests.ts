@@ -114,6 +114,20 @@ function defineTests(waitFlags: readonly string[]): void {
     assert.equal((await running).stdout, "late\n");
   });
 
+  test("it waits for the answer of the run's own server, and jumps while that connection stays open", async () => {
+    await using clock = await FastClock.start(WALL, parts);
+    await using server = createServer((_, response) => setTimeout(() => response.write("late"), 300));
+    await clock.realWaits.watch(() => once(server.listen(0, "127.0.0.1"), "listening"));
+    // The keeper takes its commands in order, so it knows the server after this.
+    await clock.sleep(1);
+    const { port } = server.address() as AddressInfo;
+    const script = `exec 3<>/dev/tcp/127.0.0.1/${port}; printf 'GET / HTTP/1.0\r\n\r\n' >&3; read -t 5 <&3 && exec sleep 120`;
+    const began = performance.now();
+    using running = start(clock, "bash", "--norc", "-c", script);
+    await running;
+    within(performance.now() - began, 0, 100_000);
+  });
+
   for (const [way, message] of [
     ["direct wait for a date", /the program waits sets a timer for a date/],
     ["own handler", /the program waits handles the signal SIGRTMIN\+7/],
