@@ -16,10 +16,10 @@ import { withUnspentNotes } from "./snapshots/origin.ts";
 import { snapshotStore } from "./snapshots/store.ts";
 import { deploy, reserve } from "./stages/deploy.ts";
 import { drive } from "./stages/drive.ts";
-import { judge } from "./stages/judge.ts";
+import { judge, judgeCutOff } from "./stages/judge.ts";
 import { settle } from "./stages/settle.ts";
 import { endGuardian } from "./teardown/part-from-guardian.ts";
-import { openWindow, probedWorkloads } from "./window.ts";
+import { openWindow, probedWorkloads, type Window } from "./window.ts";
 
 /** Boots a network, and waits until all nodes share a first block, unless steps are to start them. */
 export async function boot(run: Run): Promise<Network> {
@@ -38,7 +38,7 @@ export async function boot(run: Run): Promise<Network> {
 
 /** Runs every stage up to the judgement. Throws if a stage fails in a way that prevents judging. */
 export async function conduct(run: Run): Promise<Conducted> {
-  const { forecast, plan } = run;
+  const { plan } = run;
   if (plan.topology.startedBySteps && !hasSteps(plan)) {
     throw new CodedError("NR-STEP-USE", "steps are to start the nodes, but the scenario has none", {
       hint: "Add .steps(...), or remove startedBySteps().",
@@ -48,14 +48,24 @@ export async function conduct(run: Run): Promise<Conducted> {
   const network = await boot(run);
   await fitToProofs(run, network);
   const window = openWindow(run, network, plan.durationMs, await probedWorkloads(run, network));
+  const judged = await driveAndJudge(run, network, window).catch(async (thrown: unknown) => {
+    const isCutOff = run.judgesCutOff && hasCode(run.signal.reason, "NR-CORE-INTERRUPTED");
+    const failed = isCutOff && (await judgeCutOff(run, network, window));
+    if (!failed) throw thrown;
+    return failed;
+  });
+  if (judged.verdict === "passed" || judged.verdict === "inconclusive") await saveLastState(run, network);
+  return judged;
+}
+
+async function driveAndJudge(run: Run, network: Network, window: Window): Promise<Conducted> {
+  const { forecast, plan } = run;
   const early = watchForCertainFailure(run, network, window);
   await drive(run, network, window, early);
   await pauseAfterFailure(run, network);
   if (hasLoad(plan) || !hasSteps(plan)) await heal(run, network, early);
   await settle(run, network, window, forecast.settleSlots * plan.consensus.slotMs, early);
-  const judged = await judge(run, network, window);
-  if (judged.verdict === "passed" || judged.verdict === "inconclusive") await saveLastState(run, network);
-  return judged;
+  return await judge(run, network, window);
 }
 
 async function saveLastState(run: Run, network: Network): Promise<void> {

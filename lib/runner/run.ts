@@ -98,6 +98,8 @@ export interface RunOptions
   readonly counts?: RunCounts;
   /** The run ends as soon as it has shown this failure. */
   readonly endsAt?: SoughtFailure | undefined;
+  /** True if an interrupted run still fails for a rule that it has already seen broken. */
+  readonly judgesCutOff?: boolean | undefined;
   /** An extra observer that watches the nodes like an expectation, but judges nothing. */
   readonly observer?: Omit<Expectation, "judge"> | undefined;
   /** Replaces the stages before the teardown. By default they all run, up to the judgement. */

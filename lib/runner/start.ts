@@ -76,7 +76,7 @@ export interface RunPlace {
 export interface StartOptions
   extends Pick<
     RunOptions,
-    "act" | "endsAt" | "interrupt" | "keep" | "observer" | "onPause" | "secrets" | "snapshotTo"
+    "act" | "endsAt" | "interrupt" | "judgesCutOff" | "keep" | "observer" | "onPause" | "secrets" | "snapshotTo"
   > {
   readonly parts: Parts;
   /** If omitted, a new id is generated. */
@@ -182,6 +182,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     act,
     onPause: options.onPause,
     endsAt: options.endsAt,
+    judgesCutOff: options.judgesCutOff,
     observer: options.observer,
     snapshotTo: options.snapshotTo,
     counts,

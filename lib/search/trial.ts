@@ -15,6 +15,8 @@ export interface Trial {
   readonly leads?: readonly Lead[];
   /** The coverage signals that the run has reached. Only the trials of a search have them. */
   readonly signals?: readonly string[];
+  /** Set if the search ended the run. Its broken rules count, but it hasn't tried its themes. */
+  readonly isCutOff?: true;
   /** Set for a test that is expected to fail. */
   readonly expectedFailure?: ExpectedFailure | undefined;
   readonly marked?: MarkedEnd | undefined;

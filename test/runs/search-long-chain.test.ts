@@ -15,6 +15,7 @@ test("a search grows a chain once, starts later trials from it, and keeps it onl
     .topologyWith((nodes) => nodes.validators(4))
     .build();
   const { session, setting, space, saved } = await openSearch(t, written);
+  const resolve = t.mock.method(setting.planner, "resolve");
   const chain = new GrownChain(setting.planner, { scratch: scratch(t), saved, shown: (path) => session.shown(path) });
   const trial = (seed: string, ...mix: string[]) =>
     chain.trial(
@@ -24,6 +25,7 @@ test("a search grows a chain once, starts later trials from it, and keeps it onl
 
   const first = await trial("1", "restarts");
   assert.deepEqual([first.verdict, first.run?.document.snapshot], ["passed", undefined], first.why);
+  assert.ok(resolve.mock.callCount() < 10, `the search waited for ${resolve.mock.callCount()} plans`);
   const later = await trial("2", "payments");
   assert.deepEqual([later.verdict, later.run?.coverage.themes], ["passed", ["long-chain", "payments"]], later.why);
   assert.equal(existsSync(saved), false);

@@ -38,6 +38,7 @@ interface Options extends SimulationOptions {
   /** A modified version of the embedded node kind. */
   readonly nodeKind?: NodeKind;
   readonly endsAt?: SoughtFailure;
+  readonly judgesCutOff?: boolean;
   readonly observer?: Omit<Expectation, "judge">;
   readonly interrupt?: AbortSignal;
   readonly listener?: (event: RunEvent) => void;
@@ -93,6 +94,7 @@ export async function simulate(written: WrittenPlan, options: Options): Promise<
       },
       keep: "never",
       endsAt: options.endsAt,
+      judgesCutOff: options.judgesCutOff,
       observer: options.observer,
     });
     return { plan: resolved.plan, report, events, stream: lines.join("") };

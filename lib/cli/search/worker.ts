@@ -5,6 +5,7 @@ import { createInterface } from "node:readline";
 import { digestOf } from "../../core/canonical-json.ts";
 import type { ErrorCode } from "../../core/error-codes.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
+import { wasCutOff } from "../../expectations/judging/cut-short.ts";
 import { dieAfterParent } from "../../host/runtime/parent-watch.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import { clockObstacle, noFastClock, withClock } from "../../plan/clock.ts";
@@ -172,6 +173,7 @@ async function runJob(
   }
   const { resolved, loaded, command, themes, refused = [] } = onClock(prepared, job.isInRealTime ? "real" : clock);
   const { plan, customs, forecast } = resolved;
+  const isTrial = job.type === "draw" || (job.type === "document" && job.asTrial !== undefined);
   const unrun = skipped(job, resolved);
   if (unrun) return unrun;
   const events: RunEvent[] = [];
@@ -188,6 +190,7 @@ async function runJob(
     wantsCounts: (program) => countsLines && !(isCompared && program === OLD_NAME),
     snapshotTo: job.type === "draw" ? job.snapshotTo : undefined,
     endsAt: job.type === "draw" ? undefined : job.endsAt,
+    judgesCutOff: isTrial,
     page: job.type === "file",
     scenarioDigest: loaded?.digest ?? null,
     ...(loaded && { scenario: loaded.scenario, sources: sourcesOf(loaded, context.env) }),
@@ -196,7 +199,6 @@ async function runJob(
   const report = await started.report;
   const counts = setCountsAside(started.folder, out);
   const judged = report.expectations.filter((one) => !leavesTrialDecided(one, customs));
-  const isTrial = job.type === "draw" || (job.type === "document" && job.asTrial !== undefined);
   const asTrial = report.verdict === "inconclusive" && judged.length > 0 && verdictOf(judged, events);
   const unstarted = judgesStart ? startFailure(report, events) : null;
   const whole = (isTrial && asTrial) || { ...report, verdict: unstarted ? "failed" : report.verdict };
@@ -218,7 +220,7 @@ async function runJob(
     document: withRecordedActions(withFaults(documentOf(plan, loaded?.plan.document, parts.registry), faults), events),
     clock: plan.clock,
     coverage: {
-      ...coverageOf(report.expectations, { plan, events }, customs, themes),
+      ...coverageOf(report.expectations, { plan, events }, customs, wasCutOff(events) ? [] : themes),
       refused,
       falseAlarm: falseAlarmOf(resolved, faults.length),
     },
@@ -242,7 +244,7 @@ async function runJob(
       verdict,
       why,
       failures,
-      leads,
+      ...(wasCutOff(events) ? { isCutOff: true } : { leads }),
       signals,
       run,
       otherTests: prepared.otherTests,

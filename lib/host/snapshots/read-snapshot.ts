@@ -1,9 +1,11 @@
-import { readFileSync, realpathSync, statSync } from "node:fs";
+import { fstatSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
 import { archiveOf, checkManifest, damaged, MANIFEST, type StoredSnapshot } from "../../model/snapshot.ts";
 import { digestOfOpenFile } from "../files/file-digest.ts";
+import { wallNow } from "../machine/system-clock.ts";
 import { documentIn, ifRegular, withRegular } from "../run-folder/regular-file.ts";
 
 /**
@@ -29,10 +31,20 @@ export function readSnapshot(given: string): StoredSnapshot {
   );
   for (const { node, sha256 } of manifest.states) {
     const name = archiveOf(node);
-    if (read(name, digestOfOpenFile) !== sha256)
-      throw damaged(given, `${name} was changed or cut off after it was saved`);
+    if (read(name, archiveDigest) !== sha256) throw damaged(given, `${name} was changed or cut off after it was saved`);
   }
   return { path, manifest };
+}
+
+const digests = new Map<string, string>();
+/** Some file systems give all changes within this time the same timestamp. */
+const TIMESTAMP_MS = 2_000;
+
+/** A search makes hundreds of plans from one snapshot, so an unchanged archive is read only once. */
+function archiveDigest(file: number): string {
+  const { dev, ino, size, ctimeMs } = fstatSync(file);
+  if (wallNow() - ctimeMs < TIMESTAMP_MS) return digestOfOpenFile(file);
+  return getOrMake(digests, `${dev} ${ino} ${size} ${ctimeMs}`, () => digestOfOpenFile(file));
 }
 
 /** Lists the files in a folder that were saved as a snapshot: its manifest, and the archives that still match it. */

@@ -223,8 +223,8 @@ export const EVENT_SCHEMAS = {
    */
   "window.opened": v.object({ slot: int, height: int }),
   "window.closed": v.object({ slot: int, height: int }),
-  /** The run stops its workloads and waits no longer, because this expectation has failed for good. */
-  "window.cut": v.object({ expectation: v.string() }),
+  /** The run stops its workloads and waits no longer, because this expectation has failed for good, or else its search has ended. */
+  "window.cut": v.object({ expectation: v.optional(v.string()) }),
   /**
    * CPU usage of the runner's machine, in percent: the time that it was busy, and the time stolen by its hypervisor.
    * Covers the drive, or the whole run if it ended earlier. Recorded only on Linux, and not in simulations.

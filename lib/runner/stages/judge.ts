@@ -1,11 +1,12 @@
 import { copyOf } from "../../core/copy.ts";
 import { errorText, must } from "../../core/errors.ts";
+import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
 import { tallyText } from "../../expectations/diagnosis/culprit-text.ts";
 import { talliesOf } from "../../expectations/diagnosis/culprits.ts";
 import { foldHistory } from "../../expectations/diagnosis/fold-history.ts";
 import type { History } from "../../expectations/diagnosis/history.ts";
 import { versionTexts } from "../../expectations/diagnosis/versions.ts";
-import { cutShort } from "../../expectations/judging/cut-short.ts";
+import { cutOff, cutShort } from "../../expectations/judging/cut-short.ts";
 import { knownFaultsFor, withAbsentFaults } from "../../expectations/judging/known-faults.ts";
 import { unlessBlind } from "../../expectations/judging/stopped-looking.ts";
 import { withFirst } from "../../model/details.ts";
@@ -22,7 +23,7 @@ import type { PlannedExpectation } from "../components.ts";
 import { ownError } from "../own-error-text.ts";
 import { readJudgement } from "../read-judgement.ts";
 import type { Conducted, JudgedExpectation } from "../record/judged.ts";
-import type { Network, Run } from "../run.ts";
+import { currentSlot, type Network, type Run } from "../run.ts";
 import type { Window } from "../window.ts";
 import { stopNodes, stopsNodes } from "./stop-nodes.ts";
 
@@ -42,6 +43,22 @@ export async function judge(run: Run, { cluster }: Network, window: Window): Pro
     return judgeAll(expectations, { plan, events: eventsToJudge(recorder.events), occupancy, knownFaults }, recorder);
   });
   return { ...verdictOf(judged, recorder.events), expectations: judged };
+}
+
+/** Judges what an interrupted run has recorded, and asks the nodes nothing more. Returns null unless a rule is broken. */
+export async function judgeCutOff(run: Run, network: Network, window: Window): Promise<Conducted | null> {
+  const { nodeKind, plan, recorder, stages } = run;
+  recorder.emit("window.cut", {});
+  if (!recorder.events.some(({ type }) => type === "window.closed"))
+    recorder.emit("window.closed", { slot: currentSlot(run, network) - 1, height: network.feed.head().height });
+  const facts = { plan, occupancy: lotteryOf(nodeKind, plan), knownFaults: nodeKind.knownFaults };
+  const work = async (signal: AbortSignal) => {
+    readLogs(window, recorder, signal);
+    return judgeAll(window.expectations, { ...facts, events: eventsToJudge(recorder.events) }, recorder);
+  };
+  const judged = await stages.run("judge", work, { signal: new AbortController().signal });
+  const hasFailed = judged.some(({ outcome }) => outcome === "failed");
+  return hasFailed ? { ...verdictOf(judged, recorder.events), expectations: judged } : null;
 }
 
 function readLogs({ context, expectations }: Window, events: EventSink, signal: AbortSignal): void {
@@ -81,7 +98,7 @@ export function eventsToJudge(events: readonly RunEvent[]): readonly RunEvent[] 
 
 /** Returns the number of events up to and including the start of the judge stage; 0 if it never started. */
 function judgeStart(events: readonly RunEvent[]): number {
-  return events.findIndex((event) => event.type === "stage.started" && event.stage === "judge") + 1;
+  return events.findLastIndex((event) => event.type === "stage.started" && event.stage === "judge") + 1;
 }
 
 /**
@@ -95,7 +112,7 @@ export function judgeAll(
 ): readonly JudgedExpectation[] {
   const judgements = new Map<string, Judgement | undefined>();
   const excuses = new Excuses(recorded.events);
-  const cut = recorded.events.find((event) => event.type === "window.cut");
+  const cut = recorded.events.findLast((event) => event.type === "window.cut");
   let history: History | undefined;
   const judgementOf = (name: string): Judgement | undefined => {
     const found = expectations.find(({ expectation }) => expectation.name === name);
@@ -107,10 +124,12 @@ export function judgeAll(
     const weighed = unlessBlind(excuses.weigh(judged, found.dependsOnPace), recorded.events, name);
     // Such a failure doesn't come from a lack of time.
     const isProof = weighed.outcome === "failed" && !weighed.violations && !found.dependsOnPace;
-    const judgement =
-      cut && cut.expectation !== name && !isProof
+    const shortened =
+      cut?.expectation !== undefined && cut.expectation !== name && !isProof
         ? cutShort(weighed, cut, judgementOf(cut.expectation)?.outcome === "failed")
         : weighed;
+    const builtIn = found.custom ? undefined : BUILT_IN_EXPECTATIONS.get(found.kind);
+    const judgement = cut && cut.expectation === undefined ? cutOff(weighed, builtIn, recorded.events) : shortened;
     judgements.set(name, cut ? judgement : withAbsentFaults(judgement, recorded, name));
     return judgements.get(name);
   };

@@ -199,7 +199,7 @@ export class Exploration {
     const ran = await (chain && chosen.type === "draw" ? chain.trial(chosen, run) : run(chosen));
     this.#underWay.delete(number);
     this.guide.add(ran, number);
-    if (ran.verdict === "interrupted") return;
+    if (ran.verdict === "interrupted" || (ran.isCutOff && this.findings.mainFailures(ran).length === 0)) return;
     const isSaved = wants(ran) || (ran.verdict === "error" && !this.firstError);
     const trial = chain && isSaved ? chain.lasting(ran) : ran;
     this.#take(trial, number);

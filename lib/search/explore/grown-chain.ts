@@ -2,13 +2,16 @@
 
 import { cpSync } from "node:fs";
 import { join } from "node:path";
+import { getOrMake } from "../../core/get-or-make.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { isTaken } from "../../host/files/own-files.ts";
+import { withFoundations } from "../generate/mixes.ts";
 import type { Planner } from "../generate/planner.ts";
 import type { Space } from "../generate/space.ts";
 import { transfers } from "../generate/themes/basic.ts";
 import { carriedThemes } from "../generate/themes/carried.ts";
 import { longChain, spaceAfter, spaceToGrow } from "../generate/themes/long-chain.ts";
+import { THEMES } from "../generate/themes/themes.ts";
 import type { Trial } from "../trial.ts";
 import type { DrawJob } from "../workers/protocol.ts";
 
@@ -31,7 +34,9 @@ export class GrownChain {
   #tries = 0;
   #later = 0;
   #isGrowing = false;
-  #grown: { readonly space: Space; readonly themes: readonly string[] } | undefined;
+  #grown: Space | undefined;
+  /** Says for each theme that a trial has asked for whether it can start from the snapshot. */
+  readonly #fitting = new Map([[longChain.name, true]]);
   #copy: string | undefined;
 
   constructor(planner: Planner, places: Places) {
@@ -46,10 +51,18 @@ export class GrownChain {
     if (!job.mix?.includes(longChain.name)) return await run(job);
     if (!grown) return await this.#grow(job, run);
     // A process that starts from the snapshot lives too briefly for `growth`, so some chains still begin at the genesis.
-    const fits =
-      job.mix.every((theme) => theme === longChain.name || grown.themes.includes(theme)) &&
-      ++this.#later % FRESH_EVERY > 0;
-    return await run(fits ? { ...job, space: grown.space } : job);
+    const fits = job.mix.every((theme) => this.#fits(theme, grown)) && ++this.#later % FRESH_EVERY > 0;
+    return await run(fits ? { ...job, space: grown } : job);
+  }
+
+  /** Probing all themes at once takes thousands of plans, and the search could start no run meanwhile. */
+  #fits(name: string, grown: Space): boolean {
+    return getOrMake(this.#fitting, name, () => {
+      const offered = THEMES.filter((theme) => theme.name === name).flatMap(
+        (theme) => withFoundations(theme, THEMES) ?? [],
+      );
+      return carriedThemes(grown, this.#planner, offered).themes.some((theme) => theme.name === name);
+    });
   }
 
   /** Returns a trial whose scenario still runs after the search has removed its snapshot. */
@@ -66,10 +79,7 @@ export class GrownChain {
     this.#isGrowing = true;
     const trial = await run({ ...job, space, mix: [longChain.name, transfers.name], snapshotTo: this.#path });
     this.#isGrowing = false;
-    if (trial.run && isTaken(this.#path)) {
-      const after = spaceAfter(space, trial.run.document, this.#path);
-      this.#grown = { space: after, themes: carriedThemes(after, this.#planner).themes.map(({ name }) => name) };
-    }
+    if (trial.run && isTaken(this.#path)) this.#grown = spaceAfter(space, trial.run.document, this.#path);
     return trial;
   }
 

@@ -1,4 +1,5 @@
-/** A JSON file in the folder of the findings. Searches may share it, so each change reads it again. */
+/** A JSON file in the folder of the findings. Searches may share it, so each change locks it and reads it again. */
+
 import { accessSync, constants, mkdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import * as v from "valibot";
@@ -6,6 +7,7 @@ import { CodedError } from "../../core/errors.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { attempt, jsonOrNull } from "../../host/files/attempt.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
+import { withFileLock } from "../../host/files/file-lock.ts";
 import { foreignError, isTaken } from "../../host/files/own-files.ts";
 import { foldersAbove } from "../../host/files/paths.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
@@ -86,14 +88,16 @@ export class StoredFile<Content> {
    * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
    */
   change(change: (content: Content) => void): void {
-    const content = this.read();
-    change(content);
     const folder = dirname(this.#path);
     try {
       mkdirSync(folder, { recursive: true });
     } catch (thrown) {
       throw writeError(folder, thrown, "findings");
     }
-    writeFileAtomicallySync(this.#path, `${JSON.stringify(content, null, 2)}\n`);
+    withFileLock(this.#path, () => {
+      const content = this.read();
+      change(content);
+      writeFileAtomicallySync(this.#path, `${JSON.stringify(content, null, 2)}\n`);
+    });
   }
 }

@@ -1,4 +1,5 @@
 import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
+import { wasCutOff } from "../../expectations/judging/cut-short.ts";
 import { failedCheck } from "../../model/evidence/folds/steps.ts";
 import { Excuses } from "../../model/evidence/judgement/excuses.ts";
 import { ownFingerprint } from "../../model/evidence/text.ts";
@@ -106,20 +107,29 @@ export function isSame(failure: Failure, wanted: Failure): boolean {
   // The same error message means the same bug, even if another request triggered it.
   if (wanted.trace?.variant !== undefined) return failure.expectation === wanted.expectation;
   if (!withFormerName(failure).map(identityOf).includes(identityOf(wanted))) return false;
-  if (wanted.trace?.role === "crash") return bugOf(failure) === bugOf(wanted);
+  if (wanted.trace?.role === "crash")
+    return bugOf(failure) === bugOf(wanted) && failure.trace?.rest === wanted.trace.rest;
   const warning = wanted.trace?.warning;
   return warning === undefined || failure.trace?.signs?.includes(warning) === true;
+}
+
+/** A network gets over a crash within this time. */
+const AFTERMATH_MS = 120_000;
+
+/** A crash explains the trouble that begins soon after it, and all trouble of its node until that starts again. */
+function explains({ trace: crash }: Failure, { trace: symptom }: Failure): boolean {
+  const { node, atMs, story } = symptom ?? {};
+  if (node !== undefined && node !== crash?.node) return false;
+  if (atMs === undefined || crash?.atMs === undefined) return true;
+  const isStillBroken = node !== undefined && (story?.restartedAt ?? 0) <= crash.atMs;
+  return atMs >= crash.atMs - NOTICE_MS && (isStillBroken || atMs <= crash.atMs + AFTERMATH_MS);
 }
 
 /** Returns one failure for each new bug of a run. It leaves out known crashes, and symptoms that another failure explains. */
 export function mainFailures(failures: readonly Failure[]): readonly Failure[] {
   const { symptom = [], crash = [] } = Object.groupBy(failures, ({ trace }) => trace?.role ?? "proof");
   const forks = symptom.filter(({ expectation: kind }) => isExpectationThat("forbidsForks")({ kind }));
-  const followsCrash = ({ trace }: Failure) =>
-    crash.some(
-      ({ trace: end }) =>
-        (trace?.node ?? end?.node) === end?.node && (trace?.atMs ?? Infinity) >= (end?.atMs ?? 0) - NOTICE_MS,
-    );
+  const followsCrash = (failure: Failure) => crash.some((other) => explains(other, failure));
   // No crash makes nodes disagree about a final block.
   const open = [...forks, ...symptom.filter((one) => !forks.includes(one) && !followsCrash(one))];
   const placed = open.filter(({ trace }) => trace?.node !== undefined);
@@ -198,6 +208,8 @@ export function failuresOf(
         },
       ),
     );
+  // The interruption itself can make a workload throw.
+  if (wasCutOff(recorded.events)) return judged;
   const thrown = recorded.events
     .filter((event) => event.type === "workload.ended")
     .filter(({ outcome }) => outcome === "failed")

@@ -364,3 +364,16 @@ test("late transactions don't hide an invalid one that the same check has seen",
     ],
   );
 });
+
+test("shrinking doesn't slide to a panic whose message ends differently", () => {
+  const panic = (rest: string) => failure("log-errors", { bug: "panic in a.rs:1: failed", role: "crash", rest });
+  assert.deepEqual([isSame(panic("Proof"), panic("Proof")), isSame(panic("Balance"), panic("Proof"))], [true, false]);
+});
+
+test("a known crash explains much later trouble only of its own node, and only until that restarts", () => {
+  const crash = failure("no-unexpected-exit", { bug: "panic", role: "crash", known: true, node, atMs: 50_000 });
+  const isExplained = (more: Partial<Trace>) =>
+    mainFailures([crash, failure("keep-up", { bug: "late", role: "symptom", atMs: 3_600_000, ...more })]).length === 0;
+  const story = { triggers: [], timeline: [], isAfterRestart: true, restartedAt: 51_000 };
+  assert.deepEqual([{ atMs: 60_000 }, {}, { node }, { node, story }].map(isExplained), [true, false, true, false]);
+});
