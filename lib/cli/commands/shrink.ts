@@ -97,7 +97,7 @@ export const shrinkCommand: CommandDetail = {
     session.note(`shrinking ${identityOf(failure)} into ${file.shown}, for up to ${duration(budgetMs)}`);
     const queue = new Queue({ session, table: new Table(), jobs: pace.jobs, budgetMs, isSimulated });
     const onStatus = (status: () => string) => (session.status = status);
-    const smallest = await shrinkInto(file, document, { session, setting, queue, jobs: () => pace.jobs, onStatus });
+    const smallest = await shrinkInto(file, document, { session, setting, queue, jobs: pace.jobs, onStatus });
     session.status = () => "repeating the failure in real time";
     const shrunk = (await smallest.withRealTime) ?? smallest.shrunk;
     await queue.finish();
@@ -163,6 +163,8 @@ function savedPath(args: Arguments, name: string, { folder }: CliContext): strin
 const UNSHRUNK: Readonly<Record<Shrunk["end"], string>> = {
   lost: "Couldn't repeat",
   smallest: "Couldn't repeat",
+  small: "Couldn't repeat",
+  undecided: "Couldn't judge a repeat of",
   budget: "Had no time to shrink",
   interrupted: "Stopped before shrinking",
   edited: "Stopped before shrinking",

@@ -1,6 +1,6 @@
 import type { EventOf, RunEvent } from "../../model/events/events.ts";
+import type { ExpectationKind } from "../../model/expectation.ts";
 import type { Judgement, Violation } from "../../model/verdict.ts";
-import type { BuiltInExpectation } from "../kind.ts";
 import { notJudged, undecided } from "./judgements.ts";
 
 /**
@@ -22,7 +22,7 @@ export function cutShort(judgement: Judgement, cut: EventOf<"window.cut">, still
  */
 export function cutOff(
   judgement: Judgement,
-  check: Pick<BuiltInExpectation, "observing" | "results"> | undefined,
+  check: ExpectationKind | undefined,
   events: readonly RunEvent[],
 ): Judgement {
   const { outcome, violations = [], figures } = judgement;

@@ -236,10 +236,12 @@ export class Exploration {
     if (queue.isSimulated) await this.#changes.until(isFirst);
     // Another scenario may yet prove it new, so it is asked again after later runs.
     if (await comparison?.isOld(groupOf().file.failure)) return void this.#shrinking.delete(bug);
-    // Candidates that run ahead are often wasted, so several findings use the workers better.
-    const isBusy = ({ isShrinking, shrunk }: Group) => isShrinking && !shrunk;
-    const jobs = () => Math.max(1, Math.floor(queue.jobs / [...findings.groups.values()].filter(isBusy).length));
-    if (findings.unshrunk.includes(groupOf())) await findings.shrink(groupOf(), { queue, jobs });
+    // The finding begins only when its turn comes, because other runs may give it a cheaper scenario until then.
+    const rank = findings.rankOf(groupOf());
+    (await queue.turn("shrink", { rank, signal: queue.budget }))?.[Symbol.dispose]();
+    // Candidates that run ahead are often wasted, so on real nodes the next finding gets the spare workers.
+    const jobs = queue.isSimulated ? queue.jobs : 1;
+    if (findings.unshrunk.includes(groupOf())) await findings.shrink(groupOf(), { queue, jobs, rank, isRough: true });
     this.#investigate();
   }
 
@@ -247,23 +249,19 @@ export class Exploration {
   async shrink(): Promise<void> {
     const { session, jobs, shrinkMs: budgetMs, space } = this.options;
     if (!budgetMs || this.queue.table.replaced) return;
-    const { findings, comparison } = this;
+    const { findings, comparison, queue } = this;
     const old = new Set<Group>();
     for (const group of findings.unshrunk) if (await comparison?.isOld(group.file.failure)) old.add(group);
     const waiting = () => findings.unshrunk.filter((group) => !old.has(group));
     const lanes = space.isSimulated ? 1 : Math.max(1, Math.min(jobs, waiting().length));
-    const own = { session, table: this.queue.table, jobs: Math.floor(jobs / lanes), isSimulated: space.isSimulated };
-    const queues: Queue[] = [];
     session.status = () => `shrinking: ${counted(waiting().length, "finding")} waiting`;
     await inParallel(lanes, async () => {
       for (let [group] = waiting(); group && !session.interrupted.aborted; [group] = waiting()) {
-        const queue = new Queue({ ...own, budgetMs });
-        queues.push(queue);
-        await findings.shrink(group, { queue, jobs: () => queue.jobs });
+        await findings.shrink(group, { queue, jobs: Math.floor(jobs / lanes), budgetMs });
       }
     });
     session.status = () => "repeating the findings in real time";
-    await Promise.all(queues.map((queue) => queue.finish()));
+    await queue.finish();
   }
 
   /** A repeat can show a bug that its trial didn't. It isn't counted as a trial. */

@@ -1,11 +1,12 @@
 import { rmSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
 import { withPlannedRestart } from "../shrink/planned-restart.ts";
-import { evidenceIn, FailureFile, freePath, pageOf } from "../store/failure-file.ts";
+import { evidenceIn, FailureFile, freePath, isFinished, pageOf } from "../store/failure-file.ts";
 import type { StoredFinding } from "../store/memory.ts";
 import { APART, bugOf, type Failure, identityOf, withFormerName } from "../triage/failure.ts";
 import { type Harm, isPrivate } from "../triage/harm.ts";
 import type { LeadResult } from "../triage/lead.ts";
+import { failedToStart } from "../triage/start-failure.ts";
 import { type Bundle, beginsWith, bundlesOf, distanceOf, isLooselyTied } from "../triage/symptoms.ts";
 import type { Trial } from "../trial.ts";
 import { type Group, lacksRestart, pageFacts, type Sighting, worthKeeping } from "./group.ts";
@@ -53,6 +54,12 @@ export class Findings {
     return [...this.groups.values()]
       .filter(({ mayShrink, isShrinking, file }) => mayShrink && !isShrinking && !file.isEdited)
       .sort((a, b) => distanceOf(a.file.failure) - distanceOf(b.file.failure));
+  }
+
+  /** Orders the findings: crashes, then broken rules, then symptoms, and each of those by their age. */
+  rankOf(group: Group): number {
+    const older = [...this.groups.values()].indexOf(group);
+    return distanceOf(group.file.failure) + older / (older + 1);
   }
 
   /** Returns the bug that no run before this one has shown, if there is one. */
@@ -306,18 +313,31 @@ export class Findings {
 
   /**
    * Shrinks a finding, and keeps its files up to date meanwhile. Its repeat in real time goes on in the queue.
-   * @param means has the queue that limits the time
    */
-  async shrink(group: Group, means: Pick<ShrinkMeans, "queue" | "jobs">): Promise<void> {
+  async shrink(
+    group: Group,
+    means: Pick<ShrinkMeans, "queue" | "jobs" | "budgetMs" | "rank" | "isRough">,
+  ): Promise<void> {
     const { file } = group;
     group.isShrinking = true;
     const onWritten = () => {
       this.#remember(file, false);
       this.#writePage(group);
     };
-    const { shrunk, withRealTime } = await shrinkInto(file, group.document, { ...this.#options, ...means }, onWritten);
+    const others = {
+      wants: (trial: Trial) => this.#metWhileShrinking(trial).length > 0,
+      add: (trial: Trial) => {
+        for (const bundle of this.#metWhileShrinking(trial)) this.#add(bundle, trial, { number: group.trial ?? 0 });
+      },
+    };
+    const { shrunk, withRealTime } = await shrinkInto(
+      file,
+      group.document,
+      { ...this.#options, ...means, others },
+      onWritten,
+    );
     group.shrunk = shrunk;
-    const isDone = shrunk.end === "smallest" || shrunk.end === "lost" || file.isEdited;
+    const isDone = isFinished(shrunk) || shrunk.end === "lost" || file.isEdited;
     this.#remember(file, isDone, bugOf(file.evidence.failure).replace(APART, ""));
     if (shrunk.shownBy) this.#untie(group, file.evidence.symptoms);
     const standsAlone = (one: Failure) =>
@@ -336,6 +356,12 @@ export class Findings {
         this.#writePage(group);
       }),
     );
+  }
+
+  /** A smaller scenario may lie outside the bounds in which healthy nodes pass, but none excuses a crash. */
+  #metWhileShrinking(trial: Trial): readonly Bundle[] {
+    if (failedToStart(trial)) return [];
+    return this.bundlesOf(trial).filter(({ main }) => main.trace?.role === "crash" && !this.groups.has(bugOf(main)));
   }
 
   /**

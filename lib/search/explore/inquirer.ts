@@ -121,8 +121,7 @@ export class Inquirer {
     const keeps = (trial: Trial) => findings.isNew(trial) || (!isUrgent && this.#hasNewLeads(trial));
     const until: StoppingRule = (tally) => (isWanted() ? rule(tally) : 0);
     const purpose = isUrgent ? "confirm" : "lead";
-    const owner = isUrgent ? undefined : `trial ${scenario.trial}`;
-    const results = await resultsOf(this.#queue, { purpose, scenario, symptom, until, owner, keeps });
+    const results = await resultsOf(this.#queue, { purpose, scenario, symptom, until, keeps });
     return { results, isDone: rule(tallyOf(results, symptom)) === 0 };
   }
 

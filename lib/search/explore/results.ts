@@ -8,6 +8,7 @@ import { printable, printableJson } from "../../report/printable.ts";
 import { paintFor, type Screen } from "../../report/screen.ts";
 import { clamp, shortIds } from "../../report/shorten.ts";
 import { neverReached, pairsOf } from "../generate/coverage.ts";
+import { FINISHING } from "../runs/queue.ts";
 import { sizeOf, sizeText } from "../store/failure-file.ts";
 import { bugOf, identityOf } from "../triage/failure.ts";
 import { IN_REAL_TIME } from "../triage/finding-page.ts";
@@ -41,6 +42,8 @@ export function rowsText(rows: readonly Row[], screen: Screen): string {
 
 const ENDS = {
   smallest: "",
+  small: "; nomos-run shrink may get it smaller",
+  undecided: "; some runs couldn't be judged, so it may shrink further",
   budget: "; the budget ran out, so it may shrink further",
   interrupted: "; interrupted, so it may shrink further",
   edited: "; the file was edited, so shrinking stopped",
@@ -61,12 +64,14 @@ export function shrunkRows({ from, to, end, rate, rateBefore, rateOverSeeds, und
 }
 
 /** These make no findings, because a smaller scenario may lie outside the bounds in which healthy nodes pass. */
-function bugsOnlyOfShrinking({ queue, findings: { known } }: Exploration): string[] {
+function bugsOnlyOfShrinking({ queue, findings }: Exploration): string[] {
   const { shrinking = [], other = [] } = Object.groupBy(queue.table.rows, ({ purpose }) =>
-    ["shrink", "rate", "seeds", "real time"].includes(purpose) ? "shrinking" : "other",
+    FINISHING.includes(purpose) ? "shrinking" : "other",
   );
-  const reported = new Set([...known.keys(), ...other.flatMap(({ bugs }) => bugs)]);
-  return [...new Set(shrinking.flatMap(({ bugs }) => bugs))].filter((bug) => !reported.has(bug)).sort();
+  const reported = new Set([...findings.known.keys(), ...other.flatMap(({ bugs }) => bugs)]);
+  return [...new Set(shrinking.flatMap(({ bugs }) => bugs))]
+    .filter((bug) => !reported.has(bug) && !findings.groups.has(bug))
+    .sort();
 }
 
 export type ExploreResult = ReturnType<typeof exploreResult>;

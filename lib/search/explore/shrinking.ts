@@ -1,4 +1,5 @@
 /** Shrinks a failing scenario into its file, and measures how often the result fails. */
+
 import { growth } from "../../expectations/growth.ts";
 import { keepUp, NODE_BEHIND } from "../../expectations/keep-up.ts";
 import { counted } from "../../model/evidence/text.ts";
@@ -7,16 +8,16 @@ import type { SoughtFailure } from "../../runner/run.ts";
 import { type Measurement, measure, resultsOf, scenarioOf, times } from "../runs/measure.ts";
 import type { Queue } from "../runs/queue.ts";
 import { idOf, type Scenario } from "../runs/table.ts";
-import { forRate, rateOf, Shrinker } from "../shrink/shrink.ts";
-import { evidenceIn, type FailureFile, type Size, sizeOf, sizeText } from "../store/failure-file.ts";
+import { ENOUGH_FAILURES, forRate, rateOf, Shrinker, type ShrinkOptions } from "../shrink/shrink.ts";
+import { needsItsSeed, steadierForm } from "../shrink/steadier.ts";
+import { evidenceIn, type FailureFile, type ShrinkingEnd, type Size, sizeOf, sizeText } from "../store/failure-file.ts";
 import type { Failure } from "../triage/failure.ts";
 import type { RealTimeOutcome } from "../triage/finding-page.ts";
 import { hasEndedEarly, isDecided, type Rate, shows, symptomOf, type Trial } from "../trial.ts";
 import type { Means } from "./context.ts";
 
 export interface Shrunk {
-  /** `smallest` if no further change keeps the failure, and `lost` if even the unchanged scenario didn't show it. */
-  readonly end: "smallest" | "budget" | "interrupted" | "edited" | "lost";
+  readonly end: ShrinkingEnd;
   readonly from: Size;
   readonly to: Size;
   readonly rateBefore: Rate;
@@ -36,8 +37,15 @@ export interface Shrunk {
 
 export interface ShrinkMeans extends Means {
   readonly queue: Queue;
-  /** Returns how many candidates to try side by side. */
-  jobs(): number;
+  /** The number of candidates to try side by side. */
+  readonly jobs: number;
+  /** The time for all runs of this finding. By default, it is the rest of the queue's budget. */
+  readonly budgetMs?: number;
+  readonly rank?: number;
+  /** True if other findings wait. Outside the simulation, this one then gets about ten runs, and four for its rate. */
+  readonly isRough?: boolean;
+  /** Takes the runs that also show other bugs. */
+  readonly others?: { wants(trial: Trial): boolean; add(trial: Trial): void };
   /** Is told what the shrinking is doing. */
   readonly onStatus?: (status: () => string) => void;
 }
@@ -46,6 +54,10 @@ export interface ShrinkMeans extends Means {
 const RELIABLE = 0.8;
 /** A single pass or failure says too little about a rate. */
 const TELLING_RUNS = 2;
+/** The cuts end before this last part of the budget, in which their result is measured. */
+const MEASURING = { share: 0.2, maxMs: 10 * 60_000 };
+/** A simulation measures within seconds, so it may exceed its budget by this. */
+const SIMULATED_SEEDS_MS = 10_000;
 const UNMEASURED: Rate = { failed: 0, runs: 0 };
 
 /**
@@ -60,17 +72,17 @@ export async function shrinkInto(
 ): Promise<{ readonly shrunk: Shrunk; readonly withRealTime: Promise<Shrunk> | undefined }> {
   const shrinking = new Shrinking(file, document, means, onWritten);
   const { end, rateBefore } = await shrinking.shrink();
-  if (end === "budget") await shrinking.giveUpLuckyForm();
-  const repeat = () => file.clock === "fast" && repeatInRealTime(file, means);
+  if (end === "budget" || end === "small") await shrinking.giveUpLuckyForm();
+  const repeat = () => file.clock === "fast" && shrinking.repeatInRealTime();
   const [smallest, ofSmallest] = [file.written?.document, repeat()];
+  const hasRepeated = rateBefore.failed > 0 || (end !== "lost" && end !== "undecided");
   // The rate of an edited file says nothing about the scenario on the page.
-  const unmeasured = { rate: end === "lost" ? rateBefore : UNMEASURED, shownBy: null };
-  const result = end === "lost" || file.isEdited ? unmeasured : await shrinking.measureLikeliest();
+  const unmeasured = { rate: hasRepeated ? UNMEASURED : rateBefore, rateOverSeeds: UNMEASURED, shownBy: null };
+  const result = hasRepeated && !file.isEdited ? await shrinking.measureSteadiest() : unmeasured;
   // The outcome must be that of the scenario on the page.
   const inRealTime = file.written?.document === smallest ? ofSmallest : repeat();
-  const rateOverSeeds = result.rate.failed > 0 ? await shrinking.measureSeeds() : UNMEASURED;
   const sizes = { from: sizeOf(document), to: sizeOf(shrinking.best) };
-  const shrunk = { end, ...sizes, rateBefore, ...result, rateOverSeeds, undecided: shrinking.undecided };
+  const shrunk = { end, ...sizes, rateBefore, ...result, undecided: shrinking.undecided };
   const withOutcome = (outcome: RealTimeOutcome): Shrunk => ({
     ...shrunk,
     inRealTime: outcome === "not shown" && result.rate.failed < result.rate.runs ? "missed" : outcome,
@@ -89,28 +101,44 @@ class Shrinking {
   readonly #shrinker: Shrinker;
   readonly #edited = new AbortController();
   readonly #signal: AbortSignal;
+  readonly #deadlines: { readonly rate: AbortSignal; readonly seeds: AbortSignal; readonly atSeconds: number };
+  readonly #options: ShrinkOptions;
+  /** The scenarios that the file has held. */
+  readonly #forms: WrittenDocument[] = [];
 
   constructor(file: FailureFile, document: WrittenDocument, means: ShrinkMeans, onWritten?: () => void) {
-    const { setting, queue } = means;
+    const { session, setting, queue, jobs, budgetMs = queue.leftMs } = means;
+    const within = (ms: number) => (ms > 0 ? session.within(ms) : AbortSignal.abort());
     this.best = document;
     this.#file = file;
     this.#means = means;
     this.#onWritten = onWritten;
     this.#isExact = setting.isSimulated(setting.planner.resolve(document).plan);
-    this.#signal = AbortSignal.any([queue.signalOf("shrink"), this.#edited.signal]);
+    const measuringMs = this.#isExact ? 0 : Math.min(MEASURING.share * budgetMs, MEASURING.maxMs);
+    this.#signal = AbortSignal.any([queue.signalOf("shrink"), within(budgetMs - measuringMs), this.#edited.signal]);
+    this.#deadlines = {
+      rate: within(this.#isExact ? Infinity : budgetMs),
+      seeds: within(budgetMs + (this.#isExact ? SIMULATED_SEEDS_MS : 0)),
+      atSeconds: session.seconds + budgetMs / 1_000,
+    };
     this.#endsAt = this.#isExact ? undefined : earlyEndFor(file.failure);
-    this.#shrinker = new Shrinker(document, {
+    this.#options = {
       failure: file.failure,
       planner: setting.planner,
       isExact: this.#isExact,
       signal: this.#signal,
-      get jobs() {
-        return means.jobs();
-      },
+      jobs,
+      isRough: means.isRough === true && !this.#isExact,
       measure: (one, until, signal) =>
         this.#measure({ purpose: "shrink", scenario: this.#candidate(one), until, signal }),
       onSmaller: (smaller) => this.#take(smaller),
-    });
+      onTried: (tried) => this.#share(this.#candidate(tried)),
+    };
+    this.#shrinker = new Shrinker(document, this.#options);
+  }
+
+  #share(scenario: Scenario): void {
+    for (const trial of this.#means.queue.table.resultsOf(scenario, "new")) this.#means.others?.add(trial);
   }
 
   #candidate(document: WrittenDocument): Scenario {
@@ -129,7 +157,8 @@ class Shrinking {
     this.#doing(`shrinking ${this.#file.failure.expectation}`);
     const end = rateBefore.failed > 0 ? await this.#shrinker.shrink(() => this.#measureBest()) : undefined;
     if (this.#edited.signal.aborted) return { end: "edited", rateBefore };
-    if (end === "smallest" || !this.#signal.aborted) return { end: end ? "smallest" : "lost", rateBefore };
+    if (end && end !== "unfinished") return { end, rateBefore };
+    if (!this.#signal.aborted) return { end: rateBefore.runs > 0 ? "lost" : "undecided", rateBefore };
     return { end: this.#means.session.interrupted.aborted ? "interrupted" : "budget", rateBefore };
   }
 
@@ -138,7 +167,7 @@ class Shrinking {
     return this.#file.isEdited ? UNMEASURED : (await this.#measureFile(({ failed, runs }) => failed < runs)).rate;
   }
 
-  /** If the budget has ended just after a lucky run, the file goes back to a form that does show the failure. */
+  /** If the cuts have ended just after a lucky run, the file goes back to a form that does show the failure. */
   async giveUpLuckyForm(): Promise<void> {
     const { proven } = this.#shrinker;
     if (!proven || this.#file.isEdited) return;
@@ -146,16 +175,34 @@ class Shrinking {
     if (rate.failed === 0 && rate.runs >= TELLING_RUNS) this.#take(proven);
   }
 
+  /** Measures the written file. If that fails only with its own seed, a steadier form takes its place. */
+  async measureSteadiest(): Promise<Pick<Shrunk, "rate" | "rateOverSeeds" | "shownBy">> {
+    const smallest = this.best;
+    let own = await this.#measureLikeliest();
+    if (own.rate.failed === 0) return { ...own, rateOverSeeds: UNMEASURED };
+    const { isRough } = this.#options;
+    const few: Measurement["until"] = ({ failed, tries }) =>
+      (isRough && failed === tries ? TELLING_RUNS : ENOUGH_FAILURES) - tries;
+    // A failure that comes and goes with its own seed does so with any.
+    if (this.best === smallest && own.rate.failed === own.rate.runs && needsItsSeed(await this.#measureSeeds(few))) {
+      const steadier = await steadierForm(smallest, this.#forms, this.#options);
+      if (steadier) this.#take(steadier);
+      if (this.best === steadier) own = await this.#measureFile(() => false);
+    }
+    return { ...own, rateOverSeeds: await this.#measureSeeds(isRough ? few : forRate(false)) };
+  }
+
   /** Measures the written file. If that seldom fails, it tries a longer form, and keeps the one that fails more often. */
-  async measureLikeliest(): Promise<Pick<Shrunk, "rate" | "shownBy">> {
+  async #measureLikeliest(): Promise<Pick<Shrunk, "rate" | "shownBy">> {
     const [file, smallest] = [this.#file, this.best];
     const isUnreliable = ({ failed, runs }: Rate) => !this.#isExact && failed > 0 && failed < RELIABLE * runs;
-    const likelierFor = (rate: Rate) => (isUnreliable(rate) ? this.#shrinker.likelier(rate) : null);
+    const likelierFor = (rate: Rate) =>
+      isUnreliable(rate) && !this.#options.isRough ? this.#shrinker.likelier(rate) : null;
     this.#doing("running the written file");
     const short = await this.#measureFile(
       (rate) => rate.runs - rate.failed >= TELLING_RUNS && likelierFor(rate) !== null,
     );
-    const likelier = !this.#means.queue.signalOf("rate").aborted && !file.isEdited && likelierFor(short.rate);
+    const likelier = !this.#deadlines.rate.aborted && !file.isEdited && likelierFor(short.rate);
     if (!likelier) return short;
     this.#doing("making the failure likelier");
     const { evidence } = file;
@@ -169,11 +216,11 @@ class Shrinking {
   }
 
   /** Runs the written file as `bisect` would. Its own seed was chosen because it fails, so that one doesn't count. */
-  async measureSeeds(): Promise<Rate> {
+  async #measureSeeds(until: Measurement["until"]): Promise<Rate> {
     if (this.#file.isEdited || this.#means.setting.planner.resolve(this.best).plan.snapshot) return UNMEASURED;
     this.#doing("trying other seeds");
     const scenario = this.#writtenFile("other seeds", (round) => round + 1);
-    return rateOf(await this.#measure({ purpose: "seeds", scenario, until: forRate(false) }));
+    return rateOf(await this.#measure({ purpose: "seeds", scenario, until, signal: this.#deadlines.seeds }));
   }
 
   /** Runs the written file as `run` would. Its first failure becomes the evidence of the page. */
@@ -181,10 +228,12 @@ class Shrinking {
     const file = this.#file;
     const scenario = this.#writtenFile("own seed", () => 1);
     const keeps = (trial: Trial) => shows(trial, file.failure) && !this.#failedRunOf(scenario);
+    const wanted = this.#options.isRough ? times(ENOUGH_FAILURES) : forRate(this.#isExact);
     // The first run goes alone, because the others can end early once it has failed.
     const until: Measurement["until"] = (tally) =>
-      isEnough(tally) ? 0 : tally.tries === 0 && this.#endsAt ? 1 : forRate(this.#isExact)(tally);
-    const rate = rateOf(await this.#measure({ purpose: "rate", scenario, until, keeps }));
+      isEnough(tally) ? 0 : tally.tries === 0 && this.#endsAt ? 1 : wanted(tally);
+    const rate = rateOf(await this.#measure({ purpose: "rate", scenario, until, keeps, signal: this.#deadlines.rate }));
+    this.#share(scenario);
     const failed = this.#failedRunOf(scenario);
     if (failed) this.#describe(failed);
     const { finding, summary, trace } = file.evidence.failure;
@@ -204,18 +253,36 @@ class Shrinking {
   }
 
   async #measure(measurement: Omit<Measurement, "symptom">) {
-    const { queue } = this.#means;
-    const { failure, path } = this.#file;
+    const { queue, rank, others } = this.#means;
+    const { failure } = this.#file;
     // A run that another bug has ended can't rule a change out. It does lower the rate that a user will see.
     const isSpoiled = (trial: Trial) =>
       measurement.purpose === "shrink" && hasEndedEarly(trial) && !shows(trial, failure);
     const symptom = (trial: Trial) => (!this.#isExact && isSpoiled(trial) ? undefined : symptomOf(failure)(trial));
-    const tally = await measure(queue, { ...measurement, symptom, owner: path });
+    const keeps = (trial: Trial) => measurement.keeps?.(trial) === true || others?.wants(trial) === true;
+    const tally = await measure(queue, { ...measurement, symptom, rank, keeps });
+    // A simulation shares only the runs that it makes with any number of workers.
+    if (!this.#isExact) this.#share(measurement.scenario);
     for (const trial of queue.table.resultsOf(measurement.scenario, "new")) {
       this.#file.experiments.add(trial);
       if (!isDecided(trial)) this.undecided = trial.why;
     }
     return tally;
+  }
+
+  /** Repeats a finding of the fast clock in real time, to show that the clock didn't cause it. */
+  async repeatInRealTime(): Promise<RealTimeOutcome> {
+    const { session, setting, queue, rank } = this.#means;
+    const { written, failure } = this.#file;
+    const { rate: signal, atSeconds } = this.#deadlines;
+    const leftMs = 1_000 * (atSeconds - session.seconds);
+    if (!written || setting.planner.resolve(written.document).plan.durationMs > leftMs) return "no time";
+    const scenario = scenarioOf({ type: "document", document: written.document, isInRealTime: true });
+    const symptom = symptomOf(failure);
+    const [trial] = await resultsOf(queue, { purpose: "real time", scenario, symptom, until: times(1), signal, rank });
+    if (!trial) return "no time";
+    if (shows(trial, failure)) return "shown";
+    return isDecided(trial) && !hasEndedEarly(trial) ? "not shown" : "undecided";
   }
 
   /** Prefers a run whose folder was kept. */
@@ -236,6 +303,7 @@ class Shrinking {
       return this.#edited.abort();
     }
     this.best = document;
+    this.#forms.push(document);
     file.write(document, smallest);
     if (shownBy) this.#describe(shownBy);
     this.#onWritten?.();
@@ -256,16 +324,4 @@ function earlyEndFor({ expectation, finding, trace }: Failure): SoughtFailure | 
   // A run can't tell the answers of a node apart, so it might end at another one.
   const isDistinct = trace?.variant === undefined || trace.way !== undefined;
   return trace && isCertain && isDistinct ? { expectation, finding, way: trace.way } : undefined;
-}
-
-/** Repeats a finding of the fast clock in real time, to show that the clock didn't cause it. */
-async function repeatInRealTime({ written, failure }: FailureFile, means: ShrinkMeans): Promise<RealTimeOutcome> {
-  const { setting, queue } = means;
-  if (!written || !queue.hasTimeFor(setting.planner.resolve(written.document).plan.durationMs)) return "no time";
-  const scenario = scenarioOf({ type: "document", document: written.document, isInRealTime: true });
-  const symptom = symptomOf(failure);
-  const [trial] = await resultsOf(queue, { purpose: "real time", scenario, symptom, until: times(1) });
-  if (!trial) return "no time";
-  if (shows(trial, failure)) return "shown";
-  return isDecided(trial) && !hasEndedEarly(trial) ? "not shown" : "undecided";
 }

@@ -1,8 +1,10 @@
 /** The findings on a search's page. */
+
 import { counted, longDuration } from "../../model/evidence/text.ts";
 import { filteredList } from "../../report/page/filtered-list.ts";
 import { type Content, html, state } from "../../report/page/markup.ts";
 import { entriesOf, type State } from "../compare/outcome.ts";
+import { isFinished } from "../store/failure-file.ts";
 import type { JoinedSearch } from "../store/shard-results.ts";
 import { identityOf } from "../triage/failure.ts";
 import { HARMS, isPrivate, WORST_FIRST } from "../triage/harm.ts";
@@ -31,7 +33,7 @@ export function findingsOf({ failures, comparison }: JoinedSearch) {
     same.map((entry) => ({ ...entry, state: shown as State })),
   );
   const all = [...Map.groupBy(failures, (one) => one.bug ?? identityOf(one))].flatMap(([bug, same]) => {
-    const effort = ({ shrunk }: (typeof same)[number]) => Number(Boolean(shrunk)) + Number(shrunk?.end === "smallest");
+    const effort = ({ shrunk }: (typeof same)[number]) => Number(Boolean(shrunk)) + Number(isFinished(shrunk));
     const [best] = same.toSorted((a, b) => effort(b) - effort(a) || a.steps.length - b.steps.length);
     const [first] = same.toSorted((a, b) => a.seconds - b.seconds);
     if (!best || !first) return [];
@@ -100,7 +102,7 @@ function rateText({ shrunk, runs }: Finding): string {
     rate?.runs ? `fails ${rate.failed} of ${counted(rate.runs, "repeat")}` : [],
     others?.runs ? `${others.failed} of ${others.runs} with other seeds` : [],
     `seen in ${counted(runs, "run")}`,
-    shrunk?.end === "smallest" ? [] : shrunk && shrunk.end !== "lost" ? "partly shrunk" : "not shrunk",
+    isFinished(shrunk) ? [] : shrunk && shrunk.end !== "lost" ? "partly shrunk" : "not shrunk",
   ]
     .flat()
     .join(" · ");

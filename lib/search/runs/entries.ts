@@ -4,8 +4,8 @@ import { VERDICTS_WORST_FIRST } from "../../model/verdict.ts";
 import { DocumentSchema } from "../store/stored-file.ts";
 import { LEAD_STATES, LeadSchema } from "../triage/lead.ts";
 
-/** The reasons for a run. `queue.ts` has the share of each. */
-const PURPOSES = [
+/** The reasons for a run. `queue.ts` has their order. */
+export const PURPOSES = [
   "start",
   "saved",
   "confirm",

@@ -15,8 +15,8 @@ export interface Measurement {
   readonly until: StoppingRule;
   /** Ends the measurement and its runs. */
   readonly signal?: AbortSignal | undefined;
-  /** The finding or the trial that it is about. The owners of a purpose get equal time. */
-  readonly owner?: string | undefined;
+  /** The place of its finding among the others. The lowest goes first. */
+  readonly rank?: number | undefined;
   readonly keeps?: Request["keeps"];
   readonly onRefusal?: Request["onRefusal"];
 }
@@ -26,7 +26,7 @@ export interface Measurement {
  * scenario share their runs. If the budget ends first, it returns the tally so far.
  */
 export async function measure(queue: Queue, measurement: Measurement): Promise<Tally> {
-  const { purpose, scenario, side = "new", symptom, until, signal, owner, keeps, onRefusal = asError } = measurement;
+  const { purpose, scenario, side = "new", symptom, until, signal, keeps, onRefusal = asError } = measurement;
   const results = () => queue.table.resultsOf(scenario, side);
   const tally = () => tallyOf(results(), symptom);
   const isSame = ({ scenario: other, side: its }: Request) => its === side && "id" in other && other.id === scenario.id;
@@ -42,7 +42,7 @@ export async function measure(queue: Queue, measurement: Measurement): Promise<T
   };
   const own: Promise<void>[] = [];
   while (wants() !== "no") {
-    const turn = await queue.turn(purpose, { signal, wants, owner, isShort: scenario.isShort });
+    const turn = await queue.turn(purpose, { signal, wants, rank: measurement.rank ?? (scenario.isShort ? -1 : 0) });
     if (!turn) break;
     const run = make(turn);
     own.push(run);

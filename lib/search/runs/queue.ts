@@ -1,4 +1,4 @@
-/** Decides which run starts next. Nothing else in a search knows its budget, or how many runs fit the machine. */
+/** Decides which run starts next. Nothing else in a search knows how many runs fit the machine. */
 import { setImmediate } from "node:timers";
 import { Changes } from "../../core/changes.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
@@ -6,44 +6,29 @@ import type { SearchSession } from "../explore/context.ts";
 import type { Trial } from "../trial.ts";
 import type { Job } from "../workers/protocol.ts";
 import type { Workers } from "../workers/workers.ts";
-import type { Purpose, Side } from "./entries.ts";
+import { PURPOSES, type Purpose, type Side } from "./entries.ts";
 import type { EndedRun, Scenario, Table } from "./table.ts";
 
-/**
- * Purposes that wait for a run share the workers' time in these proportions. One that had nothing to do catches up,
- * so the first finding of a long search is shrunk at once.
- */
-const SHARES: Readonly<Record<Purpose, number>> = {
-  /** Checks that both builds of a comparison form a network. */
-  start: Infinity,
-  /** The scenarios that earlier searches saved. */
-  saved: Infinity,
-  /** The runs on which the verdict depends: whether a bug is new, or a lead is a bug. */
-  confirm: 12,
-  /** Measures how often the smallest form of a finding fails: with its own seed, and with others. */
-  rate: 6,
-  seeds: 1,
-  trial: 6,
-  shrink: 3,
-  /** The runs of a comparison that can't change its verdict. */
-  difference: 2,
-  lead: 2,
-  /** Repeats a finding of the fast clock. Such runs mostly wait, so they have workers of their own. */
-  "real time": Infinity,
-};
+/** The runs that finish a finding. Each finding ends them at its own deadline. */
+export const FINISHING: readonly Purpose[] = ["shrink", "rate", "seeds", "real time"];
 
-/** The opening trials of a theme find most bugs, so early findings must not keep later themes from theirs. */
-const OPENING_SHARE = 36;
-
-/** In this last part of the budget, the runs that look for more wait for those that finish what has been found. */
-const LATE = { share: 0.5, maxMs: 45 * 60_000 };
-const LOOKING: readonly Purpose[] = ["trial", "seeds", "difference"];
-const FINISHING: readonly Purpose[] = ["confirm", "shrink", "rate"];
-/** Shrinking ends before this last part, in which its results are measured. */
-const MEASURING = { share: 0.2, maxMs: 10 * 60_000 };
-/** A simulation measures within seconds, so it may exceed its budget by this. */
-const SIMULATED_SEEDS_MS = 10_000;
-/** A comparison begins no trial without time for this many runs of the usual length, because it must decide what that shows. */
+/** A free worker takes a run from the first of these rows in which one waits. */
+const ORDER: readonly (readonly (Purpose | "first round" | "overdue lead")[])[] = [
+  // Checks that both builds of a comparison form a network.
+  ["start"],
+  ["saved"],
+  // The verdict depends on these: whether a bug is new, or a lead is a bug.
+  ["confirm"],
+  ["first round"],
+  ["difference"],
+  FINISHING,
+  ["overdue lead"],
+  ["trial"],
+  ["lead"],
+];
+/** Trials never run out, so the leads get one run for this many trials after the first round. */
+const TRIALS_PER_LEAD = 4;
+/** A comparison begins no later trial without time for this many runs of the usual length, because it must decide what that shows. */
 const DECIDING = { runs: 4, maxShare: 0.4 };
 
 export interface QueueOptions {
@@ -78,16 +63,14 @@ export interface Turn extends Disposable {
 interface Waiter {
   readonly purpose: Purpose;
   readonly signal: AbortSignal;
-  /** A short run goes before the others of its purpose. */
-  readonly isShort: boolean;
-  /** Of the others, the one whose owner has had the least time goes first. */
-  readonly owner: string;
+  /** Within a row of the order, the lowest rank goes first, and then the run that has waited longest. */
+  readonly rank: number;
   /** Is asked again whenever a run starts or ends. */
   readonly wants: () => "now" | "later" | "no";
   resolve(turn: Turn | null): void;
 }
 
-interface OpenTurn extends Pick<Waiter, "purpose" | "owner"> {
+interface OpenTurn extends Pick<Waiter, "purpose"> {
   /** The search's time at its start. */
   readonly since: number;
   request?: Request;
@@ -98,10 +81,9 @@ interface Account {
   runs: number;
   seconds: number;
   maxRuns: number;
-  readonly secondsByOwner: Map<string, number>;
 }
 
-type TurnOptions = { readonly [Name in "signal" | "wants" | "isShort" | "owner"]?: Waiter[Name] | undefined };
+type TurnOptions = { readonly [Name in "signal" | "wants" | "rank"]?: Waiter[Name] | undefined };
 
 const ENDED: Trial = { verdict: "interrupted", why: "the search has ended", failures: [] };
 
@@ -111,6 +93,8 @@ export class Queue {
   readonly isSimulated: boolean;
   /** Each is told of every run that counts, before the caller that asked for it. */
   readonly listeners: ((ended: EndedRun) => void)[] = [];
+  /** Aborts when the budget ends. */
+  readonly budget: AbortSignal;
   readonly #options: QueueOptions;
   readonly #begunAt: number;
   readonly #ends = new Map<Purpose, { readonly closed: AbortController; readonly signal: AbortSignal }>();
@@ -120,6 +104,7 @@ export class Queue {
   readonly #changes = new Changes();
   #waiters: Waiter[] = [];
   #failure: { readonly thrown: unknown } | undefined;
+  #trialsSinceLead = 0;
   #isScheduled = false;
   #isAdmitting = false;
 
@@ -129,30 +114,25 @@ export class Queue {
     this.jobs = options.jobs;
     this.isSimulated = options.isSimulated;
     this.#begunAt = options.session.seconds;
-    for (const purpose of Object.keys(SHARES) as Purpose[]) {
+    this.budget = options.session.within(options.budgetMs);
+    for (const purpose of PURPOSES) {
+      // A failure that was found before must not go unseen.
+      const outlastsBudget = ["start", "saved", ...FINISHING].includes(purpose);
       const closed = new AbortController();
-      const signal = AbortSignal.any([closed.signal, options.session.within(this.#deadlineOf(purpose))]);
+      const signal = AbortSignal.any([closed.signal, outlastsBudget ? options.session.within(Infinity) : this.budget]);
       signal.addEventListener("abort", () => this.#schedule());
       this.#ends.set(purpose, { closed, signal });
     }
   }
 
-  #deadlineOf(purpose: Purpose): number {
-    const { budgetMs, isSimulated } = this.#options;
-    // A failure that was found before must not go unseen.
-    if (purpose === "start" || purpose === "saved" || (isSimulated && purpose === "rate")) return Infinity;
-    if (isSimulated) return purpose === "seeds" ? budgetMs + SIMULATED_SEEDS_MS : budgetMs;
-    return purpose === "shrink" ? budgetMs - Math.min(MEASURING.share * budgetMs, MEASURING.maxMs) : budgetMs;
-  }
-
-  get #leftMs(): number {
+  get leftMs(): number {
     const { budgetMs, session } = this.#options;
     return budgetMs - 1_000 * (session.seconds - this.#begunAt);
   }
 
   /** Returns true if a run of this length can end within the budget. */
   hasTimeFor(ms: number): boolean {
-    return ms <= this.#leftMs;
+    return ms <= this.leftMs;
   }
 
   /** Returns the signal that ends the runs of a purpose. */
@@ -176,15 +156,12 @@ export class Queue {
   }
 
   /** Waits for room for a run. It resolves with null if there will be none, or if it isn't wanted any more. */
-  turn(
-    purpose: Purpose,
-    { signal: cancel, wants = () => "now", isShort = false, owner = "" }: TurnOptions = {},
-  ): Promise<Turn | null> {
+  turn(purpose: Purpose, { signal: cancel, wants = () => "now", rank = 0 }: TurnOptions = {}): Promise<Turn | null> {
     const signal = cancel ? AbortSignal.any([cancel, this.signalOf(purpose)]) : this.signalOf(purpose);
     const { promise, resolve } = Promise.withResolvers<Turn | null>();
     const schedule = () => this.#schedule();
     cancel?.addEventListener("abort", schedule);
-    this.#waiters.push({ purpose, signal, wants, isShort, owner, resolve });
+    this.#waiters.push({ purpose, signal, wants, rank, resolve });
     this.#schedule();
     return promise.finally(() => cancel?.removeEventListener("abort", schedule));
   }
@@ -235,7 +212,7 @@ export class Queue {
   #isOver({ purpose, signal, wants }: Waiter): boolean {
     const { runs, seconds, maxRuns } = this.#accountOf(purpose);
     if (signal.aborted || runs + this.#turnsOf(purpose).length >= maxRuns || wants() === "no") return true;
-    if (purpose !== "trial" || !this.#options.isCompared || runs === 0) return false;
+    if (this.#placeOf(purpose) !== "trial" || !this.#options.isCompared || runs === 0) return false;
     return !this.hasTimeFor(
       Math.min((1_000 * DECIDING.runs * seconds) / runs, DECIDING.maxShare * this.#options.budgetMs),
     );
@@ -257,42 +234,19 @@ export class Queue {
   }
 
   #next(): Waiter | undefined {
-    const { budgetMs, jobs } = this.#options;
+    const { jobs } = this.#options;
+    // Runs in real time mostly wait, so they have workers of their own.
     const inRealTime = this.#turnsOf("real time").length;
     const hasRoom = ({ purpose }: Waiter) =>
       (purpose === "real time" ? inRealTime : this.#turns.size - inRealTime) < jobs;
     const ready = this.#waiters.filter((one) => hasRoom(one) && !this.#isOver(one) && one.wants() === "now");
-    const isLate = this.#leftMs < Math.min(LATE.share * budgetMs, LATE.maxMs);
-    const byPurpose = Map.groupBy(ready, ({ purpose }) => purpose);
-    if (isLate && FINISHING.some((purpose) => byPurpose.has(purpose)))
-      for (const purpose of LOOKING) byPurpose.delete(purpose);
-    const [purpose] = [...byPurpose.keys()].sort((a, b) => this.#usedShare(a) - this.#usedShare(b));
-    const waiting = (purpose && byPurpose.get(purpose)) ?? [];
-    return waiting.find(({ isShort }) => isShort) ?? waiting.sort((a, b) => this.#timeOf(a) - this.#timeOf(b))[0];
+    const rowOf = ({ purpose }: Waiter) => ORDER.findIndex((row) => row.includes(this.#placeOf(purpose)));
+    return ready.sort((a, b) => rowOf(a) - rowOf(b) || a.rank - b.rank)[0];
   }
 
-  /** Returns the time that a waiter's owner has had for this purpose. */
-  #timeOf({ purpose, owner }: Waiter): number {
-    const { seconds: now } = this.#options.session;
-    const running = this.#turnsOf(purpose).filter((turn) => turn.owner === owner);
-    const ended = this.#accountOf(purpose).secondsByOwner.get(owner) ?? 0;
-    // A run that has only just begun must count too.
-    return running.reduce((sum, { since }) => sum + 1 + now - since, ended);
-  }
-
-  /** Returns the time of a purpose for each of its shares. The runs in progress and the next one count as usual ones. */
-  #usedShare(purpose: Purpose): number {
-    const all = [...this.#accounts.values()];
-    const usual =
-      Math.max(
-        1,
-        all.reduce((sum, { seconds }) => sum + seconds, 0),
-      ) / Math.max(1, this.table.rows.length);
-    const { seconds: now } = this.#options.session;
-    const running = this.#turnsOf(purpose).reduce((sum, { since }) => sum + Math.max(usual, now - since), 0);
-    const { isCompared, isOpening } = this.#options;
-    const share = purpose === "trial" && !isCompared && isOpening?.() ? OPENING_SHARE : SHARES[purpose];
-    return (this.#accountOf(purpose).seconds + running + usual) / share;
+  #placeOf(purpose: Purpose): (typeof ORDER)[number][number] {
+    if (purpose === "trial" && this.#options.isOpening?.()) return "first round";
+    return purpose === "lead" && this.#trialsSinceLead >= TRIALS_PER_LEAD ? "overdue lead" : purpose;
   }
 
   #turnsOf(purpose: Purpose) {
@@ -300,22 +254,22 @@ export class Queue {
   }
 
   #accountOf(purpose: Purpose): Account {
-    const empty = () => ({ runs: 0, seconds: 0, maxRuns: Infinity, secondsByOwner: new Map<string, number>() });
+    const empty = () => ({ runs: 0, seconds: 0, maxRuns: Infinity });
     return getOrMake(this.#accounts, purpose, empty);
   }
 
-  #open({ purpose, owner, signal }: Waiter, room: Disposable | null | undefined): Turn {
+  #open({ purpose, signal }: Waiter, room: Disposable | null | undefined): Turn {
     const { session } = this.#options;
-    const turn: OpenTurn = { purpose, owner, since: session.seconds };
+    const turn: OpenTurn = { purpose, since: session.seconds };
     this.#turns.add(turn);
+    if (this.#placeOf(purpose) === "trial") this.#trialsSinceLead++;
+    if (purpose === "lead") this.#trialsSinceLead = 0;
     const run = async (request: Request) => {
       const { job, side, keeps, onRefusal } = request;
       turn.request = request;
       const ran = await session.workers.run(job, signal, keeps).catch(onRefusal);
       const seconds = Math.round(10 * (session.seconds - turn.since)) / 10;
-      const account = this.#accountOf(purpose);
-      account.seconds += seconds;
-      account.secondsByOwner.set(owner, seconds + (account.secondsByOwner.get(owner) ?? 0));
+      this.#accountOf(purpose).seconds += seconds;
       if (ran.verdict === "interrupted") return ran;
       const scenario = typeof request.scenario === "function" ? request.scenario(ran) : request.scenario;
       const trial = scenario.renamed?.(ran) ?? ran;

@@ -66,6 +66,9 @@ export const CHEAPEST_FIRST: readonly Cut[] = [
 /** The cuts that remove whole parts. The others may only make a failure rarer. */
 export const CUTS_OF_PARTS: readonly Cut[] = [lessTraffic, fewerFaults, fewerActions, fewerNodes];
 
+/** A search has only a few runs for each finding, and spends them on these cuts. */
+export const ROUGH_CUTS: readonly Cut[] = [tellingActions, quicker, ...CUTS_OF_PARTS, earlierEnd];
+
 /** The cuts that gain enough to be tried with many seeds. */
 export const BOLD_CUTS: readonly Cut[] = [fewerFaults, lessTraffic, lessWaiting];
 

@@ -28,3 +28,13 @@ export function repeated(document: WrittenDocument, plan: Plan, times: number): 
   const longer = withActions({ ...document, durationMs: times * plan.durationMs }, [...actions, ...again.flat()]);
   return withFaults(longer, [...faults, ...later.flat()]);
 }
+
+/** Lets the chain grow for a while before the faults and the timed actions begin. */
+export function delayed(document: WrittenDocument, plan: Plan, byMs: number): WrittenDocument {
+  const faults = faultsOf(document).map((fault) => ({ ...fault, atMs: fault.atMs + byMs }));
+  const actions = actionsOf(document).map(({ workload, action }) => ({
+    workload,
+    action: action.atMs === undefined ? action : { ...action, atMs: action.atMs + byMs },
+  }));
+  return withFaults(withActions({ ...document, durationMs: plan.durationMs + byMs }, actions), faults);
+}

@@ -5,7 +5,7 @@ import type { Planner } from "../generate/planner.ts";
 import type { Failure } from "../triage/failure.ts";
 import { leastRate, type Rate, runsToRuleOut, type StoppingRule, type Tally } from "../trial.ts";
 import type { Candidate, Cut } from "./candidate.ts";
-import { BOLD_CUTS, CHEAPEST_FIRST, CUTS, CUTS_OF_PARTS, fewerKinds, kindsIn } from "./cuts.ts";
+import { BOLD_CUTS, CHEAPEST_FIRST, CUTS, CUTS_OF_PARTS, fewerKinds, kindsIn, ROUGH_CUTS } from "./cuts.ts";
 import { type Accept, accepting, guesses } from "./guesses.ts";
 import { repeated } from "./repeated.ts";
 
@@ -20,11 +20,17 @@ export interface ShrinkOptions {
   /** Tells how often a scenario shows the failure. Its earlier runs count too. */
   measure(document: WrittenDocument, until: StoppingRule, signal: AbortSignal): Promise<Tally>;
   onSmaller(document: WrittenDocument): void;
+  /** Is told of each candidate whose result counts. Those that only ran ahead depend on the number of workers. */
+  onTried?(document: WrittenDocument): void;
+  /** True to stop after about ten runs, and leave the details as they are. */
+  readonly isRough?: boolean;
 }
 
 /** A measurement ends when it has seen the failure this often, or after this many runs. */
-const ENOUGH_FAILURES = 4;
+export const ENOUGH_FAILURES = 4;
 const MAX_MEASURED = 20;
+/** Rough shrinking tries this many candidates. The cuts get some even if the guesses have needed all. */
+const ROUGH_CANDIDATES = { all: 8, cuts: 4 };
 /** A simulation tries each cut with so many seeds that it misses the failure in only 2 % of the cases. */
 const SEEDS_CONFIDENCE = 0.98;
 /** A lower rate would take too many seeds. */
@@ -37,11 +43,13 @@ const REPEATED_RATE = 0.95;
 const BLOCKS_AROUND_DRIVE = 15;
 
 /** Most cuts have fewer candidates than there are workers. Together they keep all busy. */
-const ALL_CUTS: Cut = function* (...now) {
-  yield* fewerKinds(...now);
-  for (const [i, cut] of CHEAPEST_FIRST.entries())
-    for (const [change, one] of cut(...now)) yield [`${i} ${change}`, one];
-};
+function inOneList(cuts: readonly Cut[]): Cut {
+  return function* (...now) {
+    yield* fewerKinds(...now);
+    for (const [i, cut] of cuts.entries())
+      for (const [change, document] of cut(...now)) yield [`${i} ${change}`, document];
+  };
+}
 /** A long list of actions has so many candidates that making them all would take minutes. */
 const MAX_LOOKED_THROUGH = 200;
 
@@ -98,6 +106,9 @@ export class Shrinker {
   /** True if the scenario has failed in each of its repeats before the cuts. */
   #isSteady = false;
   readonly #steps: Step[] = [];
+  /** The changes of which no run could be judged. Nothing has ruled them out. */
+  readonly #undecided = new Set<string>();
+  readonly #candidates = { tried: 0, most: Infinity };
 
   /** @throws RefusedPlan */
   constructor(document: WrittenDocument, options: ShrinkOptions) {
@@ -113,12 +124,16 @@ export class Shrinker {
    * that fails makes this needless, and the rate is that of the one run which found the failure.
    */
   async reproduce(): Promise<Rate> {
-    const { signal, isExact, failure, measure } = this.#options;
+    const { signal, isExact, isRough, failure, measure } = this.#options;
     const guessed = isExact ? [] : guesses(this.#best, failure, this.#accept);
     this.#isSteady = await this.#tryOnce(() => this.#takeFirst(guessed, new Set(), TWO_IN_A_ROW));
+    this.#undecided.clear();
     if (this.#isSteady) return { failed: 1, runs: 1 };
     // The original is the most costly scenario, and needs no rate if its first repeat fails.
-    const until: StoppingRule = (tally) => (tally.tries > tally.failed ? forRate(isExact)(tally) : 1 - tally.tries);
+    const again: StoppingRule = isRough
+      ? ({ failed, tries }) => Number(failed === 0 && tries < ENOUGH_FAILURES)
+      : forRate(isExact);
+    const until: StoppingRule = (tally) => (tally.tries > tally.failed ? again(tally) : 1 - tally.tries);
     const rate = rateOf(await measure(this.#best, until, signal));
     this.#isUnproven = rate.runs === 0;
     this.#isSteady = alwaysFails(rate);
@@ -132,17 +147,29 @@ export class Shrinker {
    * in every run, and then that is enough.
    * @param measureBest measures the smallest scenario so far with fresh runs, until one passes
    */
-  async shrink(measureBest?: () => Promise<Rate>): Promise<"smallest" | "unfinished"> {
-    const { isExact, signal } = this.#options;
+  async shrink(measureBest?: () => Promise<Rate>): Promise<"smallest" | "small" | "undecided" | "unfinished"> {
+    const { isExact, isRough, signal } = this.#options;
+    const end = () => (this.#undecided.size > 0 ? "undecided" : "smallest");
+    if (isRough) return await this.#cutRoughly();
     for (let rejected: Set<string> | undefined = new Set(); rejected && !isExact; ) {
       const known = rejected;
-      await this.#tryOnce(() => this.#exhaust(ALL_CUTS, this.#isSteady ? ONE_RUN : TWO_IN_A_ROW, known));
+      await this.#tryOnce(() =>
+        this.#exhaust(inOneList(CHEAPEST_FIRST), this.#isSteady ? ONE_RUN : TWO_IN_A_ROW, known),
+      );
       const rate = signal.aborted ? undefined : await measureBest?.();
-      if (rate && alwaysFails(rate) && rate.failed >= ENOUGH_FAILURES) return "smallest";
+      if (rate && alwaysFails(rate) && rate.failed >= ENOUGH_FAILURES) return end();
       rejected = await this.#undoLuckySteps();
     }
     await this.#cutInRounds(!isExact && this.#isSteady ? CUTS_OF_PARTS : CUTS);
-    return signal.aborted ? "unfinished" : "smallest";
+    return signal.aborted ? "unfinished" : end();
+  }
+
+  async #cutRoughly(): Promise<"small" | "undecided" | "unfinished"> {
+    const candidates = this.#candidates;
+    candidates.most = Math.max(ROUGH_CANDIDATES.all, candidates.tried + ROUGH_CANDIDATES.cuts);
+    await this.#exhaust(inOneList(ROUGH_CUTS), ONE_RUN);
+    if (this.#options.signal.aborted) return "unfinished";
+    return 2 * this.#undecided.size > candidates.tried ? "undecided" : "small";
   }
 
   /** Goes back to the smallest form that fails a second time. If that is an earlier one, returns the changes it rules out. */
@@ -172,6 +199,7 @@ export class Shrinker {
     const { isExact, measure, signal } = this.#options;
     for (let before: WrittenDocument | undefined; before !== this.#best; ) {
       before = this.#best;
+      this.#undecided.clear();
       // Most runs go to cuts that lose the failure, and a scenario that is known to fail often needs few of them.
       const passes = isExact ? 1 : runsToRuleOut(probabilityOf(await measure(before, forRate(false), signal)));
       for (const cut of cuts) await this.#exhaust(cut, { failures: 2, passes });
@@ -245,18 +273,23 @@ export class Shrinker {
    * count only in order, so the outcome doesn't depend on the number of workers.
    */
   async #takeFirst(candidates: Iterable<Candidate>, rejected: Set<string>, proof: Proof): Promise<boolean> {
-    const { isExact, jobs, onSmaller } = this.#options;
+    const { isExact, jobs, onSmaller, onTried } = this.#options;
     const over = new AbortController();
     const signal = AbortSignal.any([this.#options.signal, over.signal]);
     const waiting = this.#worthTrying(candidates, rejected);
     const start = () => {
-      const next = signal.aborted ? undefined : waiting.next().value;
+      const { tried, most } = this.#candidates;
+      const next = signal.aborted || tried >= most ? undefined : waiting.next().value;
+      if (next) this.#candidates.tried++;
       return next ? [{ ...next, fails: this.#fails([next.change, next.document], proof, signal) }] : [];
     };
     const running = Array.from({ length: jobs }, start).flat();
-    for (const { change, document, digest, fails } of running) {
+    for (let next = running.shift(); next; next = running.shift()) {
+      const { change, document, digest } = next;
       this.#tried.add(digest);
-      if (await fails) {
+      const fails = await next.fails;
+      onTried?.(document);
+      if (fails) {
         const isSingle = !isExact && proof.failures === 1;
         // A single run that is under way soon tells whether its change is promising.
         if (!isSingle) over.abort();
@@ -281,7 +314,8 @@ export class Shrinker {
     const had = kindsIn(this.#best);
     // Many changes also drop a workload or a kind of fault, which an earlier run may have shown to be needed.
     const lacksNeeded = (kinds: readonly string[]) =>
-      kinds.every((kind) => had.includes(kind)) && had.some((kind) => rejected.has(kind) && !kinds.includes(kind));
+      kinds.every((kind) => had.includes(kind)) &&
+      had.some((kind) => rejected.has(kind) && !this.#undecided.has(kind) && !kinds.includes(kind));
     for (const [change, document] of candidates) {
       const isRuledOut = rejected.has(change) || (!this.#options.isExact && lacksNeeded(kindsIn(document)));
       const digest = isRuledOut ? undefined : this.#accept(document)?.digest;
@@ -295,6 +329,7 @@ export class Shrinker {
     const { isExact, measure } = this.#options;
     if (isExact) return (await measure(document, forRate(true), signal)).failed > 0;
     const first = await measure(document, failsOnceMore({ failed: 0, runs: 0, tries: 0 }, passes), signal);
+    if (first.runs === 0 && !signal.aborted) this.#undecided.add(change);
     if (first.failed !== 1) return first.failed > 1;
     this.#promising.add(change);
     if (failures === 1) return true;

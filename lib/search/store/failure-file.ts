@@ -32,12 +32,22 @@ import { bundlesOf } from "../triage/symptoms.ts";
 import type { Rate } from "../trial.ts";
 import { BodyFiles, curlLines, hasOnlyRequests } from "./curl-lines.ts";
 
+/**
+ * `smallest` if no further change keeps the failure, and `small` if a search has made the few runs that it has for a
+ * finding. `lost` if even the unchanged scenario didn't show it, and `undecided` if too many runs couldn't be judged.
+ */
+export type ShrinkingEnd = "smallest" | "small" | "budget" | "interrupted" | "edited" | "lost" | "undecided";
+
+export function isFinished(shrunk: { readonly end: string } | null | undefined): boolean {
+  return shrunk?.end === "smallest" || shrunk?.end === "small";
+}
+
 export interface PageFacts extends Pick<FindingFacts, "build" | "elsewhere" | "joined" | "otherRuns"> {
   /** Returns the page of another finding. */
   linkTo?(bug: string): FindingFacts["linked"][number] | undefined;
   readonly shrunk?:
     | {
-        readonly end: "smallest" | "budget" | "interrupted" | "edited" | "lost";
+        readonly end: ShrinkingEnd;
         readonly rate: Rate;
         readonly rateOverSeeds: Rate;
         readonly inRealTime?: RealTimeOutcome;
@@ -215,7 +225,7 @@ export class FailureFile {
   describe(document: WrittenDocument, { shrunk }: Pick<PageFacts, "shrunk">) {
     const { failure, symptoms } = this.evidence;
     const needs = this.experiments.needs(this.#written?.smallest ?? document);
-    const isShrunk = shrunk?.end === "smallest" || needs.length > 0;
+    const isShrunk = isFinished(shrunk) || needs.length > 0;
     return {
       needs,
       title: this.#session.hide(titleOf(failure, this.experiments.triggers(failure), document, isShrunk)),

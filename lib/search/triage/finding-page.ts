@@ -125,7 +125,7 @@ function needLines(shrunk: FindingFacts["shrunk"]): string[] {
     ...(needs.length > 0 ? [`- Necessary: it fails in ${needs.join(", in ")}`] : []),
     ...(shrunk?.isSmallest
       ? []
-      : [`- Some steps may be needless, because shrinking ${shrunk ? "didn't finish" : "hasn't begun"}`]),
+      : [`- Some steps may be needless, because shrinking ${shrunk ? "didn't try every change" : "hasn't begun"}`]),
   ];
 }
 

@@ -52,18 +52,14 @@ test("the runs of a short scenario go before those that have waited for longer",
   );
 });
 
-test("the findings of a search get equal time, so that slow runs don't hold up the others", async () => {
-  const { queue, session } = scriptedQueue((job) => {
-    session.seconds += job.type === "file" && job.file === "slow" ? 35 : 10;
-    return FAILED;
-  });
-  const of = (id: string, runs: number) =>
-    measure(queue, { purpose: "shrink", scenario: named(id), owner: id, symptom, until: times(runs) });
-  await Promise.all([of("slow", 2), of("quick", 5)]);
-  assert.deepEqual(
-    queue.table.rows.map((row) => row.scenario),
-    ["slow", "quick", "quick", "quick", "quick", "slow", "quick"],
-  );
+test("the worst finding is shrunk and measured before the next one gets a run", async () => {
+  const { queue } = scriptedQueue(() => setImmediate(FAILED));
+  const finish = async (id: string, rank: number) => {
+    await measure(queue, { purpose: "shrink", scenario: named(id), rank, symptom, until: times(2) });
+    await measure(queue, { purpose: "rate", scenario: named(id), rank, symptom, until: times(3) });
+  };
+  await Promise.all([finish("late", 2), finish("crash", 1)]);
+  assert.equal(queue.table.rows.map((row) => row.scenario).join(" "), "crash crash crash late late late");
 });
 
 test("the runs of one build don't count for another", async () => {
@@ -97,38 +93,26 @@ test("no more runs than jobs are in progress, apart from those in real time", as
   assert.equal(most, 3);
 });
 
-test("leads get a quarter of the time while trials wait too", async () => {
+test("leads get one run for every four trials", async () => {
   const { queue, makeTrials, purposes } = timed();
-  await Promise.all([makeTrials(30), measured(queue, "lead", times(30), "lead")]);
-  assert.equal(
-    purposes()
-      .slice(0, 40)
-      .filter((purpose) => purpose === "lead").length,
-    10,
-  );
+  await Promise.all([measured(queue, "lead", times(2), "lead"), makeTrials(9)]);
+  assert.equal(purposes().join(" "), "trial trial trial trial lead trial trial trial trial lead trial");
 });
 
-test("an early finding hardly delays the first trials of the themes, and catches up afterwards", async () => {
-  const isOpening = (): boolean => purposes().filter((purpose) => purpose === "trial").length < 20;
-  const { queue, makeTrials, purposes } = timed({ isOpening });
-  await Promise.all([makeTrials(30), measured(queue, "finding", times(20))]);
-  const shrunkBy = (runs: number) =>
-    purposes()
-      .slice(0, runs)
-      .filter((purpose) => purpose === "shrink").length;
-  assert.deepEqual([shrunkBy(21), shrunkBy(30)], [1, 10]);
+test("runs start in the order of their purposes, and only the first round's trials go before findings", async () => {
+  const isOpening = (): boolean => !purposes().includes("trial");
+  const { queue, purposes } = timed({ isOpening });
+  const order = ["start", "saved", "confirm", "trial", "difference", "shrink", "trial", "lead"] as const;
+  const scenario = named("a");
+  const request = { job: scenario.jobFor("new", 1), side: "new", scenario, onRefusal: () => PASSED } as const;
+  await Promise.all(order.toReversed().map((purpose) => queue.run(purpose, request)));
+  assert.deepEqual(purposes(), order);
 });
 
-test("trials wait for shrinking in the second half of the budget", async () => {
-  const { queue, makeTrials, purposes } = timed({ budgetMs: 600_000 });
-  await Promise.all([makeTrials(40), measured(queue, "finding", times(20))]);
-  assert.equal(
-    purposes()
-      .slice(0, 30)
-      .filter((purpose) => purpose === "trial").length,
-    20,
-  );
-  assert.deepEqual(new Set(purposes().slice(31, 40)), new Set(["shrink"]));
+test("a comparison begins the trials of its first round however little time is left", async () => {
+  const { makeTrials, purposes } = timed({ budgetMs: 200_000, isCompared: true, isOpening: () => true });
+  await makeTrials(20);
+  assert.equal(purposes().length, 20);
 });
 
 test("a comparison begins no trial that it couldn't decide in time", async () => {

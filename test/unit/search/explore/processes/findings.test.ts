@@ -168,7 +168,7 @@ async function searches(t: TestContext) {
   const shrink = async (findings: Findings) => {
     const queue = new Queue({ ...opened, table: new Table(), budgetMs: Infinity, isSimulated: true });
     queue.close("shrink", "rate");
-    for (const group of findings.unshrunk) await findings.shrink(group, { queue, jobs: () => 1 });
+    for (const group of findings.unshrunk) await findings.shrink(group, { queue, jobs: 1 });
   };
   return { ...opened, begin, shrink, read: (name: string) => readFileSync(join(opened.saved, name), "utf8") };
 }

@@ -22,7 +22,8 @@ const failure = { expectation: "keep-up", finding: "node behind", summary: "", t
 /** @param fails can end the time for shrinking, and can return another failure than the wanted one */
 async function shrunk(
   t: TestContext,
-  fails: (document: WrittenDocument, job: Job, endBudget: () => void) => boolean | Failure,
+  fails: (document: WrittenDocument, job: Job, endBudget: () => void) => boolean | Failure | "undecided",
+  isRough = false,
 ) {
   const { session, saved, ...opened } = await openSearch(t, written);
   const setting = { ...opened.setting, isSimulated: () => false };
@@ -30,12 +31,13 @@ async function shrunk(
   const { queue } = scriptedQueue((job) => {
     const document = job.type === "document" ? job.document : must(file.written, "the file").document;
     const shown = fails(document, job, () => queue.close("shrink"));
+    if (shown === "undecided") return { verdict: "inconclusive", why: "the machine was busy", failures: [] };
     return shown
       ? { verdict: "failed", why: "", failures: [shown === true ? failure : shown] }
       : { verdict: "passed", why: "", failures: [] };
   });
-  const result = await shrinkInto(file, written.document, { session, setting, queue, jobs: () => 1 });
-  return { ...result.shrunk, file };
+  const result = await shrinkInto(file, written.document, { session, setting, queue, jobs: 1, isRough });
+  return { ...result.shrunk, file, runs: queue.table.rows.length };
 }
 
 test("a file goes back to a form that fails, if the budget ends just after a lucky run", async (t) => {
@@ -73,4 +75,27 @@ test("a change gets a second run if the crash of another bug ends its first", as
     return crashes ? crash : true;
   });
   assert.deepEqual([end, to.nodes], ["smallest", 1]);
+});
+
+test("a failure isn't lost if no repeat can be judged", async (t) => {
+  assert.equal((await shrunk(t, () => "undecided")).end, "undecided");
+});
+
+test("a scenario isn't the smallest if no smaller one can be judged", async (t) => {
+  assert.equal((await shrunk(t, (document) => document === written.document || "undecided")).end, "undecided");
+});
+
+test("a search finishes a finding within ten runs, and measures it with six more", async (t) => {
+  const { end, to, rate, rateOverSeeds, runs } = await shrunk(t, () => true, true);
+  assert.deepEqual([end, to.nodes, rate.runs, rateOverSeeds.runs], ["small", 1, 4, 2]);
+  assert.ok(runs <= 16, `it took ${runs} runs`);
+});
+
+test("a scenario that fails only with its own seed gives way to one that fails with any", async (t) => {
+  const { to, rateOverSeeds } = await shrunk(t, ({ seed, durationMs }, job) => {
+    const hasOwnSeed = seed === written.document.seed && (job.type !== "file" || job.round === 1);
+    return hasOwnSeed || Number(durationMs) >= 25_000;
+  });
+  assert.deepEqual(rateOverSeeds, { failed: 4, runs: 4 });
+  assert.ok(Number(to.durationMs) < 60_000);
 });
