@@ -230,7 +230,7 @@ export class Exploration {
 
   async #shrinkBeside(bug: string): Promise<void> {
     const { findings, queue, comparison } = this;
-    const groupOf = () => must(findings.groups.get(bug), "the finding");
+    const groupOf = () => must(findings.named(bug), "the finding");
     // An earlier trial may still show the bug, and a seed must give the same findings with any number of workers.
     const isFirst = () => [...this.#underWay].every((number) => number >= (groupOf().trial ?? 0));
     if (queue.isSimulated) await this.#changes.until(isFirst);

@@ -1,15 +1,15 @@
 import { rmSync } from "node:fs";
-import { basename, dirname, relative, resolve } from "node:path";
+import { dirname, relative, resolve } from "node:path";
 import { withPlannedRestart } from "../shrink/planned-restart.ts";
 import { evidenceIn, FailureFile, freePath, isFinished, pageOf } from "../store/failure-file.ts";
-import type { StoredFinding } from "../store/memory.ts";
-import { APART, bugOf, type Failure, identityOf, withFormerName } from "../triage/failure.ts";
+import { APART, bugOf, type Failure, identityOf, keyOf } from "../triage/failure.ts";
 import { type Harm, isPrivate } from "../triage/harm.ts";
 import type { LeadResult } from "../triage/lead.ts";
 import { failedToStart } from "../triage/start-failure.ts";
-import { type Bundle, beginsWith, bundlesOf, distanceOf, isLooselyTied } from "../triage/symptoms.ts";
-import type { Trial } from "../trial.ts";
-import { type Group, lacksRestart, pageFacts, type Sighting, worthKeeping } from "./group.ts";
+import { type Bundle, beginsWith, bundlesOf, distanceOf, isSymptomOf } from "../triage/symptoms.ts";
+import { hasEndedEarly, type Trial } from "../trial.ts";
+import { EarlierFindings } from "./earlier-findings.ts";
+import { companionsIn, type Group, headOf, isBetterStart, pageFacts, type Sighting, worthKeeping } from "./group.ts";
 import { IndexFile } from "./index-file.ts";
 import type { FindingsOptions, SavedRun } from "./saved-scenarios.ts";
 import { type ShrinkMeans, shrinkInto } from "./shrinking.ts";
@@ -20,16 +20,9 @@ type Run = Sighting["run"];
 
 /** The bugs that a search has found, each with its scenario file and its page. */
 export class Findings {
-  readonly groups = new Map<string, Group>();
-  /**
-   * The bugs whose saved scenarios are marked with `.fail`, each with its file's name. They don't count as findings.
-   */
-  readonly known = new Map<string, string>();
-  /** The further words of the marked panics, by their bugs. Undefined if they weren't stored. */
-  readonly #markedRests = new Map<string, (string | undefined)[]>();
-  /** The bugs of earlier searches, each with its record. */
-  readonly #foundBefore = new Map<string, StoredFinding | undefined>();
-  readonly #needRestart = new Set<string>();
+  /** One group for each key, in the order in which they were found. */
+  readonly #all: Group[] = [];
+  readonly #earlier: EarlierFindings;
   /** The bugs that trials have shown, including those marked with `.fail`. */
   readonly #seen = new Set<string>();
   /** The bug that each run was the first to show. */
@@ -41,6 +34,7 @@ export class Findings {
 
   constructor(options: FindingsOptions) {
     this.#options = options;
+    this.#earlier = new EarlierFindings(options);
     this.#index = new IndexFile(options);
   }
 
@@ -49,16 +43,50 @@ export class Findings {
     return this.#index.shown;
   }
 
+  /** The findings by the names of their bugs, without those that have joined another. */
+  get groups(): ReadonlyMap<string, Group> {
+    const own = this.#all.filter((group) => this.#headOf(group) === group);
+    return new Map(own.map((group) => [bugOf(group.file.failure), group]));
+  }
+
+  /** Returns the group of a bug, under any name that its key has had. */
+  named(bug: string): Group | undefined {
+    const hasAlias = ({ file, symptoms }: Group) => {
+      const alias = symptoms.get(bug);
+      return alias && !this.#options.against && keyOf(alias) === keyOf(file.failure);
+    };
+    return this.#all.find(({ file }) => bugOf(file.failure) === bug) ?? this.#all.find(hasAlias);
+  }
+
+  has(bug: string): boolean {
+    return this.named(bug) !== undefined;
+  }
+
+  #groupOf(failure: Failure): Group | undefined {
+    const own = this.named(bugOf(failure));
+    if (own || this.#options.against || this.#earlier.has(failure)) return own;
+    const isNew = this.#earlier.listing(failure).length === 0;
+    return this.#all.find((group) => keyOf(group.file.failure) === keyOf(failure) && group.isNew === isNew);
+  }
+
+  #headOf(group: Group): Group {
+    return this.#options.against ? group : headOf(group, this.#all, (other) => this.summaryOf(other).harm);
+  }
+
+  joinedTo(head: Group): readonly Group[] {
+    return this.#all.filter((group) => group !== head && this.#headOf(group) === head);
+  }
+
   /** The findings that wait for shrinking. Likely root causes come first. */
   get unshrunk(): readonly Group[] {
-    return [...this.groups.values()]
+    return this.#all
       .filter(({ mayShrink, isShrinking, file }) => mayShrink && !isShrinking && !file.isEdited)
       .sort((a, b) => distanceOf(a.file.failure) - distanceOf(b.file.failure));
   }
 
   /** Orders the findings: crashes, then broken rules, then symptoms, and each of those by their age. */
   rankOf(group: Group): number {
-    const older = [...this.groups.values()].indexOf(group);
+    const older = this.#all.indexOf(group);
     return distanceOf(group.file.failure) + older / (older + 1);
   }
 
@@ -74,20 +102,17 @@ export class Findings {
 
   /** Groups the failures of a trial by bug, without the known bugs. */
   bundlesOf({ failures }: Trial): readonly Bundle[] {
-    const isOld = (failure: Failure) => withFormerName(failure).some((one) => this.#foundBefore.has(bugOf(one)));
+    const isOld = (failure: Failure) => this.#earlier.has(failure);
     // An earlier finding covers only the symptoms on its page, and never becomes a symptom of another finding.
     const belongs = (failure: Failure, main: Failure) => {
       if (isOld(failure)) return false;
-      if (!isOld(main) && this.markOf(main) === undefined) {
-        const cameWithout = this.groups.get(bugOf(main))?.symptoms.has(bugOf(failure)) === false;
-        return beginsWith(failure, main) && !(cameWithout && isLooselyTied(failure, main));
-      }
-      const { symptoms = [], joined = {} } = this.#foundBefore.get(bugOf(main)) ?? {};
+      if (!isOld(main) && this.markOf(main) === undefined) return isSymptomOf(failure, main);
+      const { symptoms = [], joined = {} } = this.#earlier.records.get(bugOf(main)) ?? {};
       const nodes = new Set([failure, main].flatMap(({ trace }) => trace?.node ?? []));
       const isJoined = Object.hasOwn(joined, bugOf(failure)) && nodes.size <= 1;
       return isJoined || (symptoms.includes(bugOf(failure)) && beginsWith(failure, main));
     };
-    const named = failures.map((failure) => this.#toldApart(failure));
+    const named = failures.map((failure) => this.#earlier.toldApart(failure));
     const unmarked = bundlesOf(named, belongs, isOld).filter(({ main }) => this.markOf(main) === undefined);
     // The panics of one line share a finding, although a mark covers only one of them.
     return [...Map.groupBy(unmarked, ({ main }) => bugOf(main)).values()].map((same) =>
@@ -95,42 +120,48 @@ export class Findings {
     );
   }
 
-  /** Renames a failure that occurred without a restart, if the known bug with its name needs one. */
-  #toldApart(failure: Failure): Failure {
-    const { trace } = failure;
-    const bug = bugOf(failure) + APART;
-    const isOther = this.#needRestart.has(bugOf(failure)) || this.#foundBefore.has(bug);
-    return trace && isOther && lacksRestart(failure) ? { ...failure, trace: { ...trace, bug } } : failure;
+  /** The bugs that are marked with `.fail`, each with its file's name. */
+  get known(): ReadonlyMap<string, string> {
+    return this.#earlier.known;
   }
 
-  /** Returns the name of the saved scenario whose `.fail` mark covers this failure. */
   markOf(failure: Failure): string | undefined {
-    const rest = this.#options.session.hide(failure.trace?.rest);
-    // One line can panic for several reasons, and a bug's name has only the start of the message.
-    if (this.#markedRests.get(bugOf(failure))?.every((marked) => (marked ?? rest) !== rest)) return undefined;
-    return withFormerName(this.#toldApart(failure)).flatMap((one) => this.known.get(bugOf(one)) ?? [])[0];
+    return this.#earlier.markOf(failure);
   }
 
   /** Returns true if a trial shows a bug that has no group yet. */
   isNew(trial: Trial): boolean {
-    return this.mainFailures(trial).some((failure) => !this.groups.has(bugOf(failure)));
+    return this.mainFailures(trial).some((failure) => !this.#groupOf(failure));
   }
 
-  /** Returns true if a trial is among the earliest that show a bug. Parallel trials can end in any order. */
+  /** Returns true if a trial is the cheapest or among the earliest that show a bug. Parallel trials can end in any order. */
   wants(trial: Trial, number: number): boolean {
     return this.mainFailures(trial).some((failure) => {
-      const own = { trial: number, failure };
-      return worthKeeping([...(this.groups.get(bugOf(failure))?.kept ?? []), own]).includes(own);
+      const [own, group] = [{ trial: number }, this.#groupOf(failure)];
+      return (
+        !group || worthKeeping([...group.kept, own]).includes(own) || isBetterStart(trial, number, group, this.#options)
+      );
     });
   }
 
+  /** Separates joined findings if a whole run shows only one of them. */
+  #separate(trial: Trial): void {
+    const keys = new Set(hasEndedEarly(trial) ? [] : trial.failures.map(keyOf));
+    const before = this.groups.size;
+    for (const group of this.#all)
+      if (group.companions && keys.has(keyOf(group.file.failure)))
+        group.companions = group.companions.intersection(keys);
+    if (this.groups.size > before) this.#writePages([...this.groups.keys()]);
+  }
+
   add(trial: Trial, number: number): void {
+    this.#separate(trial);
     const bundles = this.bundlesOf(trial);
     for (const bundle of bundles) this.#add(bundle, trial, { number });
     // The pages of findings that one run has opened link to each other, so all must exist first.
     if (bundles.length > 1 && this.#openedBy.has(trial)) this.#writePages(bundles.map(({ main }) => bugOf(main)));
     const before = this.#seen.size;
-    for (const failure of trial.failures) this.#seen.add(bugOf(this.#toldApart(failure)));
+    for (const failure of trial.failures) this.#seen.add(bugOf(this.#earlier.toldApart(failure)));
     if (bundles.length > 0 || this.#seen.size > before) this.#writeIndex();
   }
 
@@ -139,18 +170,8 @@ export class Findings {
    * too.
    */
   addSaved(runs: readonly SavedRun[]): void {
-    const { memory, saved, session } = this.#options;
     this.#savedRuns = runs;
-    for (const { path, trial, bugs, known } of runs) {
-      const stored = memory?.findingIn(relative(saved, path));
-      for (const bug of bugs) this.#foundBefore.set(bug, stored);
-      for (const bug of known) {
-        this.known.set(bug, basename(path).replace(/(\.scenario)?\.\w+$/, ""));
-        const shown = trial.failures.filter((one) => bugOf(one) === bug).flatMap(({ trace }) => trace?.rest ?? []);
-        this.#markedRests.set(bug, [...(this.#markedRests.get(bug) ?? []), stored?.rest, ...session.hide(shown)]);
-      }
-      if (stored?.needsRestart) this.#needRestart.add(stored.bug);
-    }
+    this.#earlier.add(runs);
     for (const isOwn of [true, false]) {
       for (const { path, trial, bugs } of runs) {
         const bundles = this.bundlesOf(trial).filter(({ main }) => bugs.includes(bugOf(main)) === isOwn);
@@ -164,61 +185,47 @@ export class Findings {
     const { run: ran, failures } = trial;
     if (!ran) return;
     const run = { ...ran, folder: ran.folder && this.#options.session.shown(ran.folder) };
-    const old = this.groups.get(bugOf(failure));
-    const isEarlier = old && "number" in origin && origin.number < (old.trial ?? 0);
-    const isFirst = isEarlier && !old.isShrinking && !old.file.isEdited;
+    const old = this.#groupOf(failure);
+    const isFirst = old && "number" in origin && isBetterStart(trial, origin.number, old, this.#options);
     const group = isFirst ? this.#replace(old, failure, run, origin.number) : (old ?? this.#open(failure, run, origin));
+    if (!old && !group.mayShrink && this.#earlier.records.get(bugOf(failure)))
+      group.companions = companionsIn(run.document, failures);
     if (group !== old) group.file.evidence = evidenceIn(failures, failure, run.folder);
     if (!old && !this.#openedBy.has(trial)) this.#openedBy.set(trial, bugOf(failure));
-    if (old) this.#untie(group, failures);
     const before = { kept: group.kept, symptoms: group.symptoms.size };
-    group.runs++;
-    for (const symptom of symptoms.filter((one) => bugOf(one) !== bugOf(failure))) {
+    // Two names of one key can come in the same run.
+    if (group.lastRun !== trial) group.runs++;
+    for (const symptom of [failure, ...symptoms].filter((other) => bugOf(other) !== bugOf(group.file.failure))) {
       if (isFirst || !group.symptoms.has(bugOf(symptom))) group.symptoms.set(bugOf(symptom), symptom);
     }
-    if ("number" in origin)
-      group.kept = worthKeeping([...group.kept, { trial: origin.number, failure, failures, run }]);
+    if ("number" in origin && group.lastRun !== trial)
+      group.kept = worthKeeping([...group.kept, { trial: origin.number, run }]);
+    group.lastRun = trial;
+    if (isFirst) this.#dropFolder(old.folder);
     for (const dropped of before.kept.filter((one) => !group.kept.includes(one))) this.#dropFolder(dropped.run.folder);
     const isKept = group.kept.some((one) => one.run === run);
-    if (group.file.written && (!old || isKept || group.symptoms.size > before.symptoms)) this.#writePage(group);
-  }
-
-  /** Makes a finding of each loosely tied symptom that a run of the group lacks. */
-  #untie(group: Group, shown: readonly Failure[]): void {
-    for (const sighting of group.kept) {
-      for (const symptom of sighting.failures.filter((one) => isLooselyTied(one, sighting.failure))) {
-        const bug = bugOf(symptom);
-        if (shown.some((one) => bugOf(one) === bug) || !group.symptoms.delete(bug)) continue;
-        const { evidence } = group.file;
-        const symptoms = evidence.symptoms.filter((one) => bugOf(one) !== bug);
-        if (symptoms.length < evidence.symptoms.length)
-          group.file.evidence = { ...evidence, symptoms, otherBugs: [...evidence.otherBugs, bug] };
-        this.#addAsOwn(symptom, sighting);
-        this.#writePages([bugOf(group.file.failure)]);
-      }
-    }
-  }
-
-  /** Adds a failure of a kept trial as a bug of its own. */
-  #addAsOwn(main: Failure, { trial: number, failures, run }: Sighting): void {
-    const shown = { ...run, folder: run.folder && resolve(this.#options.session.folder, run.folder) };
-    this.#add({ main, symptoms: [] }, { verdict: "failed", why: "", failures, run: shown }, { number });
+    if (group.file.written && (group !== old || isKept || group.symptoms.size > before.symptoms))
+      this.#writePage(group);
   }
 
   /** Removes the folder of a trial, unless another finding or a lead still refers to it. */
   #dropFolder(folder: string | null): void {
-    const has = (group: Group) => group.folder === folder || group.kept.some(({ run }) => run.folder === folder);
+    const has = (group: Group) =>
+      [group.folder, group.file.evidence.folder].includes(folder) ||
+      group.kept.some(({ run }) => run.folder === folder);
     if (this.#leads.some((lead) => lead.folder === folder)) return;
-    if (folder !== null && ![...this.groups.values()].some(has))
+    if (folder !== null && !this.#all.some(has))
       rmSync(resolve(this.#options.session.folder, folder), { recursive: true, force: true });
   }
 
-  /** Replaces a bug's trial with an earlier one, so that a seed gives the same findings with any number of workers. */
-  #replace(old: Group, failure: Failure, run: Run, trial: number): Group {
+  /** Gives a finding another run to start from. Its name so far becomes an alias. */
+  #replace(old: Group, failure: Failure, run: Run, number: number): Group {
+    const trial = Math.min(number, old.trial ?? number);
     const { session, setting } = this.#options;
     const file = new FailureFile(old.file.path, failure, setting, session);
     const group = { ...old, ...run, document: withPlannedRestart(run.document, failure, setting.planner), file, trial };
-    this.groups.set(bugOf(failure), group);
+    this.#all[this.#all.indexOf(old)] = group;
+    group.symptoms.set(bugOf(old.file.failure), old.file.failure).delete(bugOf(failure));
     file.write(group.document);
     this.#remember(file, false);
     return group;
@@ -233,14 +240,14 @@ export class Findings {
     // A saved scenario may have failed only in real time. The fast clock can't repeat or shrink that failure.
     const clock = "path" in origin && !run.clock ? "real" : session.workers.clock;
     const file = new FailureFile(path, failure, setting, session, clock);
-    const isNew = !withFormerName(failure).some((one) => this.#foundBefore.has(bugOf(one)));
+    const isNew = !this.#earlier.has(failure) && this.#earlier.listing(failure).length === 0;
     const isUnshrunk = earlier === undefined || memory?.awaitsShrinking(relative(saved, path)) === true;
     const mayShrink = isUnshrunk && clock === session.workers.clock;
     const document = earlier === undefined ? withPlannedRestart(run.document, failure, setting.planner) : run.document;
-    const { joined = {} } = (earlier !== undefined && this.#foundBefore.get(bug)) || {};
+    const { joined = {} } = (earlier !== undefined && this.#earlier.records.get(bug)) || {};
     const empty = { runs: 0, symptoms: new Map(), joined, kept: [] };
     const group = { ...run, ...empty, document, file, trial, seconds: session.seconds, mayShrink, isNew };
-    this.groups.set(bug, group);
+    this.#all.push(group);
     if (earlier === undefined) {
       file.write(document);
       this.#remember(file, false);
@@ -270,27 +277,29 @@ export class Findings {
   }
 
   #writePages(bugs: readonly string[]): void {
-    for (const group of bugs.flatMap((bug) => this.groups.get(bug) ?? []))
-      if (group.file.written) this.#writePage(group);
+    for (const group of bugs.flatMap((bug) => this.named(bug) ?? [])) if (group.file.written) this.#writePage(group);
   }
 
   #writePage(group: Group): void {
     const { memory, saved, session } = this.#options;
     const { file, symptoms } = group;
     const linkTo = (bug: string) => {
-      const other = this.groups.get(bug);
+      const other = this.named(bug);
       if (!other?.file.page || other === group) return undefined;
       const { title, harm } = this.summaryOf(other);
       const path = relative(dirname(file.path), pageOf(other.file.path));
       // This page may be published.
       return isPrivate(harm) ? undefined : { title, path };
     };
-    file.writePage({ ...pageFacts(group), linkTo });
+    const sources = this.joinedTo(group).flatMap(({ file: other }) =>
+      other.written ? [[bugOf(other.failure), other.written.source] as const] : [],
+    );
+    file.writePage({ ...pageFacts(group), joined: { ...group.joined, ...Object.fromEntries(sources) }, linkTo });
     memory?.describeFinding(relative(saved, file.path), {
       ...this.summaryOf(group),
+      key: file.failure.trace?.key,
       rest: session.hide(file.failure.trace?.rest),
       ...(file.mayWritePage && { symptoms: [...symptoms.keys()].sort() }),
-      needsRestart: this.#needRestart.has(bugOf(file.failure)) || undefined,
     });
   }
 
@@ -302,11 +311,12 @@ export class Findings {
   }
 
   #writeIndex(): void {
-    const found = [...this.groups].map(([bug, one]) => ({
-      ...this.summaryOf(one),
-      bug,
-      isNew: one.isNew,
-      path: one.file.path,
+    const found = this.#all.map((group) => ({
+      ...this.summaryOf(group),
+      bug: bugOf(group.file.failure),
+      isNew: group.isNew,
+      isJoined: this.#headOf(group) !== group,
+      path: group.file.path,
     }));
     this.#index.write({ found, savedRuns: this.#savedRuns, seen: this.#seen, leads: this.#leads });
   }
@@ -327,7 +337,8 @@ export class Findings {
     const others = {
       wants: (trial: Trial) => this.#metWhileShrinking(trial).length > 0,
       add: (trial: Trial) => {
-        for (const bundle of this.#metWhileShrinking(trial)) this.#add(bundle, trial, { number: group.trial ?? 0 });
+        for (const bundle of this.#metWhileShrinking(trial))
+          this.#add(bundle, trial, { number: (this.#groupOf(bundle.main) ?? group).trial ?? 0 });
       },
     };
     const { shrunk, withRealTime } = await shrinkInto(
@@ -339,15 +350,14 @@ export class Findings {
     group.shrunk = shrunk;
     const isDone = isFinished(shrunk) || shrunk.end === "lost" || file.isEdited;
     this.#remember(file, isDone, bugOf(file.evidence.failure).replace(APART, ""));
-    if (shrunk.shownBy) this.#untie(group, file.evidence.symptoms);
-    const standsAlone = (one: Failure) =>
-      isLooselyTied(one, file.evidence.failure) && (this.groups.has(bugOf(one)) || this.markOf(one) !== undefined);
-    for (const symptom of file.evidence.symptoms)
-      if (!standsAlone(symptom)) group.symptoms.set(bugOf(symptom), symptom);
+    const { symptoms, failures = [] } = file.evidence;
+    if (isFinished(shrunk) && shrunk.rate.failed > 0 && file.written)
+      group.companions = companionsIn(file.written.document, failures);
+    for (const symptom of symptoms) group.symptoms.set(bugOf(symptom), symptom);
     group.symptoms.delete(bugOf(file.failure));
-    this.#split(group);
-    const linking = [...this.groups].filter(([, other]) => other.file.evidence.otherBugs.includes(bugOf(file.failure)));
-    this.#writePages([bugOf(file.failure), ...linking.map(([bug]) => bug)]);
+    const linking = this.#all.filter((other) => other.file.evidence.otherBugs.includes(bugOf(file.failure)));
+    for (const changed of new Set([group, this.#headOf(group), ...linking]))
+      if (changed.file.written) this.#writePage(changed);
     this.#writeIndex();
     if (!withRealTime) return;
     means.queue.spawn(
@@ -358,23 +368,14 @@ export class Findings {
     );
   }
 
-  /** A smaller scenario may lie outside the bounds in which healthy nodes pass, but none excuses a crash. */
-  #metWhileShrinking(trial: Trial): readonly Bundle[] {
-    if (failedToStart(trial)) return [];
-    return this.bundlesOf(trial).filter(({ main }) => main.trace?.role === "crash" && !this.groups.has(bugOf(main)));
-  }
-
   /**
-   * If shrinking shows that a bug needs a restart, then trials that failed without one show a different bug. This
-   * moves them to a second finding. Crashes are never split.
+   * Returns the new crashes of a run, and the broken rules that it shows more cheaply than their findings do. It gives
+   * no other finding, because a smaller scenario may lie outside the bounds in which healthy nodes pass.
    */
-  #split(group: Group): void {
-    const { failure, experiments, written } = group.file;
-    if (!written || failure.trace?.role === "crash" || !experiments.needsRestart(written.smallest)) return;
-    this.#needRestart.add(bugOf(failure));
-    const others = group.kept.filter((one) => lacksRestart(one.failure));
-    group.kept = group.kept.filter((one) => !others.includes(one));
-    group.runs -= others.length;
-    for (const sighting of others) this.#addAsOwn(this.#toldApart(sighting.failure), sighting);
+  #metWhileShrinking(trial: Trial): readonly Bundle[] {
+    return (failedToStart(trial) ? [] : this.bundlesOf(trial)).filter(({ main }) => {
+      const [group, role] = [this.#groupOf(main), main.trace?.role];
+      return group ? role !== "symptom" && isBetterStart(trial, Infinity, group, this.#options) : role === "crash";
+    });
   }
 }

@@ -1,29 +1,30 @@
 /** The runs of a search that show one bug. */
 
 import type { WrittenDocument } from "../../plan/written.ts";
+import { resolvedIfValid } from "../generate/planner.ts";
 import type { FailureFile, PageFacts } from "../store/failure-file.ts";
-import type { Failure } from "../triage/failure.ts";
+import { bugOf, type Failure, keyOf } from "../triage/failure.ts";
+import { type Harm, WORST_FIRST } from "../triage/harm.ts";
+import { distanceOf } from "../triage/symptoms.ts";
 import type { Trial } from "../trial.ts";
+import type { Means } from "./context.ts";
 import type { Shrunk } from "./shrinking.ts";
 
 /** A trial that shows a bug. */
 export interface Sighting {
   readonly trial: number;
-  readonly failure: Failure;
-  /** All failures of the trial. */
-  readonly failures: readonly Failure[];
   /** The run of the trial. Its folder is a path for display. */
   readonly run: NonNullable<Trial["run"]>;
 }
 
-/** One bug and the runs that show it. Fields such as `trial` and `folder` describe the first run. */
+/** One bug and the runs that show it. `document` and `folder` describe the run from which shrinking starts. */
 export interface Group {
   readonly file: FailureFile;
   readonly document: WrittenDocument;
   readonly naturalConflict: number;
   readonly build: string;
   readonly folder: string | null;
-  /** The number of the trial; null for a scenario that an earlier search saved. */
+  /** The number of the first trial; null for a scenario that an earlier search saved. */
   readonly trial: number | null;
   readonly seconds: number;
   /** True if the search wrote the file, so that it may replace it with a smaller one. */
@@ -37,21 +38,59 @@ export interface Group {
   /** The trials whose folders are kept. */
   kept: readonly Sighting[];
   runs: number;
+  lastRun?: Trial;
   isShrinking?: true;
   shrunk?: Shrunk;
+  /** The keys that its small scenario shows, less those that a later run has shown it without. */
+  companions?: Set<string>;
 }
 
 const MAX_KEPT = 3;
 
-export function lacksRestart({ trace }: Failure): boolean {
-  return trace?.story?.isAfterRestart === false;
+/** Returns the first few trials. */
+export function worthKeeping<T extends Pick<Sighting, "trial">>(all: readonly T[]): T[] {
+  return all.toSorted((a, b) => a.trial - b.trial).slice(0, MAX_KEPT);
 }
 
-/** Returns the first few trials, and the first one without a restart, which may show another bug. */
-export function worthKeeping<T extends Pick<Sighting, "trial" | "failure">>(all: readonly T[]): T[] {
-  const sorted = all.toSorted((a, b) => a.trial - b.trial);
-  const plain = sorted.find(({ failure }) => lacksRestart(failure));
-  return sorted.filter((one, i) => i < MAX_KEPT || one === plain);
+/** Estimates what a run on real nodes costs. */
+function costOf({ topology, durationMs }: WrittenDocument): number {
+  return (topology.validators + topology.executors) * (durationMs ?? Infinity);
+}
+
+/**
+ * Returns true if shrinking should start from this run. Real nodes take the cheapest. A simulation takes the earliest
+ * trial, so that a seed gives the same findings with any number of workers.
+ */
+export function isBetterStart({ run }: Trial, number: number, group: Group, { setting }: Means): boolean {
+  const { file, document, trial, isShrinking } = group;
+  if (!run || trial === null || isShrinking) return false;
+  const [isEarlier, isCheaper] = [number < trial, costOf(run.document) < costOf(document)];
+  if ((!isEarlier && !isCheaper) || file.isEdited) return false;
+  const resolved = resolvedIfValid(run.document, setting.planner);
+  return !resolved || setting.isSimulated(resolved.plan) ? isEarlier : isCheaper;
+}
+
+/** Returns the keys of a small scenario's run. A bug of a calm network comes with every other, so it has none. */
+export function companionsIn(small: WrittenDocument, failures: readonly Failure[]): Set<string> {
+  return new Set(small.workloads.length > 0 ? failures.map(keyOf) : []);
+}
+
+/** Returns true if the small scenario of each shows the other. A new bug never hides behind an old one. */
+function showEachOther(first: Group, second: Group): boolean {
+  const shows = (own: Group, other: Group) => own.companions?.has(keyOf(other.file.failure)) === true;
+  const differ = keyOf(first.file.failure) !== keyOf(second.file.failure);
+  return differ && first.isNew === second.isNew && shows(first, second) && shows(second, first);
+}
+
+/** Returns the worst of the groups whose small scenarios show each other. It stands for them all. */
+export function headOf(group: Group, all: readonly Group[], harmOf: (group: Group) => Harm): Group {
+  const [head = group] = [group, ...all.filter((other) => showEachOther(group, other))].sort(
+    (a, b) =>
+      WORST_FIRST.indexOf(harmOf(a)) - WORST_FIRST.indexOf(harmOf(b)) ||
+      distanceOf(a.file.failure) - distanceOf(b.file.failure) ||
+      (bugOf(a.file.failure) < bugOf(b.file.failure) ? -1 : 1),
+  );
+  return head === group ? group : headOf(head, all, harmOf);
 }
 
 export function pageFacts({ build, symptoms, joined, kept, shrunk }: Group): PageFacts {

@@ -16,6 +16,8 @@ interface Found {
   readonly title: string;
   readonly harm: Harm;
   readonly isNew: boolean;
+  /** True if it is part of another finding. */
+  readonly isJoined: boolean;
   /** The path of its scenario. */
   readonly path: string;
 }
@@ -42,7 +44,9 @@ export class IndexFile {
 
   write(content: Content): void {
     const { saved, session } = this.#options;
-    const own = content.found.map(({ isNew, ...one }): IndexEntry => ({ ...one, state: isNew ? "new" : "known" }));
+    const own = content.found
+      .filter(({ isJoined }) => !isJoined)
+      .map(({ isNew, ...one }): IndexEntry => ({ ...one, state: isNew ? "new" : "known" }));
     const entries = [...own, ...this.#notShownAgain(content)];
     const path = join(saved, INDEX_FILE);
     const isEdited = isTaken(path) && !isOwnFile(path, isUnedited);

@@ -156,7 +156,7 @@ export class Inquirer {
     const trials = this.#queue.table.rows.filter(({ purpose }) => purpose === "trial");
     const showing = trials.filter(({ seen }) => seen.includes(name));
     const isRare = (bug: string) => 2 * trials.filter(({ bugs }) => bugs.includes(bug)).length < trials.length;
-    const isSteady = (bug: string) => this.#findings.groups.has(bug) && showing.every(({ bugs }) => bugs.includes(bug));
+    const isSteady = (bug: string) => this.#findings.has(bug) && showing.every(({ bugs }) => bugs.includes(bug));
     return showing.length > 1 ? showing[0]?.bugs.find((bug) => isSteady(bug) && isRare(bug)) : undefined;
   }
 }

@@ -199,9 +199,11 @@ export class Leads {
 
   /** Returns true if a trial shows a finding, or logs the error that it is about. A trial doesn't fail on that error. */
   #showsFinding(bug: string, { leads = [], failures }: Trial): boolean {
-    const { groups, known } = this.#findings;
+    const findings = this.#findings;
     const isItsError = ({ stem }: Lead) => stem !== undefined && bug.includes(stem);
-    return (groups.has(bug) || known.has(bug)) && (leads.some(isItsError) || failures.map(bugOf).includes(bug));
+    return (
+      (findings.has(bug) || findings.known.has(bug)) && (leads.some(isItsError) || failures.map(bugOf).includes(bug))
+    );
   }
 
   /** Writes a trial's scenario, and returns the name of its file. */

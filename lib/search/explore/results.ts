@@ -70,7 +70,7 @@ function bugsOnlyOfShrinking({ queue, findings }: Exploration): string[] {
   );
   const reported = new Set([...findings.known.keys(), ...other.flatMap(({ bugs }) => bugs)]);
   return [...new Set(shrinking.flatMap(({ bugs }) => bugs))]
-    .filter((bug) => !reported.has(bug) && !findings.groups.has(bug))
+    .filter((bug) => !reported.has(bug) && !findings.has(bug))
     .sort();
 }
 
@@ -133,7 +133,8 @@ function groupResult(group: Group, findings: Findings) {
   const { file, document, trial, seconds, runs, naturalConflict, folder, shrunk, isNew } = group;
   const { title, harm } = findings.summaryOf(group);
   const linked = file.evidence.otherBugs.filter((bug) => findings.groups.has(bug));
-  const symptoms = [...group.symptoms.values()].map((failure) => identityOf(failure));
+  const joined = findings.joinedTo(group).map((other) => other.file);
+  const symptoms = [...group.symptoms.values(), ...joined.map(({ failure }) => failure)].map(identityOf);
   const found = { trial, isNew, seconds, runs, naturalConflict, size: sizeOf(document), shrunk: shrunk ?? null };
   return {
     ...file.failure,
@@ -145,6 +146,7 @@ function groupResult(group: Group, findings: Findings) {
     harm,
     symptoms,
     linked,
+    ...(joined.length > 0 && { otherFiles: joined.map(({ shown }) => shown) }),
     steps: stepsInWords(file.written?.document ?? document, file.failure.expectation),
     file: file.shown,
     page: file.page,
@@ -281,7 +283,8 @@ function failureText(failure: ExploreResult["failures"][number], screen: Screen)
   const rows: Row[] = [
     ["finding", failure.title],
     ["seen", summary],
-    ["also fails", [...new Set(failure.symptoms)].join(", ")],
+    ["also fails", [...new Set(failure.symptoms)].filter((name) => name !== identityOf(failure)).join(", ")],
+    ["other files", failure.otherFiles?.join(" "), "whole"],
     ["private", isPrivate(harm) ? `${HARMS[harm]}, so don't publish it` : null],
     ["cause", bug === identityOf(failure) ? null : bug],
     ...(shrunk ? shrunkRows(shrunk) : [["size", sizeText(size)] as const]),

@@ -166,4 +166,6 @@ export interface FindingsOptions extends Means {
   /** The folder of the saved scenarios. */
   readonly saved: string;
   readonly memory?: Memory | undefined;
+  /** Set in a comparison. It groups only by whole names, because just one of a key's names may be new. */
+  readonly against?: object | undefined;
 }

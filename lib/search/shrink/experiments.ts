@@ -5,7 +5,6 @@ import { getOrMake } from "../../core/get-or-make.ts";
 import { listedActions } from "../../model/actions.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { WrittenComponent, WrittenDocument } from "../../plan/written.ts";
-import { kindOf } from "../../workloads/faults/kinds.ts";
 import { faultsOf, isChaos } from "../generate/document.ts";
 import { searched } from "../generate/workloads.ts";
 import { type Failure, isSame } from "../triage/failure.ts";
@@ -76,18 +75,6 @@ export class Experiments {
       const step = `without ${left === 0 ? "the step" : "one of the steps like"} "${part.words}"`;
       return { type: part.type, text: part.words === undefined ? fewer : step, runs };
     });
-  }
-
-  /**
-   * Returns true if every failure followed a restart, and no run failed once the fault that stops a node was removed.
-   */
-  needsRestart(smallest: WrittenDocument): boolean {
-    const all = [this.#failure, ...this.#all.flatMap(({ shown }) => shown ?? [])];
-    const stopping: string[] = faultsOf(smallest).flatMap((fault) =>
-      kindOf(fault).takesDown === "stopped" ? fault.kind : [],
-    );
-    const isNeeded = this.#controls(smallest).some(({ part }) => stopping.includes(part.name));
-    return isNeeded && all.every(({ trace }) => trace?.story?.isAfterRestart);
   }
 
   /** Counts the runs that had all of the smallest scenario except one part, if none of them failed. */

@@ -61,6 +61,8 @@ export interface DescribedRun {
   /** The run's further failures with the same cause, and the names of its other bugs. */
   readonly symptoms: readonly Failure[];
   readonly otherBugs: readonly string[];
+  /** All failures of the run. */
+  readonly failures?: readonly Failure[];
   /** A path for display. Null if the folder wasn't kept. */
   readonly folder: string | null;
 }
@@ -71,7 +73,13 @@ export function evidenceIn(failures: readonly Failure[], wanted: Failure, folder
   const { own = [], others = [] } = Object.groupBy(bundlesOf(failures), ({ main }) =>
     main === failure ? "own" : "others",
   );
-  return { failure, symptoms: own[0]?.symptoms ?? [], otherBugs: others.map(({ main }) => bugOf(main)), folder };
+  return {
+    failure,
+    failures,
+    symptoms: own[0]?.symptoms ?? [],
+    otherBugs: others.map(({ main }) => bugOf(main)),
+    folder,
+  };
 }
 
 /** Returns the command that runs a saved scenario as the search did. */

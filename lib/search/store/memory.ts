@@ -30,6 +30,8 @@ const FindingSchema = v.object({
   alias: v.optional(v.string()),
   /** The digest of the file's text. Present only until the file is shrunk. */
   unshrunk: v.optional(v.string()),
+  /** The bug's name without its circumstances. */
+  key: v.optional(v.string()),
   /** The words of a panic that its name leaves out. */
   rest: v.optional(v.string()),
   title: v.optional(v.string()),
@@ -40,7 +42,7 @@ const FindingSchema = v.object({
   symptoms: v.optional(v.array(v.string())),
   /** The bugs that earlier versions merged into this finding, each with the text of its former scenario. */
   joined: v.optional(v.record(v.string(), v.string())),
-  /** Set if experiments have shown that the bug needs a restart. The same failure without a restart is another bug. */
+  /** Set if an earlier version has shown that the bug needs a restart. The same failure without a restart is another bug. */
   needsRestart: v.optional(v.literal(true)),
 });
 export type StoredFinding = v.InferOutput<typeof FindingSchema>;

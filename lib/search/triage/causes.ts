@@ -98,6 +98,9 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
         trace: {
           ...trace,
           ...(way !== undefined && trace.variant !== undefined && { way }),
+          ...(way !== undefined &&
+            trace.variant !== undefined &&
+            isOneRule(violation, failure) && { key: identityOf(failure) }),
           ...(typeof flaw === "string" && { flaw }),
           ...(violation?.fields["endsService"] === true && { endsService: true as const }),
           title: trace.title ?? title,
@@ -117,6 +120,11 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
       all.map((one) => [`${identityOf(one)} ${one.trace?.bug} ${one.trace?.rest} ${one.trace?.known}`, one]),
     ).values(),
   ];
+}
+
+/** Returns true if a failure's identity already names the broken rule. A panic or a route points to code of its own. */
+function isOneRule(violation: Violation | undefined, { finding }: Failure): boolean {
+  return violation?.kind === finding && !["location", "message", "route"].some((field) => field in violation.fields);
 }
 
 function tracesOf(
@@ -292,7 +300,16 @@ function symptomTrace(
     return after ? `${what} after ${after}` : what;
   };
   const signs = [...new Set([warning ?? [], ...warnings.keys()].flat())].slice(0, MAX_SIGNS);
-  return { bug: nameWith(warning), formerBug: nameWith(near ?? earlier), role: "symptom", node, atMs, warning, signs };
+  return {
+    bug: nameWith(warning),
+    key: what,
+    formerBug: nameWith(near ?? earlier),
+    role: "symptom",
+    node,
+    atMs,
+    warning,
+    signs,
+  };
 }
 
 const AFTER: Readonly<Partial<Record<History["faults"][number]["harm"]["effect"], string>>> = {

@@ -30,8 +30,10 @@ export interface Failure {
 
 /** Where a failure comes from. */
 export interface Trace {
-  /** Names the bug. Failures with the same name are one finding, even if they fail different expectations. */
+  /** Names the bug with its circumstances. Marks, comparisons and stored records use this name. */
   readonly bug: string;
+  /** The name without the warning, fault or way, if it has one. Failures with the same key are one finding. */
+  readonly key?: string;
   /** The name under which earlier versions stored a symptom. */
   readonly formerBug?: string;
   /** The failure in one sentence that is the same in every run. */
@@ -78,11 +80,15 @@ export interface Trace {
   readonly driveAtMs?: number | undefined;
 }
 
-/** The suffix for a bug that needs no restart, if another bug with the same name does need one. */
+/** Earlier versions gave this suffix to a bug that needs no restart, if another with the same name did need one. */
 export const APART = ", without a restart";
 
 export function bugOf(failure: Failure): string {
   return failure.trace?.bug ?? identityOf(failure);
+}
+
+export function keyOf(failure: Failure): string {
+  return failure.trace?.key ?? bugOf(failure);
 }
 
 /** Returns a failure under its current name and, if it had one, under its name in earlier versions. */

@@ -27,7 +27,7 @@ export interface FindingFacts {
   readonly elsewhere?: readonly string[];
   /** The other findings that the run shows. Each path is relative to the page. */
   readonly linked: readonly { readonly title: string; readonly path: string }[];
-  /** The scenarios of the findings that earlier versions merged into this one, by their bugs. */
+  /** The scenarios of the findings that have joined this one, by their bugs. */
   readonly joined?: Readonly<Record<string, string>>;
   readonly steps: readonly string[];
   /** What the failed check demands. */
@@ -194,7 +194,7 @@ function symptoms(facts: FindingFacts): string[] {
   if (lines.length + scenarios.length + elsewhere.length === 0) return [];
   return [
     "## Other symptoms",
-    "These failures came with this bug. One that occurs alone becomes a finding of its own.",
+    "These failures came with this bug, or broke the same rule in other circumstances.",
     ...(lines.length > 0 ? [block(shortIds(lines.join("\n")))] : []),
     ...(elsewhere.length > 0 ? [`Only in other runs: ${elsewhere.map(code).join(", ")}.`] : []),
     ...scenarios,

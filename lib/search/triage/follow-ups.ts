@@ -130,7 +130,7 @@ const removeProvocation: FollowUp = async (inquiry) => {
 };
 
 /** They are tried in this order, until one concludes. */
-const FOLLOW_UPS: readonly FollowUp[] = [failOnFrequentError, matchWithFinding, amplify, removeProvocation];
+const FOLLOW_UPS: readonly FollowUp[] = [matchWithFinding, failOnFrequentError, amplify, removeProvocation];
 
 export async function followUp(inquiry: Inquiry): Promise<Conclusion> {
   for (const way of FOLLOW_UPS) {

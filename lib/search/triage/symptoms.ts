@@ -64,13 +64,14 @@ export function beginsWith(failure: Failure, main: Failure): boolean {
 }
 
 /**
- * Returns true if both failures are broken rules, and only their timing ties them together. A bug that follows every
- * restart would hide all other bugs of restarts, so such a tie holds only until a run shows `main` without the failure.
+ * Like `beginsWith`, but timing alone doesn't tie two broken rules together, because a bug that follows every restart
+ * would hide all other bugs of restarts. Their small scenarios decide that later.
  */
-export function isLooselyTied(failure: Failure, main: Failure): boolean {
+export function isSymptomOf(failure: Failure, main: Failure): boolean {
   const isRule = (one: Failure) => distanceOf(one) === 2;
   const apartMs = Math.abs((failure.trace?.atMs ?? 0) - (main.trace?.atMs ?? 0));
-  return isRule(failure) && isRule(main) && apartMs > ONE_ANSWER_MS && !waitsForService(failure, main);
+  const isLoose = isRule(failure) && isRule(main) && apartMs > ONE_ANSWER_MS;
+  return beginsWith(failure, main) && (!isLoose || isAcceptance(failure) || waitsForService(failure, main));
 }
 
 /**
@@ -79,7 +80,7 @@ export function isLooselyTied(failure: Failure, main: Failure): boolean {
  */
 export function bundlesOf(
   failures: readonly Failure[],
-  belongs = beginsWith,
+  belongs = isSymptomOf,
   isOwn: (failure: Failure) => boolean = () => false,
 ): readonly Bundle[] {
   const own = mainFailures(failures);

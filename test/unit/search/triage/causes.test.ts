@@ -14,6 +14,7 @@ import {
   type Failure,
   failuresOf,
   isSame,
+  keyOf,
   mainFailures,
   type Trace,
   withFormerName,
@@ -266,6 +267,7 @@ test("a node that never catches up after its restart is at fault from the end of
   const { trace } =
     traced(failuresOf(run.report, run), { ...remains, history }).find((one) => one.expectation === "keep-up") ?? {};
   assert.deepEqual([trace?.bug, trace?.node], ["a node goes astray after a restart", node]);
+  assert.equal(trace?.key, "a node goes astray");
   assert.ok(Number(trace?.atMs) - Number(trace?.driveAtMs) >= 70_000, JSON.stringify(trace));
 });
 
@@ -376,4 +378,14 @@ test("a known crash explains much later trouble only of its own node, and only u
     mainFailures([crash, failure("keep-up", { bug: "late", role: "symptom", atMs: 3_600_000, ...more })]).length === 0;
   const story = { triggers: [], timeline: [], isAfterRestart: true, restartedAt: 51_000 };
   assert.deepEqual([{ atMs: 60_000 }, {}, { node }, { node, story }].map(isExplained), [true, false, true, false]);
+});
+
+test("all ways to get a price wrong have one key", () => {
+  const violations = [1, 9].map((said) => ({
+    kind: "price-off-rule",
+    text: "",
+    fields: { price: "storage", said, due: 5 },
+  }));
+  const failures = tracedIn([judged("chain-rules", { violations })]);
+  assert.deepEqual(failures.map(keyOf), ["chain-rules (price-off-rule)", "chain-rules (price-off-rule)"]);
 });

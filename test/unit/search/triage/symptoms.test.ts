@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bugOf, type Failure, type Trace } from "../../../../lib/search/triage/failure.ts";
-import { bundlesOf, isLooselyTied, troubleAmong } from "../../../../lib/search/triage/symptoms.ts";
+import { bundlesOf, isSymptomOf, troubleAmong } from "../../../../lib/search/triage/symptoms.ts";
 
 function failure(expectation: string, trace: Trace): Failure {
   return { expectation, finding: "", summary: "", trace };
@@ -53,7 +53,7 @@ test("unanswered requests are symptoms of a node that hasn't led since its resta
     failure(rule, { bug: rule, role: "proof", rule, node, atMs, story });
   const [idle, hang] = [broken("stopped-leading", "a", 9_000), broken("no-answer", "a", 90_000)];
   const bugs = (...all: Failure[]) => bundlesOf(all).length;
-  assert.deepEqual([bugs(hang, idle), isLooselyTied(hang, idle)], [1, false]);
+  assert.deepEqual([bugs(hang, idle), !isSymptomOf(hang, idle)], [1, false]);
   assert.equal(bugs(broken("no-answer", "b", 90_000), idle), 2);
   assert.equal(bugs(hang, broken("stopped-leading", "a", 30_000)), 2);
 });

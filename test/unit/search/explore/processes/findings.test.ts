@@ -173,17 +173,11 @@ async function searches(t: TestContext) {
   return { ...opened, begin, shrink, read: (name: string) => readFileSync(join(opened.saved, name), "utf8") };
 }
 
-/** Adds two experiments that show the failures `shown`, and one without the restart that shows `without`. */
-function experiment(findings: Findings, bug: string, shown: readonly Failure[], without: readonly Failure[] = []) {
-  const trials = [failing("a", shown, RESTARTING), failing("b", shown, RESTARTING), failing("c", without)];
-  for (const trial of trials) findings.groups.get(bug)?.file.experiments.add(trial);
-}
-
 test("failures that begin together after a restart share a page, and a .fail mark hides only those on that page", async (t) => {
   const { begin, read } = await searches(t);
   const [lead, follower, later] = [
     afterRestart("ledger", 6_000),
-    afterRestart("logs", 9_000),
+    afterRestart("logs", 6_500),
     afterRestart("growth", 50_000),
   ];
   const first = begin();
@@ -265,15 +259,13 @@ test("a page takes its text and its harm from one run, and only names what other
   assert.doesNotMatch(read("ledger.md"), /validator-7|private/);
 });
 
-test("the same failure without a restart is a second finding, which the first finding's .fail mark doesn't hide", async (t) => {
-  const { begin, shrink } = await searches(t);
+test("a finding that an earlier version split off for lacking a restart stays apart from the marked one", async (t) => {
+  const { begin, saved } = await searches(t);
   const restarted = afterRestart("ledger", 6_000);
-  const first = begin();
-  for (const number of [1, 2, 3]) first.add(failing("1", [restarted], RESTARTING), number);
-  assert.ok(first.wants(failing("9", [PLAIN]), 9));
+  begin().add(failing("1", [restarted], RESTARTING), 1);
+  new Memory(saved, "nodes", "build").describeFinding("ledger.scenario.ts", { needsRestart: true });
+  const first = begin({ ledger: failing("1", [restarted]) });
   first.add(failing("9", [PLAIN]), 9);
-  experiment(first, "ledger", [restarted]);
-  await shrink(first);
   assert.deepEqual([...first.groups.keys()], ["ledger", "ledger, without a restart"]);
 
   const marked = { ...failing("1", [restarted]), expectedFailure: { reason: "tracked" } };
@@ -338,7 +330,7 @@ test("shrinking names the user's edit as the reason why it stopped", async (t) =
 
 test("an earlier finding doesn't absorb a new failure as a symptom, and its mark doesn't hide a bug with its own file", async (t) => {
   const { begin } = await searches(t);
-  const [lead, follower] = [afterRestart("ledger", 6_000), afterRestart("logs", 9_000)];
+  const [lead, follower] = [afterRestart("ledger", 6_000), afterRestart("logs", 6_500)];
   const first = begin();
   first.add(failing("1", [lead, follower]), 1);
   const bugsOf = (findings: Findings, other: Failure) =>
@@ -366,7 +358,7 @@ const CRASH = failure("no-unexpected-exit", { role: "crash", atMs: 40_000 });
 test("a .fail mark doesn't hide a listed symptom that occurs much later on another node", async (t) => {
   const { begin } = await searches(t);
   const lead = afterRestart("ledger", 6_000);
-  begin().add(failing("1", [lead, afterRestart("logs", 9_000)]), 1);
+  begin().add(failing("1", [lead, afterRestart("logs", 6_500)]), 1);
   const second = begin({ ledger: { ...failing("1", [lead]), expectedFailure: { reason: "tracked" } } });
   const other = failure("logs", { node: "validator-2", atMs: 300_000 });
   assert.deepEqual(second.mainFailures(failing("2", [lead, other])), [other]);

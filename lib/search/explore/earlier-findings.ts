@@ -1,0 +1,68 @@
+/** The findings of earlier searches: the names under which they know a failure, and what their marks cover. */
+import { basename, relative } from "node:path";
+import type { StoredFinding } from "../store/memory.ts";
+import { APART, bugOf, type Failure, keyOf, withFormerName } from "../triage/failure.ts";
+import type { FindingsOptions, SavedRun } from "./saved-scenarios.ts";
+
+export class EarlierFindings {
+  /**
+   * The bugs whose saved scenarios are marked with `.fail`, each with its file's name. They don't count as findings.
+   */
+  readonly known = new Map<string, string>();
+  /** The further words of the marked panics, by their bugs. Undefined if they weren't stored. */
+  readonly #markedRests = new Map<string, (string | undefined)[]>();
+  /** The bugs of earlier searches, each with its record. */
+  readonly records = new Map<string, StoredFinding | undefined>();
+  readonly #needRestart = new Set<string>();
+  readonly #options: FindingsOptions;
+
+  constructor(options: FindingsOptions) {
+    this.#options = options;
+  }
+
+  add(runs: readonly SavedRun[]): void {
+    const { memory, saved, session } = this.#options;
+    for (const { path, trial, bugs, known } of runs) {
+      const stored = memory?.findingIn(relative(saved, path));
+      for (const bug of bugs) this.records.set(bug, stored);
+      for (const bug of known) {
+        this.known.set(bug, basename(path).replace(/(\.scenario)?\.\w+$/, ""));
+        const shown = trial.failures.filter((one) => bugOf(one) === bug).flatMap(({ trace }) => trace?.rest ?? []);
+        this.#markedRests.set(bug, [...(this.#markedRests.get(bug) ?? []), stored?.rest, ...session.hide(shown)]);
+      }
+      if (stored?.needsRestart) this.#needRestart.add(stored.bug);
+    }
+  }
+
+  /** Returns true if a file was saved for this failure. */
+  has(failure: Failure): boolean {
+    return withFormerName(failure).some((named) => this.records.has(bugOf(named)));
+  }
+
+  /** Returns the bugs with this failure's key whose pages list its name. Their user has read of no other name. */
+  listing(failure: Failure): readonly string[] {
+    if (this.has(failure)) return [];
+    return [...this.records].flatMap(([bug, stored]) =>
+      stored?.key === keyOf(failure) && stored.symptoms?.includes(bugOf(failure)) ? bug : [],
+    );
+  }
+
+  /** Renames a failure that occurred without a restart, if an earlier version found that its bug needs one. */
+  toldApart(failure: Failure): Failure {
+    const { trace } = failure;
+    const bug = bugOf(failure) + APART;
+    const isOther = this.#needRestart.has(bugOf(failure)) || this.records.has(bug);
+    return isOther && trace?.story?.isAfterRestart === false
+      ? { ...failure, trace: { ...trace, bug, key: bug } }
+      : failure;
+  }
+
+  /** Returns the name of the saved scenario whose `.fail` mark covers this failure. */
+  markOf(failure: Failure): string | undefined {
+    const rest = this.#options.session.hide(failure.trace?.rest);
+    // One line can panic for several reasons, and a bug's name has only the start of the message.
+    if (this.#markedRests.get(bugOf(failure))?.every((marked) => (marked ?? rest) !== rest)) return undefined;
+    const names = [...withFormerName(this.toldApart(failure)).map(bugOf), ...this.listing(failure)];
+    return names.flatMap((name) => this.known.get(name) ?? [])[0];
+  }
+}
