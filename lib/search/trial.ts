@@ -13,6 +13,8 @@ export interface Trial {
   readonly failures: readonly Failure[];
   /** Suspicious behaviour that fails no check. Absent if no run began. */
   readonly leads?: readonly Lead[];
+  /** The failures that the run would have if its scenario forbade the errors that it logs frequently. */
+  readonly ifForbidden?: readonly Failure[];
   /** The coverage signals that the run has reached. Only the trials of a search have them. */
   readonly signals?: readonly string[];
   /** Set if the search ended the run. Its broken rules count, but it hasn't tried its themes. */

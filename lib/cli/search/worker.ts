@@ -44,6 +44,7 @@ import {
 } from "../../search/workers/protocol.ts";
 import {
   dropIdleState,
+  failuresIfForbidden,
   loggedSignals,
   testedBuild,
   testedPrograms,
@@ -208,10 +209,9 @@ async function runJob(
     unjudged && whole.verdict === "passed"
       ? ({ verdict: "inconclusive", why: `${unjudged.expectation} was not judged: ${unjudged.summary}` } as const)
       : whole;
-  const failures = tracedFailures(
-    { folder: started.folder, plan, events, report, unstarted },
-    must(withCustomNodeKind(parts.registry, customs).nodeKinds.get(plan.nodeKind), "the node kind"),
-  );
+  const remains = { folder: started.folder, plan, events, report };
+  const nodeKind = must(withCustomNodeKind(parts.registry, customs).nodeKinds.get(plan.nodeKind), "the node kind");
+  const failures = tracedFailures({ ...remains, unstarted }, nodeKind);
   // A repeat must have the leads that its trial would have, or a comparison would blame the difference on a build.
   const leads = leadsIn(report.expectations, doubtsOf(asTrial || { verdict, why }, judged, events), { plan, events });
   const isEvidence = verdict === "failed" || (isTrial && leads.length > 0);
@@ -245,6 +245,7 @@ async function runJob(
       why,
       failures,
       ...(wasCutOff(events) ? { isCutOff: true } : { leads }),
+      ...(isTrial && { ifForbidden: failuresIfForbidden(remains, leads, nodeKind) }),
       signals,
       run,
       otherTests: prepared.otherTests,

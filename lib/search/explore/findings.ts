@@ -150,7 +150,7 @@ export class Findings {
     const before = this.groups.size;
     for (const group of this.#all)
       if (group.companions && keys.has(keyOf(group.file.failure)))
-        group.companions = group.companions.intersection(keys);
+        group.companions = new Set([...group.companions].filter((key) => keys.has(key)));
     if (this.groups.size > before) this.#writePages([...this.groups.keys()]);
   }
 

@@ -68,7 +68,7 @@ export class Inquirer {
    * @param isWanted returns false once another trial shows the lead better
    */
   async inquire(
-    given: Pick<Inquiry, "lead" | "document" | "hasHarm"> & { readonly trial: number },
+    given: Pick<Inquiry, "lead" | "document" | "hasHarm" | "judgeAgain"> & { readonly trial: number },
     times: readonly (number | undefined)[],
     isWanted: () => boolean,
   ): Promise<Conclusion | undefined> {

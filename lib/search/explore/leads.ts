@@ -9,7 +9,7 @@ import type { Queue } from "../runs/queue.ts";
 import { idOf } from "../runs/table.ts";
 import { FailureFile, runCommand } from "../store/failure-file.ts";
 import { bugOf } from "../triage/failure.ts";
-import { belongsTo, type Conclusion } from "../triage/follow-ups.ts";
+import { belongsTo, type Conclusion, type Inquiry } from "../triage/follow-ups.ts";
 import { isFrequentError, isHarm, LEAD_STATES, type Lead, type LeadResult, showHarm } from "../triage/lead.ts";
 import { hasWrongInput } from "../triage/provocation.ts";
 import { failedToStart } from "../triage/start-failure.ts";
@@ -35,10 +35,13 @@ interface KeptLead extends Pick<LeadEntry, "lead" | "trial" | "file" | "folder" 
   /** It has placeholders for its secrets if it comes from an earlier search. */
   readonly document: WrittenDocument;
   conclusion: Conclusion;
+  readonly judgeAgain?: Inquiry["judgeAgain"];
   isFollowed?: true;
 }
 
 export class Leads {
+  /** Is told of a finding that no run of the queue has announced. */
+  onFinding: () => void = () => undefined;
   readonly #options: FindingsOptions;
   readonly #findings: Findings;
   readonly #queue: Queue;
@@ -100,7 +103,9 @@ export class Leads {
         counts.openings++;
         const origin = { trial: number, file: this.#save(trial, run.document, number), document: run.document };
         const folder = run.folder && session.shown(run.folder);
-        const opened = { lead, ...origin, folder, hasHarm: showHarm(trial.leads), conclusion: WAITING };
+        const judgeAgain = (strict: WrittenDocument) =>
+          this.#judgeAgain(lead, { ...trial, run: { ...run, document: strict } }, number);
+        const opened = { lead, ...origin, folder, judgeAgain, hasHarm: showHarm(trial.leads), conclusion: WAITING };
         this.#leads.set(lead.id, opened);
         this.#conclude(opened, this.#firstConclusion(lead, trial));
       } else if (kept && this.#refutes(kept, lead, trial)) {
@@ -128,6 +133,17 @@ export class Leads {
     if (conclusion && isCurrent()) this.#conclude(kept, conclusion);
     // A repeat may have shown new leads.
     this.follow();
+  }
+
+  #judgeAgain({ stem }: Lead, trial: Trial, number: number): string | undefined {
+    const failure = trial.ifForbidden?.find(({ finding }) => stem !== undefined && finding.includes(stem));
+    if (!failure) return undefined;
+    const failed: Trial = { ...trial, verdict: "failed", failures: [failure] };
+    if (this.#findings.isNew(failed)) {
+      this.#findings.add(failed, number);
+      this.onFinding();
+    }
+    return bugOf(failure);
   }
 
   /** Stores a lead's state at once, so that a killed search loses nothing. */

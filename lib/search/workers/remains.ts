@@ -1,9 +1,12 @@
 /** Reads failures, logs and coverage signals from the folder of a finished run. */
+
 import { rmSync } from "node:fs";
 import { isAbsolute, join } from "node:path";
 import { canonicalJson } from "../../core/canonical-json.ts";
 import { nodeFolder } from "../../deployers/managed/node-files.ts";
 import { foldHistory } from "../../expectations/diagnosis/fold-history.ts";
+import { knownFaultsFor } from "../../expectations/judging/known-faults.ts";
+import { logErrors } from "../../expectations/log-errors.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { programDigest } from "../../host/programs/running-program.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
@@ -13,10 +16,12 @@ import { lotteryOf, type NodeKind } from "../../model/node/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 import { isExpectationThat, kindName, nodeKindHas } from "../../model/traits.ts";
 import type { RunReport } from "../../runner/record/run-report.ts";
+import { eventsToJudge } from "../../runner/stages/judge.ts";
 import { complaintsIn } from "../../suites/recorded/culprit-warnings.ts";
 import { logSignals } from "../generate/signals.ts";
 import { traced } from "../triage/causes.ts";
 import { type Failure, failuresOf, type Trace } from "../triage/failure.ts";
+import { isFrequentError, type Lead } from "../triage/lead.ts";
 import { type Logs, lastWords, logClues } from "../triage/log-clues.ts";
 import type { TestedProgram } from "../trial.ts";
 
@@ -43,6 +48,21 @@ export function tracedFailures(
   const all = unstarted ? failures : traced(failures, remains);
   const logs = logsOf(folder, events, usualErrors);
   return all.map(({ trace, ...failure }) => (trace ? { ...failure, trace: withLogs(trace, all, logs) } : failure));
+}
+
+/** Judges a run again, with a check that fails on its frequent errors. That saves a repeat of the whole trial. */
+export function failuresIfForbidden(run: FailedRun, leads: readonly Lead[], nodeKind: NodeKind): readonly Failure[] {
+  const { plan, events, report } = run;
+  const failOn = leads.filter(isFrequentError).flatMap(({ stem }) => stem ?? []);
+  if (failOn.length === 0) return [];
+  const { kind } = logErrors;
+  const judgementOf = (name: string) => report.expectations.find(({ expectation }) => expectation === name);
+  const facts = { plan, occupancy: lotteryOf(nodeKind, plan), knownFaults: nodeKind.knownFaults };
+  const evidence = { ...facts, events: eventsToJudge(events), judgementOf };
+  const knownFaults = knownFaultsFor(evidence, kind);
+  const strict = logErrors.judge({ ...evidence, knownFaults }, { failOnUnusual: false, failOn });
+  const expectations = [{ ...strict, expectation: kind, kind }];
+  return tracedFailures({ ...run, report: { verdict: strict.outcome, expectations } }, nodeKind);
 }
 
 function logsOf(folder: string, events: readonly RunEvent[], usualErrors: Logs["usualErrors"]): Logs {

@@ -8,6 +8,8 @@ interface KindOfFlaw {
   readonly needs: ChainFeature | null;
   /** Text that completes "a transaction that ...". */
   readonly words: string;
+  /** What is sent first, in words. A bug may need only that. */
+  readonly setUp?: string;
   /**
    * Set if the flaw is visible without the ledger, so a node must refuse it. Other flaws only have to stay out of
    * blocks.
@@ -21,6 +23,7 @@ interface KindOfFlaw {
 }
 
 const mustRefuse = true;
+export const DEPOSITING = "open a channel, deposit a note";
 const OF_SIGNATURES = { needs: "channels", in: ["withdraw", "move", "configure"] } as const;
 const OF_NOTES = { needs: "channel-notes", in: ["deposit", "withdraw", "move"] } as const;
 const OF_DEPOSITS = { needs: "channel-notes", in: ["deposit"] } as const;
@@ -30,7 +33,7 @@ const TABLE = {
   "wrong-owner": { needs: null, words: "is signed by another key than that of its input" },
   overspend: { needs: null, words: "pays more than it spends" },
   "input-twice": { needs: null, words: "has the same input twice" },
-  "spent-input": { needs: null, words: "spends a note which is already spent" },
+  "spent-input": { setUp: "send a payment", needs: null, words: "spends a note which is already spent" },
   "unknown-input": { needs: null, words: "spends a note which doesn't exist" },
   "no-inputs": { needs: null, mustRefuse, words: "has no inputs" },
   "zero-output": { needs: null, mustRefuse, words: "has an output of 0 tokens" },
@@ -58,10 +61,10 @@ const TABLE = {
   "index-twice": { ...OF_SIGNATURES, mustRefuse, words: "has the same signature twice" },
   "index-beyond-keys": { ...OF_SIGNATURES, words: "has a signature whose index is beyond the channel's keys" },
   "unknown-channel": { needs: "channels", words: "deposits into a channel which doesn't exist" },
-  "spend-deposit": { needs: "channels", words: "spends a note which is in a channel" },
+  "spend-deposit": { setUp: DEPOSITING, needs: "channels", words: "spends a note which is in a channel" },
   "no-notes": { ...OF_NOTES, mustRefuse, words: "names no note" },
   "note-twice": { ...OF_NOTES, words: "names the same note twice" },
-  "foreign-notes": { ...OF_NOTES, words: "names a note from another place" },
+  "foreign-notes": { setUp: "open two channels, deposit notes", ...OF_NOTES, words: "names a note from another place" },
   "unknown-note": { ...OF_NOTES, words: "names a note which doesn't exist" },
   "spent-note": { ...OF_DEPOSITS, words: "names a note which is already spent" },
   "wrong-depositor": { ...OF_DEPOSITS, words: "is signed by another key than that of its note" },
@@ -71,8 +74,12 @@ const TABLE = {
   "unknown-declaration": { needs: "declarations", words: "withdraws a declaration which doesn't exist" },
   "forged-declaration": { needs: "declarations", mustRefuse, words: "has a declaration with a forged signature" },
   "declared-unknown-note": { needs: "declarations", words: "locks a note which doesn't exist" },
-  "declared-deposit": { needs: "declarations", words: "locks a note which is in a channel" },
-  "locked-input": { needs: "declarations", words: "spends a note which a declaration has locked" },
+  "declared-deposit": { setUp: DEPOSITING, needs: "declarations", words: "locks a note which is in a channel" },
+  "locked-input": {
+    setUp: "declare a provider",
+    needs: "declarations",
+    words: "spends a note which a declaration has locked",
+  },
 } as const satisfies Record<string, KindOfFlaw>;
 
 export type Flaw = keyof typeof TABLE;

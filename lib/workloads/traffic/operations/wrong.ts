@@ -2,7 +2,7 @@ import { must } from "../../../core/errors.ts";
 import { names } from "../../../model/evidence/text.ts";
 import type { BuiltTx } from "../../../model/operations.ts";
 import { Abandoned, type ActionRun } from "./action-run.ts";
-import { FLAW_KINDS, type Flaw } from "./flaws.ts";
+import { DEPOSITING, FLAW_KINDS, type Flaw } from "./flaws.ts";
 import { FORGES, type Forgery } from "./forgeries.ts";
 import type { Details, KindOfOperation } from "./kind.ts";
 import { ACT_NAMES } from "./plainest.ts";
@@ -32,10 +32,12 @@ export const wrong: KindOfOperation = {
   needs: null,
   sizes: {},
   words: (details) => {
-    const { types, words } = flawOf(details);
+    const { types, words, setUp } = flawOf(details);
     const when = details.order === "after" ? ", just after a valid copy of it" : "";
-    if (types.length === 0) return `send a transaction that ${words}${when}`;
-    return `open a channel, and send ${names(types.map((type) => ACT_NAMES[type]))}${types.length > 1 ? ", each of which" : " that"} ${words}${when}`;
+    if (types.length === 0) return `${setUp ? `${setUp}, and ` : ""}send a transaction that ${words}${when}`;
+    const needsNote = types.some((type) => type === "withdraw" || type === "move");
+    const first = setUp ?? (needsNote ? DEPOSITING : "open a channel");
+    return `${first}, and send ${names(types.map((type) => ACT_NAMES[type]))}${types.length > 1 ? ", each of which" : " that"} ${words}${when}`;
   },
   async run(action, details) {
     const { ctx } = action;

@@ -101,7 +101,7 @@ test("outside the simulation, shrinking first tries only the blamed operation, i
   );
   assert.deepEqual(first && stepsInWords(first), [
     "Start 3 validators",
-    "Open a channel, and send a transfer inside a channel that names the same note twice",
+    "Open a channel, deposit a note, and send a transfer inside a channel that names the same note twice",
   ]);
   assert.ok(Number(first?.durationMs) < 90_000, String(first?.durationMs));
 });

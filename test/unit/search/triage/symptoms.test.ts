@@ -53,7 +53,7 @@ test("unanswered requests are symptoms of a node that hasn't led since its resta
     failure(rule, { bug: rule, role: "proof", rule, node, atMs, story });
   const [idle, hang] = [broken("stopped-leading", "a", 9_000), broken("no-answer", "a", 90_000)];
   const bugs = (...all: Failure[]) => bundlesOf(all).length;
-  assert.deepEqual([bugs(hang, idle), !isSymptomOf(hang, idle)], [1, false]);
+  assert.deepEqual([bugs(hang, idle), isSymptomOf(hang, idle)], [1, true]);
   assert.equal(bugs(broken("no-answer", "b", 90_000), idle), 2);
   assert.equal(bugs(hang, broken("stopped-leading", "a", 30_000)), 2);
 });
