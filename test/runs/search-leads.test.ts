@@ -24,7 +24,7 @@ function searchOf(t: TestContext, drive: string, fromSlot: number, more = "") {
 test("an unknown error that repeats without a fault becomes a finding whose scenario fails", async (t) => {
   const { cwd, explore } = searchOf(t, "120s", 0);
   const { code, leads, failures, trials, repeats } = await explore("--seed", "1");
-  assert.equal(repeats, 0, "the trial is judged again, and needn't run again");
+  assert.equal(repeats, 1, "the longer repeat makes the error frequent, and is judged again without a further run");
   assert.deepEqual([code, trials, leads.map(({ state }) => state)], [1, 1, ["finding"]]);
   const again = await nomosRun(t, ["run", failures[0]?.file ?? "", "--backend", "sim"], { cwd });
   assert.equal(again.code, 1, again.stderr);

@@ -94,11 +94,10 @@ export class Exploration {
     this.findings = new Findings(options);
     this.guide = new Guide(options, table);
     this.comparison = against && new Comparison(against, { ...options, queue: this.queue, findings: this.findings });
-    this.leads = new Leads(options, this.findings, this.queue);
-    this.leads.onFinding = () => {
+    this.leads = new Leads(options, this.findings, this.queue, () => {
       this.#endIfFound();
       this.#investigate();
-    };
+    });
   }
 
   get trials(): number {

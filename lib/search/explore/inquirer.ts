@@ -39,6 +39,12 @@ function countIn(trial: Trial, lead: Lead): number | null {
   return leads.find(({ id }) => id === lead.id)?.count ?? (isWhole ? 0 : null);
 }
 
+/** Returns a run with the failures that it would have if its scenario forbade a lead's error. */
+function forbidding({ stem }: Lead, trial: Trial): Trial {
+  const failures = trial.ifForbidden?.filter(({ finding }) => stem !== undefined && finding.includes(stem)) ?? [];
+  return { ...trial, failures };
+}
+
 export class Inquirer {
   /** The number of repeats that have ended. */
   runs = 0;
@@ -46,10 +52,19 @@ export class Inquirer {
   readonly #findings: Findings;
   readonly #queue: Queue;
   readonly #hasNewLeads: (trial: Trial) => boolean;
+  /** Is told of a finding that comes from judging a run again, because the queue knows nothing of it. */
+  readonly #onFinding: (() => void) | undefined;
   /** Describes each repeated scenario for the log, by its id. */
   readonly #words = new Map<string, string>();
 
-  constructor(means: Means, findings: Findings, queue: Queue, hasNewLeads: (trial: Trial) => boolean) {
+  constructor(
+    means: Means,
+    findings: Findings,
+    queue: Queue,
+    hasNewLeads: (trial: Trial) => boolean,
+    onFinding?: () => void,
+  ) {
+    this.#onFinding = onFinding;
     this.#means = means;
     this.#findings = findings;
     this.#queue = queue;
@@ -68,7 +83,7 @@ export class Inquirer {
    * @param isWanted returns false once another trial shows the lead better
    */
   async inquire(
-    given: Pick<Inquiry, "lead" | "document" | "hasHarm" | "judgeAgain"> & { readonly trial: number },
+    given: Pick<Inquiry, "lead" | "document" | "hasHarm"> & { readonly trial: number; readonly shownBy?: Trial },
     times: readonly (number | undefined)[],
     isWanted: () => boolean,
   ): Promise<Conclusion | undefined> {
@@ -78,16 +93,20 @@ export class Inquirer {
     const realMs = document.chain?.publicNetwork && session.workers.clock === "real" ? document.durationMs : 0;
     if (realMs && !this.#queue.hasTimeFor(realMs)) return undefined;
     let runs = 0;
+    const ran = new Map<WrittenDocument, readonly Trial[]>([[document, given.shownBy ? [given.shownBy] : []]]);
+    const judgeAgain = (form: WrittenDocument, strict: WrittenDocument) =>
+      this.#judgeAgain(ran.get(form) ?? [], strict, lead, trial);
     const repeat = async (form: WrittenDocument, how: Repeating) => {
       const scenario = this.#scenarioOf(form, how, trial);
       const { results, isDone } = await this.#repeat(scenario, lead, how, isWanted);
       runs += results.length;
+      ran.set(form, results);
       if (!isDone) throw new OutOfRuns();
       return this.#outcomeOf(results, lead);
     };
     const longer = withMoreBefore(document, times, setting.planner);
     const steadyCompanion = () => this.#steadyCompanion(lead);
-    return await followUp({ ...given, longer, repeat, steadyCompanion }).catch(
+    return await followUp({ ...given, longer, repeat, judgeAgain, steadyCompanion }).catch(
       (thrown: unknown): Conclusion | undefined => {
         if (!(thrown instanceof OutOfRuns)) throw thrown;
         const bug = steadyCompanion();
@@ -97,6 +116,15 @@ export class Inquirer {
           : { state: "open", why: `the search ended after ${counted(runs, "repeat")} of it` };
       },
     );
+  }
+
+  #judgeAgain(results: readonly Trial[], document: WrittenDocument, lead: Lead, number: number): string | undefined {
+    const failed = results.map((result) => forbidding(lead, result)).find(({ failures }) => failures.length > 0);
+    if (failed?.run && this.#findings.isNew(failed)) {
+      this.#findings.add({ ...failed, run: { ...failed.run, document } }, number);
+      this.#onFinding?.();
+    }
+    return failed?.failures.map(bugOf)[0];
   }
 
   #scenarioOf(document: WrittenDocument, { words, isReseeded = false }: Repeating, trial: number): Scenario {
@@ -118,7 +146,8 @@ export class Inquirer {
     };
     const rule: StoppingRule = ({ failed, runs, tries }) => Number(failed === 0 && runs < misses && tries === runs);
     // An urgent repeat is saved as a finding, so it opens no leads.
-    const keeps = (trial: Trial) => findings.isNew(trial) || (!isUrgent && this.#hasNewLeads(trial));
+    const keeps = (trial: Trial) =>
+      findings.isNew(trial) || findings.isNew(forbidding(lead, trial)) || (!isUrgent && this.#hasNewLeads(trial));
     const until: StoppingRule = (tally) => (isWanted() ? rule(tally) : 0);
     const purpose = isUrgent ? "confirm" : "lead";
     const results = await resultsOf(this.#queue, { purpose, scenario, symptom, until, keeps });

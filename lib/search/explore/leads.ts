@@ -9,7 +9,7 @@ import type { Queue } from "../runs/queue.ts";
 import { idOf } from "../runs/table.ts";
 import { FailureFile, runCommand } from "../store/failure-file.ts";
 import { bugOf } from "../triage/failure.ts";
-import { belongsTo, type Conclusion, type Inquiry } from "../triage/follow-ups.ts";
+import { belongsTo, type Conclusion } from "../triage/follow-ups.ts";
 import { isFrequentError, isHarm, LEAD_STATES, type Lead, type LeadResult, showHarm } from "../triage/lead.ts";
 import { hasWrongInput } from "../triage/provocation.ts";
 import { failedToStart } from "../triage/start-failure.ts";
@@ -35,13 +35,12 @@ interface KeptLead extends Pick<LeadEntry, "lead" | "trial" | "file" | "folder" 
   /** It has placeholders for its secrets if it comes from an earlier search. */
   readonly document: WrittenDocument;
   conclusion: Conclusion;
-  readonly judgeAgain?: Inquiry["judgeAgain"];
+  /** Absent if an earlier search made the trial. */
+  readonly shownBy?: Trial;
   isFollowed?: true;
 }
 
 export class Leads {
-  /** Is told of a finding that no run of the queue has announced. */
-  onFinding: () => void = () => undefined;
   readonly #options: FindingsOptions;
   readonly #findings: Findings;
   readonly #queue: Queue;
@@ -50,11 +49,11 @@ export class Leads {
   /** How often this search has seen each lead, and taken it up. */
   readonly #counts = new Map<string, { trials: number; openings: number }>();
 
-  constructor(options: FindingsOptions, findings: Findings, queue: Queue) {
+  constructor(options: FindingsOptions, findings: Findings, queue: Queue, onFinding?: () => void) {
     this.#options = options;
     this.#findings = findings;
     this.#queue = queue;
-    this.#inquirer = new Inquirer(options, findings, queue, (trial) => this.wants(this.#onlyNew(trial)));
+    this.#inquirer = new Inquirer(options, findings, queue, (trial) => this.wants(this.#onlyNew(trial)), onFinding);
     for (const { lead, trial, file, folder, hasHarm, scenario, state, why, bug, needs } of queue.table.earlierLeads) {
       const document = queue.table.documentOf(scenario);
       const conclusion = { state, why, bug, needs };
@@ -103,9 +102,7 @@ export class Leads {
         counts.openings++;
         const origin = { trial: number, file: this.#save(trial, run.document, number), document: run.document };
         const folder = run.folder && session.shown(run.folder);
-        const judgeAgain = (strict: WrittenDocument) =>
-          this.#judgeAgain(lead, { ...trial, run: { ...run, document: strict } }, number);
-        const opened = { lead, ...origin, folder, judgeAgain, hasHarm: showHarm(trial.leads), conclusion: WAITING };
+        const opened = { lead, ...origin, folder, shownBy: trial, hasHarm: showHarm(trial.leads), conclusion: WAITING };
         this.#leads.set(lead.id, opened);
         this.#conclude(opened, this.#firstConclusion(lead, trial));
       } else if (kept && this.#refutes(kept, lead, trial)) {
@@ -133,17 +130,6 @@ export class Leads {
     if (conclusion && isCurrent()) this.#conclude(kept, conclusion);
     // A repeat may have shown new leads.
     this.follow();
-  }
-
-  #judgeAgain({ stem }: Lead, trial: Trial, number: number): string | undefined {
-    const failure = trial.ifForbidden?.find(({ finding }) => stem !== undefined && finding.includes(stem));
-    if (!failure) return undefined;
-    const failed: Trial = { ...trial, verdict: "failed", failures: [failure] };
-    if (this.#findings.isNew(failed)) {
-      this.#findings.add(failed, number);
-      this.onFinding();
-    }
-    return bugOf(failure);
   }
 
   /** Stores a lead's state at once, so that a killed search loses nothing. */

@@ -44,8 +44,8 @@ export interface Inquiry {
   readonly longer: WrittenDocument;
   /** Runs a scenario, unless this search already has. If the budget ends first, the lead stays open. */
   repeat(document: WrittenDocument, how: Repeating): Promise<Repeated>;
-  /** Judges the lead's trial as a run of this stricter scenario, and returns its bug. Absent for an earlier search's lead. */
-  readonly judgeAgain?: ((strict: WrittenDocument) => string | undefined) | undefined;
+  /** Judges this search's runs of a scenario as runs of its stricter form. Returns the bug if one fails then. */
+  judgeAgain(document: WrittenDocument, strict: WrittenDocument): string | undefined;
   /** Returns a finding that has come in every run with this lead, although most trials lack it. */
   steadyCompanion(): string | undefined;
 }
@@ -65,10 +65,12 @@ export const belongsTo = (bug: string): Conclusion => ({
 const MISSES = 3;
 
 /** Makes an error fail its scenario, so that it becomes a finding. */
-async function failOnError(inquiry: Inquiry, document: WrittenDocument): Promise<Conclusion | undefined> {
-  const { lead, repeat, judgeAgain } = inquiry;
+async function failOnError(
+  { lead, repeat, judgeAgain }: Inquiry,
+  document: WrittenDocument,
+): Promise<Conclusion | undefined> {
   const strict = withExpectation(document, logErrors.kind, { failOn: [lead.stem ?? ""] });
-  const judged = document === inquiry.document ? judgeAgain?.(strict) : undefined;
+  const judged = judgeAgain(document, strict);
   if (judged !== undefined) return belongsTo(judged);
   const { bug } = await repeat(strict, { words: "with a check that fails on its logged error", isUrgent: true });
   return bug === undefined ? undefined : belongsTo(bug);

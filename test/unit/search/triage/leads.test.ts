@@ -143,6 +143,7 @@ async function followed(
   const { state } = await followUp({
     lead: { id: "", kind: "error", text: "", count: 20, ...lead },
     ...{ document, longer, hasHarm },
+    judgeAgain: () => undefined,
     steadyCompanion: () => companion || undefined,
     async repeat(one, { misses = 1, isUrgent }) {
       const form = isUrgent ? "strict" : one === longer ? "longer" : "plain";
