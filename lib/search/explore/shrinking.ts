@@ -189,7 +189,9 @@ class Shrinking {
       if (steadier) this.#take(steadier);
       if (this.best === steadier) own = await this.#measureFile(() => false);
     }
-    return { ...own, rateOverSeeds: await this.#measureSeeds(isRough ? few : forRate(false)) };
+    // A run beyond the last failure that is needed would make the rate depend on the number of workers.
+    const enough: Measurement["until"] = (tally) => Math.min(forRate(false)(tally), ENOUGH_FAILURES - tally.failed);
+    return { ...own, rateOverSeeds: await this.#measureSeeds(isRough ? few : enough) };
   }
 
   /** Measures the written file. If that seldom fails, it tries a longer form, and keeps the one that fails more often. */
