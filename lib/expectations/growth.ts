@@ -37,11 +37,23 @@ const MEASURES = [
 ] as const;
 type Measure = (typeof MEASURES)[number];
 
+/** A node needs a bounded number of these, so any lasting gain is a leak. */
+const COUNTS = [
+  { name: "open files", field: "openFiles", kind: "files-keep-growing" },
+  { name: "threads", field: "threads", kind: "threads-keep-growing" },
+] as const;
+/** A database keeps each of its tables open, and adds one now and then. A leak gains more than this with each block. */
+const MAX_COUNT_PER_BLOCK = 0.05;
+/** Pools of connections and threads can grow by this many. */
+const COUNT_SLACK = 32;
+
 interface Sample {
   readonly t: number;
   readonly height: number;
   readonly privateBytes: number;
   readonly diskBytes?: number | undefined;
+  readonly openFiles?: number | undefined;
+  readonly threads?: number | undefined;
 }
 
 /** How one measure of one process grew. */
@@ -55,7 +67,7 @@ interface Trend {
   readonly totalMiB: number;
 }
 
-/** Expects that the memory of nodes levels off, and that neither memory nor disk grows faster as the chain gets longer. */
+/** Expects that the memory, files and threads of nodes level off, and that neither memory nor disk grows faster as the chain gets longer. */
 export const growth: BuiltInExpectation<typeof schema> = {
   kind: "growth",
   rule: "memory and disk use per block level off",
@@ -105,9 +117,10 @@ export const growth: BuiltInExpectation<typeof schema> = {
     const lives = samplesByLife(evidence.events);
     if (lives.length === 0) return undecided("the backend doesn't report the nodes' resource use");
     const longest = Math.max(...lives.map(({ samples }) => blocksIn(samples)));
-    const trends = lives
-      .filter(({ samples }) => blocksIn(samples) >= options.minBlocks)
-      .flatMap(({ node, samples }) => MEASURES.flatMap((measure) => trendOf(node, samples, measure) ?? []));
+    const long = lives.filter(({ samples }) => blocksIn(samples) >= options.minBlocks);
+    const trends = long.flatMap(({ node, samples }) =>
+      MEASURES.flatMap((measure) => trendOf(node, samples, measure) ?? []),
+    );
     if (trends.length === 0) {
       return undecided(`no process was measured over ${options.minBlocks} blocks; the longest saw ${longest}`);
     }
@@ -123,7 +136,10 @@ export const growth: BuiltInExpectation<typeof schema> = {
     return judgeViolations(evidence, {
       facts: `${nodes} followed up to ${longest} blocks, and at last gained at most ${gains} per block${limit}`,
       figures: { blocks: longest, ...Object.fromEntries(latest.map(({ figure, gain }) => [figure, gain])) },
-      violations: trends.flatMap((trend) => findingOf(trend, options) ?? []),
+      violations: [
+        ...trends.flatMap((trend) => violationOf(trend, options) ?? []),
+        ...long.flatMap(({ node, samples }) => leaksOf(node, samples)),
+      ],
     });
   },
 
@@ -153,23 +169,40 @@ function blocksIn(samples: readonly Sample[]): number {
 }
 
 /** Compares the least use in each part, because garbage and a database's journal come and go on top of that. */
-function trendOf(node: string, samples: readonly Sample[], measure: Measure): Trend | null {
+function stepsOf(samples: readonly Sample[], field: keyof Sample): number[] | null {
   const blocks = blocksIn(samples);
   const from = samples[0]?.height ?? 0;
   const floors = Array.from({ length: PARTS }, () => Infinity);
-  for (const { height, [measure.field]: bytes = Infinity } of samples) {
+  for (const { height, [field]: used = Infinity } of samples) {
     const part = Math.max(0, Math.min(PARTS - 1, Math.floor((PARTS * (height - from)) / blocks)));
-    floors[part] = Math.min(floors[part] ?? Infinity, bytes);
+    floors[part] = Math.min(floors[part] ?? Infinity, used);
   }
   const judged = floors.slice(1);
   if (judged.includes(Infinity)) return null;
-  const steps = judged.slice(1).map((bytes, i) => bytes - (judged[i] ?? 0));
+  return judged.slice(1).map((used, i) => used - (judged[i] ?? 0));
+}
+
+function leaksOf(node: string, samples: readonly Sample[]): Violation[] {
+  const blocks = blocksIn(samples);
+  return COUNTS.flatMap(({ name, field, kind }) => {
+    const steps = stepsOf(samples, field) ?? [];
+    const gained = steps.reduce((sum, step) => sum + step, 0);
+    if (gained <= COUNT_SLACK || steps.some((step) => step <= (MAX_COUNT_PER_BLOCK * blocks) / PARTS)) return [];
+    const text = `the ${name} of ${node} kept growing: by ${steps.join(", then ")}, over ${blocks} blocks`;
+    return { kind, text, node, atMs: samples.at(-1)?.t ?? 0, fields: { blocks, gained } };
+  });
+}
+
+function trendOf(node: string, samples: readonly Sample[], measure: Measure): Trend | null {
+  const blocks = blocksIn(samples);
+  const steps = stepsOf(samples, measure.field);
+  if (!steps) return null;
   const gains = steps.map((bytes) => bytes / KIB / (blocks / PARTS));
   const totalMiB = steps.reduce((sum, bytes) => sum + bytes, 0) / MIB;
   return { node, measure, blocks, atMs: samples.at(-1)?.t ?? 0, gains, totalMiB };
 }
 
-function findingOf({ node, measure, blocks, atMs, gains, totalMiB }: Trend, options: Options): Violation | null {
+function violationOf({ node, measure, blocks, atMs, gains, totalMiB }: Trend, options: Options): Violation | null {
   if (totalMiB <= options.slackMiB) return null;
   const limit = options[measure.limit] ?? Infinity;
   const speedsUp = gains.every((gain, i) => gain > FASTER * (gains[i - 1] ?? 0));

@@ -274,6 +274,8 @@ const PROCESSES = {
   "memory-keeps-growing": "a node's memory use keeps growing with the chain",
   "memory-grows-faster": "a node's memory use grows faster and faster",
   "disk-keeps-growing": "a node's disk use grows by too much with each block",
+  "files-keep-growing": "a node keeps more and more files open",
+  "threads-keep-growing": "a node has more and more threads",
   "disk-grows-faster": "a node's disk use grows faster and faster",
 } satisfies Titles;
 

@@ -23,16 +23,16 @@ export interface RequestMaterial {
 
 /** The values that the requests of a comparison can refer to. Here, `key` belongs to a wallet that takes part in transfers. */
 export interface ProbeMaterial extends RequestMaterial {
-  /** Returns the block at this depth below the node's tip, from 0 to 4. */
+  /** Returns the block at this depth below the node's tip, or the first block if the chain is shorter. */
   belowTip(depth: number): SeenBlock;
-  /** Returns the block at this depth below the node's last final block, from 0 to 4. */
+  /** Returns the block at this depth below the node's last final block, or else the first block. */
   belowFinal(depth: number): SeenBlock;
-  /** A transaction that has reached the node, and that no block has yet. */
-  readonly pendingTx: TxHash | undefined;
-  /** Of the channels with several messages, the one with the latest. */
-  readonly channel: ChannelId | undefined;
-  /** Of the channels with one message, the oldest. */
-  readonly quietChannel: ChannelId | undefined;
+  /** The blocks with transactions that no earlier round has asked about. */
+  readonly busyBlocks: readonly HeaderId[];
+  /** The channels that had messages lately. */
+  readonly channels: readonly ChannelId[];
+  /** The keys of the named wallets. */
+  readonly keys: readonly NotePublicKey[];
   /** The key of a wallet with several notes that nothing else uses. */
   readonly spareKey: NotePublicKey | undefined;
 }
@@ -51,13 +51,20 @@ export interface RouteSample {
   sample?(material: RequestMaterial): RequestParts;
   /**
    * Returns the requests with which a comparison samples the route, by names that describe their parameters. None may
-   * change the chain. A request is undefined while the run lacks its material. By default, a GET route gets its sample.
+   * change the chain. By default, a GET route gets its sample.
    */
-  probes?(material: ProbeMaterial): Readonly<Record<string, RequestParts | undefined>>;
+  probes?(material: ProbeMaterial): Readonly<Record<string, RequestParts | RequestParts[]>>;
+  /**
+   * The fields that belong to the node itself, as paths such as `peers.*.id`. All others must be equal on nodes that
+   * have the same tip, even those that a later build adds.
+   */
+  readonly ownFields?: "all" | readonly string[];
+  /** The paths of the lists whose order means nothing. */
+  readonly unordered?: readonly string[];
+  /** Set if the node's own state, such as its mempool, decides whether it takes a request. */
+  readonly isOwnDecision?: true;
   /** Set if a request takes a proof or reserves a note, so that a comparison sends only a few. */
   readonly isCostly?: true;
-  /** Set if a healthy node accepts the sample, and then has a transaction more. A comparison sends it only once. */
-  readonly addsTransaction?: true;
   /** Set if the answer has a value on each line. */
   readonly lines?: "finite" | "endless";
   /** Set if a request that the node can read would change its settings, or never end. It gets only others. */

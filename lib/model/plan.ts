@@ -49,6 +49,8 @@ const plannedProgram = v.object({
   source: v.optional(v.object({ type: v.picklist(["file", "image", "release", "checkout"]), name: v.string() })),
   /** Merged into the configuration of the nodes that run it, after their own patch. */
   configPatch: v.optional(json),
+  /** Set if it may equal another program, as when a build is compared with itself. */
+  mayBeTwin: v.optional(v.literal(true)),
 });
 /** A build or a configuration that nodes can run. */
 export type PlannedProgram = v.InferOutput<typeof plannedProgram>;

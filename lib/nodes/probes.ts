@@ -4,11 +4,15 @@ import type { HeaderId } from "../model/chain/types.ts";
 import type { ProbeMaterial, RequestParts } from "../model/odd-requests.ts";
 
 /** Returns the requests to a route that takes the id of a block. */
-export function blockProbes({ tip, belowTip, belowFinal, unknown }: ProbeMaterial, at: (id: HeaderId) => RequestParts) {
+export function blockProbes(
+  { tip, belowTip, belowFinal, busyBlocks, unknown }: ProbeMaterial,
+  at: (id: HeaderId) => RequestParts,
+) {
   return {
     "the tip": at(tip),
     "an older block": at(belowTip(3).id),
     "an old final block": at(belowFinal(2).id),
+    "a block with transactions": busyBlocks.map(at),
     "an unknown block": at(unknown),
   };
 }
@@ -22,9 +26,7 @@ export function headerProbes({ belowTip, belowFinal }: ProbeMaterial) {
   };
 }
 
-export function statusProbes({ tx, pendingTx, unknown }: ProbeMaterial) {
-  return {
-    "an included transaction": { body: [tx] },
-    "a pending and two unknown transactions": pendingTx ? { body: [pendingTx, unknown, unknown] } : undefined,
-  };
+/** Whether a mempool has a known transaction is the node's own matter. */
+export function statusProbes({ unknown }: ProbeMaterial) {
+  return { "two unknown transactions": { body: [unknown, unknown] } };
 }

@@ -81,7 +81,7 @@ const VARIABLES = {
     formerName: "NOMOS_RUN_DEPLOYER",
   },
   out: path("NOMOS_RUN_OUT", "folder in which run folders are created (.nomos-run)"),
-  unguided: toggle("NOMOS_RUN_UNGUIDED", "explore neither varies earlier trials nor steers by them (off)"),
+  unguided: toggle("NOMOS_RUN_UNGUIDED", "explore doesn't steer by earlier trials (off)"),
   memoryMiB: {
     name: "NOMOS_RUN_MEMORY_MIB",
     meaning: "refuse a plan only if the runner needs more memory than this (what the machine can give)",

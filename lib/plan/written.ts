@@ -152,6 +152,7 @@ export interface WrittenProgram {
   readonly source?: Source | undefined;
   readonly patch?: JsonObject | undefined;
   readonly embeddedPatch?: JsonObject | undefined;
+  readonly mayBeTwin?: true;
   readonly nodes: readonly string[];
 }
 

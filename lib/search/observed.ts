@@ -2,10 +2,23 @@
 
 /** One observed behaviour of a build, such as the status of one request. */
 export interface Fact {
-  readonly topic: "flaw" | "status" | "fields" | "type" | "value" | "relation" | "depth" | "error";
+  readonly topic: "flaw" | "status" | "fields" | "type" | "depth" | "error";
   /** The request or property that was observed, without numbers and ids specific to the run. */
   readonly subject: string;
   readonly value: string;
+}
+
+/** A difference between two nodes that have the same chain. */
+export interface Disagreement {
+  readonly topic: "flaw" | "status" | "fields" | "type" | "value" | "figure";
+  readonly subject: string;
+  /** True if it fails a comparison once it is confirmed. */
+  readonly fails: boolean;
+  /** True if both nodes ran the old build. Otherwise the first did, and the second ran the new one. */
+  readonly isNoise: boolean;
+  readonly nodes: readonly [string, string];
+  readonly values: readonly [string, string];
+  readonly request?: string | undefined;
 }
 
 export interface Observed {
@@ -18,7 +31,12 @@ export interface Observed {
   } | null;
   /** The code of the first error that ended the run. */
   readonly error: string | null;
+  /** True if the run had both builds. It has no facts then. */
+  readonly isMixed: boolean;
   readonly facts: readonly Fact[];
+  readonly disagreements: readonly Disagreement[];
+  /** The number of requests that both builds have answered at the same tip. */
+  readonly compared: number;
   /** The metrics that vary from run to run, by name. */
   readonly figures: Readonly<Record<string, number>>;
 }

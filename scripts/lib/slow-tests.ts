@@ -27,7 +27,6 @@ const SLOW = {
   "unit/nodes/real/processes": ["patches"],
   "unit/scripts/processes": ["run-test-files"],
   "unit/search": [
-    "compare/answers",
     "compare/suspect",
     "compare/processes/against",
     "explore/processes/findings",
@@ -66,7 +65,6 @@ const MAIN_PATHS = {
   "runs/selftest/selftest": ["only the case that is named"],
   "runs/services/services": ["services start in order", "a service is cut from one node"],
   "unit/docs/processes/code": ["in README and docs compiles", "accepts every command line"],
-  "unit/search/compare/answers": ["changes one fact"],
   "unit/search/compare/suspect": ["takes eight runs", "an incompatibility needs two runs"],
   "unit/search/compare/processes/against": ["an error that only the new build logs"],
   "unit/tasks/processes/circuits": ["downloads circuits"],

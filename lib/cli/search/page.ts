@@ -33,7 +33,7 @@ export function followHistory({ queue, verdictOfTrial }: Exploration, { nodeKind
   const startedAt = new Date(wallNow()).toISOString();
   let build: string | undefined;
   queue.listeners.push(({ side, trial }) => {
-    if (side === "new") build ??= trial.run?.build;
+    if (side !== "old") build ??= trial.run?.build;
   });
   const isEmbedded = nodeKindHas(nodeKind, "isEmbedded");
   const asCounted = (row: Row) => ({ ...row, verdict: verdictOfTrial.get(row.trial ?? 0) ?? row.verdict });

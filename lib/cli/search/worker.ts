@@ -11,6 +11,7 @@ import type { RunEvent } from "../../model/events/events.ts";
 import { clockObstacle, noFastClock, withClock } from "../../plan/clock.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
 import { withCustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
+import type { WrittenDocument } from "../../plan/written.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import { renderError } from "../../report/error-text.ts";
 import { hasCode } from "../../runner/coded.ts";
@@ -20,6 +21,7 @@ import { sourcesOf } from "../../scenario/loader/kept-sources.ts";
 import { markedEnd, testFields } from "../../scenario/suite/outcome.ts";
 import { ComparisonObserver } from "../../search/compare/observer.ts";
 import { OLD_NAME } from "../../search/compare/old-build.ts";
+import { forEitherBuild, programsFor } from "../../search/compare/places.ts";
 import { setCountsAside } from "../../search/explore/lines.ts";
 import { withRecordedActions } from "../../search/generate/actions.ts";
 import { coverageOf, leavesTrialDecided } from "../../search/generate/coverage.ts";
@@ -125,14 +127,16 @@ interface Prepared {
 
 async function prepare(job: Job, setting: OpenSetting, context: CliContext, clock: SearchClock): Promise<Prepared> {
   const { flags, original, parts, planner, settings } = setting;
-  if (job.type === "document") return { resolved: planner.resolve(job.document), loaded: original, ...job.asTrial };
+  const planOf = (document: WrittenDocument) =>
+    (job.both ? withPrograms(setting, programsFor(document, job.both)) : setting).planner.resolve(document);
+  if (job.type === "document") return { resolved: planOf(job.document), loaded: original, ...job.asTrial };
   if (job.type === "draw") {
     // The search may have left the fast clock since it chose its themes.
     const space = { ...job.space, isOnFastClock: clock !== "real" };
     const { document, refused, themes } = drawScenario(space, job.seeds, planner, job.mix);
     const leastFaults = job.mix ? 0 : job.space.faultCount[0];
     const spared = avoiding(document, job.avoid ?? [], planner, leastFaults);
-    return { resolved: planner.resolve(spared), loaded: original, refused, themes };
+    return { resolved: planOf(spared), loaded: original, refused, themes };
   }
   const loaded = await setting.load(job.file);
   const given = settings.seed ?? loaded.plan.document.seed ?? settings.environment?.values.seed;
@@ -178,7 +182,7 @@ async function runJob(
   const unrun = skipped(job, resolved);
   if (unrun) return unrun;
   const events: RunEvent[] = [];
-  const observer = isCompared ? new ComparisonObserver(job.type === "document" && job.isProbe) : undefined;
+  const observer = isCompared ? new ComparisonObserver() : undefined;
   const started = await startRun({
     parts,
     resolved,
@@ -216,8 +220,9 @@ async function runJob(
   const leads = leadsIn(report.expectations, doubtsOf(asTrial || { verdict, why }, judged, events), { plan, events });
   const isEvidence = verdict === "failed" || (isTrial && leads.length > 0);
   const faults = fixedSchedule(plan, events);
+  const ran = documentOf(plan, loaded?.plan.document, parts.registry);
   const run = {
-    document: withRecordedActions(withFaults(documentOf(plan, loaded?.plan.document, parts.registry), faults), events),
+    document: withRecordedActions(withFaults(job.both ? forEitherBuild(ran) : ran, faults), events),
     clock: plan.clock,
     coverage: {
       ...coverageOf(report.expectations, { plan, events }, customs, wasCutOff(events) ? [] : themes),

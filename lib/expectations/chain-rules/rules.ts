@@ -51,7 +51,6 @@ const RULES = {
   "streams-are-whole": streamsAreWhole,
   "chain-moves": chainMoves,
 } satisfies Record<string, Rule>;
-export type RuleName = keyof typeof RULES;
 
 /** The rules whose breach is a warning. */
 const WARNINGS: readonly Rule[] = [

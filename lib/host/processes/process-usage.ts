@@ -1,5 +1,7 @@
+import { readdirSync } from "node:fs";
 import { uptime } from "node:os";
 import type { ProcessUsage } from "../../model/backend/cluster.ts";
+import { attempt } from "../files/attempt.ts";
 import { wallNow } from "../machine/system-clock.ts";
 import { readProc } from "./process-table.ts";
 import type { ProcessIdentity } from "./run-marks.ts";
@@ -14,19 +16,22 @@ export function ageMs({ startTicks }: ProcessIdentity): number {
 }
 
 /**
- * Returns the processor time and memory that a process uses, from `/proc/PID/stat` and `/proc/PID/smaps_rollup`; null
+ * Returns the processor time, memory, files and threads that a process uses, from `/proc/PID/stat` and `/proc/PID/smaps_rollup`; null
  * if it has ended or this system has no such files.
  */
 export function processUsage(pid: number): ProcessUsage | null {
   const stat = readProc(pid, "stat");
   const memory = readProc(pid, "smaps_rollup");
   if (stat === null || memory === null) return null;
-  // utime and stime are fields 14 and 15 in proc(5); the slice starts at field 3.
+  // utime, stime and num_threads are fields 14, 15 and 20 in proc(5); the slice starts at field 3.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  const files = attempt(() => readdirSync(`/proc/${pid}/fd`));
   return {
     cpuSeconds: (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND,
     residentBytes: bytesOf(memory, "Rss"),
     privateBytes: bytesOf(memory, "Private_Clean") + bytesOf(memory, "Private_Dirty"),
+    threads: Number(fields[17]),
+    ...(files && { openFiles: files.length }),
   };
 }
 

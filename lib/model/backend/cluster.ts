@@ -183,6 +183,10 @@ export interface ProcessUsage {
   readonly privateBytes: number;
   /** The size of the node's state. Absent if the backend can't measure it. */
   readonly diskBytes?: number;
+  /** The number of its open files and sockets. Absent if the backend can't count them. */
+  readonly openFiles?: number;
+  /** The number of its threads. Absent if the backend can't count them. */
+  readonly threads?: number;
 }
 
 export interface ProcessObservation {

@@ -169,6 +169,9 @@ export const EVENT_SCHEMAS = {
     privateBytes: v.number(),
     /** The size of its state, if the backend can measure that. */
     diskBytes: v.optional(v.number()),
+    /** Its open files and its threads, if the backend can count them. */
+    openFiles: v.optional(int),
+    threads: v.optional(int),
   }),
   /**
    * Metrics that a node pushed, or that were scraped from `/metrics` for thresholds. Each value is the sum of the

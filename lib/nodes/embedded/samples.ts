@@ -12,6 +12,13 @@ const commitments = (material: RequestMaterial) => ({ body: { blob_id: blobOf(ma
 
 const SAMPLES: Partial<Record<RouteName, Omit<RouteSample, "method" | "path">>> = {
   headers: { sample: ({ tip }) => ({ url: { from: tip, to: tip } }), probes: headerProbes },
+  networkInfo: { ownFields: "all" },
+  mempool: { ownFields: "all" },
+  metrics: { ownFields: "all" },
+  // The names of these two routes' fields are those of the node's peers.
+  balancerStats: { probes: () => ({}) },
+  monitorStats: { probes: () => ({}) },
+  blacklistedPeers: { ownFields: "all" },
   libStream: { onlyMalformed: true, lines: "endless" },
   block: { sample: ({ tip }) => ({ body: tip }), probes: (material) => blockProbes(material, (body) => ({ body })) },
   // A valid one would open a channel, and one with a wrong parent would wait in the mempool for ever.

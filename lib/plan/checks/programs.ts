@@ -44,7 +44,7 @@ function checkDistinct(
   programs: readonly PlannedProgram[],
   contentOf: (program: PlannedProgram) => string | undefined,
 ): ValidationError[] {
-  const known = programs.filter((program) => contentOf(program) !== undefined);
+  const known = programs.filter((program) => !program.mayBeTwin && contentOf(program) !== undefined);
   const alike = Map.groupBy(known, (program) => digestOf([contentOf(program), program.configPatch ?? {}]));
   return [...alike.values()].flatMap(([first, ...twins]) =>
     twins.map((twin) =>

@@ -49,9 +49,9 @@ export function kindOfPrograms(inputs: Inputs): string | undefined {
 export function planPrograms(inputs: Inputs, nodeKind: string, roster: readonly RosterEntry[]) {
   for (const { name, at } of inputs.settings.programs ?? []) inputs.sources.override(`programs.${name}`, at);
   const written = filledPrograms(inputs);
-  const programs = written.map(({ name, source, patch, embeddedPatch = patch }): PlannedProgram => {
+  const programs = written.map(({ name, source, patch, embeddedPatch = patch, mayBeTwin }): PlannedProgram => {
     const configPatch = nodeKindHas(nodeKind, "isEmbedded") && !source ? embeddedPatch : patch;
-    return { name, ...(source && { source }), ...(configPatch && { configPatch }) };
+    return { name, ...(source && { source }), ...(configPatch && { configPatch }), ...(mayBeTwin && { mayBeTwin }) };
   });
   const nodes = roster.map((node): RosterEntry => {
     const program = written.find((one) => one.nodes.includes(node.name)) ?? written[0];

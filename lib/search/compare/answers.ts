@@ -1,14 +1,11 @@
 /** The answers that a run has sampled, and their shape: the fields of each object and the type of each value. */
 
-import { jsonOrNull } from "../../host/files/attempt.ts";
 import type { Fact } from "../observed.ts";
 
 /** Matches object keys that are data rather than field names: ids, addresses and numbers. */
 const DATA_KEY = /^\d|^[\da-f]{16}|^.{40}/;
-export const MAX_DEPTH = 12;
+const MAX_DEPTH = 12;
 export const FIELD_SEPARATOR = ", ";
-
-export type Scalar = string | number | boolean | null;
 
 export interface Answer {
   /** Such as `GET /cryptarchia/headers`. */
@@ -17,15 +14,9 @@ export interface Answer {
   readonly variant: string;
   /** Null if the node didn't answer. */
   readonly status: number | null;
-  readonly body: unknown;
-}
-
-/** The answers of one node at one moment. */
-export interface Snapshot {
-  readonly node: string;
-  /** The values that the run knew at that moment, by names such as `the tip's slot`. The earlier name wins if two fit a field. */
-  readonly references: Readonly<Record<string, Scalar>>;
-  readonly answers: readonly Answer[];
+  readonly text: string;
+  /** Set if the text has a value on each line. */
+  readonly hasLines?: boolean;
 }
 
 export function requestName({ route, variant }: Answer): string {
@@ -37,14 +28,30 @@ export function routeIn(subject: string): string | undefined {
   return /^[A-Z]+ \/\S*/.exec(subject)?.[0];
 }
 
-export function isSuccess({ status }: Answer): boolean {
+export function isSuccess({ status }: Pick<Answer, "status">): boolean {
   return status !== null && status < 300;
 }
 
 /** Reads JSON, or a list with a value on each line. Any other text stays text. */
-export function bodyOf(text: string, hasLines = false): unknown {
-  const read = (json: string) => jsonOrNull(json) ?? (json.trim() === "null" ? null : json);
+export function bodyOf({ text, hasLines }: Answer): unknown {
+  const read = (json: string): unknown => {
+    try {
+      return JSON.parse(json, exactly);
+    } catch {
+      return json;
+    }
+  };
   return hasLines ? text.split("\n").filter(Boolean).map(read) : read(text);
+}
+
+/** Keeps all digits of a large whole number, because two amounts can differ in the last one alone. */
+function exactly(_key: string, value: unknown, { source = "" }: { source?: string } = {}): unknown {
+  return typeof value === "number" && !Number.isSafeInteger(value) && /^-?\d+$/.test(source) ? BigInt(source) : value;
+}
+
+export function typeOf(value: unknown): string {
+  if (typeof value === "bigint") return "number";
+  return Array.isArray(value) ? "list" : typeof value;
 }
 
 /** Returns the items of a list, or of an object whose keys are data. Returns null for an object with fields. */
@@ -55,20 +62,19 @@ export function itemsOf(part: object): readonly unknown[] | null {
 
 /**
  * Returns each status, field and type that the answers have. A subject can occur with several values.
- * @param mostLists how many lists deep to look
+ * It leaves out lists in lists, such as the operations in the tip's transactions, whose items are a matter of chance.
  */
-export function shapeOf(answers: readonly Answer[], mostLists = MAX_DEPTH): Fact[] {
+export function shapeOf(answers: readonly Answer[]): Fact[] {
   const facts: Fact[] = [];
-  /** Takes all values at one path together, because a probe has the same paths in thousands of blocks. */
   const walk = (route: string, parts: readonly unknown[], path: readonly string[]): void => {
-    if (path.length > MAX_DEPTH || path.filter((key) => key === "*").length > mostLists) return;
+    if (path.length > MAX_DEPTH || path.filter((key) => key === "*").length > 1) return;
     const subject = `${route} ${path.join(".")}`.trim();
     const types = new Set<string>();
     const members = new Map<string, unknown[]>();
     const add = (key: string, member: unknown) => members.get(key)?.push(member) ?? members.set(key, [member]);
     // Skip null values, because they don't show the type of an optional field.
     for (const part of parts.filter((one) => one !== null)) {
-      types.add(Array.isArray(part) ? "list" : typeof part);
+      types.add(typeOf(part));
       if (typeof part !== "object") continue;
       const items = itemsOf(part as object);
       if (items) for (const item of items) add("*", item);
@@ -84,7 +90,7 @@ export function shapeOf(answers: readonly Answer[], mostLists = MAX_DEPTH): Fact
     facts.push({ topic: "status", subject: requestName(answer), value: String(answer.status ?? "no answer") });
   }
   for (const [route, own] of Map.groupBy(answers.filter(isSuccess), (answer) => answer.route)) {
-    const bodies = own.map(({ body }) => body);
+    const bodies = own.map(bodyOf);
     walk(route, bodies, []);
   }
   return facts;

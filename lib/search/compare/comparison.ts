@@ -2,6 +2,7 @@
 
 import { CodedError } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
+import type { WrittenDocument } from "../../plan/written.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import type { Findings } from "../explore/findings.ts";
 import { type FindingsOptions, type SavedRun, savedRun } from "../explore/saved-scenarios.ts";
@@ -25,9 +26,10 @@ import {
 } from "../triage/observations.ts";
 import { failedToStart } from "../triage/start-failure.ts";
 import { asError, hasEndedEarly, type StoppingRule, type Trial } from "../trial.ts";
-import { compareMetrics, metricsOf, type Pair } from "./metrics.ts";
-import { isBlind, probeScenarios } from "./probes.ts";
-import { type Builds, Scenarios } from "./scenarios.ts";
+import type { BothBuilds } from "../workers/protocol.ts";
+import { Disputes } from "./disputes.ts";
+import { compareMetrics, MIN_PAIRS, metricsOf, type Pair } from "./metrics.ts";
+import { type Builds, NO_TRIAL, Scenarios } from "./scenarios.ts";
 import { Seen } from "./seen.ts";
 import { type Background, type FirstRun, isSaved, keyOf, type Round, Suspect } from "./suspect.ts";
 import { Together, WAYS } from "./together.ts";
@@ -49,51 +51,55 @@ interface Options extends FindingsOptions {
 
 /** A larger sample would mostly have trials that the old build never runs, which prove nothing. */
 const MAX_SAMPLED = 11;
-const MIXED_EVERY = 3;
-/** Each build runs each probe at least this often, and up to this often while a metric seems to have changed or samples are missing. */
-const PROBE_RUNS = { least: 2, most: 8 };
-/** The trial number for findings from the comparison's own scenarios. */
-const NO_TRIAL = 0;
+/** One of this many trials is repeated with an upgrade and a rollback of one node. */
+const UPGRADE_EVERY = 6;
+/** Each build is timed up to this often, while a metric seems to have changed. */
+const MAX_PAIRS = 8;
+const ALONE = ["old", "new"] as const;
 
 export class Comparison {
   readonly builds: Builds;
   readonly seen: Seen;
   readonly identities: Partial<Record<Side, Observed["build"]>> = {};
-  /** The test of both builds in one network. Null if another shard runs it, or if the builds are identical. */
+  readonly disputes: Disputes;
+  /** False if the routes of these nodes aren't described, so that no answer can be compared. */
+  readonly hasRoutes: boolean;
+  /** The tests of whether the builds can work together. Null if they are identical. */
   together: Together | null = null;
   /** True if `--until-failure` has ended the search. */
   hasEnded = false;
-  /** The number of trials that a failure has ended early. */
+  /** The number of trials that a failure has ended early, even without old nodes. */
   cutTrials = 0;
   readonly queue: Queue;
   readonly #options: Options;
   readonly #accept: readonly string[];
   readonly #scenarios: Scenarios;
   readonly #calm: Scenario;
-  readonly #probes: readonly Scenario[];
+  readonly #timed: Scenario;
   readonly #suspects = new Map<string, Suspect>();
   readonly #investigations = new Map<Suspect, Promise<void>>();
   /** The queue asks thousands of suspects again and again, but their answers change only with a run. */
   readonly #rounds = new Map<Suspect, Round | null>();
   readonly #sample: FirstRun[] = [];
   readonly #background: Background;
-  #testingTogether: Promise<void> | undefined;
+  #testingMix: Promise<void> | undefined;
+  #testingUpgrades: Promise<void> | undefined;
   #isStarted = false;
   #trials = 0;
 
   constructor({ builds, accept }: Against, options: Options) {
-    const { space, setting, queue, shard } = options;
+    const { space, setting, queue, session } = options;
     this.builds = builds;
     this.queue = queue;
-    this.seen = new Seen(space.base, setting.planner.kindOf(setting.planner.resolve(space.base)));
+    const nodeKind = setting.planner.kindOf(setting.planner.resolve(space.base));
+    this.seen = new Seen(space.base, nodeKind);
+    this.hasRoutes = nodeKind.chain?.routes !== undefined;
     this.#options = options;
     this.#accept = accept;
-    this.#scenarios = new Scenarios(space.base, builds, setting.planner);
-    this.#calm = this.#scenarios.alone({ type: "document", document: this.#scenarios.calm }, NO_TRIAL);
-    const probes = shard.index === 1 ? probeScenarios(space, setting.planner) : [];
-    this.#probes = probes.map((document) =>
-      this.#scenarios.alone({ type: "document", document, isProbe: true }, NO_TRIAL),
-    );
+    this.#scenarios = new Scenarios(space, builds, setting.planner);
+    this.#calm = this.#scenarios.of({ type: "document", document: this.#scenarios.calm }, NO_TRIAL);
+    this.#timed = this.#scenarios.timed;
+    this.disputes = new Disputes(queue, (text) => session.log(text));
     this.#background = {
       table: queue.table,
       sample: this.#sample,
@@ -109,15 +115,14 @@ export class Comparison {
    * @throws CodedError NR-NODE-PROGRAM, RefusedPlan
    */
   async begin(): Promise<void> {
-    const { session, shard, queue } = this.#options;
+    const { session, queue } = this.#options;
     session.status = () => "checking that both builds start";
-    for (const side of ["old", "new"] as const) queue.spawn(this.#checkStart(side));
+    for (const side of ALONE) queue.spawn(this.#checkStart(side));
     await queue.finish();
     // Nothing identifies an old build without a version.
     if (this.identities.old) this.seen.recall(queue.table);
-    if (this.isSameFile) session.note("both builds are identical, so they aren't tested together in one network");
-    else if (shard.index === 1)
-      this.together = new Together(this.#scenarios, queue.table, (one) => this.seen.has("old", one));
+    if (this.isSameFile) session.note("both builds are identical, so no upgrade is tested");
+    else this.together = new Together(this.#scenarios, queue.table, (one) => this.seen.has("old", one));
   }
 
   async #checkStart(side: "old" | "new"): Promise<void> {
@@ -141,26 +146,38 @@ export class Comparison {
     return old?.sha256 !== undefined && old.sha256 === mine?.sha256 && old.genesisDigest === mine.genesisDigest;
   }
 
+  /** False if the builds have to be searched apart. */
+  get sharesChain(): boolean {
+    return this.#options.space.nodes[0] > 1 && this.together?.canMix !== false;
+  }
+
+  /** Waits until it is known whether the builds can share a chain. Returns the builds for each trial if they can. */
+  async bothBuilds(): Promise<BothBuilds | undefined> {
+    await this.#testingMix;
+    return this.sharesChain ? { builds: this.builds } : undefined;
+  }
+
   /** Starts all investigations that need no trial. */
   start(savedRuns: readonly SavedRun[]): void {
-    const { queue, findings } = this.#options;
+    const { queue, findings, shard } = this.#options;
     this.#isStarted = true;
     for (const trial of queue.table.resultsOf(this.#calm, "new"))
       if (findings.isNew(trial)) findings.add(trial, NO_TRIAL);
     for (const run of savedRuns) if (run.state !== "skipped") this.#compareSaved(run);
     for (const suspect of this.#suspects.values()) this.#investigate(suspect);
-    if (this.#probes.length > 0) queue.spawn(this.#probe());
-    this.#testingTogether = this.together?.test(async (scenario, side) => {
+    const runAgain = async (scenario: Scenario, side: Side) => {
       const before = queue.table.resultsOf(scenario, side).length;
       return (await this.#measure("confirm", scenario, side, times(before + 1))).length > before;
-    });
-    if (this.#testingTogether) queue.spawn(this.#testingTogether);
+    };
+    this.#testingMix = this.together?.testMixing(runAgain);
+    if (shard.index === 1) this.#testingUpgrades = this.together?.testUpgrades(runAgain);
+    queue.spawn(Promise.all([this.#testingMix, this.#testingUpgrades]));
   }
 
   #compareSaved({ path, trial, bugs }: SavedRun): void {
     const clock = trial.run && !trial.run.clock && ({ isInRealTime: true } as const);
     const scenario = {
-      ...this.#scenarios.alone({ type: "file", file: this.#options.session.shown(path), round: 1, ...clock }),
+      ...this.#scenarios.of({ type: "file", file: this.#options.session.shown(path), round: 1, ...clock }),
       renamed: (ran: Trial) => savedRun(path, ran, this.#options).trial,
     };
     this.#observe({ scenario, first: trial, seconds: 0 }, "new");
@@ -170,31 +187,17 @@ export class Comparison {
       this.queue.spawn(this.#measure("confirm", scenario, "old", times(1)));
   }
 
-  /** Compares the answers of both builds in the probes, whose runs also give pairs of metrics. */
-  async #probe(): Promise<void> {
-    const run = (purpose: Purpose, runs: number) =>
-      this.#probes.flatMap((scenario) =>
-        (["new", "old"] as const).map((side) => this.#measure(purpose, scenario, side, times(runs))),
-      );
+  /** Runs each build alone, because the rate of blocks and the time of inclusion belong to a whole network. */
+  async #time(): Promise<void> {
     const suspectsMetric = () => compareMetrics(this.pairs).some(({ outcome }) => outcome === "unconfirmed");
-    await Promise.all(run("confirm", PROBE_RUNS.least));
-    // A crash that both builds have now and then may have ended the first runs.
-    for (const scenario of this.#probes) {
-      const runsOf = (side: Side) => this.queue.table.resultsOf(scenario, side);
-      const until: StoppingRule = ({ tries }) =>
-        Number(tries < PROBE_RUNS.most && isBlind(runsOf("new"), runsOf("old")));
-      await this.#measure("confirm", scenario, "new", until);
-    }
-    for (let runs = PROBE_RUNS.least + 1; runs <= PROBE_RUNS.most && suspectsMetric(); runs++)
-      await Promise.all(run("difference", runs));
+    for (let runs = 1; runs <= MIN_PAIRS || (runs <= MAX_PAIRS && suspectsMetric()); runs++)
+      await Promise.all(ALONE.map((side) => this.#measure("difference", this.#timed, side, times(runs))));
   }
 
-  /** Runs a trial's scenario as a mixed network or an upgrade, if the builds support that. */
-  async #mix({ document }: NonNullable<Trial["run"]>, mayUpgrade: boolean): Promise<void> {
-    await this.#testingTogether;
-    if (!this.together?.canMix || document.snapshot !== undefined) return;
-    const upgrades = mayUpgrade && this.together.resultOf("rollback").is === "working";
-    const scenario = (upgrades && this.#scenarios.upgradeWithin(document)) || this.#scenarios.mixed(document);
+  async #upgradeWithin(document: WrittenDocument): Promise<void> {
+    await this.#testingUpgrades;
+    if (this.together?.resultOf("rollback").is !== "working" || document.snapshot !== undefined) return;
+    const scenario = this.#scenarios.upgradeWithin(document);
     if (scenario) await this.#measure("difference", scenario, "mixed", times(1));
   }
 
@@ -208,6 +211,9 @@ export class Comparison {
     ) {
       const { sighting, purpose, runs } = round;
       const { scenario, first } = sighting;
+      // The new build alone tells whose failure it is, and gives the finding's file.
+      if (suspect.side === "mixed" && suspect.observation.failure && scenario.trial !== undefined)
+        await Promise.all(ALONE.map((side) => this.#measure(purpose, scenario, side, times(1))));
       const isCurrent = (now = this.#nextRoundOf(suspect)) => now?.sighting === sighting && now.purpose === purpose;
       const until =
         (count: number): StoppingRule =>
@@ -228,7 +234,7 @@ export class Comparison {
   async #trySmaller(suspect: Suspect): Promise<void> {
     const { observation, side, sightings } = suspect;
     const [{ scenario, first } = {}] = sightings;
-    if (side !== "new" || !observation.failure || hasManyCauses(observation) || scenario === this.#calm) return;
+    if (side === "old" || !observation.failure || hasManyCauses(observation) || scenario === this.#calm) return;
     if (scenario?.trial === undefined || !first?.run) return;
     // The small scenario of another failure may show this one too.
     const found = () => suspect.sightings.find((one) => one.scenario.isShort)?.scenario;
@@ -267,7 +273,7 @@ export class Comparison {
   }
 
   #take({ purpose, scenario, side, trial, seconds }: EndedRun): void {
-    if (purpose === "trial") this.#takeTrial(trial, scenario.trial, seconds);
+    if (purpose === "trial") this.#takeTrial(trial, side, scenario.trial, seconds);
     else if (["start", "confirm", "difference"].includes(purpose)) {
       this.#log(scenario, side, trial);
       this.#observe({ scenario, first: trial, seconds }, side);
@@ -277,29 +283,35 @@ export class Comparison {
     this.queue.close("trial", "confirm", "difference");
   }
 
-  #takeTrial(trial: Trial, number: number | undefined, seconds: number): void {
+  #takeTrial(trial: Trial, side: Side, number: number | undefined, seconds: number): void {
     if (!trial.run) return;
-    const scenario = this.#scenarios.alone({ type: "document", document: trial.run.document }, number);
+    const scenario = this.#scenarios.of({ type: "document", document: trial.run.document }, number);
     const sighting = { scenario, first: trial, seconds };
-    if (hasEndedEarly(trial)) this.cutTrials++;
+    if (hasEndedEarly(trial)) this.cutTrials += Number(side === "new");
     else if (this.#sample.length < MAX_SAMPLED && wasJudged(trial)) {
       this.#sample.push(sighting);
-      this.queue.spawn(this.#measure("difference", scenario, "old", times(1)));
+      if (side === "new") this.queue.spawn(this.#measure("difference", scenario, "old", times(1)));
     }
-    if (++this.#trials % MIXED_EVERY === 0)
-      this.queue.spawn(this.#mix(trial.run, this.#trials % (2 * MIXED_EVERY) === 0));
-    this.#observe(sighting, "new");
+    if (side === "mixed" && ++this.#trials % UPGRADE_EVERY === 0)
+      this.queue.spawn(this.#upgradeWithin(trial.run.document));
+    if (side === "mixed" && number === 1) this.queue.spawn(this.#time());
+    this.#observe(sighting, side);
   }
 
   #observe(sighting: FirstRun, side: Side): void {
     const { scenario, first: trial } = sighting;
     this.seen.add(sighting, side);
     this.#rounds.clear();
-    // The new build never runs the control of a mixed scenario.
-    const isControl = side === "old" && this.queue.table.resultsOf(scenario, "mixed").length > 0;
+    this.disputes.take(scenario, trial);
+    // The new build never runs the control of an upgrade.
+    const isControl =
+      side === "old" && scenario.trial === undefined && this.queue.table.resultsOf(scenario, "mixed").length > 0;
+    // Answers on one chain tell more than the facts of separate runs, and in fewer runs.
+    const needsFacts = !this.sharesChain && side !== "mixed";
     for (const observation of observationsOf(trial)) {
-      // Values come only from the new build: one suspect covers a change, and a mixed network answers with either build.
-      if (isControl || (side !== "new" && observation.value !== "")) continue;
+      // One suspect covers a changed value, so the old build's value needs none.
+      if (isControl || (side === "old" && observation.value !== "")) continue;
+      if (!isFault(observation) && !needsFacts) continue;
       const key = keyOf(side, observation);
       getOrMake(this.#suspects, key, () => new Suspect(observation, side, this.#background)).add(sighting);
     }
@@ -310,8 +322,7 @@ export class Comparison {
   #log(scenario: Scenario, side: Side, trial: Trial): void {
     const who = side === "mixed" ? "both builds together" : `the ${side} build`;
     const way = this.together?.wayOf(scenario);
-    const own = scenario === this.#calm ? "a calm network" : "a probe of its answers";
-    const origin = scenario.trial === NO_TRIAL ? own : `trial ${scenario.trial}`;
+    const origin = scenario.trial === NO_TRIAL ? "a calm network" : `trial ${scenario.trial}`;
     const place = scenario.trial === undefined ? "" : ` in ${scenario.isShort ? "a part of " : ""}${origin}`;
     const detail =
       trial.verdict === "passed"
@@ -338,17 +349,11 @@ export class Comparison {
     return suspect ? suspect.isShared : this.seen.has("old", observation);
   }
 
-  /** The runs of each probe on both builds. */
-  get probed(): { readonly mine: readonly Trial[]; readonly old: readonly Trial[] }[] {
-    const { table } = this.queue;
-    return this.#probes.map((probe) => ({ mine: table.resultsOf(probe, "new"), old: table.resultsOf(probe, "old") }));
-  }
-
   /** The metrics of each run of the old build, with those of the same scenario on the new one. */
   get pairs(): Pair[] {
     const { table } = this.queue;
-    const own = [this.#calm, ...this.#probes].map((scenario) => ({ scenario, runs: table.resultsOf(scenario, "new") }));
-    const sampled = this.#sample.map(({ scenario, first }) => ({
+    const own = [this.#calm, this.#timed].map((scenario) => ({ scenario, runs: table.resultsOf(scenario, "new") }));
+    const sampled = (this.sharesChain ? [] : this.#sample).map(({ scenario, first }) => ({
       scenario,
       runs: [first, ...table.resultsOf(scenario, "new")],
     }));
@@ -362,6 +367,8 @@ export class Comparison {
 
   get #hasFound(): boolean {
     if (WAYS.some((way) => this.together?.resultOf(way).is === "broken" && !isAccepted(way, this.#accept))) return true;
+    if (this.disputes.entries.some(({ state, name }) => state === "new" && !isAccepted(name, this.#accept)))
+      return true;
     const bugs = this.suspects.filter(({ observation }) => isFault(observation));
     const accepted = bugs.filter(({ observation }) => isAccepted(nameOf(observation), this.#accept));
     const runOf = ({ observation, openTests }: Suspect) => observation.failure && openTests[0]?.sighting.first;
@@ -372,7 +379,6 @@ export class Comparison {
 
   /** Returns true if an incompatibility, or the new build alone, accounts for what a mixed network has shown. */
   #isExplained({ scenario, first }: FirstRun, observation: Observation): boolean {
-    if (!this.queue.table.resultsOf(scenario, "mixed").includes(first)) return false;
     if (this.together?.speaksFor(scenario, first)) return true;
     if (!hasManyCauses(observation)) return this.seen.by.new.has(observation);
     const { state } = this.#suspects.get(keyOf("new", observation)) ?? {};

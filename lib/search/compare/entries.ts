@@ -1,9 +1,11 @@
 /** Turns what a comparison has learnt into its outcome. */
 
 import { counted, names, wholeWords } from "../../model/evidence/text.ts";
+import { untriedText } from "../explore/first-round.ts";
 import type { ExploreResult } from "../explore/results.ts";
 import { gapsOf } from "../explore/verdict.ts";
 import type { Side } from "../runs/entries.ts";
+import { isFinished } from "../store/failure-file.ts";
 import { bugOf } from "../triage/failure.ts";
 import { harmOf, isPrivate, mayBecomeAttack } from "../triage/harm.ts";
 import { findingNamed, hasManyCauses, isAccepted, isFault, nameOf, shownIn } from "../triage/observations.ts";
@@ -11,7 +13,6 @@ import { FIELD_SEPARATOR, routeIn } from "./answers.ts";
 import type { ChangedCode } from "./changed-code.ts";
 import type { Comparison } from "./comparison.ts";
 import { distinct, type Entry, type Outcome, type State } from "./outcome.ts";
-import { hasRelations, isBlind } from "./probes.ts";
 import type { Suspect } from "./suspect.ts";
 import { WAYS, type Way } from "./together.ts";
 
@@ -31,9 +32,10 @@ interface Surroundings {
 }
 
 export function outcomeOf(comparison: Comparison, search: ExploreResult, given: Surroundings): Outcome {
-  const { suspects, together, identities, queue, cutTrials, probed } = comparison;
+  const { suspects, together, identities, queue, cutTrials, disputes, sharesChain } = comparison;
   const { against, accept, assumptions, shown } = given;
-  const ways = WAYS.map((name) => ({ name, result: together?.resultOf(name) }));
+  // The other shards test the builds together only to know how to search.
+  const ways = (search.shard.index === 1 ? WAYS : []).map((name) => ({ name, result: together?.resultOf(name) }));
   const isDoubted = (way: Way) =>
     suspects.some(
       ({ state, openTests: [test] }) =>
@@ -42,8 +44,10 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
   const entries = [
     ...suspects.flatMap((suspect) => {
       const { state } = suspect;
+      if (state === "in both" && isDecidedAlone(suspect, suspects)) return [];
       return state && !isSymptom(suspect, suspects, search) ? describe(suspect, state, comparison, search, given) : [];
     }),
+    ...disputes.entries,
     ...ways.flatMap(({ name, result }): Entry[] => {
       if (result?.is === "open") return [{ state: "undecided", name, what: wholeWords(result.why, REASON_CHARACTERS) }];
       if (result?.is !== "broken") return [];
@@ -81,7 +85,8 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     together: ways.flatMap(({ name, result }) => (result?.is === "working" && !isDoubted(name) ? name : [])),
     runs: { old: rowsOf("old").length, new: rowsOf("new").length, mixed: rowsOf("mixed").length },
     uncompared: suspects.filter(isUncompared).length,
-    unsampled: probed.filter(({ mine, old }) => !mine.some(hasRelations) || !old.some(hasRelations)).length,
+    answers: disputes.answers,
+    isApart: !sharesChain || undefined,
     changed: given.changed,
     trouble: given.isInterrupted
       ? { verdict: "interrupted", why: "the search was interrupted" }
@@ -90,6 +95,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
         : null,
     doubts: [
       ...(comparison.hasEnded ? ["--until-failure ended the search early"] : []),
+      ...(search.untried ? [untriedText(search.untried)] : []),
       ...(search.trials === 0 && search.verdict !== "passed" ? ["no trial ended in time"] : []),
       ...(2 * decided < search.trials ? ["most trials couldn't be judged"] : []),
       ...(cutTrials >= MIN_CUT_TRIALS && 2 * cutTrials > search.trials ? ["failures cut most trials short"] : []),
@@ -97,15 +103,18 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
         .filter(mostlyFails)
         .map((side) => `most runs of ${side === "mixed" ? "both builds together" : `the ${side} build`} had an error`),
       ...gapsOf(Object.entries(search.sometimes), Object.entries(search.saved), search.shard),
-      ...(probed.some(({ mine, old }) => mine.length === 0 || old.length === 0)
-        ? ["the budget ended before both builds had run each probe"]
-        : []),
-      ...(probed.some(({ mine, old }) => isBlind(mine, old))
-        ? ["a probe couldn't sample the answers of the new build"]
+      ...(sharesChain && comparison.hasRoutes && search.trials > 0 && disputes.answers === 0
+        ? ["the builds never had the same tip, so no answer was compared"]
         : []),
       ...(blinding.length > 0 ? [`the new build breaks assumptions of nomos-run: ${names(blinding)}`] : []),
     ],
   };
+}
+
+/** Returns true if the runs of each build alone say more about what a network of both has shown. */
+function isDecidedAlone({ side, observation }: Suspect, all: readonly Suspect[]): boolean {
+  const isOwn = (other: Suspect) => other.side !== "mixed" && nameOf(other.observation) === nameOf(observation);
+  return side === "mixed" && all.some((other) => isOwn(other) && other.state !== null && other.state !== "unconfirmed");
 }
 
 function findingOf({ observation }: Suspect, { failures }: ExploreResult) {
@@ -175,7 +184,7 @@ function mayBeAttack(suspect: Suspect, search: ExploreResult): boolean {
   const { failure } = suspect.observation;
   if (!failure) return false;
   const finding = findingOf(suspect, search);
-  if (finding?.shrunk?.end === "smallest") return isPrivate(finding.harm);
+  if (finding && isFinished(finding.shrunk)) return isPrivate(finding.harm);
   const harms = [harmOf([failure], [], true), ...(finding ? [finding.harm] : [])];
   return harms.some((harm) => isPrivate(harm) || mayBecomeAttack(harm));
 }

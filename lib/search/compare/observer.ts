@@ -3,15 +3,16 @@
 import { meanOf } from "../../core/statistics/student.ts";
 import type { ProcessUsage } from "../../model/backend/cluster.ts";
 import type { RunEvent } from "../../model/events/events.ts";
+import type { RouteSample } from "../../model/odd-requests.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { keyMetrics } from "../../report/metrics.ts";
 import type { RunReport } from "../../runner/record/run-report.ts";
 import type { Fact, Observed } from "../../search/observed.ts";
-import { UNCHANGED } from "../../workloads/traffic/odd-requests/options.ts";
 import { type Answer, joinFacts, shapeOf } from "./answers.ts";
 import type { MetricName } from "./metrics.ts";
-import { relationsIn } from "./relations.ts";
+import { buildsIn, compareRequests, flawAnswers, oddRequestName, Pairing } from "./pairing.ts";
+import { costlierIn } from "./resources.ts";
 import { askOnce, Sampler } from "./sampler.ts";
 
 /** The cost per block is measured only over at least this many blocks. */
@@ -21,35 +22,37 @@ interface Sample {
   readonly height: number;
   readonly slot: number;
   /** The resource usage by node and start, so that samples from different processes are never compared. */
-  readonly usage: ReadonlyMap<string, ProcessUsage>;
+  readonly usage: ReadonlyMap<string, ProcessUsage & { readonly node: string }>;
 }
 
 export class ComparisonObserver {
   readonly name = "comparison";
-  readonly #isProbe: boolean;
-  #sampler: Sampler | undefined;
+  readonly #pairing = new Pairing();
+  readonly #sampler = new Sampler(this.#pairing);
+  #routes: readonly RouteSample[] = [];
   #lastAnswers: readonly Answer[] = [];
   #first: Sample | undefined;
   #last: Sample | undefined;
 
-  /** @param isProbe true to sample the routes all through the run, for facts about their values and relations */
-  constructor(isProbe = false) {
-    this.#isProbe = isProbe;
-  }
-
   async observe(ctx: RunContext): Promise<void> {
     this.#first = await takeSample(ctx);
-    if (this.#isProbe) this.#sampler = new Sampler(ctx);
-    await this.#sampler?.run();
+    this.#routes = ctx.nodeKind.chain?.routes?.() ?? [];
+    // Runs of one build get the same questions, because those can make a node log errors.
+    await this.#sampler.run(ctx);
   }
 
   async collect(ctx: RunContext): Promise<void> {
     this.#last = await takeSample(ctx);
-    this.#lastAnswers = await askOnce(ctx);
+    await this.#sampler.round(ctx, true);
+    if (!isMixed(ctx.plan)) this.#lastAnswers = await askOnce(ctx);
   }
 
   observed(plan: Plan, report: RunReport, events: readonly RunEvent[]): Observed {
-    const facts = [...this.#factsOfAnswers(), ...factsIn(events), ...depthIn(events, plan)];
+    const facts = isMixed(plan) ? [] : [...shapeOf(this.#lastAnswers), ...factsIn(events), ...depthIn(events, plan)];
+    const buildOf = buildsIn(events);
+    const lives = this.#first && this.#last ? livesBetween(this.#first, this.#last) : [];
+    compareRequests(this.#pairing, events, this.#routes);
+    this.#pairing.record(costlierIn(lives.map((life) => ({ ...life, ...buildOf(life.after.node) }))));
     const repairs = events.filter(
       (event) => event.type === "peer.redialled" || (event.type === "operation.offered" && event.handedOver),
     );
@@ -61,40 +64,42 @@ export class ComparisonObserver {
     return {
       build: events.find((event) => event.type === "node.started")?.program ?? null,
       error: report.errors[0]?.code ?? null,
+      isMixed: isMixed(plan),
       facts: joinFacts(facts),
+      disagreements: this.#pairing.disagreements,
+      compared: this.#pairing.compared,
       figures: Object.fromEntries(
         Object.entries(metrics).filter((entry): entry is [string, number] => Number.isFinite(entry[1])),
       ),
     };
   }
-
-  #factsOfAnswers(): Fact[] {
-    // What a list in a list has at one moment, such as the operations in the tip's transactions, is a matter of chance.
-    const last = shapeOf(this.#lastAnswers, 1);
-    if (!this.#sampler) return last;
-    const { snapshots, known } = this.#sampler;
-    return [...last, ...shapeOf(snapshots.flatMap(({ answers }) => answers)), ...relationsIn(snapshots, known)];
-  }
 }
 
+const isMixed = ({ programs = [] }: Plan) => programs.length > 1;
+
 async function takeSample({ cluster, feed }: RunContext): Promise<Sample> {
-  const usage = new Map<string, ProcessUsage>();
+  const usage = new Map<string, ProcessUsage & { node: string }>();
   for (const { planned, start } of cluster.running()) {
     const used = await cluster.usage?.(planned.name);
-    if (used) usage.set(`${planned.name} ${start}`, used);
+    if (used) usage.set(`${planned.name} ${start}`, { ...used, node: planned.name });
   }
   const { height, slot } = feed.head();
   return { height, slot, usage };
+}
+
+/** Returns the use of each process that both samples have. */
+function livesBetween(first: Sample, last: Sample) {
+  return [...last.usage].flatMap(([life, after]) => {
+    const before = first.usage.get(life);
+    return before ? { before, after } : [];
+  });
 }
 
 /** Returns the costs between two samples. A metric that the backend can't measure is NaN. */
 function costsBetween(first: Sample, last: Sample): Partial<Record<MetricName, number>> {
   const blocks = last.height - first.height;
   if (blocks < MIN_BLOCKS) return {};
-  const lived = [...last.usage].flatMap(([life, after]) => {
-    const before = first.usage.get(life);
-    return before ? { before, after } : [];
-  });
+  const lived = livesBetween(first, last);
   const grown = (measure: keyof ProcessUsage) =>
     meanOf(lived.map(({ before, after }) => (after[measure] ?? NaN) - (before[measure] ?? NaN)));
   return {
@@ -106,21 +111,15 @@ function costsBetween(first: Sample, last: Sample): Partial<Record<MetricName, n
 }
 
 function factsIn(events: readonly RunEvent[]): Fact[] {
-  const made = new Map(events.filter((event) => event.type === "operation.made").map((one) => [one.tx, one]));
-  return events.flatMap((event): Fact[] => {
-    if (event.type === "request.answered" && event.status !== null) {
-      const change = event.oddity === UNCHANGED ? "" : ` (${`${event.field} ${event.oddity}`.trim()})`;
-      return [{ topic: "status", subject: event.route + change, value: String(event.status) }];
-    }
-    if (event.type === "operation.offered" && !event.again && !["busy", "none"].includes(event.answer)) {
-      const { flaw, in: operation } = made.get(event.tx) ?? {};
-      const value = `${event.answer}${event.status === undefined ? "" : ` with ${event.status}`}`;
-      return flaw ? [{ topic: "flaw", subject: operation ? `${flaw} in ${operation}` : flaw, value }] : [];
-    }
+  const flaws = flawAnswers(events).map(({ subject, value }): Fact => ({ topic: "flaw", subject, value }));
+  const others = events.flatMap((event): Fact[] => {
+    if (event.type === "request.answered" && event.status !== null)
+      return [{ topic: "status", subject: oddRequestName(event), value: String(event.status) }];
     if (event.type !== "log.read") return [];
     // Only usual errors become facts. Other errors are reported as leads.
     return event.groups.flatMap(({ usual }) => (usual ? { topic: "error", subject: usual, value: "" } : []));
   });
+  return [...flaws, ...others];
 }
 
 /** Returns how far a node's last final block usually lies below its tip. */

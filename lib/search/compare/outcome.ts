@@ -48,7 +48,11 @@ export const OutcomeSchema = v.object({
   runs: v.object({ old: v.number(), new: v.number(), mixed: v.number() }),
   /** The number of the new build's answers that weren't compared with the old build. */
   uncompared: v.number(),
-  /** The number of probes in which a build gave no answers to compare. */
+  /** The number of requests that both builds have answered at the same tip. */
+  answers: v.optional(v.number()),
+  /** Set if the trials ran only the new build, because the builds can't share their networks. */
+  isApart: v.optional(v.boolean()),
+  /** The number of scenarios in which a build gave no answers to compare. Only stored results have it. */
   unsampled: v.optional(v.number()),
   /** How often each changed line has run. Absent unless the new build counts its lines. */
   changed: v.optional(ChangedCodeSchema),
@@ -106,6 +110,8 @@ export function joinOutcomes([first, ...others]: readonly [Outcome, ...Outcome[]
     runs: { old: sum(({ runs }) => runs.old), new: sum(({ runs }) => runs.new), mixed: sum(({ runs }) => runs.mixed) },
     uncompared: sum(({ uncompared }) => uncompared),
     unsampled: sum(({ unsampled = 0 }) => unsampled),
+    answers: sum(({ answers = 0 }) => answers),
+    isApart: all.some(({ isApart }) => isApart) || undefined,
     changed: joinChangedCode(all.map(({ changed }) => changed)),
     trouble: all.find(({ trouble }) => trouble)?.trouble ?? null,
     doubts: [...new Set(all.flatMap(({ doubts }) => doubts))],
@@ -126,21 +132,22 @@ const MAX_NAMED = 3;
 export function comparedVerdict(outcome: Outcome, named = ({ name }: Entry) => name): Ending {
   const { trouble } = outcome;
   const entries = entriesOf(outcome);
-  const list = (state: State) => {
+  const list = (state: State, count = `${entries[state].length} ${state}`) => {
     const more = entries[state].length > MAX_NAMED ? ", and more" : "";
-    return `${entries[state].length} ${state}: ${entries[state].slice(0, MAX_NAMED).map(named).join(", ")}${more}`;
+    return `${count}: ${entries[state].slice(0, MAX_NAMED).map(named).join(", ")}${more}`;
   };
   const ending = (verdict: Verdict, start: string, ...states: State[]): Ending => {
     const rest = [...states, "in both", "fixed", "accepted"] as const;
     const counts = rest.flatMap((state) => (entries[state].length > 0 ? `${entries[state].length} ${state}` : []));
     const nouns = {
-      difference: entries.differs.length,
       // A few pairs of metrics often differ by chance.
       "unconfirmed change": entries.unconfirmed.filter((entry) => outcome.entries.includes(entry)).length,
       "open lead": entries["open lead"].length,
     };
     const others = Object.entries(nouns).flatMap(([noun, count]) => (count > 0 ? counted(count, noun) : []));
-    return { verdict, why: [start, [...counts, ...others].join(", ")].filter(Boolean).join("; ") };
+    const differences = entries.differs.length > 0 && list("differs", counted(entries.differs.length, "difference"));
+    const apart = outcome.isApart && "the builds ran apart, so the values in their answers weren't compared";
+    return { verdict, why: [start, [...counts, ...others].join(", "), differences, apart].filter(Boolean).join("; ") };
   };
   if (entries.new.length > 0) return ending("failed", list("new"), "undecided");
   if (trouble) return ending(trouble.verdict, `nothing new so far, but ${trouble.why}`, "undecided");

@@ -1,40 +1,45 @@
-/** Asks the routes of a run's nodes, once at the end or at many moments. */
+/** Asks the routes of a run's nodes, and compares the answers of those that have the same tip. */
 
-import { CodedError, must } from "../../core/errors.ts";
+import { CodedError } from "../../core/errors.ts";
 import type { RunningNode } from "../../model/backend/cluster.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
 import { ZERO_ID } from "../../model/chain/types.ts";
-import type { RunEvent } from "../../model/events/events.ts";
 import type { SeenBlock } from "../../model/feed.ts";
-import { epochSlots } from "../../model/node/chain-definition.ts";
 import type { ProbeMaterial, RequestParts, RouteSample } from "../../model/odd-requests.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import { isWorkloadThat } from "../../model/traits.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
 import { requestOf } from "../../workloads/traffic/odd-requests/oddities.ts";
 import { routeName } from "../../workloads/traffic/odd-requests/options.ts";
 import { materialFor } from "../../workloads/traffic/odd-requests/workload.ts";
-import type { KnownIds } from "./answer-tables.ts";
-import { type Answer, bodyOf, type Snapshot } from "./answers.ts";
+import { type Answer } from "./answers.ts";
+import { buildsIn, Pairing } from "./pairing.ts";
+import { isDecision, mismatchesOf } from "./same-chain.ts";
 
-const FAULT_ENDS: readonly RunEvent["type"][] = [
-  "fault.healed",
-  "fault.unhealed",
-  "fault.ineffective",
-  "fault.skipped",
-];
 const ANSWER_MS = 5_000;
 const MAX_TIMEOUTS = 3;
-/** A transaction has reached all nodes of a calm network after this time, in ms. */
-const SPREAD_MS = 300;
-const MAX_SNAPSHOTS = 100;
-/** A costly route is asked in this many rounds. */
-const COSTLY_ROUNDS = 10;
-/** A snapshot has this many of a stream's latest lines. */
-const STREAM_LINES = 4;
-/** Requests name blocks down to this far below the tip and below the last final block. */
-export const OLDER_BY = 4;
-/** A node reserves a note for each payment that it funds, so this wallet has enough for all costly rounds. */
-export const PROBE_WALLET = { name: "probes", notes: Array<number>(16).fill(1_000_000) };
+/** The first rounds are this many blocks apart. Later ones get rarer, so that a long run isn't mostly questions. */
+const ROUND_BLOCKS = 8;
+/** A disagreement is asked about up to this often, until no block comes in between. */
+const SECOND_LOOKS = 3;
+/** A request with a longer answer waits for the last round before it is sent again. */
+const LONG_ANSWER = 200_000;
+/** A round asks about at most this many channels, and as many wallets. */
+const MAX_ITEMS = 16;
+/** A node reserves a note for each payment that it funds. Their values differ, so that all nodes choose the same. */
+export const PROBE_WALLET = { name: "probes", notes: Array.from({ length: 8 }, (_, i) => 1_000_000 + i) };
+
+interface Question {
+  readonly route: RouteSample;
+  readonly variant: string;
+  readonly parts: RequestParts;
+}
+
+/** Nodes that are online, and have the same tip. */
+interface Peers {
+  readonly nodes: readonly RunningNode[];
+  readonly tip: HeaderId;
+  readonly lib: HeaderId;
+}
 
 /** Sends one node the sample request of each GET route. */
 export async function askOnce(ctx: RunContext): Promise<Answer[]> {
@@ -52,194 +57,186 @@ export async function askOnce(ctx: RunContext): Promise<Answer[]> {
   return answers;
 }
 
-/** Takes snapshots of the first and the last node in turn, which often differ in stake, role and neighbours. */
 export class Sampler {
-  readonly snapshots: Snapshot[] = [];
-  readonly #ctx: RunContext;
-  /** The latest text of each stream, by node and route. */
-  readonly #streams = new Map<string, { readonly status: number; text: string }>();
-  readonly #firstHeight: number;
-  #rounds = 0;
+  readonly #pairing: Pairing;
+  /** The latest text of each stream, by its node's start and its route. */
+  readonly #streams = new Map<string, { status: number | null; text: string }>();
+  readonly #askedBlocks = new Set<HeaderId>();
+  readonly #long = new Set<string>();
 
-  constructor(ctx: RunContext) {
-    this.#ctx = ctx;
-    this.#firstHeight = ctx.feed.head().height;
+  constructor(pairing: Pairing) {
+    this.#pairing = pairing;
   }
 
-  get known(): KnownIds {
-    const turns = new Map([...this.#sent().keys()].map((tx, turn) => [tx, turn]));
-    return { block: (id) => this.#ctx.feed.block(id), turnOf: (tx) => turns.get(tx) };
-  }
-
-  /** Samples until the run's signal aborts. */
-  async run(): Promise<void> {
-    const { chainStart, clock, cluster, nodeKind, plan, signal } = this.#ctx;
+  /** Makes rounds until the run's signal aborts. */
+  async run(ctx: RunContext): Promise<void> {
+    const { chainStart, clock, nodeKind, plan, signal } = ctx;
     const { slotMs } = plan.consensus;
-    if (routesOf(this.#ctx).length === 0) return;
-    do await clock.sleep(slotMs, signal);
-    while (this.#awaitsRestart());
-    const nodes = cluster.running().filter((_, i, all) => i === 0 || i === all.length - 1);
-    for (const node of nodes) {
-      for (const route of routesOf(this.#ctx).filter(({ lines }) => lines === "endless"))
-        void this.#follow(node, route);
-    }
-    const slots = Math.max(1, Math.floor((0.8 * blockIntervalMs(plan, nodeKind)) / slotMs));
-    while (this.snapshots.length < MAX_SNAPSHOTS) {
+    for (let round = 0; routesOf(ctx).length > 0; round++) {
+      for (const node of ctx.cluster.running()) this.#followStreams(ctx, node);
+      const dueMs = clock.now() + (ROUND_BLOCKS + 2 * round) * blockIntervalMs(plan, nodeKind);
       // A slot's block has usually spread by then, and most of the slot is left.
-      await clock.sleep(chainStart + (this.#slot() + slots + 0.4) * slotMs - clock.now(), signal);
-      const node = nodes[this.#rounds % nodes.length];
-      const snapshot = node && (await this.#snapshotOf(node).catch((thrown) => unanswered(thrown, signal)));
-      if (snapshot) this.snapshots.push(snapshot);
+      const slot = Math.floor((dueMs - chainStart) / slotMs) + 0.4;
+      await clock.sleep(chainStart + slot * slotMs - clock.now(), signal);
+      await this.round(ctx, false);
     }
   }
 
-  #awaitsRestart(): boolean {
-    const { plan, recorded = [] } = this.#ctx;
-    const isOver = ({ type }: RunEvent) => FAULT_ENDS.includes(type);
-    return plan.workloads.some(isWorkloadThat("injectsFaults")) && !recorded.some(isOver);
-  }
-
-  #slot(): number {
-    const { chainStart, clock, plan } = this.#ctx;
-    return Math.floor((clock.now() - chainStart) / plan.consensus.slotMs);
-  }
-
-  /** Returns the time at which a node last accepted each transaction, in the order of sending. */
-  #sent(): Map<string, number> {
-    const sent = new Map<string, number>();
-    for (const event of this.#ctx.recorded ?? []) {
-      if (event.type === "tx.accepted") sent.set(event.made ?? event.tx, event.t);
-      if (event.type === "operation.offered" && event.answer === "accepted") sent.set(event.tx, event.t);
+  /** Sends each question to the nodes that have the same tip. */
+  async round(ctx: RunContext, isLast: boolean): Promise<void> {
+    const peers = routesOf(ctx).length > 0 && (await soonPeers(ctx));
+    const material = peers && this.#materialOf(ctx, peers, isLast);
+    if (!peers || !material) return;
+    const buildOf = buildsIn(ctx.recorded ?? []);
+    const silent = new Set<string>();
+    const compare = async (nodes: readonly RunningNode[], question: Question) => {
+      const { route, parts, variant } = question;
+      const asked = nodes
+        .filter(({ planned }) => !silent.has(planned.name))
+        .map(async (node) => {
+          const answer = route.lines === "endless" ? this.#lastLineOf(node, route) : await ask(ctx, node, question);
+          // Each further route would probably time out too.
+          if (answer.status === null && route.lines !== "endless") silent.add(node.planned.name);
+          if (answer.text.length > LONG_ANSWER) this.#long.add(route.path + variant);
+          return { ...answer, ...buildOf(node.planned.name) };
+        });
+      const request = Object.values(requestOf(route, parts)).join(" ").trim();
+      const answers = (await Promise.all(asked)).filter(isDecision);
+      return this.#pairing.compare(answers, (old, other) => mismatchesOf(route, old, other), request);
+    };
+    const doubted: Question[] = [];
+    for (const question of routesOf(ctx).flatMap((route) => questionsTo(route, material))) {
+      if (!isLast && (question.route.isCostly || this.#long.has(question.route.path + question.variant))) continue;
+      if ((await compare(peers.nodes, question)).length > 0) doubted.push(question);
     }
-    return sent;
-  }
-
-  async #follow({ client, planned }: RunningNode, route: RouteSample): Promise<void> {
-    const { signal } = this.#ctx;
-    try {
-      const response = await client.transport.open?.({
-        ...requestOf(route, {}),
-        server: "api",
-        timeoutMs: ANSWER_MS,
-        signal,
-      });
-      if (!response) return;
-      const stream = { status: response.status, text: "" };
-      this.#streams.set(`${planned.name} ${route.path}`, stream);
-      for await (const chunk of response.chunks) {
-        stream.text = (stream.text + chunk)
-          .split("\n")
-          .slice(-STREAM_LINES - 1)
-          .join("\n");
+    // A block may have come between two answers, or a node's services may have been a moment behind its chain.
+    for (let misses = 0; doubted.length > 0 && misses < SECOND_LOOKS; misses++) {
+      const steady = await peersAmong(ctx, peers.nodes);
+      await ctx.clock.sleep(ctx.plan.consensus.slotMs / 4, ctx.signal);
+      for (let [question] = doubted; steady && question; [question] = doubted) {
+        const slot = slotOf(ctx);
+        const found = await compare(steady.nodes, question);
+        const after = found.length > 0 ? await peersAmong(ctx, steady.nodes) : steady;
+        if (after?.tip !== steady.tip || after.nodes.length < steady.nodes.length || slotOf(ctx) !== slot) break;
+        // A node that has left the branch of the question may have pruned it.
+        if (ctx.feed.isCanonical(peers.tip)) this.#pairing.record(found);
+        doubted.shift();
+        misses = 0;
       }
-    } catch {
-      // A stream that breaks keeps its last lines, so its facts show that it has stopped.
     }
   }
 
-  /** Returns null if the chain is still too short, or if a block, a slot or a transaction came in between. */
-  async #snapshotOf(node: RunningNode): Promise<Snapshot | null> {
-    const ctx = this.#ctx;
-    const { feed, signal } = ctx;
-    const [slot, sent] = [this.#slot(), this.#sent().size];
-    const { tip, lib } = await node.client.info({ signal });
+  #followStreams({ signal, nodeKind }: RunContext, node: RunningNode): void {
+    const follow = async (route: RouteSample) => {
+      const stream = { status: null as number | null, text: "" };
+      this.#streams.set(streamKey(node, route), stream);
+      try {
+        const request = { ...requestOf(route, {}), server: "api", timeoutMs: ANSWER_MS, signal } as const;
+        const response = await node.client.transport.open?.(request);
+        stream.status = response?.status ?? null;
+        for await (const chunk of response?.chunks ?? []) {
+          stream.text += chunk;
+          if (chunk.includes("\n")) stream.text = stream.text.split("\n").slice(-2).join("\n");
+        }
+      } catch {
+        // A fault can break a stream. The next round opens it again.
+        this.#streams.delete(streamKey(node, route));
+      }
+    };
+    for (const route of routesOf({ nodeKind }))
+      if (route.lines === "endless" && !this.#streams.has(streamKey(node, route))) void follow(route);
+  }
+
+  #lastLineOf(node: RunningNode, route: RouteSample): Answer {
+    const { status = null, text = "" } = this.#streams.get(streamKey(node, route)) ?? {};
+    return { route: routeName(route), variant: "", status, text: text.slice(0, Math.max(0, text.lastIndexOf("\n"))) };
+  }
+
+  /** Returns null if the run hasn't read the nodes' chain yet. */
+  #materialOf(ctx: RunContext, { nodes: [node], tip, lib }: Peers, isLast: boolean): ProbeMaterial | null {
+    const { feed, nodeKind, plan } = ctx;
     const chain: SeenBlock[] = [];
     for (let block = feed.block(tip); block?.height; block = feed.block(block.parent)) chain.push(block);
-    const finalAt = chain.findIndex(({ id }) => id === lib);
-    if (finalAt < 0 || finalAt + OLDER_BY >= chain.length || tip !== feed.head().id) return null;
-    const material = this.#materialOf(node, chain, finalAt);
-    const routes = routesOf(ctx).filter(({ isCostly }) => this.#rounds < COSTLY_ROUNDS || !isCostly);
-    const requests = routes.flatMap((route) =>
-      Object.entries(probesOf(route, material)).flatMap(([variant, parts]) =>
-        parts && !route.isFatal?.(parts) ? { route, variant, parts } : [],
-      ),
+    const oldest = chain.at(-1);
+    if (!node || !oldest) return null;
+    const final = chain.filter(({ height }) => height <= (feed.block(lib)?.height ?? 0));
+    const fresh = chain.filter(({ id, txs }) => txs.length > 0 && !this.#askedBlocks.has(id));
+    for (const { id } of fresh) this.#askedBlocks.add(id);
+    const messages = (isLast ? chain : fresh).flatMap((block) => block.messages);
+    const named = nodeKind.chain?.namedWallets?.(plan);
+    const keys = new Map(
+      plan.wallets.named?.flatMap(({ name }) => (named ? [[name, named.keyOf(name)] as const] : [])),
     );
-    const answers = routes.flatMap((route) => this.#latestOf(node, route));
-    // The plain requests tell of the clock and the mempool. The others take longer, but depend only on the tip.
-    for (const request of requests.filter(({ variant }) => !variant)) answers.push(await ask(ctx, node, request));
-    if (this.#slot() !== slot || this.#sent().size !== sent) return null;
-    this.#rounds++;
-    for (const request of requests.filter(({ variant }) => variant)) answers.push(await ask(ctx, node, request));
-    if ((await node.client.info({ signal })).tip !== tip) return null;
-    return { node: node.planned.name, references: referencesOf(ctx, material, chain, slot), answers };
-  }
-
-  /** Returns the last whole lines of a stream as an answer, and nothing for another route. */
-  #latestOf({ planned }: RunningNode, route: RouteSample): Answer[] {
-    const stream = this.#streams.get(`${planned.name} ${route.path}`);
-    if (!stream) return [];
-    const body = bodyOf(stream.text.slice(0, stream.text.lastIndexOf("\n") + 1), true);
-    return [{ route: routeName(route), variant: "", status: stream.status, body }];
-  }
-
-  /** @param chain the node's blocks, from the tip down */
-  #materialOf(node: RunningNode, chain: readonly SeenBlock[], finalAt: number): ProbeMaterial {
-    const ctx = this.#ctx;
-    const messages = chain.filter(({ height }) => height > this.#firstHeight).flatMap((block) => block.messages);
-    const channels = [...Map.groupBy(messages, ({ channel }) => channel)];
-    const spreadBy = ctx.clock.now() - SPREAD_MS;
-    const pending = [...this.#sent()].findLast(([tx, t]) => t < spreadBy && ctx.feed.txDepth(tx) === undefined);
-    const hasWallet = ctx.plan.wallets.named?.some(({ name }) => name === PROBE_WALLET.name);
     return {
-      ...materialFor(ctx, node, payerOf(ctx)),
-      belowTip: (depth) => must(chain[depth], "a block below the tip"),
-      belowFinal: (depth) => must(chain[finalAt + depth], "a final block"),
-      pendingTx: pending?.[0],
-      channel: channels.find(([, own]) => own.length > 1)?.[0],
-      quietChannel: channels.findLast(([, own]) => own.length === 1)?.[0],
-      spareKey: hasWallet ? ctx.nodeKind.chain?.namedWallets?.(ctx.plan).keyOf(PROBE_WALLET.name) : undefined,
+      ...materialFor(ctx, node, payerOf(ctx, [...keys.values()][0])),
+      tip,
+      slot: (chain[0] ?? oldest).slot,
+      belowTip: (depth) => chain[depth] ?? oldest,
+      belowFinal: (depth) => final[depth] ?? oldest,
+      busyBlocks: fresh.map(({ id }) => id),
+      channels: [...new Set(messages.map(({ channel }) => channel))].slice(0, isLast ? 4 * MAX_ITEMS : MAX_ITEMS),
+      keys: [...keys.values()].slice(0, MAX_ITEMS),
+      spareKey: keys.get(PROBE_WALLET.name),
     };
   }
 }
 
-const routesOf = ({ nodeKind }: RunContext) => nodeKind.chain?.routes?.() ?? [];
+const streamKey = ({ planned, start }: RunningNode, { path }: RouteSample) => `${planned.name} ${start} ${path}`;
+
+const slotOf = ({ chainStart, clock, plan }: RunContext) =>
+  Math.floor((clock.now() - chainStart) / plan.consensus.slotMs);
+
+/** Gives a fork a few slots to end. Executors are left out, because they have other routes. */
+async function soonPeers(ctx: RunContext): Promise<Peers | undefined> {
+  for (let looks = 1; ; looks++) {
+    const nodes = ctx.cluster.running().filter(({ planned }) => planned.role === "validator");
+    const peers = nodes.length > 1 ? await peersAmong(ctx, nodes) : undefined;
+    const isWhole = peers?.nodes.length === nodes.length && ctx.feed.block(peers.tip);
+    if (isWhole || nodes.length < 2 || looks > SECOND_LOOKS) return peers;
+    await ctx.clock.sleep(ctx.plan.consensus.slotMs, ctx.signal);
+  }
+}
+
+/** Returns the largest group of these nodes that has one tip. */
+async function peersAmong({ signal }: RunContext, nodes: readonly RunningNode[]): Promise<Peers | undefined> {
+  const viewOf = async (node: RunningNode) => {
+    const { tip, lib, mode } = await node.client.info({ signal });
+    return mode === "Online" && !(await node.client.startPhase?.({ signal })) ? { node, tip, lib } : null;
+  };
+  const views = await Promise.all(nodes.map((node) => viewOf(node).catch((thrown) => unanswered(thrown, signal))));
+  const groups = Map.groupBy(
+    views.filter((view) => view !== null),
+    ({ tip }) => tip,
+  );
+  const [largest = []] = [...groups.values()].sort((a, b) => b.length - a.length);
+  const [, second] = largest;
+  return second && { nodes: largest.map(({ node }) => node), tip: second.tip, lib: second.lib };
+}
+
+const routesOf = ({ nodeKind }: Pick<RunContext, "nodeKind">) => nodeKind.chain?.routes?.() ?? [];
 
 /** Returns the key of a wallet that takes part in transfers. */
-function payerOf({ nodeKind, plan, wallets }: RunContext): string {
-  return wallets[0]?.pk ?? nodeKind.chain?.keptWallets?.(plan).keys[0] ?? ZERO_ID;
+function payerOf({ nodeKind, plan, wallets }: RunContext, otherwise: string = ZERO_ID): string {
+  return wallets[0]?.pk ?? nodeKind.chain?.keptWallets?.(plan).keys[0] ?? otherwise;
 }
 
-function probesOf(route: RouteSample, material: ProbeMaterial): Readonly<Record<string, RequestParts | undefined>> {
-  if (route.probes) return route.probes(material);
-  return route.method === "GET" && !route.onlyMalformed ? { "": route.sample?.(material) ?? {} } : {};
-}
-
-function referencesOf(ctx: RunContext, material: ProbeMaterial, chain: readonly SeenBlock[], slot: number) {
-  const [tip, final] = [material.belowTip(0), material.belowFinal(0)];
-  const ofChannel = (name: string, id: string | undefined) => {
-    const blocks = chain.filter(({ messages }) => messages.some(({ channel }) => channel === id));
-    return {
-      [`the ${name}'s last message`]: blocks[0]?.messages.findLast(({ channel }) => channel === id)?.id ?? null,
-      [`the slot of the ${name}'s last message`]: blocks[0]?.slot ?? null,
-      [`the slot of the ${name}'s first message`]: blocks.at(-1)?.slot ?? null,
-    };
-  };
-  return {
-    "the tip": tip.id,
-    "the tip's height": tip.height,
-    "the tip's slot": tip.slot,
-    "the last final block": final.id,
-    "the last final block's height": final.height,
-    "the last final block's slot": final.slot,
-    "the clock's slot": slot,
-    "the clock's epoch": Math.floor(slot / epochSlots(ctx.plan)),
-    "the time of the genesis in ms": Math.round(ctx.wallAtStart + ctx.chainStart),
-    "the included transaction": material.tx,
-    "the pending transaction": material.pendingTx ?? null,
-    ...ofChannel("busy channel", material.channel),
-    ...ofChannel("quiet channel", material.quietChannel),
-  };
+function questionsTo(route: RouteSample, material: ProbeMaterial): Question[] {
+  const isRead = route.method === "GET" && (!route.onlyMalformed || route.lines === "endless");
+  const probes = route.probes?.(material) ?? (isRead ? { "": route.sample?.(material) ?? {} } : {});
+  return Object.entries(probes)
+    .flatMap(([variant, some]) => [some].flat().map((parts) => ({ route, variant, parts })))
+    .filter(({ parts }) => !route.isFatal?.(parts));
 }
 
 async function ask(
   { signal }: RunContext,
   { client }: RunningNode,
-  { route, variant, parts }: { route: RouteSample; variant: string; parts: RequestParts },
+  { route, variant, parts }: Question,
 ): Promise<Answer> {
   const request = { ...requestOf(route, parts), server: "api", timeoutMs: ANSWER_MS, signal } as const;
   const response = await client.transport.request(request).catch((thrown) => unanswered(thrown, signal));
-  const body = response && bodyOf(response.text, route.lines !== undefined && response.status < 300);
-  return { route: routeName(route), variant, status: response?.status ?? null, body };
+  const { status = null, text = "" } = response ?? {};
+  return { route: routeName(route), variant, status, text, hasLines: route.lines !== undefined };
 }
 
 function unanswered(thrown: unknown, signal: AbortSignal): null {

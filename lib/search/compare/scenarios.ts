@@ -1,24 +1,39 @@
 /** The scenarios that a comparison adds to those of its search. */
 
+import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
 import { roster } from "../../plan/topology/topology.ts";
-import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
-import { chaosOf, type FixedFault, faultsOf, fixedFault, withFaults } from "../generate/document.ts";
+import type { WrittenDocument } from "../../plan/written.ts";
+import { withOwnWallets } from "../../workloads/traffic/own-wallets.ts";
+import {
+  automaticExpectations,
+  chaosOf,
+  type FixedFault,
+  faultsOf,
+  fixedFault,
+  withFaults,
+} from "../generate/document.ts";
+import { withSize } from "../generate/draw.ts";
 import { driveFor, RECONNECT_MS } from "../generate/episodes.ts";
 import { type Planner, resolvedIfValid } from "../generate/planner.ts";
+import type { Space } from "../generate/space.ts";
 import { throughEpochs } from "../generate/themes/settings.ts";
-import { withDrive, withWallets, withWorkload } from "../generate/themes/theme.ts";
+import { withDrive, withFewFeeNotes, withWallets, withWorkload } from "../generate/themes/theme.ts";
 import type { Side } from "../runs/entries.ts";
 import { idOf, type Scenario } from "../runs/table.ts";
 import { accepting, guesses } from "../shrink/guesses.ts";
 import type { Failure } from "../triage/failure.ts";
-import type { Job } from "../workers/protocol.ts";
-import { emptied, withoutWaitForFinality } from "./probes.ts";
+import type { BothBuilds, Job } from "../workers/protocol.ts";
+import { programsFor } from "./places.ts";
+import { PROBE_WALLET } from "./sampler.ts";
 
 /** The two builds, as named programs. */
-export type Builds = Readonly<Record<"old" | "new", WrittenProgram>>;
+export type Builds = BothBuilds["builds"];
 
 /** Enough for a transfer in each block. A real node draws the lottery for every wallet in every slot. */
 const WALLETS = 12;
+/** The trial number for findings from the comparison's own scenarios. */
+export const NO_TRIAL = 0;
+const FEW_NODES = 3;
 const CALM_BLOCKS = 10;
 /** A mixed network runs for this many blocks, so that each build makes enough of them for the check `compatibility`. */
 const MIXED_BLOCKS = 30;
@@ -39,10 +54,13 @@ export class Scenarios {
   readonly #blockMs: number;
   readonly #k: number;
 
-  constructor(base: WrittenDocument, builds: Builds, planner: Planner) {
+  constructor({ base, nodes: [fewest] }: Pick<Space, "base" | "nodes">, builds: Builds, planner: Planner) {
     this.#builds = builds;
     this.#planner = planner;
-    const empty = emptied(base, planner);
+    const whole = emptied(base, planner);
+    const size = Math.min(roster(base.topology).length, Math.max(fewest, FEW_NODES));
+    const small = { ...whole, topology: withSize(whole.topology, size) };
+    const empty = resolvedIfValid(small, planner) ? small : whole;
     const { plan, forecast } = planner.resolve(empty);
     this.#blockMs = Math.max(plan.consensus.slotMs, forecast.blockIntervalMs);
     this.#k = plan.consensus.k;
@@ -57,10 +75,14 @@ export class Scenarios {
     return 1_000 * Math.ceil((blocks * this.#blockMs) / 1_000);
   }
 
-  /** Returns a scenario that runs on each build separately. */
-  alone(job: Job, trial?: number): Scenario {
-    const programsOf = (side: Side) => [side === "old" ? this.#builds.old : this.#builds.new];
-    return { id: idOf([job, "compared"]), trial, jobFor: (side) => ({ ...job, programs: programsOf(side) }) };
+  /** Returns a scenario that runs on either build, or on both in one network. */
+  of(job: Job, trial?: number): Scenario {
+    return onBuilds(job, { builds: this.#builds }, trial);
+  }
+
+  /** A short run with transfers, which gives the metrics of a whole network of one build. */
+  get timed(): Scenario {
+    return this.of({ type: "document", document: this.#busy });
   }
 
   /** Returns the first guesses with which shrinking would begin. They take a fraction of their scenario's time. */
@@ -70,13 +92,19 @@ export class Scenarios {
     const others = all.filter(([, one]) => resolvedIfValid(one, this.#planner)?.digest !== original?.digest);
     return others
       .slice(0, MAX_GUESSES)
-      .map(([, one]) => ({ ...this.alone({ type: "document", document: one }, trial), isShort: true }));
+      .map(([, one]) => ({ ...this.of({ type: "document", document: one }, trial), isShort: true }));
   }
 
-  /** Gives every second node the new build. Returns null if the resulting plan is invalid. */
-  mixed(document = withDrive(this.#busy, this.#timeOf(MIXED_BLOCKS))): Scenario | null {
-    const nodes = roster(document.topology).flatMap(({ name }, i) => (i % 2 === 1 ? name : []));
-    return nodes.length === 0 ? null : this.#together(document, nodes, document);
+  /** Returns a calm network of both builds, with a wallet from which they fund payments. Null if its plan is invalid. */
+  mixed(): Scenario | null {
+    const plain = withDrive(this.#busy, this.#timeOf(MIXED_BLOCKS));
+    return this.#ofBoth({ ...plain, wallets: withOwnWallets(plain.wallets, [PROBE_WALLET]) }) ?? this.#ofBoth(plain);
+  }
+
+  #ofBoth(document: WrittenDocument): Scenario | null {
+    const programs = programsFor(document, { builds: this.#builds });
+    const isValid = roster(document.topology).length > 1 && resolvedIfValid({ ...document, programs }, this.#planner);
+    return isValid ? this.of({ type: "document", document }, NO_TRIAL) : null;
   }
 
   /**
@@ -87,7 +115,7 @@ export class Scenarios {
     const resolved = this.#planner.resolve(this.#busy);
     const nodeKind = this.#planner.kindOf(resolved);
     if (!nodeKind.chain || !nodeKind.chainSettings?.includes("epoch")) return null;
-    return this.mixed(throughEpochs(this.#busy, resolved.plan, 1));
+    return this.#ofBoth(throughEpochs(this.#busy, resolved.plan, 1));
   }
 
   /** Upgrades all nodes at once, so that each must recover from its own disk instead of from a peer. */
@@ -121,19 +149,46 @@ export class Scenarios {
     const restart = (ms: number) => fixedFault({ kind: "restart", targets }, ms);
     const restarts = [restart(atMs), ...(rollback ? [restart(driveFor([restart(atMs)], plan) + pauseMs)] : [])];
     const control = withDrive(having(restarts), driveFor(restarts, plan));
-    return this.#together(having([upgrade]), [], control);
+    return this.#together(having([upgrade]), control);
   }
 
   /**
-   * Returns a scenario with both builds in one network; null if its plan is invalid.
-   * @param nodes the nodes that start with the new build
+   * Returns a scenario whose nodes all start with the old build; null if its plan is invalid.
    * @param control the scenario for the old build alone
    */
-  #together(document: WrittenDocument, nodes: readonly string[], control: WrittenDocument): Scenario | null {
-    const programs = [this.#builds.old, { ...this.#builds.new, nodes }];
+  #together(document: WrittenDocument, control: WrittenDocument): Scenario | null {
+    const programs = [this.#builds.old, this.#builds.new];
     if (!resolvedIfValid({ ...document, programs }, this.#planner)) return null;
     const both: Job = { type: "document", document, programs };
-    const alone = this.alone({ type: "document", document: control });
+    const alone = this.of({ type: "document", document: control });
     return { id: idOf(both), jobFor: (side, round) => (side === "mixed" ? both : alone.jobFor(side, round)) };
   }
+}
+
+function onBuilds(job: Job, { builds, isSwapped = false }: BothBuilds, trial: number | undefined): Scenario {
+  const jobFor = (side: Side): Job =>
+    side === "mixed" ? { ...job, both: { builds, isSwapped } } : { ...job, programs: [builds[side]] };
+  return { id: idOf([job, isSwapped ? "swapped" : "compared"]), trial, jobFor };
+}
+
+/** Returns a scenario with each build in the places of the other. An upgrade has no such form. */
+export function swapOf(scenario: Scenario): Scenario | undefined {
+  const { both, ...job } = scenario.jobFor("mixed", 1);
+  return both && onBuilds(job, { ...both, isSwapped: !both.isSwapped }, scenario.trial);
+}
+
+/** Returns a scenario's network without its workloads, its checks and its spare fee notes. */
+function emptied(base: WrittenDocument, planner: Planner): WrittenDocument {
+  const { startedBySteps: _, ...topology } = base.topology;
+  const empty = { ...base, topology, workloads: [], expectations: [], without: [] };
+  const resolved = planner.resolve(empty);
+  return resolved.plan.nodeFiles ? empty : withFewFeeNotes(empty, [], planner.kindOf(resolved), resolved.plan);
+}
+
+/** Leaves out the checks that wait for finality, because they would lengthen an often repeated run. */
+function withoutWaitForFinality(document: WrittenDocument): WrittenDocument {
+  const patient = automaticExpectations(document).filter(
+    ({ kind }) => BUILT_IN_EXPECTATIONS.get(kind)?.observing?.awaitsFinality,
+  );
+  return { ...document, without: patient.map(({ name }) => name) };
 }

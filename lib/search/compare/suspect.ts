@@ -6,7 +6,6 @@ import {
   findingOf,
   hasManyCauses,
   isFault,
-  isLocal,
   nameOf,
   type Observation,
   showing,
@@ -38,7 +37,7 @@ export interface FirstRun {
 /** The evidence of a comparison beyond a suspect's own scenarios. */
 export interface Background {
   readonly table: Pick<Table, "resultsOf">;
-  /** The first trials that ran to their end. The old build runs them too. The list grows. */
+  /** The first trials that ran to their end. The list grows. */
   readonly sample: readonly FirstRun[];
   /** Returns true if a side has shown the observation in any scenario. */
   hasShown(side: Side, observation: Observation): boolean;
@@ -64,7 +63,7 @@ export interface Round {
   readonly runs: Test["tries"];
 }
 
-/** The numbers of runs on each side after which the counts are looked at. Four can prove a bug, and five a value. */
+/** The numbers of runs on each side after which the counts are looked at. Four can prove a bug. */
 const ROUNDS = [4, 5, 6, 10, 15, 22, 30];
 /** A mere difference is left unconfirmed after this many runs of each build. */
 const MAX_RUNS_OF_DIFFERENCE = 6;
@@ -123,11 +122,11 @@ export class Suspect {
 
   /** True if each scenario must be decided by itself, because the observation can have another cause in each. */
   get #isPerScenario(): boolean {
-    return this.side !== "old" && (hasManyCauses(this.observation) || isLocal(this.observation));
+    return this.side !== "old" && hasManyCauses(this.observation);
   }
 
   get #enoughShared(): number {
-    return isLocal(this.observation) ? Infinity : this.observation.lead ? 1 : ENOUGH_SHARED;
+    return this.observation.lead ? 1 : ENOUGH_SHARED;
   }
 
   get #sharedTests(): number {
@@ -158,9 +157,7 @@ export class Suspect {
       const onOtherSide = (trial: Trial) =>
         trial.failures.some((one) => keyOf(side, findingOf(one)) === keyOf(side, observation)) || symptom(trial);
       const [own, other] = [tallyOf(repeats, symptom), tallyOf(table.resultsOf(scenario, otherSide), onOtherSide)];
-      // Unless a value is noise, each repeat has given one that the old build lacks.
-      const hits = isLocal(observation) ? own.runs : own.failed;
-      const counts = { repeats: own.runs, hits, controls: other.runs - other.failed };
+      const counts = { repeats: own.runs, hits: own.failed, controls: other.runs - other.failed };
       return { sighting, ...counts, tries: { own: own.tries, other: other.tries }, isShared: other.failed > 0 };
     });
   }
@@ -170,31 +167,18 @@ export class Suspect {
     if (this.isShared) return [];
     const { observation } = this;
     const isOpen = (test: Test) =>
-      !test.isShared && !this.#isNoise(test) && !this.#background.isExplained(test.sighting, observation);
+      !test.isShared && !(this.side === "mixed" && this.#background.isExplained(test.sighting, observation));
     // A scenario whose repeats all miss it makes room for the others.
-    const rankOf = (test: Test) => (this.#proves(test) ? 0 : test.hits > 0 ? 1 : test.repeats < MISSED_REPEATS ? 2 : 3);
+    const rankOf = (test: Test) =>
+      isBeyondChance(test) ? 0 : test.hits > 0 ? 1 : test.repeats < MISSED_REPEATS ? 2 : 3;
     return this.#tests.filter(isOpen).sort((a, b) => rankOf(a) - rankOf(b) || a.sighting.seconds - b.sighting.seconds);
-  }
-
-  /** Returns true for a value that varies between the runs of the old build, or that some run of the new one shares with it. */
-  #isNoise({ sighting: { scenario } }: Test): boolean {
-    if (!isLocal(this.observation)) return false;
-    const valuesOf = (side: Side) =>
-      this.#background.table.resultsOf(scenario, side).flatMap((trial) => shownIn(trial).of(this.observation));
-    const old = new Set(valuesOf(this.otherSide));
-    return old.size > 1 || valuesOf(this.side).some((value) => old.has(value));
-  }
-
-  /** A scenario has hundreds of values, so they get the stricter level. */
-  #proves(counts: Counts): boolean {
-    return isBeyondChance(counts, isLocal(this.observation) ? MAX_CHANCE.sometimes : undefined);
   }
 
   /** For each other trial of the sample, whether the new build showed it, and whether the old one did. */
   get #paired(): { readonly mine: boolean; readonly old: boolean | undefined }[] {
     const { observation } = this;
     const { sample, table } = this.#background;
-    const others = this.side === "new" ? sample.filter(({ first }) => first !== this.#sightings[0]?.first) : [];
+    const others = this.side !== "old" ? sample.filter(({ first }) => first !== this.#sightings[0]?.first) : [];
     return others.map(({ scenario, first }) => {
       const answers = table.resultsOf(scenario, "old").map(showing(observation, first));
       return { mine: shownIn(first).has(observation), old: answers.includes(true) || answers[0] };
@@ -241,22 +225,21 @@ export class Suspect {
   get state(): State | null {
     const { observation, side } = this;
     const isBug = isFault(observation);
-    if (this.isShared) return isBug && side === "new" ? "in both" : null;
+    if (this.isShared) return isBug && side !== "old" ? "in both" : null;
     const tests = this.openTests;
     const [best] = tests;
     if (!best) return null;
-    if (this.#proves(best) || this.provingTrials) return !isBug ? "differs" : side === "old" ? "fixed" : "new";
+    if (isBeyondChance(best) || this.provingTrials) return !isBug ? "differs" : side === "old" ? "fixed" : "new";
     if (tests.some((test) => this.#isDecisive(test))) return "undecided";
     if (isBug && side !== "old") return observation.lead ? "open lead" : "in both";
     const isLikely = observation.failure || (best.hits > 0 && best.hits === best.repeats);
-    // A value can be equal in two runs by chance, so it must be steady on the other build too.
-    return isLikely && best.controls > Number(isLocal(observation)) ? "unconfirmed" : null;
+    return isLikely && best.controls > 0 ? "unconfirmed" : null;
   }
 
   /** The runs that can tell more; undefined if it is decided, or if none can help. */
   get nextRound(): Round | undefined {
     const tests = this.openTests;
-    if (!tests[0] || this.#proves(tests[0]) || this.provingTrials) return undefined;
+    if (!tests[0] || isBeyondChance(tests[0]) || this.provingTrials) return undefined;
     const rounds = tests.flatMap((test) => this.#roundOf(test) ?? []);
     return rounds.find(({ purpose }) => purpose === "confirm") ?? rounds[0];
   }
@@ -265,7 +248,7 @@ export class Suspect {
   #mayProve({ tries, repeats, hits, controls }: Test): boolean {
     const left = (runs: number) => Math.max(0, MAX_RUNS_OF_DIFFERENCE - runs);
     const own = left(tries.own);
-    return this.#proves({ repeats: repeats + own, hits: hits + own, controls: controls + left(tries.other) });
+    return isBeyondChance({ repeats: repeats + own, hits: hits + own, controls: controls + left(tries.other) });
   }
 
   #roundOf(test: Test): Round | undefined {
@@ -291,7 +274,7 @@ export class Suspect {
       const isUntested = this.#background.isPresumedOld(observation) && tries.own < MISSED_REPEATS;
       return isUntested ? round({ own: MISSED_REPEATS, other: 0 }) : undefined;
     }
-    const runs = ROUNDS.slice(Number(isLocal(observation))).find((count) => count > Math.min(tries.own, tries.other));
+    const runs = ROUNDS.find((count) => count > Math.min(tries.own, tries.other));
     // A failure of the old build deserves more runs than a difference, because it may have been fixed.
     const isWorthMore = isDecisive || observation.failure !== undefined;
     return runs && (isWorthMore || runs <= MAX_RUNS_OF_DIFFERENCE) ? round({ own: runs, other: runs }) : undefined;

@@ -46,6 +46,7 @@ export function comparisonText(outcome: Outcome, screen: Screen): string {
     ["builds", `old ${builds.old}, new ${builds.new}`],
     ["runs", `${runs.old} of the old build, ${runs.new} more of the new one, ${runs.mixed} of both together`],
     ["together", together.join(", ")],
+    ["same chain", outcome.answers ? `both builds answered ${counted(outcome.answers, "request")}` : null],
     ["not compared", uncompared(outcome).join("; ")],
     [
       "unmatched",
@@ -128,7 +129,7 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
   return [
     `## ${verdict.toUpperCase()}: ${prose(why)}`,
     `The new build ${code(builds.new)} was compared with ${code(against)}, which is ${code(builds.old)}. ` +
-      `The new build had ${counted(trials, "trial")} and ${counted(runs.new, "other run")}, the old one ${counted(runs.old, "run")}, ` +
+      `Beside ${counted(trials, "trial")}, the new build had ${counted(runs.new, "run")}, the old one ${runs.old}, ` +
       `and both together ${runs.mixed}.${together.length > 0 ? ` The builds are compatible in these tests: ${together.join(", ")}.` : ""}`,
     ...sections,
     ...(unused.length > 0 ? [`These accepted names match nothing: ${unused.map(code).join(", ")}.`] : []),

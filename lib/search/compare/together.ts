@@ -42,6 +42,9 @@ function failsAlike(control: Trial, broken: Trial): boolean {
   return breakIn(control) !== undefined || observationsOf(control).some(isCause);
 }
 
+/** Makes one more run, and returns false if the budget has ended. */
+type RunAgain = (scenario: Scenario, side: Side) => Promise<boolean>;
+
 export class Together {
   readonly #scenarios: Readonly<Record<Way, Scenario | null>>;
   readonly #table: Pick<Table, "resultsOf">;
@@ -65,26 +68,23 @@ export class Together {
     };
   }
 
-  /**
-   * Tries the ways. A rollback includes an upgrade, so the upgrade needs its own runs only if a rollback has failed.
-   * @param runAgain makes one more run, and returns false if the budget has ended
-   */
-  async test(runAgain: (scenario: Scenario, side: Side) => Promise<boolean>): Promise<void> {
-    const decide = async (way: Way, isWanted = () => true) => {
-      const scenario = this.#scenarios[way];
-      for (let now = this.#own(way); scenario && now.is === "open" && now.next; now = this.#own(way))
-        if (this.#refusal !== undefined || !isWanted() || !(await runAgain(scenario, now.next))) return;
-    };
-    const mix = async () => {
-      await decide("mixed network");
-      await decide("mixed network across epochs", () => this.#own("mixed network").is !== "broken");
-    };
-    const upgrade = async () => {
-      await decide("rollback", () => !this.#suspectsUpgrade);
-      await decide("upgrade", () => this.#suspectsUpgrade);
-      await decide("rollback", () => this.#own("upgrade").is === "working");
-    };
-    await Promise.all([mix(), upgrade()]);
+  /** Finds out whether the builds stay on one chain. */
+  async testMixing(runAgain: RunAgain): Promise<void> {
+    await this.#decide("mixed network", runAgain);
+    await this.#decide("mixed network across epochs", runAgain, () => this.#own("mixed network").is !== "broken");
+  }
+
+  /** A rollback includes an upgrade, so the upgrade needs its own runs only if a rollback has failed. */
+  async testUpgrades(runAgain: RunAgain): Promise<void> {
+    await this.#decide("rollback", runAgain, () => !this.#suspectsUpgrade);
+    await this.#decide("upgrade", runAgain, () => this.#suspectsUpgrade);
+    await this.#decide("rollback", runAgain, () => this.#own("upgrade").is === "working");
+  }
+
+  async #decide(way: Way, runAgain: RunAgain, isWanted = () => true): Promise<void> {
+    const scenario = this.#scenarios[way];
+    for (let now = this.#own(way); scenario && now.is === "open" && now.next; now = this.#own(way))
+      if (this.#refusal !== undefined || !isWanted() || !(await runAgain(scenario, now.next))) return;
   }
 
   wayOf({ id }: Pick<Scenario, "id">): Way | undefined {
@@ -99,10 +99,10 @@ export class Together {
     return is === "needless" || (is !== "working" && this.#breaksOf(scenario).length >= BREAKING_RUNS);
   }
 
-  /** True once the builds are known to stay on one chain, so that trials can mix them. */
+  /** False once the builds are known to split, or if no plan can have both. */
   get canMix(): boolean {
-    const later = this.resultOf("mixed network across epochs").is;
-    return this.resultOf("mixed network").is === "working" && (later === "working" || later === "needless");
+    const ways = ["mixed network", "mixed network across epochs"] as const;
+    return this.#scenarios["mixed network"] !== null && ways.every((way) => this.resultOf(way).is !== "broken");
   }
 
   refuse(why: string): void {

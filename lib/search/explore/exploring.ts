@@ -1,13 +1,12 @@
 import { Changes } from "../../core/changes.ts";
 import { must } from "../../core/errors.ts";
-import { counted } from "../../model/evidence/text.ts";
+import { counted, duration } from "../../model/evidence/text.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import { type Against, Comparison } from "../compare/comparison.ts";
 import { type Coverage, CoverageTotals, count, reasonOf } from "../generate/coverage.ts";
 import { SEARCH_FALSE_ALARM } from "../generate/false-alarms.ts";
 import { families } from "../generate/families.ts";
-import { reachedBy } from "../generate/gaps.ts";
 import { scenarioOf } from "../runs/measure.ts";
 import { migratedEntries } from "../runs/migration.ts";
 import { Queue, type Turn } from "../runs/queue.ts";
@@ -17,7 +16,7 @@ import { FailureFile, freePath } from "../store/failure-file.ts";
 import { bugOf, mainFailures } from "../triage/failure.ts";
 import { asStartError, failedToStart, hasStarted } from "../triage/start-failure.ts";
 import { hasEndedEarly, inParallel, isDecided, type Trial } from "../trial.ts";
-import type { TrialJob } from "../workers/protocol.ts";
+import type { BothBuilds, TrialJob } from "../workers/protocol.ts";
 import { Findings } from "./findings.ts";
 import { settingsDigest } from "./given-settings.ts";
 import type { Group } from "./group.ts";
@@ -68,6 +67,8 @@ export class Exploration {
   /** True if further trials would make a false alarm too likely. */
   isOutOfChance = false;
   #errorsInARow = 0;
+  /** Set if each trial has both builds of a comparison. */
+  #both: BothBuilds | undefined;
   /** The trials that failed to start, by number. They wait until another network shows that these nodes can start. */
   readonly #unstarted = new Map<number, Trial>();
   #hasStarted = false;
@@ -89,10 +90,10 @@ export class Exploration {
       table,
       isSimulated: space.isSimulated,
       isCompared: against !== undefined,
-      isOpening: () => this.guide.mixes?.isOpening === true,
+      isOpening: () => this.guide.isOpening,
     });
     this.findings = new Findings(options);
-    this.guide = new Guide(options, table);
+    this.guide = new Guide(options, table, against !== undefined);
     this.comparison = against && new Comparison(against, { ...options, queue: this.queue, findings: this.findings });
     this.leads = new Leads(options, this.findings, this.queue, () => {
       this.#endIfFound();
@@ -107,6 +108,12 @@ export class Exploration {
   /** True if the other shards make all trials. */
   get isSpare(): boolean {
     return this.#families().next().done === true;
+  }
+
+  /** True if it has made as many trials as `--trials` asks for. */
+  get hasAllTrials(): boolean {
+    for (const family of this.#families()) if (family.some((number) => !this.verdictOfTrial.has(number))) return false;
+    return true;
   }
 
   #families(): Generator<readonly number[]> {
@@ -147,6 +154,7 @@ export class Exploration {
     const chain = this.#adapts && !session.isInJob && !comparison ? new GrownChain(setting.planner, places) : null;
     session.status = () => `exploring: ${counted(this.trials, "trial")}, ${counted(findings.groups.size, "finding")}`;
     this.#investigate();
+    this.#both = await comparison?.bothBuilds();
     const lane = async () => {
       for (const family of waiting) if (!(await this.#makeFamily(family, chain))) break;
     };
@@ -197,9 +205,13 @@ export class Exploration {
         if ((job.type !== "draw" || job.mix) && thrown instanceof RefusedPlan) return undrawn(thrown);
         throw thrown;
       };
-      return turn.run({ job, side: "new", scenario, keeps: wants, onRefusal });
+      return turn.run({ job, side: job.both ? "mixed" : "new", scenario, keeps: wants, onRefusal });
     };
-    const ran = await (chain && chosen.type === "draw" ? chain.trial(chosen, run) : run(chosen));
+    const alone = () =>
+      chain && chosen.type === "draw" && !chosen.space.isSmallest ? chain.trial(chosen, run) : run(chosen);
+    const mixed = this.#both && (await run({ ...chosen, both: this.#both }));
+    // A crash of an old node mustn't keep the new build from the rest of the trial.
+    const ran = mixed && (mixed.isCutOff || !hasEndedEarly(mixed)) ? mixed : await alone();
     this.#underWay.delete(number);
     this.guide.add(ran, number);
     if (ran.verdict === "interrupted" || (ran.isCutOff && this.findings.mainFailures(ran).length === 0)) return;
@@ -305,7 +317,11 @@ export class Exploration {
     if (trial.verdict === "error") this.firstError ??= this.#saveError(trial, number);
     if (trial.run) this.#cover(trial, trial.run.coverage);
     else if (trial.verdict === "inconclusive") count(this.coverage.reasons, trial.why);
-    this.findings.add(trial, number);
+    // A finding's file runs one build, so it waits until the new one has shown the failure alone.
+    if (!trial.run?.observed?.isMixed) this.findings.add(trial, number);
+    const isWhole = isDecided(trial) && !(this.comparison && hasEndedEarly(trial));
+    if (this.guide.firstRound.end(number, (isWhole && trial.run?.coverage.themes) || []))
+      session.log(`the first round ended after ${duration(1_000 * session.seconds)}`);
     this.#endIfFound();
     const ahead = jobs * (trial.run?.coverage.falseAlarm ?? 0);
     this.isOutOfChance ||= this.coverage.falseAlarm + ahead > SEARCH_FALSE_ALARM / shard.count;
@@ -335,8 +351,7 @@ export class Exploration {
     this.coverage.add({ ...coverage, themes, known, reasons: trial.verdict === "inconclusive" ? reasons : [] });
     if (!carried || (!isDecided(trial) && !isRepeat)) return;
     // The next search tries the themes again that one of their companions may have cut short.
-    if (!hasEndedEarly(trial) || coverage.themes.length === 1)
-      memory?.addTrial(coverage.themes, isRepeat, reachedBy(coverage));
+    if (!hasEndedEarly(trial) || coverage.themes.length === 1) memory?.addTrial(coverage.themes, isRepeat);
     if (this.#adapts) this.guide.mixes?.note(coverage.themes, isRepeat);
   }
 

@@ -1,23 +1,25 @@
-/** Chooses what each trial does, based on the coverage and the failures of earlier trials. */
+/** Chooses what each trial does, and steers it away from what has ended earlier ones. */
+
 import { Changes } from "../../core/changes.ts";
-import { type Random, randomStream } from "../../core/random.ts";
-import type { WrittenDocument } from "../../plan/written.ts";
+import { randomStream } from "../../core/random.ts";
 import type { Shard } from "../../suites/shard.ts";
+import type { OperationKind } from "../../workloads/traffic/operations/kinds.ts";
 import { KINDS } from "../../workloads/traffic/operations/kinds.ts";
 import { carried as carriedBy } from "../../workloads/traffic/operations/options.ts";
 import { Corpus, type KeptTrial } from "../generate/corpus.ts";
-import { faultsOf, withFaults } from "../generate/document.ts";
-import { Gaps, type Reach, reachedBy } from "../generate/gaps.ts";
+import { count } from "../generate/coverage.ts";
+import { withFaults } from "../generate/document.ts";
 import { Mixes, NOTHING_COVERED } from "../generate/mixes.ts";
-import { possibleFaults, type Space } from "../generate/space.ts";
+import { type Space } from "../generate/space.ts";
 import type { Carried } from "../generate/themes/carried.ts";
-import { avoiding, type Part, partText, Triggers } from "../generate/triggers.ts";
-import { varied } from "../generate/variations.ts";
+import { smallestSpace } from "../generate/themes/smallest.ts";
+import { partText, Triggers } from "../generate/triggers.ts";
 import type { Table } from "../runs/table.ts";
 import type { Memory } from "../store/memory.ts";
 import { hasEndedEarly, type Trial } from "../trial.ts";
 import type { TrialJob } from "../workers/protocol.ts";
 import type { Means } from "./context.ts";
+import { FirstRound } from "./first-round.ts";
 
 export interface GuideOptions extends Means {
   readonly space: Space;
@@ -30,60 +32,58 @@ export interface GuideOptions extends Means {
   readonly isUnguided?: boolean | undefined;
 }
 
-/**
- * The shares of later trials that vary a corpus entry, aim at a coverage gap, and avoid triggers of known failures.
- */
-const SHARES = { varying: 1 / 3, aiming: 1 / 3, avoiding: 3 / 4 };
-/** A search with a scenario file generates this many trials from scratch before it varies any. */
-const FIRST_DRAWS = { simulated: 32, real: 8 };
+/** This share of the trials avoids the triggers of known failures. */
+const AVOIDING_SHARE = 3 / 4;
+/** This many simulated trials come first, and wait for no result. */
+const FIRST_DRAWS = 32;
 /** A simulated trial ignores the results of the later half of the trials before it, but of at most this many. */
 const MAX_UNKNOWN = 512;
-/** A varied trial lasts at most this many times the median duration in the corpus. */
-const MAX_GROWTH = 2;
-
 /** At most this many corpus trials run first. A large change matches most of them, and the themes need time too. */
 const MAX_FIRST = 6;
 
 export class Guide {
   readonly mixes: Mixes | undefined;
+  readonly firstRound: FirstRound;
   readonly corpus: Corpus;
   /** The kinds of operation that a search without a file can send. */
-  readonly operations: Reach["operations"] = [];
-  /** The number of trials that varied a corpus entry, that aimed at a coverage gap, and that avoided each trigger. */
-  readonly counts = { varied: 0, aimed: 0, avoided: new Map<string, number>() };
+  readonly operations: readonly OperationKind[] = [];
+  /** The number of trials that avoided each trigger. */
+  readonly avoided = new Map<string, number>();
   readonly #options: GuideOptions;
   readonly #table: Table;
-  readonly #gaps: Gaps | undefined;
+  readonly #smallest: Space | undefined;
   readonly #triggers = new Triggers();
   /** The simulated trials that have ended, but whose results must not guide the search yet. */
   readonly #ended = new Map<number, Trial>();
   readonly #changes = new Changes();
-  /** The kept trials that run again, before any other trial. */
+  /** The kept trials that run again, right after the first round. */
   #first: KeptTrial[] = [];
   #known = 0;
   #chosen = 0;
   #mixed = 0;
   #isClosed = false;
 
-  constructor(options: GuideOptions, table: Table) {
+  constructor(options: GuideOptions, table: Table, isCompared = false) {
     const { carried, seed, memory, shard, space, setting } = options;
     this.#options = options;
     this.#table = table;
     // Shards ignore the stored coverage, because they must agree on the themes of each trial.
-    this.mixes = carried && new Mixes(carried.themes, seed, (shard.count === 1 && memory?.earlier) || NOTHING_COVERED);
+    // A comparison ignores it too, because those trials didn't have this old build beside them.
+    const earlier = (shard.count === 1 && !isCompared && memory?.earlier) || NOTHING_COVERED;
+    this.mixes = carried && new Mixes(carried.themes, seed, earlier);
+    this.firstRound = new FirstRound(this.mixes?.firstRound ?? [], shard);
     if (carried) {
       const calm = setting.planner.resolve(withFaults(space.base, []), { lengthens: space.lengthens });
       const features = setting.planner.kindOf(calm).chain?.operations?.(calm.plan).features;
       this.operations = features ? carriedBy(KINDS, features) : [];
-      const reach = { themes: carried.themes, operations: this.operations, faults: possibleFaults(calm) };
-      this.#gaps = new Gaps(reach, memory?.earlier.reached ?? []);
+      this.#smallest = smallestSpace(space, calm);
     }
     // The trials of a scenario file go stale when that file changes.
     this.corpus = new Corpus(carried && this.#isGuiding ? this.#keptEarlier() : []);
   }
 
-  /** Returns the trials of earlier searches that reached new coverage. They help a new build to regain it quickly. */
-  #keptEarlier(): Omit<KeptTrial, "varied">[] {
+  /** Returns the trials of earlier searches that reached new coverage. */
+  #keptEarlier(): KeptTrial[] {
     const { base, isOnFastClock } = this.#options.space;
     return this.#table.earlierRows.flatMap(({ scenario, themes, signals }) => {
       const document = this.#table.documentOf(scenario);
@@ -91,6 +91,11 @@ export class Guide {
       const isTooLong = !isOnFastClock && document?.chain?.publicNetwork && !base.chain?.publicNetwork;
       return document && signals && !isTooLong ? { document, themes, signals } : [];
     });
+  }
+
+  /** True while some theme waits for its first trial. */
+  get isOpening(): boolean {
+    return this.#options.space.isSimulated ? this.mixes?.isOpening === true : this.firstRound.isWaiting;
   }
 
   get #isGuiding(): boolean {
@@ -110,7 +115,7 @@ export class Guide {
   async jobsOf(family: readonly number[]): Promise<Map<number, TrialJob>> {
     const [first = 0] = family;
     if (this.#isGuiding && this.#options.space.isSimulated) {
-      const known = first <= FIRST_DRAWS.simulated ? 0 : Math.max(Math.floor(first / 2), first - MAX_UNKNOWN);
+      const known = first <= FIRST_DRAWS ? 0 : Math.max(Math.floor(first / 2), first - MAX_UNKNOWN);
       await this.#changes.until(() => this.#isClosed || (this.#chosen === first - 1 && this.#learnUpTo(known)));
     }
     const jobs = new Map(family.map((number) => [number, this.#jobOf(number, first)]));
@@ -146,64 +151,30 @@ export class Guide {
   }
 
   #learn(trial: Trial): void {
-    const { run, verdict, signals = [] } = trial;
+    const { run, verdict } = trial;
     if (!run || verdict === "error" || verdict === "interrupted") return;
-    const { document, coverage } = run;
-    this.#gaps?.close(reachedBy(coverage));
-    this.#triggers.add(document, hasEndedEarly(trial));
-    // Keep only passed trials, because variations of a failed one would fail again. Skip those on a temporary snapshot.
-    if (verdict !== "passed" || document.snapshot !== this.#options.space.base.snapshot) return;
-    const unreached = signals.filter((signal) => !this.#table.wasReached(signal));
-    this.corpus.add({ document, themes: coverage.themes, signals: unreached });
+    this.#triggers.add(run.document, hasEndedEarly(trial));
   }
 
   #jobOf(number: number, first: number): TrialJob {
-    const { space, seed } = this.#options;
+    const { seed, session } = this.#options;
+    const small = this.firstRound.begin(number);
+    const space = (small && this.#smallest) ?? this.#options.space;
     const draw = { type: "draw", space, seeds: { family: `${seed}-${first}`, trial: `${seed}-${number}` } } as const;
-    if (!this.#isGuiding) return { ...draw, mix: this.mixes?.of(number) };
-    const again = this.#first.shift();
-    const document = again && this.#options.session.reveal(again.document);
+    if (!this.#isGuiding) return { ...draw, mix: small ?? this.mixes?.of(number - this.mixes.firstRound.length) };
+    const again = !small && this.#first.shift();
+    const document = again && session.reveal(again.document);
     if (again && document) return { type: "document", document, asTrial: { themes: again.themes } };
     const random = randomStream(draw.seeds.trial, "explore", "guide");
-    const isEarly = number <= FIRST_DRAWS[space.isSimulated ? "simulated" : "real"];
-    const isOpening = this.mixes ? this.mixes.isOpening || (space.isSimulated && isEarly) : isEarly;
-    const suspects = random.float() < SHARES.avoiding ? this.#triggers.suspects : [];
+    const suspects = random.float() < AVOIDING_SHARE ? this.#triggers.suspects : [];
     // An opening trial of a theme must have that theme's faults and workloads.
-    const avoid = this.mixes?.isOpening
-      ? suspects.filter(({ type }) => type === "operation" || type === "route")
-      : suspects;
-    const { avoided } = this.counts;
-    for (const part of avoid.map(partText)) avoided.set(part, (avoided.get(part) ?? 0) + 1);
-    const variation = !isOpening && random.float() < SHARES.varying && this.#variation(number, random, avoid);
-    if (variation) return variation;
-    const aim = !isOpening && random.float() < SHARES.aiming ? this.#gaps?.aim() : undefined;
-    if (aim) this.counts.aimed++;
+    const avoid =
+      small || this.mixes?.isOpening
+        ? suspects.filter(({ type }) => type === "operation" || type === "route")
+        : suspects;
+    for (const part of avoid.map(partText)) count(this.avoided, part);
     const faults = space.faults.filter((kind) => !avoid.some(({ type, name }) => type === "fault" && name === kind));
     const spared = faults.length > 0 ? { ...space, faults } : space;
-    const untried = aim && { untried: this.operations.filter((kind) => this.#gaps?.hasOperation(kind)) };
-    return { ...draw, space: { ...spared, ...untried }, avoid, mix: this.mixes?.of(++this.#mixed, aim) };
-  }
-
-  #variation(number: number, random: Random, avoid: readonly Part[]): TrialJob | undefined {
-    const { seed, setting, space, carried } = this.#options;
-    const { planner } = setting;
-    const parent = this.corpus.take(random);
-    const kept = parent && this.#options.session.reveal(parent.document);
-    if (!parent || !kept) return undefined;
-    const { durationMs: parentMs } = parent.document;
-    const drives = this.corpus.trials.map(({ document }) => document.durationMs ?? 0).sort((a, b) => a - b);
-    const usualMs = drives[drives.length >> 1] ?? 0;
-    const [least, most] = carried ? [0, Infinity] : space.faultCount;
-    const mostMs = Math.max(parentMs ?? 0, space.lengthens ? MAX_GROWTH * usualMs : 0);
-    const fits = (one: WrittenDocument) =>
-      (one.durationMs ?? 0) <= mostMs && least <= faultsOf(one).length && faultsOf(one).length <= most;
-    const document = varied(kept, { seed: `${seed}-${number}`, random, planner }, fits);
-    if (!document) return undefined;
-    this.counts.varied++;
-    return {
-      type: "document",
-      document: avoiding(document, avoid, planner, least),
-      asTrial: { themes: parent.themes },
-    };
+    return { ...draw, space: spared, avoid, mix: small ?? this.mixes?.of(++this.#mixed) };
   }
 }

@@ -18,6 +18,7 @@ import { stepsInWords } from "../triage/steps-in-words.ts";
 import { leastRate, type Rate } from "../trial.ts";
 import type { Exploration } from "./exploring.ts";
 import type { Findings } from "./findings.ts";
+import { untriedText } from "./first-round.ts";
 import type { Group } from "./group.ts";
 import type { Shrunk } from "./shrinking.ts";
 import { verdictOf } from "./verdict.ts";
@@ -84,14 +85,17 @@ export function exploreResult(search: Exploration) {
   const verdict = verdictOf(search);
   const leads = search.leads.results;
   const metByShrinking = session.hide(bugsOnlyOfShrinking(search));
-  const { operations, counts: guided, corpus } = search.guide;
+  const { operations, avoided, corpus, firstRound } = search.guide;
+  // With --trials, the user has chosen how much to try.
+  const untried = search.hasAllTrials ? undefined : firstRound.untried(session.seconds);
   const all = (keys: readonly string[], counts: ReadonlyMap<string, number>) =>
     Object.fromEntries(keys.map((key) => [key, counts.get(key) ?? 0]));
   return {
     v: 1,
     name: space.base.name,
     ...verdict,
-    why: verdict.why + openLeadsText(leads),
+    why: verdict.why + openLeadsText(leads) + (untried ? `; ${untriedText(untried)}` : ""),
+    ...(untried && { untried }),
     seed,
     shard,
     ...(session.workers.clock === "fast" && { clock: "fast" }),
@@ -114,7 +118,8 @@ export function exploreResult(search: Exploration) {
     sometimes: Object.fromEntries(coverage.sometimes),
     operations: all([...new Set([...operations, ...coverage.operations.keys()])], coverage.operations),
     rules: Object.fromEntries(coverage.rules),
-    guidance: { ...guided, avoided: Object.fromEntries(guided.avoided), kept: corpus.trials.length },
+    // No trial is varied or aimed, but programs that read the result may expect both counts.
+    guidance: { varied: 0, aimed: 0, avoided: Object.fromEntries(avoided), kept: corpus.trials.length },
     leads,
     ...(metByShrinking.length > 0 && { metByShrinking }),
     repeats: search.leads.repeats,
@@ -320,16 +325,9 @@ function outcomesText(counts: Counts, did: string): string {
     : `${length - never.length} of ${length} ${did}${never.length > 0 ? `; never ${never.join(", ")}` : ""}`;
 }
 
-function guidanceRows({ varied, aimed, avoided, kept }: ExploreResult["guidance"]): Row[] {
-  const parts = [
-    ...(varied > 0 ? [`${counted(varied, "trial")} varied one of the ${kept} that reached new coverage`] : []),
-    ...(aimed > 0 ? [`${counted(aimed, "trial")} aimed at gaps in the coverage`] : []),
-  ];
+function guidanceRows({ avoided }: ExploreResult["guidance"]): Row[] {
   const spared = Object.entries(avoided).sort(([, a], [, b]) => b - a);
-  return [
-    ["guidance", parts.join("; ")],
-    ["steered from", spared.map(([part, trials]) => `${part} (${counted(trials, "trial")})`).join(", ")],
-  ];
+  return [["steered from", spared.map(([part, trials]) => `${part} (${counted(trials, "trial")})`).join(", ")]];
 }
 
 const MAX_OPEN_LEADS = 4;

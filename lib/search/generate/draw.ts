@@ -17,6 +17,7 @@ import { withFoundations } from "./mixes.ts";
 import { canLoseQuorum, losesQuorum, withOutages } from "./outage.ts";
 import { checked, type Planner } from "./planner.ts";
 import { asBuilt, possibleFaults, type Space } from "./space.ts";
+import { smallestOf } from "./themes/smallest.ts";
 import { type Theme, withFewFeeNotes } from "./themes/theme.ts";
 import { THEMES } from "./themes/themes.ts";
 import { searched } from "./workloads.ts";
@@ -110,7 +111,8 @@ function withThemes(
   const withTheme = (sofar: Themed, theme: Theme): Themed => {
     const themes = [...sofar.themes, theme];
     if (!withFoundations(theme, sofar.themes) || (theme.needsFastClock && !space.isOnFastClock)) return sofar;
-    if (!theme.add) return { ...sofar, themes };
+    const add = space.isSmallest ? smallestOf(theme) : theme.add?.bind(theme);
+    if (!add) return { ...sofar, themes };
     const random = randomStream(seed, "explore", "theme", theme.name);
     const draw = {
       random,
@@ -118,11 +120,10 @@ function withThemes(
       nodeKind: asBuilt(planner.kindOf(sofar.resolved), space),
       isSimulated,
       isGrown,
-      untried: space.untried,
       bounds: space,
     };
     for (let left = THEME_DRAWS; left > 0; left--) {
-      const added = theme.add(sofar.document, draw);
+      const added = add(sofar.document, draw);
       const loose = accept(added);
       const document = loose && isSimulated ? withRareFalseAlarms(added, loose.plan) : added;
       const resolved = document === added ? loose : accept(document);
@@ -162,9 +163,9 @@ function withEpisodes(
   return document;
 }
 
-function drawNodes({ base, nodes, stakes }: Space, random: Random): WrittenDocument["topology"] {
+function drawNodes({ base, nodes, stakes, isSmallest }: Space, random: Random): WrittenDocument["topology"] {
   const topology = withSize(base.topology, random.int(...nodes));
-  if (!stakes) return topology;
+  if (!stakes || isSmallest) return topology;
   const [least, most] = stakes;
   // Equal stakes make the most ties, so half of the trials have them.
   if (least <= DEFAULT_STAKE && DEFAULT_STAKE <= most && random.int(0, 1) === 0) return { ...topology, stakes: {} };

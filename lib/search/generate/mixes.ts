@@ -1,7 +1,8 @@
 /** Chooses the themes of each trial of a search without a file. */
+
 import { type Random, randomStream } from "../../core/random.ts";
 import { count, pairsOf } from "./coverage.ts";
-import { OPENING, type PlacedTheme } from "./themes/opening.ts";
+import { FIRST_ROUND, OPENING, type PlacedTheme } from "./themes/opening.ts";
 import type { Theme } from "./themes/theme.ts";
 
 /** What trials have covered. */
@@ -35,6 +36,8 @@ export function withFoundations(theme: Theme, themes: readonly Theme[]): readonl
  * because one can hide the bugs of another, and favours the pairs that have met least often.
  */
 export class Mixes {
+  /** The themes of each small trial that this build lacks. Those trials come before the ones that `of` chooses. */
+  readonly firstRound: readonly (readonly string[])[];
   readonly #themes: readonly Theme[];
   readonly #seed: string;
   readonly #opening: (readonly Theme[])[];
@@ -52,7 +55,10 @@ export class Mixes {
         (theme.openings ?? [OPENING.length + i]).slice(earlier.themes[theme.name]).map((place) => ({ theme, place })),
       )
       .sort((a, b) => a.place - b.place);
-    this.#opening = [...Map.groupBy(due, ({ place }) => place).values()].map((all) => all.map(({ theme }) => theme));
+    const trialsOf = (some: typeof due) =>
+      [...Map.groupBy(some, ({ place }) => place).values()].map((same) => this.#mixOf(same.map(({ theme }) => theme)));
+    this.firstRound = trialsOf(due.filter(({ place }) => place < FIRST_ROUND.length)).map(namesOf);
+    this.#opening = trialsOf(due.filter(({ place }) => place >= FIRST_ROUND.length));
     this.#pairs = new Map(Object.entries(earlier.pairs));
     this.#trials = new Map(Object.entries(earlier.themes));
     this.#repeats = new Map(Object.entries(earlier.repeats));
@@ -63,16 +69,12 @@ export class Mixes {
     return this.#opening.length > 0;
   }
 
-  /**
-   * Returns the themes of a trial. Trial numbers must increase, but a shard may skip some.
-   * @param wanted the themes that the mix must have, unless a theme still waits for an opening trial
-   */
-  of(number: number, wanted?: readonly string[]): readonly string[] {
+  /** Returns the themes of a trial. Trial numbers must increase, but a shard may skip some. */
+  of(number: number): readonly string[] {
     let mix: readonly Theme[] = [];
     while (this.#number < number) {
       const random = randomStream(`${this.#seed}-${++this.#number}`, "explore", "mix");
-      const first = this.#opening.shift() ?? (wanted && this.#themes.filter(({ name }) => wanted.includes(name)));
-      mix = first?.reduce<readonly Theme[]>((some, theme) => this.#joined(some, theme), []) ?? this.#best(random);
+      mix = this.#opening.shift() ?? this.#best(random);
       for (const pair of pairsOf(namesOf(mix))) count(this.#pairs, pair);
     }
     return namesOf(this.#themes.filter((theme) => mix.includes(theme)));
@@ -84,6 +86,10 @@ export class Mixes {
       count(this.#trials, name);
       count(this.#repeats, name, Number(isRepeat));
     }
+  }
+
+  #mixOf(themes: readonly Theme[]): readonly Theme[] {
+    return themes.reduce<readonly Theme[]>((some, theme) => this.#joined(some, theme), []);
   }
 
   #best(random: Random): readonly Theme[] {

@@ -8,7 +8,6 @@ import { entryIn, stemOf } from "../../model/evidence/log-groups.ts";
 import { asTextLine } from "../../model/logs/log-json.ts";
 import { plainLine } from "../../model/logs/log-text.ts";
 import type { Coverage } from "./coverage.ts";
-import { reachedBy } from "./gaps.ts";
 
 /** The limit on signals per log module, so that ever-changing lines don't make every trial look new. */
 const MAX_OF_MODULE = 50;
@@ -44,4 +43,14 @@ function signalOf(event: RunEvent): string | [] {
   if (event.type === "request.answered") return `answer ${event.route} ${event.status}`;
   if (event.type !== "action.ended" || event.action["kind"] === undefined) return [];
   return ["action", event.action["kind"], event.action["flaw"] ?? [], event.outcome].flat().join(" ");
+}
+
+/** Returns the names of the operations, rules and faults that a trial has covered. */
+function reachedBy({ operations, rules, faults }: Pick<Coverage, "operations" | "rules" | "faults">): string[] {
+  const reached = (all: Coverage["rules"]) => Object.keys(all).filter((name) => all[name]);
+  return [
+    ...reached(operations).map((kind) => `operation ${kind}`),
+    ...reached(rules).map((rule) => `rule ${rule}`),
+    ...new Set(faults.map((kind) => `fault ${kind}`)),
+  ];
 }

@@ -24,8 +24,8 @@ export interface Space extends Required<Omit<SearchBounds, "stakes" | "faults">>
   readonly isOnFastClock?: boolean;
   /** Set if the base starts from a long chain that the search has grown. */
   readonly isGrown?: true;
-  /** In a trial that aims at a gap in the coverage, the kinds of operation that have never succeeded. */
-  readonly untried?: readonly string[];
+  /** Set for a trial of the first round, in which each theme has its smallest form. */
+  readonly isSmallest?: true;
   /** The node settings that this build refuses, although other builds take them. */
   readonly refusedSettings?: readonly string[];
 }

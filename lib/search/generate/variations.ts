@@ -1,5 +1,4 @@
 /** Varies the scenario of an earlier trial. Every variation must give a valid plan. */
-import type { Random } from "../../core/random.ts";
 import { hasSteps } from "../../model/steps.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import { RefusedPlan, type WrittenDocument } from "../../plan/written.ts";
@@ -75,61 +74,4 @@ function later(fault: FixedFault, ms: number): FixedFault {
 
 function moved({ workload, action }: Listed, ms: number): Listed {
   return { workload, action: { ...action, atMs: (action.atMs ?? 0) + ms } };
-}
-
-type Change = (document: WrittenDocument, random: Random, resolved: ResolvedPlan) => Iterable<WrittenDocument>;
-
-const moreOfOnePart: Change = (document, random, resolved) =>
-  longer(document, [random.int(0, resolved.plan.durationMs)], resolved);
-
-/** Delays all faults by the same time, so that they coincide with different blocks and actions. */
-const laterFaults: Change = function* (document, random, { plan }) {
-  const ms = plan.consensus.slotMs * random.int(1, 10);
-  const faults = faultsOf(document).map((fault) => later(fault, ms));
-  if (faults.length > 0) yield withFaults({ ...document, durationMs: plan.durationMs + ms }, faults);
-};
-
-const oneFaultLess: Change = function* (document, random) {
-  const faults = faultsOf(document);
-  if (faults.length > 1) yield withFaults(document, faults.toSpliced(random.int(0, faults.length - 1), 1));
-};
-
-/** Gives actions new seeds, which changes their unspecified sizes and choices. */
-const otherChoices: Change = function* (document, random) {
-  const actions = actionsOf(document);
-  const drawn = actions.map(({ workload, action }) => ({
-    workload,
-    action: action["seed"] === undefined ? action : { ...action, seed: random.int(0, 2 ** 30) },
-  }));
-  if (actions.some(({ action }) => action["seed"] !== undefined)) yield withActions(document, drawn);
-};
-
-/** Shuffles the operations among their existing start times. */
-const otherOrder: Change = function* (document, random) {
-  const actions = actionsOf(document);
-  const isMovable = ({ action }: Listed) => action.atMs !== undefined && action["seed"] !== undefined;
-  const order = random.shuffle(actions.filter(isMovable)).values();
-  const swapped = actions.map((one) => {
-    const other = isMovable(one) ? order.next().value : undefined;
-    return other ? { ...one, action: { ...other.action, atMs: one.action.atMs, node: one.action.node } } : one;
-  });
-  if (actions.some(isMovable)) yield withActions(document, swapped);
-};
-
-const CHANGES = [moreOfOnePart, laterFaults, oneFaultLess, otherChoices, otherOrder];
-
-/**
- * Returns a scenario with a new seed and one variation; undefined if no variation gives a valid plan.
- * @param fits returns true for a scenario within the bounds of the search
- */
-export function varied(
-  document: WrittenDocument,
-  { seed, random, planner }: { readonly seed: string; readonly random: Random; readonly planner: Planner },
-  fits: (document: WrittenDocument) => boolean,
-): WrittenDocument | undefined {
-  const before = resolvedIfValid(document, planner);
-  if (!before) return undefined;
-  const reseeded = withSeed(document, seed);
-  const candidates = random.shuffle(CHANGES).flatMap((change) => [...change(reseeded, random, before)]);
-  return firstValid(candidates.filter(fits), before, planner);
 }

@@ -63,9 +63,8 @@ export class Table {
   /** The whole results of the measured runs. Trials are too many for that, and were chosen for what they showed. */
   readonly #results = new Map<string, Trial[]>();
   readonly #digests = new Map<string, string>();
-  /** The coverage signals of all rows, and those of earlier searches alone, by program. */
+  /** The coverage signals of all rows, by program. */
   readonly #reached = new Map<string, Set<string>>();
-  readonly #reachedEarlier = new Map<string, Set<string>>();
 
   /**
    * @param file absent if no later search needs the table
@@ -77,8 +76,7 @@ export class Table {
     this.#earlier = [...migrated, ...(file?.entries ?? [])];
     for (const entry of this.#earlier) if (entry.type === "scenario") this.#documents.set(entry.id, entry.document);
     for (const { program, signals = [] } of this.earlierRows) {
-      for (const all of [this.#reached, this.#reachedEarlier])
-        for (const signal of signals) getOrMake(all, program, () => new Set<string>()).add(signal);
+      for (const signal of signals) getOrMake(this.#reached, program, () => new Set<string>()).add(signal);
     }
   }
 
@@ -95,12 +93,6 @@ export class Table {
     const all = this.#earlier.filter((entry) => entry.type === "lead");
     const own = all.filter(({ subject }) => subject === this.search.subject);
     return [...new Map(own.map((entry) => [entry.lead.id, entry])).values()];
-  }
-
-  /** Returns true if an earlier search has reached a coverage signal with the program of this one. */
-  wasReached(signal: string): boolean {
-    const { program = "" } = this.rows.find(({ purpose }) => purpose === "trial") ?? {};
-    return this.#reachedEarlier.get(program)?.has(signal) === true;
   }
 
   /** Returns the results of a scenario's measured runs in this search. */

@@ -1,13 +1,13 @@
 /** An observation is a bug, known bug, lead or fact of a run, under a name that holds across builds. */
 
 import { wholeWords } from "../../model/evidence/text.ts";
-import type { Fact } from "../observed.ts";
+import type { Disagreement, Fact } from "../observed.ts";
 import { hasEndedEarly, type Symptom, type Trial } from "../trial.ts";
 import { APART, bugOf, type Failure, GENERIC_PANIC, leadingFolders, mainFailures, portable } from "./failure.ts";
 import type { Lead } from "./lead.ts";
 
 export interface Observation {
-  readonly topic: Fact["topic"] | "finding" | "known bug" | "operation" | "lead";
+  readonly topic: Fact["topic"] | Disagreement["topic"] | "finding" | "known bug" | "operation" | "lead";
   readonly subject: string;
   /** The words that follow a subject which is cut short. */
   readonly rest?: string | undefined;
@@ -38,11 +38,6 @@ export function hasManyCauses(observation: Observation): boolean {
   const { topic, subject, failure, lead } = observation;
   const isDelay = failure?.trace?.role === "symptom" || lead?.kind === "tolerance";
   return isFault(observation) && (topic === "operation" || isDelay || GENERIC_PANIC.test(subject));
-}
-
-/** Returns true for a fact that holds only for its own scenario, such as the length of a list. */
-export function isLocal({ topic }: Observation): boolean {
-  return ["value", "relation"].includes(topic);
 }
 
 /** Stored pipelines and records call a known bug a known fault. */

@@ -30,15 +30,21 @@ export type Job = Work & {
   readonly isInRealTime?: true;
   /** Replaces the builds that the flags and the scenario name. */
   readonly programs?: readonly WrittenProgram[];
+  /** Set to divide the scenario's nodes between two builds. */
+  readonly both?: BothBuilds;
 };
+
+export interface BothBuilds {
+  readonly builds: Readonly<Record<"old" | "new", WrittenProgram>>;
+  /** Set to give each build the nodes that the other would get. */
+  readonly isSwapped?: boolean;
+}
 
 type Work =
   | {
       readonly type: "document";
       readonly document: WrittenDocument;
       readonly endsAt?: SoughtFailure | undefined;
-      /** Set to ask the nodes' routes throughout the run, for a comparison of their answers. */
-      readonly isProbe?: true;
       /** Set to treat the run like a generated trial: it collects coverage signals, and keeps its folder for a lead. */
       readonly asTrial?: { readonly themes: readonly string[] };
     }

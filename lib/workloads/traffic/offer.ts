@@ -98,3 +98,11 @@ export function requestError(thrown: unknown, signal: AbortSignal): string {
   if (!(thrown instanceof CodedError)) throw thrown;
   return `${thrown.code}: ${thrown.message}`;
 }
+
+/** Returns a node of each other program that has the same tip. Each program should get the same doubtful requests. */
+export function counterpartsOf({ cluster, feed }: RunContext, { planned }: RunningNode): RunningNode[] {
+  const others = cluster.running().filter((node) => node.planned.program !== planned.program);
+  const tipOf = (name: string) => feed.views().find(({ node, silence }) => node === name && silence === undefined)?.tip;
+  const level = others.filter((node) => tipOf(node.planned.name) === tipOf(planned.name));
+  return [...new Map(level.map((node) => [node.planned.program, node])).values()];
+}

@@ -139,9 +139,9 @@ export default scenario("one").topologyWith((t) => t.validators(1).slotDuration(
   assert.deepEqual(troubles, []);
 }
 
-// The second shard has no trial, probe or mixed network. The first run of each build already shows its panics.
+// The second shard has no trial or upgrade. The first run of each build already shows its panics.
 test("a comparison has both builds side by side, with the new finding first and marked as private", (t) =>
   assertComparison(t, "--shard", "2/2", "--jobs", "1"));
 
-test("a comparison with a trial, probes and upgrades has its new finding first too (thorough)", (t) =>
+test("a comparison with a trial and upgrades has its new finding first too (thorough)", (t) =>
   assertComparison(t, "--jobs", "2"));

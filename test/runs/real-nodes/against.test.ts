@@ -4,17 +4,18 @@ import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { writeStandIn } from "../../support/planted-builds.ts";
 import { nomosRun, scratch } from "../../support/program.ts";
-import { variants } from "../../support/repeats.ts";
 
 /** One node makes all blocks. The empty task makes the search skip its slow first check of the build. */
-const scenarioWith = (calls = "", k = 6) => `import { scenario, task } from "nomos-run";
+const scenarioWith = (calls = "") => `import { scenario, task } from "nomos-run";
 export default scenario("one")
-  .topologyWith((t) => t.validators(1).activeSlotCoeff(0.9).securityParam(${k}))
+  .topologyWith((t) => t.validators(1).activeSlotCoeff(0.9).securityParam(6))
   .chainWith({ epoch: { stakeStabilization: 99, nonceBuffer: 99, nonceStabilization: 99 } })
   .setup(task("nothing", { description: "does nothing", run: async () => {} }))
   .exploreWith({ nodes: 1, faultCount: 0 })${calls}
   .build();
 `;
+
+const APART = "the builds ran apart, so the values in their answers weren't compared";
 
 function project(t: TestContext, mine: Readonly<Record<string, string>> = {}) {
   const cwd = scratch(t);
@@ -36,12 +37,16 @@ describe("explore --against", { concurrency: 2 }, () => {
   it("reports a removed field, with the same result from a shard and from summary, and uses the project's accept list", async (t) => {
     const { cwd, explore } = project(t, { STAND_IN_CHANGE: "field /network/info n_discovered_peers" });
     writeFileSync(join(cwd, "nomos.config.ts"), 'export default { accept: "rollback" };');
-    // This shard has no trials, and only the first shard runs mixed networks.
+    // This shard has no trials.
     const flags = ["--against", "./old", "--shard", "2/2", "--jobs", "1", "--accept", "upgrade", "--json"];
     const { code, stdout, stderr } = await explore([...flags, "--out", "results"]);
     assert.equal(code, 0, stdout + stderr);
     const { why, comparison } = JSON.parse(stdout);
-    assert.deepEqual([why, comparison.accept], ["nothing new; 1 difference", ["rollback", "upgrade"]], stdout);
+    assert.deepEqual(
+      [why, comparison.accept],
+      [`nothing new; 1 difference: fields GET /network/info; ${APART}`, ["rollback", "upgrade"]],
+      stdout,
+    );
 
     const env = { GITHUB_STEP_SUMMARY: join(cwd, "job.md") };
     const joined = await nomosRun(t, ["summary", "results"], { cwd, env });
@@ -51,23 +56,23 @@ describe("explore --against", { concurrency: 2 }, () => {
       /differs +fields GET \/network\/info: lacks n_discovered_peers; adds new_n_discovered_peers/,
     );
     const page = readFileSync(join(cwd, "results/comparison.md"), "utf8");
-    assert.match(page, /^## ERROR: nothing new so far, but shard 1\/2 left no result; 1 difference\n/);
+    assert.match(
+      page,
+      /^## ERROR: nothing new so far, but shard 1\/2 left no result; 1 difference: fields GET \/network\/info; the builds ran apart/,
+    );
     assert.equal(readFileSync(env.GITHUB_STEP_SUMMARY, "utf8"), page);
   });
 
-  // With k above 30, a comparison leaves out its probes, which take most of its time.
-  for (const k of variants({ usual: [31], thorough: [6] })) {
-    it(`passes in summary too if a shard kept the failed run of a bug that both builds have, with k = ${k}`, async (t) => {
-      const { cwd, explore } = project(t);
-      // The check agreement would wait for k more blocks.
-      const calls = '.withRunDuration("3s").without("agreement").expectLog({ must: /no node logs this/ })';
-      writeFileSync(join(cwd, "one.scenario.ts"), scenarioWith(calls, k));
-      const shard = await explore(["--against", "./old", "--shard", "1/1", "--jobs", "1"]);
-      const joined = await nomosRun(t, ["summary"], { cwd });
-      assert.deepEqual([shard.code, joined.code], [0, 0], shard.stdout + shard.stderr + joined.stdout);
-      assert.match(joined.stdout, /PASSED +nothing new, and both builds are the same file; 1 in both/);
-    });
-  }
+  it("passes in summary too if a shard kept the failed run of a bug that both builds have", async (t) => {
+    const { cwd, explore } = project(t);
+    // The check agreement would wait for k more blocks.
+    const calls = '.withRunDuration("3s").without("agreement").expectLog({ must: /no node logs this/ })';
+    writeFileSync(join(cwd, "one.scenario.ts"), scenarioWith(calls));
+    const shard = await explore(["--against", "./old", "--shard", "1/1", "--jobs", "1"]);
+    const joined = await nomosRun(t, ["summary"], { cwd });
+    assert.deepEqual([shard.code, joined.code], [0, 0], shard.stdout + shard.stderr + joined.stdout);
+    assert.match(joined.stdout, /PASSED +nothing new, and both builds are the same file; 1 in both/);
+  });
 
   it("ends with a coded error before any trial if it can't compare the builds", async (t) => {
     const { cwd, explore } = project(t);

@@ -10,12 +10,12 @@ const node = "validator-0";
 type Curve = (height: number) => number;
 
 /** Judges a node whose memory and disk, in MiB, follow these curves. */
-function judged(memory: Curve, disk: Curve, blocks = 400, options: object = {}) {
+function judged(memory: Curve, disk: Curve, blocks = 400, options: object = {}, counts = (_height: number) => ({})) {
   const run = new Recording(planOf({ validators: 1, executors: 0 })).boot().opened(1, 0);
   for (let height = 1; height <= blocks; height++) {
     const privateBytes = memory(height) * MIB;
     const usage = { cpuSeconds: 1, residentBytes: privateBytes, privateBytes, diskBytes: disk(height) * MIB };
-    run.block(height).at(height * 2_000 + 600, "node.usage", { node, start: 1, ...usage });
+    run.block(height).at(height * 2_000 + 600, "node.usage", { node, start: 1, ...usage, ...counts(height) });
   }
   const {
     outcome,
@@ -53,5 +53,21 @@ test("a short run decides nothing, and plan refuses a drive that is too short", 
   assert.throws(
     () => plannedForRealNodes(short.build()),
     (thrown) => /growth needs 300 blocks/.test(JSON.stringify(thrown)),
+  );
+});
+
+test("open files or threads that grow with the chain fail, but a pool that fills doesn't", () => {
+  const kindsWith = (counts: (height: number) => object) => judged(() => 100, steady, 400, {}, counts).kinds;
+  assert.deepEqual(
+    kindsWith((height) => ({ openFiles: 30 + height, threads: 9 })),
+    ["files-keep-growing"],
+  );
+  assert.deepEqual(
+    kindsWith((height) => ({ openFiles: 30, threads: height >> 2 })),
+    ["threads-keep-growing"],
+  );
+  assert.deepEqual(
+    kindsWith((height) => ({ openFiles: Math.min(height, 200), threads: height % 60 })),
+    [],
   );
 });

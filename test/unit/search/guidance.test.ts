@@ -1,17 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { randomStream } from "../../../lib/core/random.ts";
 import { scenario } from "../../../lib/index.ts";
 import type { RunEvent } from "../../../lib/model/events/events.ts";
 import { actionsOf, withActions } from "../../../lib/search/generate/actions.ts";
-import { Corpus } from "../../../lib/search/generate/corpus.ts";
 import { coverageOf } from "../../../lib/search/generate/coverage.ts";
 import { documentOf, faultsOf, fixedFault, withFaults } from "../../../lib/search/generate/document.ts";
-import { Gaps } from "../../../lib/search/generate/gaps.ts";
 import { logSignals } from "../../../lib/search/generate/signals.ts";
-import { THEMES } from "../../../lib/search/generate/themes/themes.ts";
 import { avoiding, partText, Triggers } from "../../../lib/search/generate/triggers.ts";
-import { varied, withMoreBefore } from "../../../lib/search/generate/variations.ts";
+import { withMoreBefore } from "../../../lib/search/generate/variations.ts";
 import { plannerOf, registry } from "./support.ts";
 
 const written = scenario("busy")
@@ -59,28 +55,6 @@ test("an operation counts as covered only if a block has its transaction, and a 
   assert.deepEqual(rules, { "chain-rules": true, "slots-rise": true, "bootstraps-last": false, ledger: false });
 });
 
-test("the search aims at a coverage gap until a trial closes it, and gives up on one that is out of reach", () => {
-  const themes = THEMES.filter(({ name }) => ["node-wallets", "short-epochs"].includes(name));
-  const reached = ["rule estimates-carry-over", "rule estimates-follow-blocks"];
-  const open = () => new Gaps({ themes, operations: ["claim", "payment"], faults: [] }, reached);
-  const closed = open();
-  assert.deepEqual(closed.aim(), ["node-wallets", "short-epochs"]);
-  closed.close(["operation claim"]);
-  assert.equal(closed.aim(), undefined);
-  const stuck = open();
-  assert.equal(Array.from({ length: 20 }, () => stuck.aim()).filter(Boolean).length, 4);
-});
-
-test("the corpus keeps only trials with new coverage, and picks a trial less often each time it is varied", () => {
-  const corpus = new Corpus();
-  const add = (...signals: string[]) => corpus.add({ document: drawing, themes: [], signals });
-  assert.deepEqual([add("a", "b"), add("b"), add("b", "c")], [true, false, true]);
-  assert.deepEqual(corpus.trials.at(-1)?.signals, ["c"]);
-  const random = randomStream("1", "corpus");
-  const taken = Array.from({ length: 200 }, () => corpus.take(random)).filter(Boolean).length;
-  assert.ok(taken > 10 && taken < 100, `${taken}`);
-});
-
 test("a longer rerun repeats only the faults and actions that came just before the lead", () => {
   const more = withMoreBefore(having("restart", "pause"), [100_000], planner);
   assert.deepEqual(
@@ -91,22 +65,6 @@ test("a longer rerun repeats only the faults and actions that came just before t
     actionsOf(more).map(({ action }) => action["kind"]),
     ["payment", "split", "split", "split"],
   );
-});
-
-test("a varied scenario has a new seed and a different schedule, and stays within the search's bounds", () => {
-  const parent = having("restart", "pause");
-  const all = ["1", "2", "3", "4", "5", "6"].map((seed) =>
-    varied(
-      parent,
-      { seed, random: randomStream(seed, "vary"), planner },
-      (one) => one.durationMs === parent.durationMs,
-    ),
-  );
-  assert.deepEqual(
-    all.map((one) => [one?.seed, one?.durationMs]),
-    all.map((_, i) => [`${i + 1}`, parent.durationMs]),
-  );
-  assert.ok(new Set(all.map((one) => JSON.stringify(one?.workloads))).size > 2);
 });
 
 test("parts that keep ending trials early become suspects, and later trials correct a wrong suspicion", () => {

@@ -4,16 +4,20 @@ import { must } from "../../../lib/core/errors.ts";
 import { epochSlots } from "../../../lib/model/node/chain-definition.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { calmNetwork } from "../../../lib/search/explore/subject.ts";
+import { actionsOf } from "../../../lib/search/generate/actions.ts";
 import { chaosOf, documentOf, faultsOf } from "../../../lib/search/generate/document.ts";
 import { drawScenario } from "../../../lib/search/generate/draw.ts";
 import { endOf, RECONNECT_MS } from "../../../lib/search/generate/episodes.ts";
 import type { Planner } from "../../../lib/search/generate/planner.ts";
-import { spaceOf } from "../../../lib/search/generate/space.ts";
+import { possibleFaults, spaceOf } from "../../../lib/search/generate/space.ts";
 import { transfers } from "../../../lib/search/generate/themes/basic.ts";
 import { carriedThemes } from "../../../lib/search/generate/themes/carried.ts";
-import { FIRST_ROUND, OPENING, SECOND_ROUND } from "../../../lib/search/generate/themes/opening.ts";
+import { FIRST_ROUND, LONG_THEMES, OPENING } from "../../../lib/search/generate/themes/opening.ts";
+import { smallestSpace } from "../../../lib/search/generate/themes/smallest.ts";
 import { THEMES } from "../../../lib/search/generate/themes/themes.ts";
 import { FAULT_KINDS } from "../../../lib/workloads/faults/kinds.ts";
+import { FLAWS } from "../../../lib/workloads/traffic/operations/flaws.ts";
+import { OPERATION_KINDS } from "../../../lib/workloads/traffic/operations/kinds.ts";
 import { plannerOf, registry } from "./support.ts";
 
 const { written } = calmNetwork({ drawnSeed: "1" }, registry);
@@ -39,12 +43,8 @@ test("every kind of fault has a theme, and themes name only themes that exist, t
   }
 });
 
-test("the first round has each theme once, and a theme that shared its trial gets new partners in the second", () => {
-  assert.deepEqual(FIRST_ROUND.flat().sort(), THEMES.map(({ name }) => name).sort());
-  for (const shared of FIRST_ROUND.filter(({ length }) => length > 1)) {
-    const again = SECOND_ROUND.filter((names) => names.some((name) => shared.includes(name)));
-    assert.equal(again.length, shared.length, shared.join());
-  }
+test("each theme is either long, or in the first round once", () => {
+  assert.deepEqual([...FIRST_ROUND, ...LONG_THEMES].flat().sort(), THEMES.map(({ name }) => name).sort());
 });
 
 test("no opening trial has two themes that exclude each other", () => {
@@ -118,7 +118,7 @@ test("the node that must download long messages comes when the chain has many of
   assert.ok(Number(arrival?.atMs) >= 20 * calm.forecast.blockIntervalMs);
 });
 
-test("every opening trial can be drawn for logos nodes, and drawn faults leave them the time to reconnect (slow)", () => {
+function forRealNodes() {
   const { written: real, settings } = calmNetwork({ drawnSeed: "1", nodeKind: "logos" }, registry);
   const first = resolve(real, settings, registry);
   const logos: Planner = {
@@ -127,13 +127,40 @@ test("every opening trial can be drawn for logos nodes, and drawn faults leave t
     kindOf: () => must(registry.nodeKinds.get("logos"), "the node kind"),
   };
   const inRealTime = spaceOf(documentOf(first.plan, undefined, registry), first, {}, false);
+  return { first, logos, inRealTime };
+}
+
+test("the first round has each short theme, flaw and fault, and each operation but a burst of thousands (slow)", () => {
+  const { first, logos, inRealTime } = forRealNodes();
+  const documents = FIRST_ROUND.filter((mix) => !mix.includes("blobs")).map((mix) => {
+    const { themes, document, lastProblem } = drawScenario(
+      smallestSpace(inRealTime, first),
+      { family: "1", trial: "1" },
+      logos,
+      mix,
+    );
+    assert.deepEqual(themes.toSorted(), mix.toSorted(), `${mix}: ${lastProblem}`);
+    return document;
+  });
+  const sent = documents.flatMap(actionsOf).flatMap(({ action }) => [action["kind"], action["flaw"]]);
+  const had = new Set([...sent, ...documents.flatMap(faultsOf).map(({ kind }) => kind)]);
+  const all = [...OPERATION_KINDS, ...FLAWS, ...possibleFaults(first), "declare", "withdraw"];
+  assert.deepEqual(
+    all.filter((name) => !had.has(name)),
+    ["count-burst"],
+  );
+  assert.ok(documents.every(({ expectations }) => expectations.every(({ kind }) => kind !== "liveness")));
+});
+
+test("every opening trial can be drawn for logos nodes, and drawn faults leave them the time to reconnect (slow)", () => {
+  const { first, logos, inRealTime } = forRealNodes();
   const seeds = { family: "1", trial: "1" };
-  for (const names of OPENING.filter((some) => !some.includes("blobs"))) {
+  for (const names of [...new Set(OPENING)].filter((some) => !some.includes("blobs"))) {
     const mix = THEMES.filter(({ name }) => names.includes(name)).flatMap(({ name, buildsOn = [] }) => [
       ...buildsOn,
       name,
     ]);
-    assert.deepEqual(drawScenario({ ...inRealTime, isOnFastClock: true }, seeds, logos, mix).themes, mix);
+    assert.deepEqual(drawScenario({ ...inRealTime, isOnFastClock: true }, seeds, logos, mix).themes, [...new Set(mix)]);
   }
   const windows = Array.from({ length: 12 }, (_, i) => {
     const { document } = drawScenario(inRealTime, { ...seeds, trial: `w${i}` }, logos, [
@@ -178,15 +205,13 @@ test("every opening trial can be drawn for logos nodes, and drawn faults leave t
     return downMs / (epochSlots(plan) * plan.consensus.slotMs);
   });
   assert.ok(Math.max(...downEpochs) > 2, downEpochs.join());
-  // Real nodes get more transactions than a block holds only until that has succeeded once.
-  const bursts = [[], ["count-burst"]].map((untried) => {
-    const { workloads } = drawScenario({ ...inRealTime, untried }, seeds, logos, ["bursts"]).document;
-    return workloads[0]?.options["kinds"];
-  });
-  assert.deepEqual(bursts, [
-    ["payment", "byte-burst"],
-    ["payment", "count-burst"],
-  ]);
+  const bursts = Array.from({ length: 20 }, (_, i) =>
+    drawScenario(inRealTime, { ...seeds, trial: `${i}` }, logos, ["bursts"]),
+  );
+  assert.deepEqual(
+    new Set(bursts.flatMap(({ document }) => document.workloads[0]?.options["kinds"])),
+    new Set(["payment", "byte-burst", "thread-burst", "count-burst"]),
+  );
   const { document } = drawScenario({ ...inRealTime, faultCount: [4, 4] }, seeds, logos, ["partitions"]);
   const faults = faultsOf(document);
   assert.equal(faults.length, 4);

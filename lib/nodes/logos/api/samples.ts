@@ -1,5 +1,5 @@
 import { channelSigner } from "../../../model/chain/wallet.ts";
-import type { ProbeMaterial, RequestMaterial, RouteSample, Value } from "../../../model/odd-requests.ts";
+import type { ProbeMaterial, RequestMaterial, RequestParts, RouteSample, Value } from "../../../model/odd-requests.ts";
 import { blockProbes, headerProbes, statusProbes } from "../../probes.ts";
 import { quic } from "../../real/network.ts";
 
@@ -18,6 +18,11 @@ const post = (path: string, body: Write): RouteSample => ({
 const malformed = (route: RouteSample): RouteSample => ({ ...route, onlyMalformed: true });
 const probed = (route: RouteSample, probes: NonNullable<RouteSample["probes"]>): RouteSample => ({ ...route, probes });
 const costly = (route: RouteSample): RouteSample => ({ ...route, isCostly: true });
+const own = (route: RouteSample, ...fields: string[]): RouteSample => ({
+  ...route,
+  ownFields: fields.length > 0 ? fields : "all",
+});
+const ownDecision = (route: RouteSample): RouteSample => ({ ...own(route), isOwnDecision: true });
 const stream = (path: string): RouteSample => ({ ...malformed(get(path)), lines: "endless" });
 
 /** The only address in any request. The run reserves it for the node's own Blend service. */
@@ -51,7 +56,7 @@ function funding(material: RequestMaterial) {
   };
 }
 
-function fundingProbes(material: ProbeMaterial) {
+function fundingProbes(material: ProbeMaterial): Record<string, RequestParts> {
   if (!material.spareKey) return {};
   const body = funding({ ...material, key: material.spareKey });
   return {
@@ -100,29 +105,26 @@ function tipProbes({ tip, belowTip, unknown }: ProbeMaterial, url = {}) {
   };
 }
 
-const withId = (id: string | undefined) => (id ? { url: { id } } : undefined);
+const withId = (id: string) => ({ url: { id } });
 
 /** Every route of `logos-blockchain-node`. A build that lacks one answers 404, which is a proper answer. */
 export const LOGOS_SAMPLES: readonly RouteSample[] = [
-  // Two builds differ in their version, so a comparison looks only at the shape of this answer.
-  probed(get("/version"), () => ({})),
-  ...[
-    "/time/info",
-    "/network/info",
-    "/cryptarchia/info",
-    "/mantle/metrics",
-    "/mantle/sdp/declarations",
-    "/mantle/sdp/snapshot",
-    "/mempool/view",
-    "/blend/info",
-    "/blend/transactions/pending",
-    "/chain/id",
-    "/chain/fork",
-    "/mantle/limits",
-    "/leader/aged-notes",
-    "/pow/status",
-    "/pow/rewards/claimable",
-  ].map((path) => get(path)),
+  own(get("/version")),
+  own(get("/time/info"), "current_slot", "current_epoch"),
+  own(get("/network/info")),
+  get("/cryptarchia/info"),
+  own(get("/mantle/metrics")),
+  get("/mantle/sdp/declarations"),
+  get("/mantle/sdp/snapshot"),
+  own(get("/mempool/view")),
+  ownDecision(get("/blend/info")),
+  ownDecision(get("/blend/transactions/pending")),
+  get("/chain/id"),
+  get("/chain/fork"),
+  get("/mantle/limits"),
+  own(get("/leader/aged-notes")),
+  own(get("/pow/status")),
+  own(get("/pow/rewards/claimable")),
   stream("/cryptarchia/lib-stream"),
   stream("/cryptarchia/events/blocks/stream"),
   probed(
@@ -158,52 +160,54 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
   ),
   probed(
     get("/cryptarchia/transaction/{id}", ({ tx }) => ({ id: tx })),
-    ({ tx, pendingTx, unknown }) => ({ included: withId(tx), pending: withId(pendingTx), unknown: withId(unknown) }),
+    ({ tx, unknown }) => ({ included: withId(tx), unknown: withId(unknown) }),
   ),
   probed(
     get("/channel/{id}", ({ unknown }) => ({ id: unknown })),
-    ({ channel, quietChannel, unknown }) => ({
-      busy: withId(channel),
-      quiet: withId(quietChannel),
+    ({ channels, unknown }) => ({
+      known: channels.map(withId),
       unknown: withId(unknown),
     }),
   ),
   get("/mantle/sdp/finalized/declaration/{id}", ({ unknown }) => ({ id: unknown })),
   probed(get("/mantle/gas-prices", atTip), tipProbes),
-  probed(get("/leader/claim/vouchers", atTip), tipProbes),
+  // Only a node that has vouchers looks the block up.
+  { ...own(probed(get("/leader/claim/vouchers", atTip), tipProbes), "vouchers"), isOwnDecision: true },
   probed(
     get("/wallet/{pk}/balance", ({ key, tip }) => ({ pk: key, tip })),
     (material) => ({
       ...tipProbes(material, { pk: material.key }),
-      "several notes": material.spareKey ? { url: { pk: material.spareKey } } : undefined,
+      "a named wallet": material.keys.map((pk) => ({ url: { pk } })),
       "an unknown key": { url: { pk: material.unknown } },
     }),
   ),
-  { method: "POST", path: "/leader/claim" },
+  ownDecision({ method: "POST", path: "/leader/claim" }),
   probed(
     post("/mantle/status", ({ tx }) => [tx]),
     statusProbes,
   ),
-  post("/network/dial_peer", (material) => ({ addr: ownAddress(material) })),
-  { ...post("/mempool/add/tx", unpayable), addsTransaction: true },
-  { ...post("/blend/transactions/disperse", unpayable), addsTransaction: true },
+  ownDecision(post("/network/dial_peer", (material) => ({ addr: ownAddress(material) }))),
+  post("/mempool/add/tx", unpayable),
+  ownDecision(post("/blend/transactions/disperse", unpayable)),
   {
     ...post("/wallet/transactions/transfer-funds", (material) => ({
       ...payer(material),
       recipient_public_key: material.key,
       amount: 1_000,
     })),
-    addsTransaction: true,
+    isOwnDecision: true,
     isFatal: ({ body }) => numberAt(body, "amount") === 0n,
   },
-  costly(probed(post("/wallet/fund", funding), fundingProbes)),
-  costly(probed(post("/wallet/sign/zk", signing), (material) => ({ "one key": { body: signing(material) } }))),
+  own(costly(probed(post("/wallet/fund", funding), fundingProbes)), "transfer_proof"),
+  own(costly(probed(post("/wallet/sign/zk", signing), (material) => ({ "one key": { body: signing(material) } })))),
   post("/wallet/sign/ed25519", ({ unknown }) => ({ tx_hash: unknown, pk: channelSigner().key })),
-  post("/channel/deposit", (material) => ({
-    ...payer(material),
-    deposit: { channel_id: material.unknown, inputs: [material.unknown], metadata: [] },
-    max_tx_fee: MAX_FEE,
-  })),
+  costly(
+    post("/channel/deposit", (material) => ({
+      ...payer(material),
+      deposit: { channel_id: material.unknown, inputs: [material.unknown], metadata: [] },
+      max_tx_fee: MAX_FEE,
+    })),
+  ),
   // These would make the node a provider, or change which one it is.
   malformed(post("/blend/join", (material) => ({ locator: ownAddress(material) }))),
   malformed(

@@ -17,7 +17,7 @@ const SPARE_BLOCKS = 8;
 export const FEW: Weights<Scope> = { spare: 3, minority: 1 };
 export const ANY: Weights<Scope> = { any: 4, minority: 1, majority: 2 };
 
-/** The options of a fault that a story doesn't leave to chance. */
+/** The options of a fault that a sequence doesn't leave to chance. */
 interface Chosen {
   readonly when?: Moment;
   readonly targets?: string[];
@@ -121,6 +121,11 @@ export class FaultSequence {
   /** Returns the trial, with this much of the drive left after the nodes have recovered. */
   end(afterMs = 0): WrittenDocument {
     return withDrive(withOutages(this.#document, this.#faults, this.#draw.resolved.plan), this.#recovered() + afterMs);
+  }
+
+  /** Like `end`, but the nodes may still reconnect after the drive, while the run waits for finality. */
+  stop(afterMs = 0): WrittenDocument {
+    return this.end(afterMs - (this.#draw.isSimulated ? 0 : RECONNECT_MS));
   }
 
   #recovered(): number {

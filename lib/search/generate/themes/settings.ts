@@ -120,11 +120,16 @@ const QUICK_K = 6;
 /** One node gets this many times the stake of each other one. */
 const MAIN_STAKE = 12;
 
-/** An epoch lasts at least 3 k blocks. So small a k is safe only if one node makes most blocks, so that forks stay short. */
-function withQuickEpochs(document: WrittenDocument, { topology }: Plan, main: number): WrittenDocument {
+/** So small a k is safe only if one node makes most blocks, so that forks stay short. */
+export function withQuickFinality(document: WrittenDocument, { topology }: Plan, main: number): WrittenDocument {
   const stakes = { [main]: MAIN_STAKE * DEFAULT_STAKE * Math.max(1, topology.nodes.length - 1) };
   const quick = { consensus: { ...document.consensus, k: QUICK_K }, topology: { ...document.topology, stakes } };
-  return withChain({ ...document, ...quick }, { epoch: SHORTEST_EPOCH });
+  return { ...document, ...quick };
+}
+
+/** An epoch lasts at least 3 k blocks. */
+function withQuickEpochs(document: WrittenDocument, plan: Plan, main: number): WrittenDocument {
+  return withChain(withQuickFinality(document, plan, main), { epoch: SHORTEST_EPOCH });
 }
 
 /** Lets a scenario last several quick epochs. The node with the index `main` makes most blocks. */

@@ -34,7 +34,6 @@ export interface ThemeDraw extends Subject {
   readonly random: Random;
   /** True if the trial starts from a long chain that the search has grown. */
   readonly isGrown: boolean;
-  readonly untried?: Space["untried"];
 }
 
 export interface Theme {

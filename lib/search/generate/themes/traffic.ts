@@ -59,7 +59,7 @@ function withKinds(
 const DIGESTION_MS = 180_000;
 
 /** Lets real nodes be slow under megabytes. A chain that stops, or a node that stays behind, still fails `keep-up`. */
-function withPatience(document: WrittenDocument, { nodeKind }: ThemeDraw): WrittenDocument {
+export function withPatience(document: WrittenDocument, { nodeKind }: ThemeDraw): WrittenDocument {
   if (!hasOwnPace(nodeKind)) return document;
   const unpaced = { ...document, expectations: document.expectations.filter(({ kind }) => kind !== liveness.kind) };
   const silent = withExpectation(unpaced, "no-unexpected-exit", { maxSilenceMs: DIGESTION_MS });
@@ -71,21 +71,21 @@ function someOf(random: Random, kinds: readonly OperationKind[]): readonly Opera
   return random.int(0, 1) === 0 ? kinds : random.shuffle(kinds).slice(0, random.int(2, kinds.length));
 }
 
+export const CHANNEL_KINDS = ["message", "configuration", "deposit", "withdrawal"] as const;
+
 /** The theme `payments` sends every other kind, so a new kind needs no theme of its own. */
 const OF_OTHER_THEMES: readonly OperationKind[] = [
-  "message",
-  "configuration",
-  "deposit",
-  "withdrawal",
+  ...CHANNEL_KINDS,
   "large-message",
   "declaration",
   "funded",
   "claim",
   "wrong",
   "byte-burst",
+  "thread-burst",
   "count-burst",
 ];
-const PLAIN_KINDS = OPERATION_KINDS.filter((kind) => !OF_OTHER_THEMES.includes(kind));
+export const PLAIN_KINDS = OPERATION_KINDS.filter((kind) => !OF_OTHER_THEMES.includes(kind));
 
 export const payments: Theme = {
   name: "payments",
@@ -106,8 +106,7 @@ export const channels: Theme = {
   name: "channels",
   about: "channels get messages, other keys, deposits and withdrawals",
   lacks: lacking("channels", "configurations of channels"),
-  add: (document, draw) =>
-    withKinds(document, draw, someOf(draw.random, ["message", "configuration", "deposit", "withdrawal"])),
+  add: (document, draw) => withKinds(document, draw, someOf(draw.random, CHANNEL_KINDS)),
 };
 
 const BESIDE_PAYMENTS = ["deposit", "claim"] as const;
@@ -175,10 +174,11 @@ export const bursts: Theme = {
   // Full blocks delay steady traffic beyond what its checks allow.
   excludes: ["transfers", "messages"],
   add(document, draw) {
-    const { nodeKind, random, untried = [] } = draw;
-    // So many notes keep real nodes busy for long, and slow the trials beside them. So a build gets them until they succeed.
-    const isCounted = hasOwnPace(nodeKind) ? untried.includes("count-burst") : random.int(0, 2) === 0;
-    return withKinds(withPatience(document, draw), draw, ["payment", isCounted ? "count-burst" : "byte-burst"]);
+    const { nodeKind, random } = draw;
+    // So many notes keep real nodes busy for long, and slow the trials beside them.
+    const isCounted = random.int(0, hasOwnPace(nodeKind) ? 5 : 2) === 0;
+    const ofBytes = () => random.pick(["byte-burst", "thread-burst"] as const);
+    return withKinds(withPatience(document, draw), draw, ["payment", isCounted ? "count-burst" : ofBytes()]);
   },
 };
 

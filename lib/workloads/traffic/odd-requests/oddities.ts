@@ -75,7 +75,7 @@ function* variants(value: Value, unknown: string, path: readonly string[]): Gene
   }
 }
 
-function jsonOf(value: Value): string {
+export function jsonOf(value: Value): string {
   if (typeof value === "bigint") return String(value);
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   if (isList(value)) return `[${value.map(jsonOf).join(",")}]`;

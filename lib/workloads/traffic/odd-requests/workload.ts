@@ -9,6 +9,7 @@ import type { RunContext } from "../../../model/run-context.ts";
 import type { Workload } from "../../../model/workload.ts";
 import { inOrder, nodeOf, Outcomes, timeOf } from "../actions.ts";
 import { unknownId } from "../draws.ts";
+import { counterpartsOf } from "../offer.ts";
 import { actionOf, findRequest, type OddRequest, oddRequestsTo } from "./oddities.ts";
 import {
   ANSWER_MS,
@@ -127,11 +128,14 @@ export class OddRequestsWorkload implements Workload {
       while (clock.now() < ctx.driveEnds) {
         const free = cluster.running().filter(({ planned }) => !busy.has(planned.name));
         if (left.length === 0) left.push(...round());
-        const one = free.length > 0 ? left.pop() : undefined;
-        if (one) {
-          const { name } = random.pick(free).planned;
-          busy.add(name);
-          tasks.add(ask(name, one));
+        const drawn = free.length > 0 ? left.pop() : undefined;
+        const first = drawn && random.pick(free);
+        if (first) {
+          const others = this.#routeOf(ctx, drawn).isOwnDecision ? [] : counterpartsOf(ctx, first);
+          for (const { planned } of [first, ...others].filter((node) => !busy.has(node.planned.name))) {
+            busy.add(planned.name);
+            tasks.add(ask(planned.name, drawn));
+          }
         }
         await clock.sleep(1_000 / this.#options.rate, signal);
       }

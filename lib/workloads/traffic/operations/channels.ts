@@ -34,7 +34,7 @@ export function shortBytes({ messageBytes }: ChainLimits, count: number): number
 }
 
 /** Returns messages that follow each other in a new channel. */
-export function thread(action: ActionRun, count: number, bytes: number): Act[] {
+export function thread(action: ActionRun, count: number, bytes: number) {
   const acts = [action.opening(bytes)];
   for (let last = acts[0]; last && acts.length < count; last = acts.at(-1)) {
     acts.push({ ...last, parent: action.chain.tipAfter(last) });
@@ -76,18 +76,43 @@ export const byteBurst: KindOfOperation = {
     const { blockBytes } = action.chain.limits;
     const count = Math.min(LONGEST_BURST, Math.ceil((1.5 * blockBytes) / bytes));
     const messages = times(count, () => action.opening(bytes));
-    const { note } = action;
-    const fare =
-      1 + (await action.fee([...messages.slice(0, 1), { type: "transfer", inputs: [note], outputs: [note] }]));
-    const notes = await ownNotes(action, count, fare);
-    const txs = [];
-    for (const [index, act] of messages.entries()) {
-      txs.push(await action.build(await action.paid({ acts: [act] }, notes[index], action.unknownId())));
-    }
-    await action.included();
+    const txs = await paidApart(action, messages);
     await action.postAll(`one of ${count} messages of ${counted(bytes, "byte")} in a burst`, txs);
   },
 };
+
+/** A leader that skips a message for its size must skip the short one that follows it too. */
+export const threadBurst: KindOfOperation = {
+  ...byteBurst,
+  words: ({ bytes }) =>
+    `send more messages of ${counted(bytes, "byte")} to one channel than a block holds, and then a short one`,
+  async run(action, { bytes }) {
+    const count = Math.min(LONGEST_BURST, Math.floor(action.chain.limits.blockBytes / bytes) + 1);
+    const messages = thread(action, count, bytes);
+    const last = must(messages.at(-1), "the last message");
+    const short = {
+      ...action.opening(1),
+      channel: last.channel,
+      signer: last.signer,
+      parent: action.chain.tipAfter(last),
+    };
+    for (const tx of await paidApart(action, [...messages, short]))
+      await action.post(`one of ${count + 1} messages to one channel in a burst`, tx);
+  },
+};
+
+/** Builds a transaction for each message. Each pays with a note of its own, which the chain already has. */
+async function paidApart(action: ActionRun, messages: readonly Act[]) {
+  const { note } = action;
+  const fare = 1 + (await action.fee([...messages.slice(0, 1), { type: "transfer", inputs: [note], outputs: [note] }]));
+  const notes = await ownNotes(action, messages.length, fare);
+  const txs = [];
+  for (const [index, act] of messages.entries()) {
+    txs.push(await action.build(await action.paid({ acts: [act] }, notes[index], action.unknownId())));
+  }
+  await action.included();
+  return txs;
+}
 
 /** Returns as many signatures as the channel needs, by keys that are drawn. */
 export function signaturesOf({ random }: ActionRun, channel: Channel, type: ChannelAct): ChannelSignature[] {

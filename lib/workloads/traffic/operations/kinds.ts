@@ -1,4 +1,4 @@
-import { byteBurst, configuration, deposit, largeMessage, message, withdrawal } from "./channels.ts";
+import { byteBurst, configuration, deposit, largeMessage, message, threadBurst, withdrawal } from "./channels.ts";
 import type { KindOfOperation } from "./kind.ts";
 import {
   chain,
@@ -35,6 +35,7 @@ export const KINDS = {
   wrong,
   "byte-burst": byteBurst,
   "count-burst": countBurst,
+  "thread-burst": threadBurst,
 } as const satisfies Record<string, KindOfOperation>;
 
 export type OperationKind = keyof typeof KINDS;

@@ -1,6 +1,7 @@
 import { must } from "../../../core/errors.ts";
 import { names } from "../../../model/evidence/text.ts";
 import type { BuiltTx } from "../../../model/operations.ts";
+import { counterpartsOf } from "../offer.ts";
 import { Abandoned, type ActionRun } from "./action-run.ts";
 import { DEPOSITING, FLAW_KINDS, type Flaw } from "./flaws.ts";
 import { FORGES, type Forgery } from "./forgeries.ts";
@@ -62,8 +63,8 @@ export const wrong: KindOfOperation = {
         ...(twin && { hasTwin: true }),
       });
       action.wallet.outbox.addWrong(tx.id);
-      const answer = await action.offer({ tx, node: node.planned.name, takers: new Set() }, node);
-      answers.add(answer);
+      for (const asked of [node, ...counterpartsOf(ctx, node)])
+        answers.add(await action.offer({ tx, node: asked.planned.name, takers: new Set() }, asked));
     }
     const until = ctx.feed.head().height + (answers.has("accepted") ? CHANCE_BLOCKS : 0);
     // The end of the drive limits this wait.

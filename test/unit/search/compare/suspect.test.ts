@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { getOrMake } from "../../../../lib/core/get-or-make.ts";
 import { randomStream } from "../../../../lib/core/random.ts";
-import { isBlind } from "../../../../lib/search/compare/probes.ts";
 import { type FirstRun, keyOf, Suspect } from "../../../../lib/search/compare/suspect.ts";
 import { Together, WAYS, type Way } from "../../../../lib/search/compare/together.ts";
 import type { Side } from "../../../../lib/search/runs/entries.ts";
@@ -28,7 +27,7 @@ const lead = (kind: Lead["kind"] = "error"): Trial => ({
   leads: [{ id: "odd", kind, text: "", count: 1 }],
 });
 const answering =
-  (value: string, topic = "value") =>
+  (value: string, topic = "status") =>
   (): Trial =>
     ({
       ...clean(),
@@ -207,35 +206,6 @@ test("a failure of the old build is confirmed as fixed, even if one of its repea
   assert.equal(state, "fixed");
 });
 
-test("a value that is steady on the old build differs if the new one gives only other values", () => {
-  const stateWith = (...mine: string[]) => {
-    let runs = 0;
-    return decided((side) => answering(side === "old" ? "6" : (mine[runs++ % mine.length] ?? ""))(), answering("5"))
-      .state;
-  };
-  assert.deepEqual([stateWith("4", "5"), stateWith("4", "6")], ["differs", null]);
-});
-
-test("a value differs only if it is steady on the old build", () => {
-  const stateWith = (...old: string[]) => {
-    let runs = 0;
-    const make = (side: Side) => answering(side === "new" ? "5" : (old[runs++ % old.length] ?? ""))();
-    return decided(make, answering("5")).state;
-  };
-  assert.deepEqual(
-    [stateWith("6"), stateWith("6", "7"), stateWith("6", "6", "5"), stateWith("5")],
-    ["differs", null, null, null],
-  );
-});
-
-test("a probe is blind if only the old build's runs give relations", () => {
-  const sampled = answering("rises", "relation");
-  const blind = (...mine: Trial[]) => isBlind(mine, [sampled()]);
-  assert.deepEqual([blind(clean(), clean()), blind(clean()), blind(clean(), sampled())], [true, false, false]);
-  const cut = () => runWith(["accepted"], { isCut: true });
-  assert.ok(blind(cut(), cut()), "a failure that ends each run hides all answers");
-});
-
 test("a delay or a generic panic of the old build excuses the new build only in the same scenario", () => {
   const panic = (message: string) => runWith([`panic in ledger/src/lib.rs:10:5: ${message}`]);
   const runs = [lead("tolerance"), panic("called `Result::unwrap()` on an `Err` …"), lead(), panic("no LIB")];
@@ -352,10 +322,11 @@ async function together(make: (way: Way, side: Side) => Trial, isOld = () => fal
   };
   const tested = new Together(scenarios, table, isOld);
   let runs = 0;
-  await tested.test(async (scenario, side) => {
+  const runAgain = async (scenario: Scenario, side: Side) => {
     table.resultsOf(scenario, side).push(make(scenario.id as Way, side));
     return ++runs > 0;
-  });
+  };
+  await Promise.all([tested.testMixing(runAgain), tested.testUpgrades(runAgain)]);
   const mixed = scenarios.mixed();
   const isExplained = table.resultsOf(mixed, "mixed").some((trial) => tested.speaksFor(mixed, trial));
   return { summary: [...WAYS.map((way) => tested.resultOf(way).is), runs].join(" "), isExplained };
@@ -394,6 +365,6 @@ test("a value that only some runs sample waits for the others, and gets no runs 
   assert.equal(suspect.nextRound?.purpose, "confirm");
   run(1, "new", clean);
   assert.equal(suspect.nextRound?.purpose, "difference");
-  run(1, "new", clean, 2);
+  run(1, "new", clean, 3);
   assert.deepEqual([suspect.nextRound, suspect.state], [undefined, "unconfirmed"]);
 });

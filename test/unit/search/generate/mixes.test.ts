@@ -31,17 +31,20 @@ test("each theme gets a trial first, then mixes leave themes out until all pairs
 test("themes with one place in the opening share their first trial, unless this build has met them", () => {
   const places: Record<string, number> = { disk: 0, kills: 1, cuts: 1, blend: 2 };
   const themes = THEMES.map((one) => ({ ...one, ...(one.name in places && { openings: [places[one.name] ?? 0] }) }));
-  const all = first(4, new Mixes(themes, "1", NOTHING_COVERED));
-  assert.deepEqual(all, [["disk"], ["kills", "cuts"], ["epochs", "blend"], ["epochs"]]);
-  assert.deepEqual(new Mixes(themes, "1", { ...NOTHING_COVERED, themes: { disk: 1, kills: 1 } }).of(1), ["cuts"]);
+  const mixes = new Mixes(themes, "1", NOTHING_COVERED);
+  assert.deepEqual([mixes.firstRound, mixes.of(1)], [[["disk"], ["kills", "cuts"], ["epochs", "blend"]], ["epochs"]]);
+  assert.deepEqual(new Mixes(themes, "1", { ...NOTHING_COVERED, themes: { disk: 1, kills: 1 } }).firstRound[0], [
+    "cuts",
+  ]);
 });
 
 test("a later search makes only those opening trials of a theme that this build lacks", () => {
-  const places = { a: [0, 2], b: [0, 3], c: [1, 2] };
+  const places = { a: [0, 102], b: [0, 103], c: [1, 102] };
   const themes = Object.entries(places).map(([name, openings]) => ({ name, about: "", openings }));
-  assert.deepEqual(first(4, new Mixes(themes, "1", NOTHING_COVERED)), [["a", "b"], ["c"], ["a", "c"], ["b"]]);
+  const fresh = new Mixes(themes, "1", NOTHING_COVERED);
+  assert.deepEqual([...fresh.firstRound, ...first(2, fresh)], [["a", "b"], ["c"], ["a", "c"], ["b"]]);
   const later = new Mixes(themes, "1", { ...NOTHING_COVERED, themes: { a: 1, b: 2 } });
-  assert.deepEqual([first(2, later), later.isOpening], [[["c"], ["a", "c"]], false]);
+  assert.deepEqual([later.firstRound, later.of(1), later.isOpening], [[["c"]], ["a", "c"], false]);
 });
 
 test("a theme with a small share gets fewer mixes", () => {

@@ -53,7 +53,6 @@ test("a row has only the coverage that is new for its program", (t) => {
   addTrial(same, ["a", "b"]);
   addTrial(rebuilt, ["a", "b"], "two");
   assert.deepEqual([same.rows[0]?.signals, rebuilt.rows[0]?.signals], [["b"], ["a", "b"]]);
-  assert.deepEqual([same.wasReached("a"), rebuilt.wasReached("a")], [true, false]);
 });
 
 test("a search with a file writes the table only once it has something for later searches", (t) => {

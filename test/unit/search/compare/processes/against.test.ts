@@ -27,7 +27,7 @@ const HEALTHY = {};
 const HARMLESS = { mempoolCapacity: 5_000 };
 const buggy = (kind: string, more = {}) => ({ misbehave: { kind }, ...more });
 const PANIC = "finding panic in metrics/src/lib.rs: the queue of metrics is closed";
-/** Only the first shard runs probes and mixed networks, which take most of the time. The second has one trial too. */
+/** Only the first shard tests upgrades and speed, which takes most of the time. The second has one trial too. */
 const SECOND_SHARD = { trials: 2, shard: { index: 2, count: 2 } };
 const WHOLE = { trials: 1, shard: { index: 1, count: 1 } };
 const EXTENTS = variants({ usual: [SECOND_SHARD], thorough: [WHOLE] });
@@ -84,10 +84,21 @@ function namesIn(outcome: Outcome): Record<string, string[]> {
 }
 
 test("builds that behave alike have no new findings, and work together in one network", async (t) => {
-  const { outcome, verdict, why, names } = await comparing(t)(HARMLESS, HEALTHY, { trials: 6 });
+  const { outcome, verdict, why, names, search } = await comparing(t)(HARMLESS, HEALTHY, { trials: 6 });
   assert.deepEqual([verdict, why, names], ["passed", "nothing new", {}]);
   assert.deepEqual(outcome.together, ["mixed network", "upgrade", "rollback"]);
-  assert.equal(outcome.runs.mixed, 4, "two runs try the ways, and every third trial is mixed");
+  assert.equal(outcome.runs.mixed, 3, "two runs try the ways, and the sixth trial gets an upgrade");
+  const trials = search.queue.table.rows.filter(({ purpose }) => purpose === "trial");
+  assert.deepEqual(
+    trials.map(({ side }) => side),
+    Array(6).fill("mixed"),
+  );
+  assert.ok(Number(outcome.answers) > 100, `${outcome.answers}`);
+});
+
+test("a build shares a chain with itself", async (t) => {
+  const { outcome, why } = await comparing(t)(HEALTHY, HEALTHY, SECOND_SHARD);
+  assert.deepEqual([why, Number(outcome.answers) > 0], ["nothing new", true]);
 });
 
 test("a mixed network in which one build wins no slot is undecided, and not a new lead", async (t) => {
@@ -123,7 +134,22 @@ test("a broken rule is decided in a smaller scenario than the one that showed it
   const suspect = comparison.suspects.find(({ state, observation }) => state === "new" && observation.failure);
   const driveOf = (sighting?: FirstRun) => Number(sighting?.first.run?.document.durationMs);
   const drives = suspect?.openTests.filter(({ hits }) => hits > 0).map(({ sighting }) => driveOf(sighting)) ?? [];
-  assert.ok(Math.min(...drives) < driveOf(suspect?.sightings[0]), drives.join());
+  const first = comparison.suspects.find(({ observation }) => observation.subject === suspect?.observation.subject);
+  assert.ok(Math.min(...drives) < driveOf(first?.sightings[0]), drives.join());
+});
+
+test("a wrong balance fails by the answers on one chain, and the result quotes both", async (t) => {
+  const paying = scenario("small")
+    .topologyWith((nodes) => nodes.networkFull().validators(3))
+    .wallet("alice", { notes: [500] })
+    .withRunDuration("30s")
+    .exploreWith({ nodes: 3, faultCount: 0 })
+    .build();
+  const options = { ...SECOND_SHARD, untilFailure: true, accept: ["finding *"] };
+  const { outcome } = await comparing(t, paying)(buggy("miscount-balances"), HEALTHY, options);
+  const entry = outcome.entries.find(({ name }) => name === "value GET /wallet/{pk}/balance balance");
+  assert.equal(entry?.state, "new", JSON.stringify(outcome.entries));
+  assert.match(`${entry.what}; ${entry.evidence}`, /^\d+, but \d+ on the old build; .* places swapped$/);
 });
 
 test("--until-failure ends the runs in progress once a bug is new, unless that is accepted", async (t) => {
@@ -192,17 +218,21 @@ test("the settings of a search include the content of --node-files", (t) => {
   assert.equal(new Set(["sync: fast", "sync: slow", "sync: fast"].map(digestWith)).size, 2);
 });
 
-test("a comparison doubts a probe that never ran, a state that no trial reached, and an unjudged saved file", async (t) => {
+test("a comparison doubts a first round that never ended, a state that no trial reached, and an unjudged saved file", async (t) => {
   const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, { settles: false });
   search.coverage.sometimes.set("a deep fork", 0);
   search.saved.set("old.scenario.ts", "inconclusive");
   const given = { against: "old", accept: [], assumptions: {}, isInterrupted: false, shown: String };
-  assert.deepEqual(outcomeOf(comparison, exploreResult(search), given).doubts, [
-    "no trial ended in time",
-    "no trial reached a deep fork",
-    "old.scenario.ts couldn't be judged",
-    "the budget ended before both builds had run each probe",
-  ]);
+  assert.deepEqual(
+    outcomeOf(comparison, { ...exploreResult(search), untried: { themes: ["blend"], neededMs: 360_000 } }, given)
+      .doubts,
+    [
+      "no trial judged blend; the first round needs about --budget 6m",
+      "no trial ended in time",
+      "no trial reached a deep fork",
+      "old.scenario.ts couldn't be judged",
+    ],
+  );
 });
 
 test("an error that only the new build logs is new, although it fails no check", async (t) => {

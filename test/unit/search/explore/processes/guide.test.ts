@@ -81,11 +81,10 @@ async function jobsOf(guide: Guide, lanes: number): Promise<TrialJob[]> {
   return jobs;
 }
 
-test("simulated trials vary the corpus and avoid a trigger, in the same way with any number of workers", async (t) => {
+test("simulated trials avoid a trigger, in the same way with any number of workers", async (t) => {
   const guide = guideAfter(await optionsFor(t));
   const jobs = await jobsOf(guide, 1);
-  assert.ok(jobs.some(({ type }) => type === "document"));
-  assert.deepEqual([...guide.counts.avoided.keys()], ["fault kill"]);
+  assert.deepEqual([...guide.avoided.keys()], ["fault kill"]);
   assert.deepEqual(await jobsOf(guideAfter(await optionsFor(t)), 6), jobs);
 });
 
@@ -120,14 +119,14 @@ test("a search leaves out kept trials that had other settings, or that need the 
 
 test("the opening trials keep their traffic, although trials with that workload have ended early", async (t) => {
   const options = await optionsFor(t);
-  const carried = { themes: [{ ...restarts, openings: [0, 1, 2, 3, 4, 5] }], leftOut: {} };
+  const carried = { themes: [{ ...restarts, openings: [0, 1, 2, 3, 4, 5, 6, 7] }], leftOut: {} };
   const guide = guideAfter({ ...options, carried, space: { ...options.space, isSimulated: false } });
   const { run, ...cut } = outcomeOf(3);
   const document = withWorkload(written.document, "transactions", {});
   for (const number of [1, 2]) guide.add({ ...cut, ...(run && { run: { ...run, document } }) }, number);
   const avoidedAfter = async (...trials: number[]) => {
     await guide.jobsOf(trials);
-    return [...guide.counts.avoided.keys()];
+    return [...guide.avoided.keys()];
   };
   assert.deepEqual(await avoidedAfter(3, 4, 5, 6, 7, 8), []);
   assert.deepEqual(await avoidedAfter(9, 10, 11, 12), ["workload transactions"]);

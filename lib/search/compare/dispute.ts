@@ -1,0 +1,125 @@
+/** Decides whether a disagreement between two nodes of one chain is due to their builds. */
+
+import { counted } from "../../model/evidence/text.ts";
+import type { Disagreement } from "../observed.ts";
+import type { Side } from "../runs/entries.ts";
+import type { Scenario } from "../runs/table.ts";
+import { Table } from "../runs/table.ts";
+import { wasJudged } from "../triage/observations.ts";
+import type { Trial } from "../trial.ts";
+import type { State } from "./suspect.ts";
+
+/** A run of both builds in which they disagreed. */
+interface Case {
+  readonly disagreement: Disagreement;
+  readonly first: Trial;
+  readonly scenario: Scenario;
+  /** The same scenario, with each build in the places of the other. An upgrade has no such form. */
+  readonly swapped: Scenario | undefined;
+}
+
+/** A scenario is to have this many runs on a side. */
+interface Wanted {
+  readonly scenario: Scenario;
+  readonly side: Side;
+  readonly runs: number;
+}
+
+type Ruling =
+  | { readonly is: "confirmed"; readonly evidence: string }
+  /** The builds aren't the cause. */
+  | { readonly is: "noise" }
+  /** It didn't repeat, but old nodes didn't show it either. */
+  | { readonly is: "rare" }
+  | { readonly is: "open"; readonly wanted: readonly Wanted[] };
+
+/** A disagreement is tested in at most this many scenarios. */
+const MAX_CASES = 4;
+/** Without the swap's support, it needs this many repeats and runs of the old build. */
+const REPEATS = 2;
+/** A scenario gets this many further runs in place of those that couldn't be judged. */
+const SPARE_RUNS = 2;
+
+export class Dispute {
+  /** Set once two old nodes have disagreed in this way in any scenario. */
+  isNoisy = false;
+  readonly #cases: Case[] = [];
+  readonly #table: Pick<Table, "resultsOf">;
+
+  constructor(table: Pick<Table, "resultsOf">) {
+    this.#table = table;
+  }
+
+  add(found: Case): void {
+    const isKnown = this.#cases.some(({ scenario, swapped }) => [scenario.id, swapped?.id].includes(found.scenario.id));
+    if (!isKnown && this.#cases.length < MAX_CASES) this.#cases.push(found);
+  }
+
+  /** The most telling case, with its ruling. Undefined if all are noise. */
+  get best(): (Case & Ruling) | undefined {
+    const ruled = this.#cases.map((found) => ({ ...found, ...this.#rulingOf(found) }));
+    return (
+      ruled.find(({ is }) => is === "confirmed") ??
+      ruled.find((ruling) => ruling.is === "open" && ruling.wanted.length > 0) ??
+      ruled.find(({ is }) => is === "open") ??
+      ruled.find(({ is }) => is === "rare")
+    );
+  }
+
+  get state(): State | null {
+    const { best } = this;
+    if (!best) return null;
+    const { fails, topic } = best.disagreement;
+    if (best.is === "confirmed") return fails ? "new" : "differs";
+    if (best.is === "open" && fails) return "undecided";
+    // The new nodes have more work, so a higher cost says nothing before the swap.
+    return topic === "figure" ? null : "unconfirmed";
+  }
+
+  #rulingOf({ disagreement, first, scenario, swapped = scenario }: Case): Ruling {
+    const alike = (trial: Trial) =>
+      disagreementsOf(trial).filter((other) => disputeKey(other) === disputeKey(disagreement));
+    const shows = (trial: Trial) => alike(trial).some(({ isNoise }) => !isNoise);
+    const runsOf = (of: Scenario, side: Side) => {
+      const all = this.#table.resultsOf(of, side);
+      const judged = all.filter((trial) => trial !== first && wasJudged(trial));
+      const lacks = (count: number): Wanted[] =>
+        judged.length < count && all.length < count + SPARE_RUNS ? [{ scenario: of, side, runs: all.length + 1 }] : [];
+      return { judged, lacks };
+    };
+    const [swaps, controls, repeats] = [runsOf(swapped, "mixed"), runsOf(scenario, "old"), runsOf(scenario, "mixed")];
+    const evidence = swapped === scenario ? "again in a repeat" : "again with the builds' places swapped";
+    const bySwap = { is: "confirmed", evidence } as const;
+    if (disagreement.topic === "figure") {
+      if (swaps.judged.length === 0) return { is: "open", wanted: swaps.lacks(1) };
+      return swaps.judged.some(shows) ? bySwap : { is: "noise" };
+    }
+    const all = [first, ...swaps.judged, ...controls.judged, ...repeats.judged];
+    if (all.flatMap(alike).some(({ isNoise }) => isNoise)) return { is: "noise" };
+    // One node can differ from all others because of its place, in either build. Only the old build alone shows that.
+    if (swaps.judged.length === 0 || controls.judged.length === 0)
+      return { is: "open", wanted: [...swaps.lacks(1), ...controls.lacks(1)] };
+    if (swaps.judged.some(shows) && !this.isNoisy) return bySwap;
+    // A bug that needs a restart is gone after the swap, because the fault then hits an old node.
+    const hits = repeats.judged.filter(shows).length;
+    const misses = repeats.judged.length - hits;
+    if (misses > 0 && this.isNoisy) return { is: "noise" };
+    if (hits < REPEATS && misses >= REPEATS) return { is: "rare" };
+    if (hits < REPEATS) return { is: "open", wanted: repeats.lacks(REPEATS + misses) };
+    if (controls.judged.length < REPEATS) return { is: "open", wanted: controls.lacks(REPEATS) };
+    return {
+      is: "confirmed",
+      evidence: `again in ${counted(hits, "repeat")}, and never between old nodes in that scenario`,
+    };
+  }
+}
+
+export const disagreementsOf = ({ run }: Trial) => run?.observed?.disagreements ?? [];
+
+export const disputeKey = ({ topic, subject, fails }: Disagreement) => JSON.stringify([topic, subject, fails]);
+
+/** Returns both answers in words. */
+export function disagreementText({ topic, values: [old, mine] }: Disagreement): string {
+  if (topic !== "fields") return `${mine}, but ${old} on the old build`;
+  return [old && `lacks ${old}`, mine && `adds ${mine}`].filter(Boolean).join("; ");
+}

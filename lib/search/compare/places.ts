@@ -1,0 +1,37 @@
+/** Decides which nodes of a scenario run the old build, and which the new one. */
+
+import { compatibility } from "../../expectations/compatibility.ts";
+import { roster } from "../../plan/topology/topology.ts";
+import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
+import { faultsOf } from "../generate/document.ts";
+import type { BothBuilds } from "../workers/protocol.ts";
+
+/**
+ * Returns the programs of a network with both builds. Old nodes can hide a bug, such as by making the blocks that new
+ * ones can't. So the old build gets a minority: the nodes with the fewest faults, and then those with the least stake.
+ */
+export function programsFor(document: WrittenDocument, { builds, isSwapped = false }: BothBuilds): WrittenProgram[] {
+  const nodes = roster(document.topology);
+  const total = nodes.reduce((sum, { stake }) => sum + stake, 0);
+  const hits = faultsOf(document).flatMap(({ targets }) => (Array.isArray(targets) ? targets : []));
+  const hitsOf = (name: string) => hits.filter((target) => target === name).length;
+  // Requests without a node go to the first one.
+  const isFirst = (name: string) => Number(name === nodes[0]?.name);
+  const calmFirst = nodes.toSorted(
+    (a, b) => hitsOf(a.name) - hitsOf(b.name) || a.stake - b.stake || isFirst(a.name) - isFirst(b.name),
+  );
+  const old: string[] = [];
+  let oldStake = 0;
+  for (const { name, stake } of calmFirst) {
+    if (2 * (oldStake + stake) > total || old.length === Math.max(1, (nodes.length - 1) >> 1)) continue;
+    old.push(name);
+    oldStake += stake;
+  }
+  const mine = nodes.map(({ name }) => name).filter((name) => old.includes(name) === isSwapped);
+  return [builds.old, { ...builds.new, nodes: mine, mayBeTwin: true }];
+}
+
+/** Leaves out the check that only a network with both builds has, so that each build can also run the scenario alone. */
+export function forEitherBuild(document: WrittenDocument): WrittenDocument {
+  return { ...document, expectations: document.expectations.filter(({ kind }) => kind !== compatibility.kind) };
+}

@@ -1,0 +1,60 @@
+/** Compares what the nodes of two builds use while they handle the same blocks. */
+
+import type { ProcessUsage } from "../../model/backend/cluster.ts";
+import type { Disagreement } from "../observed.ts";
+import type { OfNode } from "./pairing.ts";
+
+/** The use of one process at the start and at the end of a run. */
+export interface Usage extends OfNode {
+  readonly before: ProcessUsage;
+  readonly after: ProcessUsage;
+}
+
+interface Resource {
+  readonly name: string;
+  readonly unit: string;
+  /** Returns NaN if the backend can't measure it. */
+  of(usage: Usage): number;
+  /** Healthy nodes of one build differ by less than this, beyond `FACTOR`. */
+  readonly slack: number;
+  /** Set if more of it is a leak, which ends a node sooner or later. */
+  readonly fails?: true;
+}
+
+const MIB = 2 ** 20;
+const FACTOR = 1.25;
+
+const level =
+  (field: keyof ProcessUsage, unit = 1) =>
+  ({ after }: Usage) =>
+    (after[field] ?? NaN) / unit;
+const gain =
+  (field: keyof ProcessUsage, unit = 1) =>
+  ({ before, after }: Usage) =>
+    Math.max(0, (after[field] ?? NaN) - (before[field] ?? NaN)) / unit;
+
+const RESOURCES: readonly Resource[] = [
+  { name: "CPU time", unit: " s", of: gain("cpuSeconds"), slack: 0.5 },
+  { name: "memory", unit: " MiB", of: level("privateBytes", MIB), slack: 32 },
+  { name: "open files", unit: "", of: level("openFiles"), slack: 16 },
+  { name: "threads", unit: "", of: level("threads"), slack: 8 },
+  { name: "growth of memory", unit: " MiB", of: gain("privateBytes", MIB), slack: 8 },
+  { name: "growth of disk", unit: " MiB", of: gain("diskBytes", MIB), slack: 0.25 },
+  { name: "growth of open files", unit: "", of: gain("openFiles"), slack: 16, fails: true },
+  { name: "growth of threads", unit: "", of: gain("threads"), slack: 12, fails: true },
+];
+
+/** Returns the resources of which every new node has used clearly more than every old one. */
+export function costlierIn(usages: readonly Usage[]): Disagreement[] {
+  return RESOURCES.flatMap(({ name, unit, of, slack, fails = false }) => {
+    const sorted = usages.filter((usage) => !Number.isNaN(of(usage))).sort((a, b) => of(a) - of(b));
+    const [old, mine] = [sorted.findLast(({ isNew }) => !isNew), sorted.find(({ isNew }) => isNew)];
+    if (!old || !mine || of(mine) <= FACTOR * of(old) + slack) return [];
+    const shown = (usage: Usage) => Number(of(usage).toPrecision(3)) + unit;
+    const [nodes, values] = [
+      [old.node, mine.node],
+      [shown(old), shown(mine)],
+    ] as const;
+    return { topic: "figure", subject: name, fails, isNoise: false, nodes, values };
+  });
+}

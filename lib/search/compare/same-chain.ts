@@ -1,0 +1,86 @@
+/** Finds where the answers of two nodes differ, although both have the same tip. */
+
+import { getOrMake } from "../../core/get-or-make.ts";
+import { counted } from "../../model/evidence/text.ts";
+import type { RouteSample, Value } from "../../model/odd-requests.ts";
+import { jsonOf } from "../../workloads/traffic/odd-requests/oddities.ts";
+import type { Disagreement } from "../observed.ts";
+import type { Answer } from "./answers.ts";
+import { bodyOf, FIELD_SEPARATOR, isSuccess, itemsOf, requestName, typeOf } from "./answers.ts";
+
+/** One way in which two answers differ. */
+export type Mismatch = Pick<Disagreement, "topic" | "subject" | "fails" | "values">;
+
+const QUOTED = 160;
+const OBJECT_ID = /[\da-f]{64}/;
+
+/** Compares two answers to one request. Of a node's own fields, it compares only the shape. */
+export function mismatchesOf(route: RouteSample, first: Answer, second: Answer): Mismatch[] {
+  if (first.status !== second.status)
+    return route.isOwnDecision ? [] : statusMismatch(requestName(first), first, second);
+  if (!isSuccess(first) || first.text === second.text) return [];
+  // The last lines of two streams can be about rival blocks.
+  if (route.lines === "endless" && OBJECT_ID.exec(first.text)?.[0] !== OBJECT_ID.exec(second.text)?.[0]) return [];
+  const found = new Map<string, Mismatch>();
+  const walk = (a: unknown, b: unknown, path: readonly string[], isInOwn: boolean): void => {
+    const field = path.join(".");
+    const isOwn = isInOwn || (route.ownFields !== "all" && route.ownFields?.includes(field) === true);
+    const note = (topic: Mismatch["topic"], values: Mismatch["values"]) => {
+      const subject = `${first.route} ${field}`.trim();
+      if (topic !== "value" || !isOwn)
+        getOrMake(found, `${topic} ${subject}`, () => ({ topic, subject, fails: topic === "value", values }));
+    };
+    if (a === b) return;
+    if (a !== null && b !== null && typeOf(a) !== typeOf(b)) return note("type", [typeOf(a), typeOf(b)]);
+    if (!isComposite(a) || !isComposite(b)) return note("value", [quoted(a), quoted(b)]);
+    const [left, right] = [membersOf(a, route, field), membersOf(b, route, field)];
+    const isCollection = itemsOf(a) !== null && itemsOf(b) !== null;
+    const extra = [keysOnlyIn(left, right), keysOnlyIn(right, left)] as const;
+    if (extra.some(({ length }) => length > 0)) {
+      if (isCollection) return note("value", [sized(a), sized(b)]);
+      note("fields", [extra[0].join(FIELD_SEPARATOR), extra[1].join(FIELD_SEPARATOR)]);
+    }
+    for (const [key, member] of left)
+      if (right.has(key)) walk(member, right.get(key), [...path, isCollection ? "*" : key], isOwn);
+  };
+  walk(bodyOf(first), bodyOf(second), [], route.ownFields === "all");
+  return [...found.values()];
+}
+
+type Reply = Pick<Answer, "status" | "text">;
+
+/** Builds fail if one takes a request that the other refuses. Another code, or a route that one lacks, only differs. */
+export function statusMismatch(subject: string, first: Reply, second: Reply): Mismatch[] {
+  if (first.status === second.status || !isDecision(first) || !isDecision(second)) return [];
+  const lacksRoute = [first, second].some(({ status, text }) => status === 404 && text === "");
+  const said = (reply: Reply) => `${reply.status} ${isSuccess(reply) ? "" : reply.text.slice(0, QUOTED)}`.trim();
+  const fails = isSuccess(first) !== isSuccess(second) && !lacksRoute;
+  return [{ topic: "status", subject, fails, values: [said(first), said(second)] }];
+}
+
+/** A timeout or a rate limit says nothing about the request. The checks report a node that doesn't answer. */
+export function isDecision({ status }: Reply): boolean {
+  return status !== null && status !== 408 && status !== 429;
+}
+
+function isComposite(value: unknown): value is object {
+  return typeof value === "object" && value !== null;
+}
+
+function membersOf(part: object, { unordered }: RouteSample, field: string): Map<string, unknown> {
+  const isSet = Array.isArray(part) && unordered?.includes(field);
+  return new Map(Object.entries(isSet ? part.toSorted((a, b) => jsonOf(a).localeCompare(jsonOf(b))) : part));
+}
+
+function keysOnlyIn(own: ReadonlyMap<string, unknown>, other: ReadonlyMap<string, unknown>): string[] {
+  return [...own.keys()].filter((key) => !other.has(key));
+}
+
+function quoted(value: unknown): string {
+  const text = jsonOf(value as Value);
+  return text.length > QUOTED ? `${text.slice(0, QUOTED)}…` : text;
+}
+
+function sized(collection: object): string {
+  return `${counted(Object.keys(collection).length, "item")}, ${quoted(collection)}`;
+}

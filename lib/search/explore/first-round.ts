@@ -1,0 +1,81 @@
+/** Keeps track of the small trials with which a search tries each short theme. */
+
+import { counted, names } from "../../model/evidence/text.ts";
+import type { Shard } from "../../suites/shard.ts";
+import { families } from "../generate/families.ts";
+
+/** The themes of the first round that no trial has judged. */
+export interface Untried {
+  readonly themes: readonly string[];
+  /** The budget in which the round would probably have ended. Absent if more time wouldn't help. */
+  readonly neededMs?: number | undefined;
+}
+
+/** A trial that judged too little is drawn again, with another seed, up to this often. */
+const RETRIES = 2;
+const MINUTE_MS = 60_000;
+/** The later trials of the round are the longer ones. */
+const MARGIN = 1.5;
+
+export class FirstRound {
+  /** The themes of each trial of the round that hasn't ended, by its number. */
+  readonly #due: Map<number, { readonly mix: readonly string[]; readonly retries: number }>;
+  readonly #again: { readonly mix: readonly string[]; readonly retries: number }[] = [];
+  readonly #untried: Set<string>;
+  readonly #length: number;
+  #ended = 0;
+  #latest = 0;
+
+  /** @param mixes the themes of the first trials of all shards */
+  constructor(mixes: readonly (readonly string[])[], shard: Shard) {
+    const numbers = [...families(mixes.length, false, shard)].flat();
+    this.#length = mixes.length;
+    this.#due = new Map(numbers.map((number) => [number, { mix: mixes[number - 1] ?? [], retries: RETRIES }]));
+    this.#untried = new Set([...this.#due.values()].flatMap(({ mix }) => mix));
+  }
+
+  /** True while one of its trials waits to begin. */
+  get isWaiting(): boolean {
+    return this.#again.length > 0 || [...this.#due.keys()].some((number) => number > this.#latest);
+  }
+
+  /** Returns the themes of a trial that begins now, if it belongs to the round. */
+  begin(number: number): readonly string[] | undefined {
+    this.#latest = Math.max(this.#latest, number);
+    const again = number > this.#length && this.#again.shift();
+    if (again) this.#due.set(number, again);
+    return this.#due.get(number)?.mix;
+  }
+
+  /**
+   * Notes a trial that ran to its end. Returns true if it was the last of the round.
+   * @param judged the themes that it has tested
+   */
+  end(number: number, judged: readonly string[]): boolean {
+    for (const theme of judged) this.#untried.delete(theme);
+    const due = this.#due.get(number);
+    if (!due) return false;
+    this.#due.delete(number);
+    this.#ended++;
+    if (due.retries > 0 && due.mix.some((theme) => this.#untried.has(theme)))
+      this.#again.push({ ...due, retries: due.retries - 1 });
+    return this.#due.size + this.#again.length === 0;
+  }
+
+  /** @param seconds the time that the search has had */
+  untried(seconds: number): Untried | undefined {
+    if (this.#untried.size === 0) return undefined;
+    const left = this.#due.size + this.#again.length;
+    const ms = 1_000 * seconds * (1 + (MARGIN * left) / Math.max(1, this.#ended));
+    return { themes: [...this.#untried], neededMs: left > 0 ? MINUTE_MS * Math.ceil(ms / MINUTE_MS) : undefined };
+  }
+}
+
+const MAX_NAMED = 3;
+
+export function untriedText({ themes, neededMs }: Untried): string {
+  const more = themes.length > MAX_NAMED ? [counted(themes.length - MAX_NAMED, "more theme")] : [];
+  const which = names([...themes.slice(0, MAX_NAMED), ...more]);
+  if (neededMs === undefined) return `no trial could judge ${which}`;
+  return `no trial judged ${which}; the first round needs about --budget ${neededMs / MINUTE_MS}m`;
+}

@@ -1,0 +1,291 @@
+/** The smallest forms of the themes, for the first round: each trigger once, and no more time than its checks need. */
+
+import { must } from "../../../core/errors.ts";
+import { liveness } from "../../../expectations/liveness.ts";
+import { DEFAULT_BLEND, LEAST_PROVIDERS } from "../../../model/node/chain-definition.ts";
+import type { NodeSettings, SettingName } from "../../../model/node/node-settings.ts";
+import type { ChainLimits } from "../../../model/operations.ts";
+import type { ResolvedPlan } from "../../../plan/resolve.ts";
+import { roster } from "../../../plan/topology/topology.ts";
+import type { JsonObject, WrittenDocument } from "../../../plan/written.ts";
+import type { FaultName } from "../../../workloads/faults/kinds.ts";
+import type { Operation } from "../../../workloads/traffic/operations/action.ts";
+import { WALLET_COUNT } from "../../../workloads/traffic/operations/action.ts";
+import { FLAW_KINDS, FLAWS } from "../../../workloads/traffic/operations/flaws.ts";
+import type { OperationKind } from "../../../workloads/traffic/operations/kinds.ts";
+import { KINDS } from "../../../workloads/traffic/operations/kinds.ts";
+import { carried, OPERATION_WALLETS } from "../../../workloads/traffic/operations/options.ts";
+import { withOwnWallets } from "../../../workloads/traffic/own-wallets.ts";
+import { actionsOf } from "../actions.ts";
+import { faultsOf } from "../document.ts";
+import type { Space } from "../space.ts";
+import { possibleFaults } from "../space.ts";
+import { FaultSequence } from "./fault-sequence.ts";
+import * as outages from "./outages.ts";
+import {
+  blend,
+  epochMs,
+  lacksSetting,
+  otherSettings,
+  shortEpochs,
+  throughEpochs,
+  withChain,
+  withQuickFinality,
+} from "./settings.ts";
+import type { Theme, ThemeDraw } from "./theme.ts";
+import { withDrive, withWorkload } from "./theme.ts";
+import * as traffic from "./traffic.ts";
+
+type Add = NonNullable<Theme["add"]>;
+
+/** A trial of the first round drives for this many blocks, unless a theme needs more. */
+const DRIVE_BLOCKS = 10;
+const FAULT_BLOCKS = 4;
+/** Many timeouts of a node's start last a minute. */
+const PAST_A_MINUTE_MS = 75_000;
+/** An estimate of the stake, or a proof of activity, first shows its effect in the fourth epoch. */
+const EPOCHS = 3.5;
+
+/** Returns the plans of the first round: the fewest nodes, equal stakes, no drawn fault, and no check of the chain's pace. */
+export function smallestSpace(space: Space, { forecast }: ResolvedPlan): Space {
+  const { base, nodes, layouts, lengthens } = space;
+  const expectations = base.expectations.filter(({ kind }) => kind !== liveness.kind);
+  const short = lengthens
+    ? withDrive({ ...base, expectations, durationMs: 0 }, DRIVE_BLOCKS * forecast.blockIntervalMs)
+    : base;
+  const fewest = [nodes[0], nodes[0]] as const;
+  return {
+    ...space,
+    isSmallest: true,
+    base: short,
+    nodes: fewest,
+    layouts: layouts.includes("full") ? ["full"] : layouts,
+    faultCount: [0, 0],
+  };
+}
+
+/** Returns a theme's smallest form. Without one in the table, that is its usual form and each of its faults once. */
+export function smallestOf(theme: Theme): Add {
+  return SMALLEST.get(theme) ?? inTurn(usual(theme), eachOnce(theme.faults ?? []));
+}
+
+function usual(theme: Theme): Add {
+  return (document, draw) => theme.add?.(document, draw) ?? document;
+}
+
+function inTurn(...parts: readonly Add[]): Add {
+  return (document, draw) => parts.reduce((sofar, add) => add(sofar, draw), document);
+}
+
+function eachOnce(kinds: readonly FaultName[]): Add {
+  return (document, draw) => {
+    const had = faultsOf(document).map(({ kind }) => kind);
+    const due = kinds.filter((kind) => possibleFaults(draw.resolved).includes(kind) && !had.includes(kind));
+    if (due.length === 0) return document;
+    const sequence = onLastNode(document, draw);
+    if (had.length === 0) sequence.wait(FAULT_BLOCKS * sequence.blockMs);
+    for (const kind of due) sequence.hit(kind, FAULT_BLOCKS * sequence.blockMs).recover();
+    return sequence.stop();
+  };
+}
+
+/** All faults hit one node, so that a comparison has a calm one of each build beside it. */
+function onLastNode(document: WrittenDocument, draw: ThemeDraw): FaultSequence {
+  const isEqual = Object.keys(document.topology.stakes).length === 0;
+  const last = roster(document.topology)
+    .slice(-1)
+    .map(({ name }) => name);
+  return new FaultSequence(document, draw, isEqual ? last : { leaf: 1 });
+}
+
+/** Lets blocks become final soon, for a trial that tests no fork. */
+const quick: Add = (document, { bounds, resolved: { plan } }) =>
+  bounds.stakes ? withQuickFinality(document, plan, 0) : document;
+
+/** Sends each of these operations that the nodes can carry. @param blocks the time that one takes at most */
+function sending(blocks: number, operations: (limits: ChainLimits) => readonly Operation[], fromBlock = 0): Add {
+  return (document, { nodeKind, random, resolved: { plan, forecast } }) => {
+    const { features, limits } = must(nodeKind.chain?.operations?.(plan), "the chain's operations");
+    const [kinds, flaws] = [carried(KINDS, features), carried(FLAW_KINDS, features)];
+    const earlier = actionsOf(document)
+      .filter(({ workload }) => workload === "operations")
+      .map(({ action }) => action);
+    const atMs = 1 + Math.round(fromBlock * forecast.blockIntervalMs);
+    const added = operations(limits)
+      .filter(({ kind, flaw }) => kinds.includes(kind) && (!flaw || flaws.includes(flaw)))
+      .map((operation, i) => ({
+        atMs,
+        wallet: (earlier.length + i) % WALLET_COUNT,
+        seed: random.int(1, 999),
+        ...operation,
+      }));
+    if (added.length === 0) return document;
+    const actions = [...earlier, ...added] as JsonObject[];
+    const driveMs = atMs + blocks * Math.ceil(actions.length / WALLET_COUNT) * forecast.blockIntervalMs;
+    const funded = { ...document, wallets: withOwnWallets(document.wallets, OPERATION_WALLETS) };
+    return withWorkload(withDrive(funded, driveMs), "operations", { actions });
+  };
+}
+
+/** Most mistakes with lists show with a few items, but not with one or two. */
+function withFewItems(kinds: readonly OperationKind[], more: Partial<Operation> = {}) {
+  return (limits: ChainLimits) =>
+    kinds.map((kind): Operation => {
+      const most = KINDS[kind].sizes.count?.most(limits, 0);
+      return { kind, ...(most && { count: Math.min(4, most) }), ...more };
+    });
+}
+
+function forEpochs(epochs: number): Add {
+  return (document, draw) => {
+    const epochal = throughEpochs(document, draw.resolved.plan, 0);
+    return withDrive({ ...epochal, durationMs: document.durationMs }, epochs * epochMs(epochal, draw.resolved.plan));
+  };
+}
+
+function withSetting(settings: NodeSettings): Add {
+  return (document, draw) => {
+    const taken = Object.entries(settings).filter(([name]) => !lacksSetting(draw, name as SettingName));
+    return withChain(document, { settings: { ...document.chain?.settings, ...Object.fromEntries(taken) } });
+  };
+}
+
+/** Adds faults to the last node. @param afterBlocks the drive that is left once it is back */
+function faulting(hit: (sequence: FaultSequence, blockMs: number) => FaultSequence, afterBlocks = 0): Add {
+  return (document, draw) => {
+    const sequence = onLastNode(document, draw);
+    return hit(sequence, sequence.blockMs).stop(afterBlocks * sequence.blockMs);
+  };
+}
+
+/** With the wait for finality that follows, a node that leads in none of these blocks is suspect. */
+const LEADING_BLOCKS = 20;
+/** A cut of more than a minute mustn't outlast finality. */
+const LONG_CUT_K = 50;
+const BOTH_WAYS = { oneWay: false } as const;
+
+const SMALLEST = new Map<Theme, Add>([
+  [traffic.payments, inTurn(quick, sending(7, withFewItems(traffic.PLAIN_KINDS)))],
+  [traffic.channels, sending(8, withFewItems(traffic.CHANNEL_KINDS, { age: "included" }))],
+  [
+    traffic.nodeWallets,
+    sending(12, withFewItems(["funded", "declaration", "declaration", "chain", "deposit", "configuration"])),
+  ],
+  [
+    traffic.wrongTransactions,
+    inTurn(
+      quick,
+      sending(8, () => FLAWS.map((flaw) => ({ kind: "wrong", flaw }))),
+    ),
+  ],
+  [traffic.oddRequests, inTurn(quick, usual(traffic.oddRequests))],
+  [
+    traffic.rivalsAcrossCuts,
+    inTurn(sending(8, withFewItems(["rivals", "rivals", "repeat"]), FAULT_BLOCKS + 1), eachOnce(["partition"])),
+  ],
+  [
+    traffic.largeMessages,
+    inTurn(
+      quick,
+      sending(6, ({ messageBytes }) => [{ kind: "large-message", bytes: Math.min(messageBytes, 2 ** 18 + 2 ** 10) }]),
+      eachOnce(["wipe"]),
+    ),
+  ],
+  [
+    traffic.bursts,
+    inTurn(
+      quick,
+      traffic.withPatience,
+      sending(20, ({ blockBytes, messageBytes }) =>
+        (["thread-burst", "byte-burst"] as const).map((kind) => ({
+          kind,
+          wallet: 0,
+          bytes: Math.min(messageBytes, Math.floor(0.38 * blockBytes)),
+        })),
+      ),
+    ),
+  ],
+  // The epochs in between stay empty, and a reward is due by the third.
+  [
+    traffic.idleTimes,
+    inTurn(sending(6, withFewItems(["payment", "message"])), sending(10, withFewItems(["payment", "claim"]), 48)),
+  ],
+  [shortEpochs, forEpochs(EPOCHS)],
+  [
+    blend,
+    inTurn(forEpochs(EPOCHS + 1), (document) =>
+      withChain(document, { blend: { ...DEFAULT_BLEND, providers: LEAST_PROVIDERS } }),
+    ),
+  ],
+  [otherSettings, usual(otherSettings)],
+  [
+    outages.providers,
+    (document, draw) => {
+      const epoch = epochMs(document, draw.resolved.plan);
+      const edge = roster(document.topology)
+        .slice(-1)
+        .map(({ name }) => name);
+      return new FaultSequence(document, draw, edge)
+        .wait(epoch / 4)
+        .hit("declare", 0)
+        .wait(2 * epoch)
+        .hit("withdraw", 0)
+        .stop(2 * epoch);
+    },
+  ],
+  [
+    outages.initialDownload,
+    inTurn(
+      withSetting({ initialDownload: true, downloadGivesUp: false }),
+      faulting((node, blockMs) =>
+        node
+          .wait(5 * blockMs)
+          .hit("partition", 12 * blockMs, BOTH_WAYS)
+          .wait(9 * blockMs)
+          .hit("stop", 7 * blockMs),
+      ),
+    ),
+  ],
+  [
+    outages.bootstrap,
+    inTurn(
+      withSetting({ bootstrapPeriodMs: PAST_A_MINUTE_MS }),
+      faulting((node, blockMs) => node.wait(FAULT_BLOCKS * blockMs).hit("join", 0), LEADING_BLOCKS),
+    ),
+  ],
+  [
+    outages.longAbsence,
+    faulting((node, blockMs) => node.wait(node.finalityMs).hit("stop", 7 * blockMs), LEADING_BLOCKS),
+  ],
+  [
+    outages.loneStart,
+    inTurn(
+      withSetting({ initialDownload: true, downloadGivesUp: true }),
+      (document) => ({
+        ...document,
+        consensus: { ...document.consensus, k: Math.max(LONG_CUT_K, document.consensus.k ?? 0) },
+      }),
+      faulting((node, blockMs) =>
+        node
+          .wait(2 * blockMs)
+          .hit("partition", 10 * blockMs + PAST_A_MINUTE_MS, BOTH_WAYS)
+          .wait(5 * blockMs)
+          .hit("stop", blockMs),
+      ),
+    ),
+  ],
+  [
+    outages.blackout,
+    (document, draw) => {
+      const all = new FaultSequence(quick(document, draw), draw, { all: 1 });
+      return all
+        .wait(14 * all.blockMs)
+        .hit("kill", 6 * all.blockMs)
+        .stop(DRIVE_BLOCKS * all.blockMs);
+    },
+  ],
+  [
+    outages.badMoments,
+    faulting((node, blockMs) => node.wait(2 * blockMs).hit("kill", 6 * blockMs, { when: "proposed" }), 15),
+  ],
+]);

@@ -1,0 +1,38 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { FirstRound, untriedText } from "../../../../lib/search/explore/first-round.ts";
+
+const MIXES = [["payments", "channels"], ["bursts"], ["blend"]];
+const WHOLE = { index: 1, count: 1 };
+
+test("a round that the budget has ended names its missing themes, and the budget that it needs", () => {
+  const round = new FirstRound(MIXES, WHOLE);
+  round.end(1, round.begin(1) ?? []);
+  round.begin(2);
+  assert.equal(
+    untriedText(round.untried(60) ?? assert.fail()),
+    "no trial judged bursts and blend; the first round needs about --budget 4m",
+  );
+});
+
+test("a trial that didn't judge one of its themes gets two more tries, after the others", () => {
+  const round = new FirstRound(MIXES, WHOLE);
+  const begun = [];
+  for (let number = 1; round.isWaiting; number++) {
+    const mix = round.begin(number) ?? [];
+    begun.push(mix[0]);
+    round.end(
+      number,
+      mix.filter((theme) => theme !== "channels"),
+    );
+  }
+  assert.deepEqual(begun, ["payments", "bursts", "blend", "payments", "payments"]);
+  assert.equal(untriedText(round.untried(60) ?? assert.fail()), "no trial could judge channels");
+  round.end(6, ["channels"]);
+  assert.equal(round.untried(60), undefined);
+});
+
+test("each shard answers for its own part of the round", () => {
+  const parts = [1, 2].map((index) => new FirstRound(MIXES, { index, count: 2 }).untried(1)?.themes);
+  assert.deepEqual(parts, [["payments", "channels", "blend"], ["bursts"]]);
+});
