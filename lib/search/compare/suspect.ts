@@ -1,4 +1,5 @@
 /** Something that one build has shown and the other may lack. All that is known about it follows from the table. */
+import { compatibility } from "../../expectations/compatibility.ts";
 import type { Purpose, Side } from "../runs/entries.ts";
 import type { Scenario, Table } from "../runs/table.ts";
 import { bugOf } from "../triage/failure.ts";
@@ -87,6 +88,16 @@ export const isSaved = ({ renamed }: Scenario) => renamed !== undefined;
 
 const isPromising = ({ hits, repeats }: Counts) => 2 * hits >= repeats;
 
+/**
+ * One build alone can't fail `compatibility`. But a node that an old bug has broken misses the other build's blocks too,
+ * so that bug stands for it in a run of the old build.
+ */
+function breaksNodeAlike({ failure }: Observation, first: Trial, control: Trial): boolean {
+  return (
+    failure?.expectation === compatibility.kind && control.failures.some((own) => shownIn(first).has(findingOf(own)))
+  );
+}
+
 export class Suspect {
   readonly observation: Observation;
   /** The build that showed the observation, and the build that it is compared with. */
@@ -155,7 +166,9 @@ export class Suspect {
       const repeats = table.resultsOf(scenario, side).filter((trial) => trial !== first);
       // Of two generic panics in a file, the one that the other build has in the same line isn't the new one.
       const onOtherSide = (trial: Trial) =>
-        trial.failures.some((one) => keyOf(side, findingOf(one)) === keyOf(side, observation)) || symptom(trial);
+        breaksNodeAlike(observation, first, trial) ||
+        trial.failures.some((one) => keyOf(side, findingOf(one)) === keyOf(side, observation)) ||
+        symptom(trial);
       const [own, other] = [tallyOf(repeats, symptom), tallyOf(table.resultsOf(scenario, otherSide), onOtherSide)];
       const counts = { repeats: own.runs, hits: own.failed, controls: other.runs - other.failed };
       return { sighting, ...counts, tries: { own: own.tries, other: other.tries }, isShared: other.failed > 0 };

@@ -158,10 +158,14 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
     get("/cryptarchia/blocks/{id}/events", ({ tip }) => ({ id: tip })),
     ofBlock,
   ),
-  probed(
-    get("/cryptarchia/transaction/{id}", ({ tx }) => ({ id: tx })),
-    ({ tx, unknown }) => ({ included: withId(tx), unknown: withId(unknown) }),
-  ),
+  // Whether a node finds a transaction depends on how it got it.
+  {
+    ...probed(
+      get("/cryptarchia/transaction/{id}", ({ tx }) => ({ id: tx })),
+      ({ tx, unknown }) => ({ included: withId(tx), unknown: withId(unknown) }),
+    ),
+    isOwnDecision: true,
+  },
   probed(
     get("/channel/{id}", ({ unknown }) => ({ id: unknown })),
     ({ channels, unknown }) => ({

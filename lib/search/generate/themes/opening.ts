@@ -21,11 +21,12 @@ export const FIRST_ROUND: Round = [
   ["other-settings", "transfers", "restarts"],
   ["lone-start"],
   ["bootstrap"],
-  ["bad-disks", "troubled-download"],
+  ["troubled-download"],
   ["uneven-stakes", "bad-links", "bad-time"],
   ["crowd", "newcomers", "low-limits"],
   ["odd-genesis", "blackout"],
   ["bad-moments"],
+  ["bad-disks"],
   ["blobs"],
 ];
 

@@ -210,6 +210,8 @@ const SMALLEST = new Map<Theme, Add>([
     traffic.idleTimes,
     inTurn(sending(6, withFewItems(["payment", "message"])), sending(10, withFewItems(["payment", "claim"]), 48)),
   ],
+  // A full disk often damages a node, which would spoil a later fault.
+  [outages.badDisks, eachOnce(["power-cut", "disk-full"])],
   [shortEpochs, forEpochs(EPOCHS)],
   [
     blend,

@@ -368,3 +368,11 @@ test("a value that only some runs sample waits for the others, and gets no runs 
   run(1, "new", clean, 3);
   assert.deepEqual([suspect.nextRound, suspect.state], [undefined, "unconfirmed"]);
 });
+
+test("missed blocks are no incompatibility if a bug of the old build breaks a node in that scenario", () => {
+  const missing = runWith(["missed blocks"], {}, "compatibility");
+  const broken = () => ({ ...missing, failures: [...missing.failures, ...bug().failures] });
+  const stateWith = (control: () => Trial) =>
+    decided((side) => (side === "old" ? control() : broken()), broken, { side: "mixed" }).state;
+  assert.deepEqual([stateWith(bug), stateWith(clean)], ["in both", "new"]);
+});
