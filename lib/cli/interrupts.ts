@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { CodedError } from "../core/errors.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import { readSystemFile } from "../host/machine/system-file.ts";
-import { SignalInterrupt } from "../host/processes/command-groups.ts";
+import { SignalInterrupt } from "../host/processes/signal-interrupt.ts";
 import { exitIfStuck } from "../host/runtime/stuck-watch.ts";
 import { renderError } from "../report/error-text.ts";
 import { uncaughtError } from "../runner/own-error-text.ts";

@@ -1,4 +1,4 @@
-import { writeSync } from "node:fs";
+import { fstatSync, writeSync } from "node:fs";
 import { isatty } from "node:tty";
 import { systemCode } from "../core/errors.ts";
 import { isDumb, type PanelWriter, type Screen, wantsColor } from "../report/screen.ts";
@@ -33,7 +33,7 @@ export function outputOf(name: StreamName): Output {
   let stream: NodeJS.WriteStream | undefined;
   let terminal: boolean | undefined;
   // A dumb terminal gets plain lines, as a file does.
-  const isTerminal = () => (terminal ??= isatty(descriptor) && !isDumb(process.env));
+  const isTerminal = () => (terminal ??= isDevice(descriptor) && isatty(descriptor) && !isDumb(process.env));
   onceOpened(name, (opened) => {
     stream = opened;
     // Cache the answer now: once a terminal has closed, `isatty` returns false.
@@ -75,6 +75,15 @@ export function outputOf(name: StreamName): Output {
       });
     },
   };
+}
+
+/** Rules out pipes and files without `node:tty`, which is slow to load. */
+function isDevice(descriptor: number): boolean {
+  try {
+    return fstatSync(descriptor).isCharacterDevice();
+  } catch {
+    return false;
+  }
 }
 
 /** Sends what the user's code logs to standard error, while a program reads standard output. */

@@ -2,10 +2,10 @@
 
 import type { ChildProcess } from "node:child_process";
 import type { Clock } from "../../core/clock.ts";
-import { CodedError } from "../../core/errors.ts";
 import { attempt } from "../files/attempt.ts";
 import { descendantsOf, liveGroups, processTable } from "./process-table.ts";
 import { endings } from "./processes.ts";
+import { SignalInterrupt } from "./signal-interrupt.ts";
 
 /** How long a group has between one signal and the next, harder one. */
 const GRACE_MS = 3_000;
@@ -17,16 +17,6 @@ const POLLS_PER_SCAN = 5;
 
 /** The process groups of all running commands. */
 const ownGroups = new Set<number>();
-
-/** An abort reason that makes commands end by the same signal as this program. */
-export class SignalInterrupt extends CodedError {
-  readonly signal: NodeJS.Signals;
-
-  constructor(signal: NodeJS.Signals) {
-    super("NR-CORE-INTERRUPTED", `interrupted by ${signal}`);
-    this.signal = signal;
-  }
-}
 
 /** Commands that end together, when the signal aborts or on {@link close}. */
 export class CommandGroups {

@@ -4,6 +4,7 @@ import { nodeStop } from "../node/node-stop.ts";
 import { figures, JudgementSchema } from "./judgement-schema.ts";
 import { LOG_EVENTS } from "./log-events.ts";
 import { TRAFFIC_EVENTS } from "./traffic-events.ts";
+import { USAGE_EVENTS } from "./usage-events.ts";
 
 const id = v.string();
 const ms = v.number();
@@ -160,19 +161,7 @@ export const EVENT_SCHEMAS = {
       }),
     ),
   }),
-  /** Resource use of the node's process since its start. */
-  "node.usage": v.object({
-    node: id,
-    start: int,
-    cpuSeconds: v.number(),
-    residentBytes: v.number(),
-    privateBytes: v.number(),
-    /** The size of its state, if the backend can measure that. */
-    diskBytes: v.optional(v.number()),
-    /** Its open files and its threads, if the backend can count them. */
-    openFiles: v.optional(int),
-    threads: v.optional(int),
-  }),
+  ...USAGE_EVENTS,
   /**
    * Metrics that a node pushed, or that were scraped from `/metrics` for thresholds. Each value is the sum of the
    * metric's samples.

@@ -8,7 +8,7 @@ import { nameOf, wasJudged } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
 import { routeIn } from "./answers.ts";
 import { Dispute, disagreementsOf, disagreementText, disputeKey } from "./dispute.ts";
-import type { Entry } from "./outcome.ts";
+import type { Entry } from "./entry.ts";
 import { swapOf } from "./scenarios.ts";
 
 export class Disputes {

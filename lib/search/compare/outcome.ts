@@ -5,29 +5,11 @@ import { counted } from "../../model/evidence/text.ts";
 import { VERDICTS_WORST_FIRST, type Verdict } from "../../model/verdict.ts";
 import { isAccepted } from "../triage/observations.ts";
 import { ChangedCodeSchema, joinChangedCode } from "./changed-code.ts";
+import { type Entry, EntrySchema } from "./entry.ts";
 import { compareMetrics } from "./metrics.ts";
 import { STATES, type State } from "./suspect.ts";
 
-export type { State };
-
-const EntrySchema = v.object({
-  state: v.picklist(STATES),
-  /** The name that `--accept` takes for this entry. */
-  name: v.string(),
-  /** The route whose answer differs, such as `GET /network/info`. */
-  route: v.optional(v.string()),
-  /** A description, if the name isn't enough. */
-  what: v.optional(v.string()),
-  /** A sentence about the runs that support the state. */
-  evidence: v.optional(v.string()),
-  /** The path of the finding's page or run folder. */
-  path: v.optional(v.string()),
-  /** Set if `in both` rests only on known bugs, saved files or an observation with many causes. Other shards can overrule it. */
-  isWeak: v.optional(v.boolean()),
-  /** Set if an attacker could exploit the bug, or if that isn't ruled out yet. */
-  isPrivate: v.optional(v.boolean()),
-});
-export type Entry = v.InferOutput<typeof EntrySchema>;
+export type { Entry, State };
 
 const metrics = v.record(v.string(), v.number());
 export const OutcomeSchema = v.object({

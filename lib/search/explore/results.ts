@@ -86,6 +86,7 @@ export function exploreResult(search: Exploration) {
   const leads = search.leads.results;
   const metByShrinking = session.hide(bugsOnlyOfShrinking(search));
   const { operations, avoided, corpus, firstRound } = search.guide;
+  const kept = corpus.trials.length + search.queue.table.rows.filter(({ signals }) => signals).length;
   // With --trials, the user has chosen how much to try.
   const untried = search.hasAllTrials ? undefined : firstRound.untried(session.seconds);
   const all = (keys: readonly string[], counts: ReadonlyMap<string, number>) =>
@@ -119,7 +120,7 @@ export function exploreResult(search: Exploration) {
     operations: all([...new Set([...operations, ...coverage.operations.keys()])], coverage.operations),
     rules: Object.fromEntries(coverage.rules),
     // No trial is varied or aimed, but programs that read the result may expect both counts.
-    guidance: { varied: 0, aimed: 0, avoided: Object.fromEntries(avoided), kept: corpus.trials.length },
+    guidance: { varied: 0, aimed: 0, avoided: Object.fromEntries(avoided), kept },
     leads,
     ...(metByShrinking.length > 0 && { metByShrinking }),
     repeats: search.leads.repeats,

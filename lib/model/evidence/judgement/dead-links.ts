@@ -100,7 +100,9 @@ function turnsOf(
   let due = 0;
   return ofReceiver.flatMap((next) => {
     let sent: SeenEvent | undefined;
-    while ((ofSender[due]?.t ?? Infinity) + wayMs < slotStart(window, next.slot)) sent = ofSender[due++];
+    // A leader whose clock is ahead makes its block before the slot begins.
+    const madeAt = Math.min(next.t, slotStart(window, next.slot));
+    while ((ofSender[due]?.t ?? Infinity) + wayMs < madeAt) sent = ofSender[due++];
     return sent ? { sent, next } : [];
   });
 }

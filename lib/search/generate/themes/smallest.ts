@@ -108,7 +108,7 @@ function sending(blocks: number, operations: (limits: ChainLimits) => readonly O
     const { features, limits } = must(nodeKind.chain?.operations?.(plan), "the chain's operations");
     const [kinds, flaws] = [carried(KINDS, features), carried(FLAW_KINDS, features)];
     const earlier = actionsOf(document)
-      .filter(({ workload }) => workload === "operations")
+      .filter(({ action }) => "kind" in action)
       .map(({ action }) => action);
     const atMs = 1 + Math.round(fromBlock * forecast.blockIntervalMs);
     const added = operations(limits)
