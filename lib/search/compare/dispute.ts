@@ -6,7 +6,7 @@ import type { Side } from "../runs/entries.ts";
 import type { Scenario } from "../runs/table.ts";
 import { Table } from "../runs/table.ts";
 import { wasJudged } from "../triage/observations.ts";
-import type { Trial } from "../trial.ts";
+import { hasEndedEarly, type Trial } from "../trial.ts";
 import type { State } from "./suspect.ts";
 
 /** A run of both builds in which they disagreed. */
@@ -33,7 +33,7 @@ type Ruling =
   | { readonly is: "rare" }
   | { readonly is: "open"; readonly wanted: readonly Wanted[] };
 
-/** A disagreement is tested in at most this many scenarios. */
+/** A disagreement is tested in at most this many scenarios. One that fails gets another for each in which it was rare. */
 const MAX_CASES = 4;
 /** Without the swap's support, it needs this many repeats and runs of the old build. */
 const REPEATS = 2;
@@ -52,7 +52,8 @@ export class Dispute {
 
   add(found: Case): void {
     const isKnown = this.#cases.some(({ scenario, swapped }) => [scenario.id, swapped?.id].includes(found.scenario.id));
-    if (!isKnown && this.#cases.length < MAX_CASES) this.#cases.push(found);
+    const spent = this.#cases.filter((other) => !other.disagreement.fails || this.#rulingOf(other).is !== "rare");
+    if (!isKnown && spent.length < MAX_CASES && this.#rulingOf(found).is !== "noise") this.#cases.push(found);
   }
 
   /** The most telling case, with its ruling. Undefined if all are noise. */
@@ -80,22 +81,25 @@ export class Dispute {
     const alike = (trial: Trial) =>
       disagreementsOf(trial).filter((other) => disputeKey(other) === disputeKey(disagreement));
     const shows = (trial: Trial) => alike(trial).some(({ isNoise }) => !isNoise);
-    const runsOf = (of: Scenario, side: Side) => {
+    const wasLongEnough = (trial: Trial) => alike(trial).length > 0 || !hasEndedEarly(trial) || hasEndedEarly(first);
+    const runsOf = (of: Scenario, side: Side, counts: typeof wasJudged = () => true) => {
       const all = this.#table.resultsOf(of, side);
-      const judged = all.filter((trial) => trial !== first && wasJudged(trial));
+      const judged = all.filter((trial) => trial !== first && wasJudged(trial) && counts(trial));
       const lacks = (count: number): Wanted[] =>
         judged.length < count && all.length < count + SPARE_RUNS ? [{ scenario: of, side, runs: all.length + 1 }] : [];
       return { judged, lacks };
     };
-    const [swaps, controls, repeats] = [runsOf(swapped, "mixed"), runsOf(scenario, "old"), runsOf(scenario, "mixed")];
     const evidence = swapped === scenario ? "again in a repeat" : "again with the builds' places swapped";
     const bySwap = { is: "confirmed", evidence } as const;
     if (disagreement.topic === "figure") {
-      if (swaps.judged.length === 0) return { is: "open", wanted: swaps.lacks(1) };
-      return swaps.judged.some(shows) ? bySwap : { is: "noise" };
+      const { judged, lacks } = runsOf(swapped, "mixed", wasLongEnough);
+      if (judged.length === 0) return { is: "open", wanted: lacks(1) };
+      return judged.some(shows) ? bySwap : { is: "noise" };
     }
+    const [swaps, controls] = [runsOf(swapped, "mixed"), runsOf(scenario, "old")];
+    const repeats = runsOf(scenario, "mixed", wasLongEnough);
     const all = [first, ...swaps.judged, ...controls.judged, ...repeats.judged];
-    if (all.flatMap(alike).some(({ isNoise }) => isNoise)) return { is: "noise" };
+    if (all.flatMap(alike).some((other) => other.isNoise || isReverse(other, disagreement))) return { is: "noise" };
     // One node can differ from all others because of its place, in either build. Only the old build alone shows that.
     if (swaps.judged.length === 0 || controls.judged.length === 0)
       return { is: "open", wanted: [...swaps.lacks(1), ...controls.lacks(1)] };
@@ -112,6 +116,17 @@ export class Dispute {
       evidence: `again in ${counted(hits, "repeat")}, and never between old nodes in that scenario`,
     };
   }
+}
+
+/**
+ * Returns true if each build has decided a request as the other did before. Workloads send a request to one node of each
+ * build, so two old nodes can't show that the place or the order causes this.
+ */
+function isReverse({ topic, values: [old, mine] }: Disagreement, { values: before }: Disagreement): boolean {
+  // The text after a status can name a block.
+  const decision = (value: string) => (topic === "status" ? value.split(" ")[0] : value);
+  const isDecision = topic === "status" || topic === "flaw";
+  return isDecision && decision(old) === decision(before[1]) && decision(mine) === decision(before[0]);
 }
 
 export const disagreementsOf = ({ run }: Trial) => run?.observed?.disagreements ?? [];

@@ -5,15 +5,12 @@ import { Dispute } from "../../../../lib/search/compare/dispute.ts";
 import type { Disagreement } from "../../../../lib/search/observed.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 
-/** Names who disagrees in a run. */
-type Outcome = "builds" | "old nodes" | "nobody" | "error";
+/** Names who disagrees in a run. In `reversed`, each build says what the other said at first. */
+type Outcome = "builds" | "reversed" | "old nodes" | "nobody" | "crash" | "error";
+type Outcomes = Record<"swap" | "repeat" | "control", Outcome> & { first?: Outcome[] };
 
-/** Makes the runs that a disagreement asks for. Returns its state and their number. */
-function decided(
-  outcomes: Record<"swap" | "repeat" | "control", Outcome>,
-  more: Partial<Disagreement> = {},
-  isNoisy = false,
-) {
+/** Makes the runs that a disagreement asks for, in one scenario after the other. Returns its state and their number. */
+function decided(scenarios: Outcomes | Outcomes[], more: Partial<Disagreement> = {}, isNoisy = false) {
   const disagreement: Disagreement = {
     topic: "value",
     subject: "a",
@@ -23,23 +20,31 @@ function decided(
     values: ["1", "2"],
     ...more,
   };
-  const runWith = (outcome: Outcome) => {
-    const disagreements =
-      outcome === "builds" || outcome === "old nodes" ? [{ ...disagreement, isNoise: outcome === "old nodes" }] : [];
-    return {
-      verdict: outcome === "error" ? "error" : "passed",
-      run: { observed: { disagreements } },
-    } as unknown as Trial;
+  const shown: Partial<Record<Outcome, Disagreement>> = {
+    builds: disagreement,
+    reversed: { ...disagreement, values: [disagreement.values[1], disagreement.values[0]] },
+    "old nodes": { ...disagreement, isNoise: true },
   };
+  const runWith = (...outcomes: Outcome[]) =>
+    ({
+      verdict: outcomes.includes("error") ? "error" : "passed",
+      failures: [],
+      run: {
+        coverage: { isCut: outcomes.includes("crash") },
+        observed: { disagreements: outcomes.flatMap((outcome) => shown[outcome] ?? []) },
+      },
+    }) as unknown as Trial;
   const results = new Map<string, Trial[]>();
   const resultsOf = ({ id }: { id: string }, side: string) => getOrMake(results, `${side} ${id}`, (): Trial[] => []);
   const named = (id: string) => ({ id, jobFor: () => assert.fail("no job is needed") });
   const dispute = Object.assign(new Dispute({ resultsOf }), { isNoisy });
-  dispute.add({ disagreement, first: runWith("builds"), scenario: named("first"), swapped: named("swap") });
-  for (let { best } = dispute; best?.is === "open" && best.wanted.length > 0; { best } = dispute) {
-    for (const { scenario, side } of best.wanted) {
-      const ofBoth = scenario.id === "swap" ? outcomes.swap : outcomes.repeat;
-      resultsOf(scenario, side).push(runWith(side === "old" ? outcomes.control : ofBoth));
+  for (const [i, { first = ["builds" as const], swap, repeat, control }] of [scenarios].flat().entries()) {
+    dispute.add({ disagreement, first: runWith(...first), scenario: named(`first ${i}`), swapped: named(`swap ${i}`) });
+    for (let { best } = dispute; best?.is === "open" && best.wanted.length > 0; { best } = dispute) {
+      for (const { scenario, side } of best.wanted) {
+        const ofBoth = scenario.id.startsWith("swap") ? swap : repeat;
+        resultsOf(scenario, side).push(runWith(side === "old" ? control : ofBoth));
+      }
     }
   }
   return [dispute.state, [...results.values()].flat().length];
@@ -74,4 +79,23 @@ test("a higher cost counts only if it follows the build into its other place", (
 
 test("a disagreement stays undecided if its repeats end with errors", () => {
   assert.deepEqual(decided({ ...STEADY, swap: "error" }), ["undecided", 4]);
+});
+
+test("a decision that stays with its place after the swap is no change", () => {
+  const ofPlace = { ...STEADY, swap: "reversed" } as const;
+  assert.deepEqual(decided(ofPlace, { topic: "flaw", values: ["accepted", "refused with 400"] }), [null, 2]);
+  assert.deepEqual(decided(ofPlace, { topic: "status", values: ["200", "503 not ready"] }), [null, 2]);
+  assert.deepEqual(decided(ofPlace, { values: ["true", "false"] }), ["new", 2], "a negated field looks like that");
+});
+
+test("a repeat that a crash has cut short doesn't clear a disagreement", () => {
+  assert.equal(decided({ ...STEADY, swap: "crash" }, { topic: "figure" })[0], "undecided");
+  assert.equal(decided({ ...STEADY, swap: "nobody", repeat: "crash" })[0], "undecided");
+  assert.equal(decided({ ...STEADY, swap: "crash" })[0], "new");
+});
+
+test("earlier scenarios in which a disagreement was rare or noise leave room for one in which it is steady", () => {
+  const rare: Outcomes = { swap: "nobody", repeat: "nobody", control: "nobody" };
+  const noise: Outcomes = { ...STEADY, first: ["builds", "old nodes"] };
+  for (const earlier of [rare, noise]) assert.equal(decided([...Array(5).fill(earlier), STEADY])[0], "new");
 });
