@@ -73,6 +73,8 @@ export class Comparison {
   readonly queue: Queue;
   readonly #options: Options;
   readonly #accept: readonly string[];
+  /** Only the answers of validators are compared. */
+  readonly #leastValidators: number;
   readonly #scenarios: Scenarios;
   readonly #calm: Scenario;
   readonly #timed: Scenario;
@@ -91,7 +93,10 @@ export class Comparison {
     const { space, setting, queue, session } = options;
     this.builds = builds;
     this.queue = queue;
-    const nodeKind = setting.planner.kindOf(setting.planner.resolve(space.base));
+    const resolved = setting.planner.resolve(space.base);
+    const nodeKind = setting.planner.kindOf(resolved);
+    this.#leastValidators =
+      space.nodes[0] - resolved.plan.topology.nodes.filter(({ role }) => role === "executor").length;
     this.seen = new Seen(space.base, nodeKind);
     this.hasRoutes = nodeKind.chain?.routes !== undefined;
     this.#options = options;
@@ -148,7 +153,7 @@ export class Comparison {
 
   /** False if the builds have to be searched apart. */
   get sharesChain(): boolean {
-    return this.#options.space.nodes[0] > 1 && this.together?.canMix !== false;
+    return this.#leastValidators > 1 && this.together?.canMix !== false;
   }
 
   /** Waits until it is known whether the builds can share a chain. Returns the builds for each trial if they can. */
@@ -281,6 +286,12 @@ export class Comparison {
     if (!this.#options.untilFailure || !this.#hasFound) return;
     this.hasEnded = true;
     this.queue.close("trial", "confirm", "difference");
+  }
+
+  /** The table has no row for a trial that the budget has ended, but its builds may have disagreed until then. */
+  takeInterrupted(trial: Trial, number: number): void {
+    if (trial.run)
+      this.disputes.take(this.#scenarios.of({ type: "document", document: trial.run.document }, number), trial);
   }
 
   #takeTrial(trial: Trial, side: Side, number: number | undefined, seconds: number): void {

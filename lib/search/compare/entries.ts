@@ -34,8 +34,11 @@ interface Surroundings {
 export function outcomeOf(comparison: Comparison, search: ExploreResult, given: Surroundings): Outcome {
   const { suspects, together, identities, queue, cutTrials, disputes, sharesChain } = comparison;
   const { against, accept, assumptions, shown } = given;
-  // The other shards test the builds together only to know how to search.
-  const ways = (search.shard.index === 1 ? WAYS : []).map((name) => ({ name, result: together?.resultOf(name) }));
+  // The other shards mix the builds to know how to search. But the first shard may miss a split that they meet.
+  const ways = (search.shard.index === 1 ? WAYS : (together?.splits ?? [])).map((name) => ({
+    name,
+    result: together?.resultOf(name),
+  }));
   const isDoubted = (way: Way) =>
     suspects.some(
       ({ state, openTests: [test] }) =>
@@ -74,6 +77,8 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
   };
   const isUncompared = ({ observation, side, openTests: [test] }: Suspect) =>
     !isFault(observation) && side === "new" && test?.tries.other === 0;
+  const comparesAnswers = sharesChain && comparison.hasRoutes;
+  const blindThemes = Object.keys(search.themes).filter((theme) => search.themes[theme] && !disputes.themes.has(theme));
   return {
     against,
     builds: { old: label("old"), new: label("new") },
@@ -86,6 +91,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     runs: { old: rowsOf("old").length, new: rowsOf("new").length, mixed: rowsOf("mixed").length },
     uncompared: suspects.filter(isUncompared).length,
     answers: disputes.answers,
+    ...(comparesAnswers && blindThemes.length > 0 && { blindThemes }),
     isApart: !sharesChain || undefined,
     changed: given.changed,
     trouble: given.isInterrupted
@@ -103,7 +109,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
         .filter(mostlyFails)
         .map((side) => `most runs of ${side === "mixed" ? "both builds together" : `the ${side} build`} had an error`),
       ...gapsOf(Object.entries(search.sometimes), Object.entries(search.saved), search.shard),
-      ...(sharesChain && comparison.hasRoutes && search.trials > 0 && disputes.answers === 0
+      ...(comparesAnswers && search.trials > 0 && disputes.answers === 0
         ? ["the builds never had the same tip, so no answer was compared"]
         : []),
       ...(blinding.length > 0 ? [`the new build breaks assumptions of nomos-run: ${names(blinding)}`] : []),

@@ -1,7 +1,7 @@
 /** The outcome of a comparison as data, and its verdict. */
 
 import * as v from "valibot";
-import { counted } from "../../model/evidence/text.ts";
+import { counted, few } from "../../model/evidence/text.ts";
 import { VERDICTS_WORST_FIRST, type Verdict } from "../../model/verdict.ts";
 import { isAccepted } from "../triage/observations.ts";
 import { ChangedCodeSchema, joinChangedCode } from "./changed-code.ts";
@@ -32,6 +32,8 @@ export const OutcomeSchema = v.object({
   uncompared: v.number(),
   /** The number of requests that both builds have answered at the same tip. */
   answers: v.optional(v.number()),
+  /** The themes in whose trials the builds never had the same tip, or which a crash left to the new build alone. */
+  blindThemes: v.optional(v.array(v.string())),
   /** Set if the trials ran only the new build, because the builds can't share their networks. */
   isApart: v.optional(v.boolean()),
   /** The number of scenarios in which a build gave no answers to compare. Only stored results have it. */
@@ -82,17 +84,19 @@ export function joinOutcomes([first, ...others]: readonly [Outcome, ...Outcome[]
     ["new", "undecided", "open lead"].includes(entry.state) && oldFaults.includes(entry.name)
       ? { ...entry, state: "in both", evidence: undefined }
       : entry;
+  const entries = distinct(all.flatMap((outcome) => outcome.entries.map(excused)));
   return {
     ...first,
     oldFaults,
     accept: first.accept.filter((name) => others.every(({ accept }) => accept.includes(name))),
-    entries: distinct(all.flatMap(({ entries }) => entries.map(excused))),
+    entries,
     pairs: all.flatMap(({ pairs }) => pairs),
-    together: all.flatMap(({ together }) => together),
+    together: all.flatMap(({ together }) => together).filter((way) => !entries.some(({ name }) => name === way)),
     runs: { old: sum(({ runs }) => runs.old), new: sum(({ runs }) => runs.new), mixed: sum(({ runs }) => runs.mixed) },
     uncompared: sum(({ uncompared }) => uncompared),
     unsampled: sum(({ unsampled = 0 }) => unsampled),
     answers: sum(({ answers = 0 }) => answers),
+    blindThemes: [...new Set(all.flatMap(({ blindThemes = [] }) => blindThemes))],
     isApart: all.some(({ isApart }) => isApart) || undefined,
     changed: joinChangedCode(all.map(({ changed }) => changed)),
     trouble: all.find(({ trouble }) => trouble)?.trouble ?? null,
@@ -112,7 +116,7 @@ const MAX_NAMED = 3;
  * @param named returns the text for an entry in the verdict's line
  */
 export function comparedVerdict(outcome: Outcome, named = ({ name }: Entry) => name): Ending {
-  const { trouble } = outcome;
+  const { trouble, blindThemes = [] } = outcome;
   const entries = entriesOf(outcome);
   const list = (state: State, count = `${entries[state].length} ${state}`) => {
     const more = entries[state].length > MAX_NAMED ? ", and more" : "";
@@ -129,7 +133,9 @@ export function comparedVerdict(outcome: Outcome, named = ({ name }: Entry) => n
     const others = Object.entries(nouns).flatMap(([noun, count]) => (count > 0 ? counted(count, noun) : []));
     const differences = entries.differs.length > 0 && list("differs", counted(entries.differs.length, "difference"));
     const apart = outcome.isApart && "the builds ran apart, so the values in their answers weren't compared";
-    return { verdict, why: [start, [...counts, ...others].join(", "), differences, apart].filter(Boolean).join("; ") };
+    const blind = blindThemes.length > 0 && `no whole trial compared the answers in ${few(blindThemes)}`;
+    const parts = [start, [...counts, ...others].join(", "), differences, apart, verdict === "passed" && blind];
+    return { verdict, why: parts.filter(Boolean).join("; ") };
   };
   if (entries.new.length > 0) return ending("failed", list("new"), "undecided");
   if (trouble) return ending(trouble.verdict, `nothing new so far, but ${trouble.why}`, "undecided");

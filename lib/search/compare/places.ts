@@ -1,24 +1,34 @@
 /** Decides which nodes of a scenario run the old build, and which the new one. */
 
 import { compatibility } from "../../expectations/compatibility.ts";
-import { roster } from "../../plan/topology/topology.ts";
+import { roster, stakeOf } from "../../plan/topology/topology.ts";
 import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
 import { faultsOf } from "../generate/document.ts";
 import type { BothBuilds } from "../workers/protocol.ts";
 
+/** A node with less than this part of the mean stake seldom makes a block in a short run. */
+const LEADING_SHARE = 1 / 4;
+
 /**
  * Returns the programs of a network with both builds. Old nodes can hide a bug, such as by making the blocks that new
- * ones can't. So the old build gets a minority: the nodes with the fewest faults, and then those with the least stake.
+ * ones can't. So the old build gets a minority: the validators with the fewest faults, and then those with the least
+ * stake that still make blocks.
  */
 export function programsFor(document: WrittenDocument, { builds, isSwapped = false }: BothBuilds): WrittenProgram[] {
   const nodes = roster(document.topology);
-  const total = nodes.reduce((sum, { stake }) => sum + stake, 0);
+  const total = stakeOf(nodes);
   const hits = faultsOf(document).flatMap(({ targets }) => (Array.isArray(targets) ? targets : []));
   const hitsOf = (name: string) => hits.filter((target) => target === name).length;
   // Requests without a node go to the first one.
   const isFirst = (name: string) => Number(name === nodes[0]?.name);
+  const isIdle = (stake: number) => Number(stake < (LEADING_SHARE * total) / nodes.length);
   const calmFirst = nodes.toSorted(
-    (a, b) => hitsOf(a.name) - hitsOf(b.name) || a.stake - b.stake || isFirst(a.name) - isFirst(b.name),
+    (a, b) =>
+      Number(a.role === "executor") - Number(b.role === "executor") ||
+      hitsOf(a.name) - hitsOf(b.name) ||
+      isIdle(a.stake) - isIdle(b.stake) ||
+      a.stake - b.stake ||
+      isFirst(a.name) - isFirst(b.name),
   );
   const old: string[] = [];
   let oldStake = 0;

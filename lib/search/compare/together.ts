@@ -11,6 +11,7 @@ import type { Scenarios } from "./scenarios.ts";
 
 export const WAYS = ["mixed network", "upgrade", "rollback", "mixed network across epochs"] as const;
 export type Way = (typeof WAYS)[number];
+const MIXING = ["mixed network", "mixed network across epochs"] as const;
 
 export type WayResult =
   | { readonly is: "working" }
@@ -101,8 +102,15 @@ export class Together {
 
   /** False once the builds are known to split, or if no plan can have both. */
   get canMix(): boolean {
-    const ways = ["mixed network", "mixed network across epochs"] as const;
-    return this.#scenarios["mixed network"] !== null && ways.every((way) => this.resultOf(way).is !== "broken");
+    return this.#scenarios["mixed network"] !== null && MIXING.every((way) => this.resultOf(way).is !== "broken");
+  }
+
+  /** The mixed networks whose failures no suspect reports. */
+  get splits(): Way[] {
+    return MIXING.filter((way) => {
+      const scenario = this.#scenarios[way];
+      return scenario && this.#table.resultsOf(scenario, "mixed").some((trial) => this.speaksFor(scenario, trial));
+    });
   }
 
   refuse(why: string): void {

@@ -214,6 +214,7 @@ export class Exploration {
     const ran = mixed && (mixed.isCutOff || !hasEndedEarly(mixed)) ? mixed : await alone();
     this.#underWay.delete(number);
     this.guide.add(ran, number);
+    if (ran.verdict === "interrupted") this.comparison?.takeInterrupted(ran, number);
     if (ran.verdict === "interrupted" || (ran.isCutOff && this.findings.mainFailures(ran).length === 0)) return;
     const isSaved = wants(ran) || (ran.verdict === "error" && !this.firstError);
     const trial = chain && isSaved ? chain.lasting(ran) : ran;

@@ -109,3 +109,19 @@ test("the new build gets most of the stake and the faults, and the swap gives th
   assert.deepEqual(newNodes(1_000, ["validator-1"], true), ["validator-2"]);
   assert.deepEqual(newNodes(50_000, ["validator-1", "validator-2"]), ["validator-0", "validator-2"]);
 });
+
+test("the old build gets a validator that makes blocks, if one leaves the new build half of the stake", () => {
+  const builds = { old: { name: "old", nodes: [] }, new: { name: "new", nodes: [] } };
+  const newNodes = (executors: number, ...stakes: number[]) => {
+    const { document } = scenario("a")
+      .topologyWith((t) => t.validators(stakes.length - executors).executors(executors))
+      .build();
+    return programsFor(
+      { ...document, topology: { ...document.topology, stakes: Object.fromEntries(stakes.entries()) } },
+      { builds },
+    )[1]?.nodes;
+  };
+  assert.deepEqual(newNodes(0, 1_000, 1_000, 1), ["validator-0", "validator-2"]);
+  assert.deepEqual(newNodes(1, 1_000, 1_000, 900), ["validator-0", "executor-0"]);
+  assert.deepEqual(newNodes(0, 1_000, 1, 1), ["validator-0", "validator-2"]);
+});

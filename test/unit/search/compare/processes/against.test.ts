@@ -5,13 +5,14 @@ import { before, type TestContext, test } from "node:test";
 import type { JsonObject } from "../../../../../lib/plan/written.ts";
 import { scenario } from "../../../../../lib/scenario/builder/scenario.ts";
 import { outcomeOf } from "../../../../../lib/search/compare/entries.ts";
-import { comparedVerdict, entriesOf, type Outcome } from "../../../../../lib/search/compare/outcome.ts";
+import { comparedVerdict, entriesOf, joinOutcomes, type Outcome } from "../../../../../lib/search/compare/outcome.ts";
 import type { FirstRun } from "../../../../../lib/search/compare/suspect.ts";
 import { Exploration } from "../../../../../lib/search/explore/exploring.ts";
 import { settingsDigest } from "../../../../../lib/search/explore/given-settings.ts";
 import { exploreResult } from "../../../../../lib/search/explore/results.ts";
 import { spaceOf } from "../../../../../lib/search/generate/space.ts";
 import { Memory } from "../../../../../lib/search/store/memory.ts";
+import type { Trial } from "../../../../../lib/search/trial.ts";
 import { scratch } from "../../../../support/program.ts";
 import { variants } from "../../../../support/repeats.ts";
 import { writeBuggy } from "../../../../support/search.ts";
@@ -30,6 +31,7 @@ const PANIC = "finding panic in metrics/src/lib.rs: the queue of metrics is clos
 /** Only the first shard tests upgrades and speed, which takes most of the time. The second has one trial too. */
 const SECOND_SHARD = { trials: 2, shard: { index: 2, count: 2 } };
 const WHOLE = { trials: 1, shard: { index: 1, count: 1 } };
+const GIVEN = { against: "old", accept: [], assumptions: {}, isInterrupted: false, shown: String };
 const EXTENTS = variants({ usual: [SECOND_SHARD], thorough: [WHOLE] });
 
 /** All tests share one worker, because its start and its first runs cost more than most comparisons. */
@@ -72,8 +74,7 @@ function comparing(t: TestContext, { document } = SMALL) {
       await search.runSaved();
       await search.search();
     }
-    const given = { against: "old", accept: [], assumptions: {}, isInterrupted: false, shown: String };
-    const outcome = outcomeOf(comparison, exploreResult(search), given);
+    const outcome = outcomeOf(comparison, exploreResult(search), GIVEN);
     return { outcome, search, comparison, ...comparedVerdict(outcome), names: namesIn(outcome) };
   };
 }
@@ -103,12 +104,74 @@ test("a build shares a chain with itself", async (t) => {
 
 test("a mixed network in which one build wins no slot is undecided, and not a new lead", async (t) => {
   const uneven = scenario("small")
-    .topologyWith((nodes) => nodes.networkFull().validators(3).stake(0, 1_000_000).stake(1, 1).stake(2, 1_000_000))
+    .topologyWith((nodes) => nodes.networkFull().validators(3).stake(0, 1_000_000).stake(1, 1).stake(2, 1))
     .withRunDuration("30s")
     .exploreWith({ nodes: 3, faultCount: 0 })
     .build();
   const { names } = await comparing(t, uneven)(HARMLESS, HEALTHY);
   assert.deepEqual(names, { undecided: ["mixed network"] });
+});
+
+test("builds run apart if no two validators can be asked the same", async (t) => {
+  const pair = scenario("small")
+    .topologyWith((nodes) => nodes.networkFull().validators(1).executors(1))
+    .withRunDuration("30s")
+    .exploreWith({ nodes: 2, faultCount: 0 })
+    .build();
+  const { verdict, outcome } = await comparing(t, pair)(HARMLESS, HEALTHY, SECOND_SHARD);
+  assert.deepEqual([verdict, outcome.isApart], ["passed", true]);
+});
+
+test("each shard reports that the builds split in its own runs", async (t) => {
+  const options = {
+    ...SECOND_SHARD,
+    trials: 1,
+    untilFailure: true,
+    accept: ["finding *", "lead *", "value *", "status *"],
+  };
+  const { names, outcome } = await comparing(t)(
+    { misbehave: { kind: "withhold-blocks", fromSlot: 25 } },
+    HEALTHY,
+    options,
+  );
+  assert.ok(names["new"]?.includes("mixed network"), JSON.stringify(names));
+  const other = { ...outcome, entries: [], together: ["mixed network", "upgrade"] };
+  assert.deepEqual(joinOutcomes([other, outcome]).together, ["upgrade"]);
+});
+
+test("a disagreement in a trial that the budget cuts off keeps the comparison from passing", async (t) => {
+  const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, { ...SECOND_SHARD, settles: false });
+  const { workers } = shared.session;
+  const run = workers.run.bind(workers);
+  const stale = {
+    topic: "value",
+    subject: "stale",
+    fails: true,
+    isNoise: false,
+    nodes: ["a", "b"],
+    values: ["1", "2"],
+  };
+  t.mock.method(workers, "run", async (...given: Parameters<typeof run>) => {
+    const trial = await run(...given);
+    if (given[0].type !== "draw") return trial;
+    search.queue.close("trial", "confirm", "difference");
+    const observed = { ...trial.run?.observed, disagreements: [stale] };
+    return { ...trial, verdict: "interrupted", isCutOff: true, run: { ...trial.run, observed } } as unknown as Trial;
+  });
+  await search.runSaved();
+  await search.search();
+  assert.deepEqual(namesIn(outcomeOf(comparison, exploreResult(search), GIVEN)), { undecided: ["value stale"] });
+});
+
+test("the verdict names the themes in which no answers of both builds were compared", async (t) => {
+  const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, SECOND_SHARD);
+  const trialOf = (theme: string, compared: number, isCut = false) =>
+    ({ failures: [], run: { coverage: { themes: [theme], isCut }, observed: { compared } } }) as unknown as Trial;
+  for (const trial of [trialOf("payments", 9), trialOf("bootstrap", 0), trialOf("bursts", 9, true)])
+    comparison.disputes.take({ id: "", jobFor: () => ({ type: "file", file: "", round: 1 }) }, trial);
+  const themes = { payments: 1, bootstrap: 1, bursts: 1, "long-chain": 0 };
+  const { why } = comparedVerdict(outcomeOf(comparison, { ...exploreResult(search), themes }, GIVEN));
+  assert.equal(why, "nothing new; no whole trial compared the answers in bootstrap and bursts");
 });
 
 test("a bug is undecided before it is repeated, new afterwards, and fixed if the builds are swapped", async (t) => {
@@ -222,9 +285,8 @@ test("a comparison doubts a first round that never ended, a state that no trial 
   const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, { settles: false });
   search.coverage.sometimes.set("a deep fork", 0);
   search.saved.set("old.scenario.ts", "inconclusive");
-  const given = { against: "old", accept: [], assumptions: {}, isInterrupted: false, shown: String };
   assert.deepEqual(
-    outcomeOf(comparison, { ...exploreResult(search), untried: { themes: ["blend"], neededMs: 360_000 } }, given)
+    outcomeOf(comparison, { ...exploreResult(search), untried: { themes: ["blend"], neededMs: 360_000 } }, GIVEN)
       .doubts,
     [
       "no trial judged blend; the first round needs about --budget 6m",
