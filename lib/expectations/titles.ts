@@ -320,7 +320,8 @@ const OF_CHECKS: Readonly<
     return first && { title: CONTRADICTIONS[first.about], way: first.about };
   },
   "no-unexpected-exit"(finding, events) {
-    if (finding !== "silence") return `a node ends by itself (${finding})`;
+    // A fingerprint of 100 characters was cut, perhaps within a word.
+    if (finding !== "silence") return `a node ends by itself (${wholeWords(finding, 99)})`;
     const hasEnded = events.some((event) => event.type === "service.ended" && !event.expected);
     return hasEnded ? "a service ends by itself" : "a running node stops answering";
   },

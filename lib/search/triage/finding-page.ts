@@ -148,7 +148,7 @@ function timeline({ story, atMs, node, role, began, driveAtMs }: Trace): string[
   const ofSteps = driveAtMs === undefined ? "" : ` The steps' times count from ${seconds(driveAtMs)}.`;
   return [
     "## What happened",
-    ...(began ? [`Times count from the start of the run, at ${code(began)}.${ofSteps}`] : []),
+    `Times count from the start of the run${began ? `, at ${code(began)}` : ""}.${ofSteps}`,
     block(shortIds(moments.map(({ t, text }) => timed(t, text)).join("\n"))),
     ...(revived ? [`A known panic caused that restart of ${code(revived.node)}.`] : []),
   ];

@@ -234,3 +234,9 @@ test("a page leaves out a scenario that is too long for an issue tracker", () =>
   const page = pageOf({ source: "// a request\n".repeat(7_000) });
   assert.ok(page.length < 65_536 && page.includes("so attach"));
 });
+
+test("the page of a simulated run says from when its steps count", () => {
+  const story = { timeline: [{ t: 38_200, text: "fault" }] } as unknown as Trace["story"];
+  const page = pageOf({ failure: failure("ledger", { ...(story && { story }), driveAtMs: 3_200 }) });
+  assert.match(page, /Times count from the start of the run\. The steps' times count from 3\.2s\./);
+});

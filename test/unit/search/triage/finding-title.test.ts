@@ -248,3 +248,10 @@ test("a long title keeps only its last trigger", () => {
     "After a restart",
   ]);
 });
+
+test("the title of an exit ends with a whole word", () => {
+  const why =
+    "exit code 1, not by us: the node's stored state is damaged: block 4a74597da9 is missing from the finalised chain";
+  const ended = new Recording(plan).at(1_000, "node.ended", { node, start: 1, expected: false, why });
+  assert.match(titlesOf(failuresIn("no-unexpected-exit", {}, ended)).join(), /from the finalised …\)$/);
+});
