@@ -4,10 +4,10 @@ import { counted, names } from "../../model/evidence/text.ts";
 import type { Shard } from "../../suites/shard.ts";
 import { families } from "../generate/families.ts";
 
-/** The themes of the first round that no trial has judged. */
+/** The themes that no trial has judged. */
 export interface Untried {
   readonly themes: readonly string[];
-  /** The budget in which the round would probably have ended. Absent if more time wouldn't help. */
+  /** The budget in which the first round would probably have ended. Absent if it has. */
   readonly neededMs?: number | undefined;
 }
 
@@ -76,6 +76,6 @@ const MAX_NAMED = 3;
 export function untriedText({ themes, neededMs }: Untried): string {
   const more = themes.length > MAX_NAMED ? [counted(themes.length - MAX_NAMED, "more theme")] : [];
   const which = names([...themes.slice(0, MAX_NAMED), ...more]);
-  if (neededMs === undefined) return `no trial could judge ${which}`;
-  return `no trial judged ${which}; the first round needs about --budget ${neededMs / MINUTE_MS}m`;
+  const advice = neededMs === undefined ? "" : `; the first round needs about --budget ${neededMs / MINUTE_MS}m`;
+  return `no trial judged ${which}${advice}`;
 }

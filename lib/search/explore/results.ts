@@ -18,7 +18,7 @@ import { stepsInWords } from "../triage/steps-in-words.ts";
 import { leastRate, type Rate } from "../trial.ts";
 import type { Exploration } from "./exploring.ts";
 import type { Findings } from "./findings.ts";
-import { untriedText } from "./first-round.ts";
+import { type Untried, untriedText } from "./first-round.ts";
 import type { Group } from "./group.ts";
 import type { Shrunk } from "./shrinking.ts";
 import { verdictOf } from "./verdict.ts";
@@ -75,6 +75,18 @@ function bugsOnlyOfShrinking({ queue, findings }: Exploration): string[] {
     .sort();
 }
 
+function untriedBy(search: Exploration, verdict: Verdict): Untried | undefined {
+  const { carried, memory, session } = search.options;
+  // The user has chosen how much to try.
+  if (search.hasAllTrials || session.interrupted.aborted) return undefined;
+  const ofFirstRound = search.guide.firstRound.untried(session.seconds);
+  // A comparison needs only the first round. The simulation has none, and the long themes come after it.
+  if (ofFirstRound || search.comparison || verdict !== "passed") return ofFirstRound;
+  const isTried = (name: string) => search.coverage.themes.get(name) || memory?.earlier.themes[name];
+  const themes = carried?.themes.map(({ name }) => name).filter((name) => !isTried(name)) ?? [];
+  return themes.length > 0 ? { themes } : undefined;
+}
+
 export type ExploreResult = ReturnType<typeof exploreResult>;
 
 /** Returns the document that `explore --json` prints. */
@@ -85,10 +97,9 @@ export function exploreResult(search: Exploration) {
   const verdict = verdictOf(search);
   const leads = search.leads.results;
   const metByShrinking = session.hide(bugsOnlyOfShrinking(search));
-  const { operations, avoided, corpus, firstRound } = search.guide;
+  const { operations, avoided, corpus } = search.guide;
   const kept = corpus.trials.length + search.queue.table.rows.filter(({ signals }) => signals).length;
-  // With --trials, the user has chosen how much to try.
-  const untried = search.hasAllTrials ? undefined : firstRound.untried(session.seconds);
+  const untried = untriedBy(search, verdict.verdict);
   const all = (keys: readonly string[], counts: ReadonlyMap<string, number>) =>
     Object.fromEntries(keys.map((key) => [key, counts.get(key) ?? 0]));
   return {

@@ -21,6 +21,7 @@ import type { Shard } from "../../suites/shard.ts";
 import { absentShards, smallCount } from "../../suites/shard-record.ts";
 import { comparedVerdict, entriesOf, joinOutcomes, type Outcome, OutcomeSchema } from "../compare/outcome.ts";
 import { comparisonPage, comparisonText } from "../compare/text.ts";
+import { untriedText } from "../explore/first-round.ts";
 import { joinLines } from "../explore/lines.ts";
 import { coverageRows, type ExploreResult, leadsText, type Row, rowsText, verdictLine } from "../explore/results.ts";
 import { gapsOf } from "../explore/verdict.ts";
@@ -104,6 +105,7 @@ const schema = v.object({
   leftOut: texts,
   differences: texts,
   untested: texts,
+  untried: v.optional(v.object({ themes: v.array(v.string()) })),
   firstError: v.nullish(v.object({ why: v.string(), command: v.optional(v.string()) })),
   history: v.optional(HistorySchema),
   leads: v.optional(v.array(lead), []),
@@ -309,7 +311,7 @@ function joinedLeads(all: readonly LeadResult[]): readonly LeadResult[] {
 
 function verdictOf(
   shards: readonly ShardResult[],
-  { sometimes, trials, leads, failures }: ReturnType<typeof totalsOf>,
+  { sometimes, trials, leads, failures, themes }: ReturnType<typeof totalsOf>,
 ): { verdict: Verdict; why: string } {
   const verdict = worstVerdict(shards.map((one) => one.verdict));
   const alike = shards.filter((one) => one.verdict === verdict);
@@ -322,5 +324,7 @@ function verdictOf(
   const never = neverReached(Object.entries(sometimes));
   if (never.length > 0)
     return { verdict: "inconclusive", why: `no trial reached ${names(never)}${openLeadsText(leads)}` };
-  return { verdict, why: `no failure in ${counted(trials, "trial")}${openLeadsText(leads)}` };
+  const missed = [...new Set(shards.flatMap(({ untried }) => untried?.themes ?? []))].filter((name) => !themes[name]);
+  const leftOut = missed.length > 0 ? `; ${untriedText({ themes: missed })}` : "";
+  return { verdict, why: `no failure in ${counted(trials, "trial")}${openLeadsText(leads)}${leftOut}` };
 }

@@ -27,7 +27,7 @@ test("a trial that didn't judge one of its themes gets two more tries, after the
     );
   }
   assert.deepEqual(begun, ["payments", "bursts", "blend", "payments", "payments"]);
-  assert.equal(untriedText(round.untried(60) ?? assert.fail()), "no trial could judge channels");
+  assert.equal(untriedText(round.untried(60) ?? assert.fail()), "no trial judged channels");
   round.end(6, ["channels"]);
   assert.equal(round.untried(60), undefined);
 });

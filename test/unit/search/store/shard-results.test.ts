@@ -27,3 +27,16 @@ test("the summary of a comparison is inconclusive if no shard has reached a stat
   const screen = { write: () => undefined, columns: () => 100, color: false };
   assert.equal(joinSearches([path], screen, folder)[0]?.why, "nothing new so far, but no trial reached a deep fork");
 });
+
+test("the summary of a plain search names the themes that the budget of its shards left out", (t) => {
+  const folder = scratch(t);
+  const paths = [1, 2].map((index) => {
+    const path = join(folder, `search-${index}.json`);
+    const tried = { themes: { blend: 0, bursts: index - 1 }, untried: { themes: ["blend", "bursts"] } };
+    const own = { shard: { index, count: 2 }, verdict: "passed", trials: 1, comparison: undefined, ...tried };
+    writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(STORED, "utf8")), ...own }));
+    return path;
+  });
+  const screen = { write: () => undefined, columns: () => 100, color: false };
+  assert.equal(joinSearches(paths, screen, folder)[0]?.why, "no failure in 2 trials; no trial judged blend");
+});
