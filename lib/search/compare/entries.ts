@@ -50,6 +50,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
       if (state === "in both" && isDecidedAlone(suspect, suspects)) return [];
       return state && !isSymptom(suspect, suspects, search) ? describe(suspect, state, comparison, search, given) : [];
     }),
+    ...untriedCrashes(comparison, search),
     ...disputes.entries,
     ...ways.flatMap(({ name, result }): Entry[] => {
       if (result?.is === "open") return [{ state: "undecided", name, what: wholeWords(result.why, REASON_CHARACTERS) }];
@@ -115,6 +116,17 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
       ...(blinding.length > 0 ? [`the new build breaks assumptions of nomos-run: ${names(blinding)}`] : []),
     ],
   };
+}
+
+/** Shrinking runs only the new build, so a crash that it meets has no suspect. The next comparison runs its file on both. */
+function untriedCrashes({ suspects, seen }: Comparison, { failures }: ExploreResult): Entry[] {
+  return failures.flatMap((failure) => {
+    const crash = { ...findingNamed(failure.bug, failure.rest), failure };
+    const isSuspected = suspects.some(({ observation }) => observation.subject === crash.subject);
+    if (failure.trace?.role !== "crash" || isSuspected || seen.has("old", crash)) return [];
+    const evidence = "only shrinking met it, and the old build hasn't run that scenario";
+    return { state: "undecided", name: nameOf(crash), evidence, path: failure.page ?? failure.file, isPrivate: true };
+  });
 }
 
 /** Returns true if the runs of each build alone say more about what a network of both has shown. */

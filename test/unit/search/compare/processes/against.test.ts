@@ -174,6 +174,20 @@ test("the verdict names the themes in which no answers of both builds were compa
   assert.equal(why, "nothing new; no whole trial compared the answers in bootstrap and bursts");
 });
 
+test("a crash that only shrinking has met is undecided, because the old build hasn't run its scenario", async (t) => {
+  const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, SECOND_SHARD);
+  const [calm] = search.queue.table.rows.flatMap(({ scenario: id }) => search.queue.table.resultsOf({ id }, "new"));
+  assert.ok(calm);
+  const crash = {
+    expectation: "log-errors",
+    finding: "",
+    summary: "",
+    trace: { bug: "panic: odd", role: "crash" },
+  } as const;
+  search.findings.add({ ...calm, failures: [crash] }, 2);
+  assert.deepEqual(namesIn(outcomeOf(comparison, exploreResult(search), GIVEN)), { undecided: ["finding panic: odd"] });
+});
+
 test("a bug is undecided before it is repeated, new afterwards, and fixed if the builds are swapped", async (t) => {
   const compare = comparing(t);
   const hurried = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
