@@ -59,8 +59,6 @@ export interface RouteSample {
    * have the same tip, even those that a later build adds.
    */
   readonly ownFields?: "all" | readonly string[];
-  /** The paths of the lists whose order means nothing. */
-  readonly unordered?: readonly string[];
   /** Set if the node's own state, such as its mempool, decides whether it takes a request. */
   readonly isOwnDecision?: true;
   /** Set if a request takes a proof or reserves a note, so that a comparison sends only a few. */

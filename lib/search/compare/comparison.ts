@@ -2,6 +2,7 @@
 
 import { CodedError } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
+import { coverage } from "../../expectations/coverage.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import type { Findings } from "../explore/findings.ts";
@@ -29,7 +30,7 @@ import { asError, hasEndedEarly, type StoppingRule, type Trial } from "../trial.
 import type { BothBuilds } from "../workers/protocol.ts";
 import { Disputes } from "./disputes.ts";
 import { compareMetrics, MIN_PAIRS, metricsOf, type Pair } from "./metrics.ts";
-import { type Builds, NO_TRIAL, Scenarios } from "./scenarios.ts";
+import { type Builds, NO_TRIAL, Scenarios, swapOf } from "./scenarios.ts";
 import { Seen } from "./seen.ts";
 import { type Background, type FirstRun, isSaved, keyOf, type Round, Suspect } from "./suspect.ts";
 import { Together, WAYS } from "./together.ts";
@@ -323,6 +324,10 @@ export class Comparison {
       // One suspect covers a changed value, so the old build's value needs none.
       if (isControl || (side === "old" && observation.value !== "")) continue;
       if (!isFault(observation) && !needsFacts) continue;
+      // The control of an upgrade has other faults, so it can't show that the run has skipped these.
+      if (side === "mixed" && !swapOf(scenario) && observation.lead?.expectation === coverage.kind) continue;
+      // A lead that is gone is no fix, and runs of the new build for it would only keep the trials waiting.
+      if (side === "old" && observation.lead && this.sharesChain) continue;
       const key = keyOf(side, observation);
       getOrMake(this.#suspects, key, () => new Suspect(observation, side, this.#background)).add(sighting);
     }

@@ -16,8 +16,11 @@ const OBJECT_ID = /[\da-f]{64}/;
 
 /** Compares two answers to one request. Of a node's own fields, it compares only the shape. */
 export function mismatchesOf(route: RouteSample, first: Answer, second: Answer): Mismatch[] {
-  if (first.status !== second.status)
-    return route.isOwnDecision ? [] : statusMismatch(requestName(first), first, second);
+  if (first.status !== second.status) {
+    if (route.isOwnDecision) return [];
+    if (first.status === null || second.status === null) return silenceMismatch(first, second);
+    return statusMismatch(requestName(first), first, second);
+  }
   if (!isSuccess(first) || first.text === second.text) return [];
   // The last lines of two streams can be about rival blocks.
   if (route.lines === "endless" && OBJECT_ID.exec(first.text)?.[0] !== OBJECT_ID.exec(second.text)?.[0]) return [];
@@ -33,7 +36,7 @@ export function mismatchesOf(route: RouteSample, first: Answer, second: Answer):
     if (a === b) return;
     if (a !== null && b !== null && typeOf(a) !== typeOf(b)) return note("type", [typeOf(a), typeOf(b)]);
     if (!isComposite(a) || !isComposite(b)) return note("value", [quoted(a), quoted(b)]);
-    const [left, right] = [membersOf(a, route, field), membersOf(b, route, field)];
+    const [left, right] = [new Map(Object.entries(a)), new Map(Object.entries(b))];
     const isCollection = itemsOf(a) !== null && itemsOf(b) !== null;
     const extra = [keysOnlyIn(left, right), keysOnlyIn(right, left)] as const;
     if (extra.some(({ length }) => length > 0)) {
@@ -58,6 +61,14 @@ export function statusMismatch(subject: string, first: Reply, second: Reply): Mi
   return [{ topic: "status", subject, fails, values: [said(first), said(second)] }];
 }
 
+export const NO_ANSWER = "no answer";
+
+/** Both nodes run, but one leaves this request unanswered. That fails only if it is the second, which has the new build. */
+function silenceMismatch(first: Answer, second: Answer): Mismatch[] {
+  const values = [String(first.status ?? NO_ANSWER), String(second.status ?? NO_ANSWER)] as const;
+  return [{ topic: "status", subject: requestName(first), fails: second.status === null, values }];
+}
+
 /** A timeout or a rate limit says nothing about the request. The checks report a node that doesn't answer. */
 export function isDecision({ status }: Reply): boolean {
   return status !== null && status !== 408 && status !== 429;
@@ -65,11 +76,6 @@ export function isDecision({ status }: Reply): boolean {
 
 function isComposite(value: unknown): value is object {
   return typeof value === "object" && value !== null;
-}
-
-function membersOf(part: object, { unordered }: RouteSample, field: string): Map<string, unknown> {
-  const isSet = Array.isArray(part) && unordered?.includes(field);
-  return new Map(Object.entries(isSet ? part.toSorted((a, b) => jsonOf(a).localeCompare(jsonOf(b))) : part));
 }
 
 function keysOnlyIn(own: ReadonlyMap<string, unknown>, other: ReadonlyMap<string, unknown>): string[] {

@@ -13,7 +13,7 @@ import { routeName } from "../../workloads/traffic/odd-requests/options.ts";
 import { materialFor } from "../../workloads/traffic/odd-requests/workload.ts";
 import { type Answer } from "./answers.ts";
 import { buildsIn, Pairing } from "./pairing.ts";
-import { isDecision, mismatchesOf } from "./same-chain.ts";
+import { isDecision, mismatchesOf, NO_ANSWER } from "./same-chain.ts";
 
 const ANSWER_MS = 5_000;
 const MAX_TIMEOUTS = 3;
@@ -87,43 +87,61 @@ export class Sampler {
     const peers = routesOf(ctx).length > 0 && (await soonPeers(ctx));
     const material = peers && this.#materialOf(ctx, peers, isLast);
     if (!peers || !material) return;
-    const buildOf = buildsIn(ctx.recorded ?? []);
     const silent = new Set<string>();
-    const compare = async (nodes: readonly RunningNode[], question: Question) => {
-      const { route, parts, variant } = question;
-      const asked = nodes
-        .filter(({ planned }) => !silent.has(planned.name))
-        .map(async (node) => {
-          const answer = route.lines === "endless" ? this.#lastLineOf(node, route) : await ask(ctx, node, question);
-          // Each further route would probably time out too.
-          if (answer.status === null && route.lines !== "endless") silent.add(node.planned.name);
-          if (answer.text.length > LONG_ANSWER) this.#long.add(route.path + variant);
-          return { ...answer, ...buildOf(node.planned.name) };
-        });
-      const request = Object.values(requestOf(route, parts)).join(" ").trim();
-      const answers = (await Promise.all(asked)).filter(isDecision);
-      return this.#pairing.compare(answers, (old, other) => mismatchesOf(route, old, other), request);
-    };
     const doubted: Question[] = [];
     for (const question of routesOf(ctx).flatMap((route) => questionsTo(route, material))) {
       if (!isLast && (question.route.isCostly || this.#long.has(question.route.path + question.variant))) continue;
-      if ((await compare(peers.nodes, question)).length > 0) doubted.push(question);
+      if ((await this.#compare(ctx, peers.nodes, question, silent)).length > 0) doubted.push(question);
     }
     // A block may have come between two answers, or a node's services may have been a moment behind its chain.
     for (let misses = 0; doubted.length > 0 && misses < SECOND_LOOKS; misses++) {
       const steady = await peersAmong(ctx, peers.nodes);
       await ctx.clock.sleep(ctx.plan.consensus.slotMs / 4, ctx.signal);
-      for (let [question] = doubted; steady && question; [question] = doubted) {
+      if (!steady) continue;
+      for (let question = doubted.shift(); question; question = doubted.shift()) {
         const slot = slotOf(ctx);
-        const found = await compare(steady.nodes, question);
+        const found = await this.#compare(ctx, steady.nodes, question, silent);
         const after = found.length > 0 ? await peersAmong(ctx, steady.nodes) : steady;
-        if (after?.tip !== steady.tip || after.nodes.length < steady.nodes.length || slotOf(ctx) !== slot) break;
+        const isSteady =
+          after?.tip === steady.tip && after.nodes.length === steady.nodes.length && slotOf(ctx) === slot;
+        // A timeout outlasts most blocks, but doesn't depend on them.
+        this.#pairing.record(found.filter(({ values }) => values.includes(NO_ANSWER)));
+        if (!isSteady) {
+          // The others go first, because this question may be too slow for any slot.
+          doubted.push(question);
+          break;
+        }
         // A node that has left the branch of the question may have pruned it.
         if (ctx.feed.isCanonical(peers.tip)) this.#pairing.record(found);
-        doubted.shift();
         misses = 0;
       }
     }
+  }
+
+  /** @param silent the names of the nodes that have stopped answering in this round; it grows */
+  async #compare(ctx: RunContext, nodes: readonly RunningNode[], question: Question, silent: Set<string>) {
+    const { route, parts, variant } = question;
+    const buildOf = buildsIn(ctx.recorded ?? []);
+    const answerOf = async (node: RunningNode): Promise<Answer | null> => {
+      if (route.lines === "endless") return decisive(this.#lastLineOf(node, route));
+      const answer = await ask(ctx, node, question);
+      if (answer.status !== null) return decisive(answer);
+      const isUp = await node.client.info({ signal: ctx.signal }).catch((thrown) => unanswered(thrown, ctx.signal));
+      // A fault has probably hit the node, and each further route would time out too.
+      if (!isUp) silent.add(node.planned.name);
+      // A proof can take longer than the limit.
+      return isUp && !route.isCostly ? answer : null;
+    };
+    const asked = nodes
+      .filter(({ planned }) => !silent.has(planned.name))
+      .map(async (node) => {
+        const answer = await answerOf(node);
+        if (answer && answer.text.length > LONG_ANSWER) this.#long.add(route.path + variant);
+        return answer ? [{ ...answer, ...buildOf(node.planned.name) }] : [];
+      });
+    const request = Object.values(requestOf(route, parts)).join(" ").trim();
+    const answers = (await Promise.all(asked)).flat();
+    return this.#pairing.compare(answers, (old, other) => mismatchesOf(route, old, other), request);
   }
 
   #followStreams({ signal, nodeKind }: RunContext, node: RunningNode): void {
@@ -153,7 +171,8 @@ export class Sampler {
   }
 
   /** Returns null if the run hasn't read the nodes' chain yet. */
-  #materialOf(ctx: RunContext, { nodes: [node], tip, lib }: Peers, isLast: boolean): ProbeMaterial | null {
+  #materialOf(ctx: RunContext, { nodes, tip, lib }: Peers, isLast: boolean): ProbeMaterial | null {
+    const [node] = nodes;
     const { feed, nodeKind, plan } = ctx;
     const chain: SeenBlock[] = [];
     for (let block = feed.block(tip); block?.height; block = feed.block(block.parent)) chain.push(block);
@@ -161,7 +180,9 @@ export class Sampler {
     if (!node || !oldest) return null;
     const final = chain.filter(({ height }) => height <= (feed.block(lib)?.height ?? 0));
     const fresh = chain.filter(({ id, txs }) => txs.length > 0 && !this.#askedBlocks.has(id));
-    for (const { id } of fresh) this.#askedBlocks.add(id);
+    // A node that isn't among these may be the only one of its build.
+    const isWhole = nodes.length === plan.topology.nodes.filter(({ role }) => role === "validator").length;
+    for (const { id } of isWhole ? fresh : []) this.#askedBlocks.add(id);
     const messages = (isLast ? chain : fresh).flatMap((block) => block.messages);
     const named = nodeKind.chain?.namedWallets?.(plan);
     const keys = new Map(
@@ -180,6 +201,8 @@ export class Sampler {
     };
   }
 }
+
+const decisive = (answer: Answer) => (isDecision(answer) ? answer : null);
 
 const streamKey = ({ planned, start }: RunningNode, { path }: RouteSample) => `${planned.name} ${start} ${path}`;
 

@@ -125,12 +125,16 @@ export class Scenarios {
     return this.#upgrade(this.#busy, { targets, atOnce: true, rollback }, atMs);
   }
 
-  /** Upgrades one node amid the traffic and faults of a trial, and rolls it back. */
+  /** Upgrades one node amid a trial's traffic, and rolls it back. That waits for the faults, or the run would skip it. */
   upgradeWithin(document: WrittenDocument): Scenario | null {
-    const hit = faultsOf(document).flatMap(({ targets }) => (Array.isArray(targets) ? targets : []));
+    const faults = faultsOf(document);
+    const hit = faults.flatMap(({ targets }) => (Array.isArray(targets) ? targets : []));
     const spared = roster(document.topology).findLast(({ name }) => !hit.includes(name));
-    const options = { targets: spared ? [spared.name] : [], atOnce: false, rollback: true };
-    return spared ? this.#upgrade(document, options, this.#timeOf(TURN_BLOCKS)) : null;
+    const plan = resolvedIfValid({ ...document, programs: [this.#builds.old] }, this.#planner)?.plan;
+    if (!spared || !plan) return null;
+    const calmMs = faults.length > 0 ? driveFor(faults, plan) + RECONNECT_MS : 0;
+    const options = { targets: [spared.name], atOnce: false, rollback: true };
+    return this.#upgrade(document, options, calmMs + this.#timeOf(TURN_BLOCKS));
   }
 
   #upgrade(plain: WrittenDocument, options: { targets: string[]; atOnce: boolean; rollback: boolean }, atMs: number) {

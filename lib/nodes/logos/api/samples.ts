@@ -46,6 +46,7 @@ function unpayable(material: RequestMaterial) {
 }
 
 const signing = ({ unknown, key }: RequestMaterial) => ({ tx_hash: unknown, pks: [key] });
+const channelSigning = ({ unknown }: RequestMaterial) => ({ tx_hash: unknown, pk: channelSigner().key });
 
 function funding(material: RequestMaterial) {
   const pending_transfer = { inputs: [], outputs: [{ value: 1_000, pk: material.key }] };
@@ -204,7 +205,9 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
   },
   own(costly(probed(post("/wallet/fund", funding), fundingProbes)), "transfer_proof"),
   own(costly(probed(post("/wallet/sign/zk", signing), (material) => ({ "one key": { body: signing(material) } })))),
-  post("/wallet/sign/ed25519", ({ unknown }) => ({ tx_hash: unknown, pk: channelSigner().key })),
+  probed(post("/wallet/sign/ed25519", channelSigning), (material) => ({
+    "one key": { body: channelSigning(material) },
+  })),
   costly(
     post("/channel/deposit", (material) => ({
       ...payer(material),

@@ -41,11 +41,8 @@ test("another value fails, in any field and at any depth, and is quoted from bot
     assert.deepEqual(mismatches(answer(old), answer(mine)), [`fails value GET /x ${expected}`]);
 });
 
-test("the order of an object's fields or of a set means nothing", () => {
-  assert.deepEqual(
-    mismatches(answer({ a: 1, ids: [1, 2] }), answer({ ids: [2, 1], a: 1 }), { unordered: ["ids"] }),
-    [],
-  );
+test("the order of an object's fields means nothing", () => {
+  assert.deepEqual(mismatches(answer({ a: 1, ids: [1, 2] }), answer({ ids: [1, 2], a: 1 })), []);
 });
 
 test("another shape only differs, and doesn't hide another value beside it", () => {

@@ -6,10 +6,12 @@ import type { JsonObject } from "../../../../../lib/plan/written.ts";
 import { scenario } from "../../../../../lib/scenario/builder/scenario.ts";
 import { outcomeOf } from "../../../../../lib/search/compare/entries.ts";
 import { comparedVerdict, entriesOf, joinOutcomes, type Outcome } from "../../../../../lib/search/compare/outcome.ts";
+import { Scenarios } from "../../../../../lib/search/compare/scenarios.ts";
 import type { FirstRun } from "../../../../../lib/search/compare/suspect.ts";
 import { Exploration } from "../../../../../lib/search/explore/exploring.ts";
 import { settingsDigest } from "../../../../../lib/search/explore/given-settings.ts";
 import { exploreResult } from "../../../../../lib/search/explore/results.ts";
+import { faultsOf, fixedFault, withFaults } from "../../../../../lib/search/generate/document.ts";
 import { spaceOf } from "../../../../../lib/search/generate/space.ts";
 import { Memory } from "../../../../../lib/search/store/memory.ts";
 import type { Trial } from "../../../../../lib/search/trial.ts";
@@ -326,4 +328,35 @@ test("builds of one executable are identical only if their genesis tools and tem
     Object.assign(comparison.identities, { old, new: { ...old, genesisDigest } });
     assert.equal(comparison.isSameFile, isSame);
   }
+});
+
+test("a trial's repeat upgrades its node after the trial's faults, which would make the run skip the upgrade", () => {
+  const { document } = scenario("small")
+    .topologyWith((nodes) => nodes.networkFull().validators(3))
+    .withRunDuration("90s")
+    .build();
+  const cut = fixedFault({ kind: "partition", targets: ["validator-0"], forMs: 8_000, oneWay: false }, 20_000);
+  const builds = {
+    old: { name: "old", nodes: [], embeddedPatch: HEALTHY },
+    new: { name: "new", nodes: [], embeddedPatch: HARMLESS },
+  };
+  const scenarios = new Scenarios({ base: document, nodes: [3, 3] }, builds, shared.setting.planner);
+  const job = scenarios.upgradeWithin(withFaults(document, [cut]))?.jobFor("mixed", 1);
+  assert.equal(job?.type, "document");
+  const upgrade = faultsOf(job.document).find(({ kind }) => kind === "upgrade");
+  assert.ok(upgrade && upgrade.atMs > 28_000, JSON.stringify(upgrade));
+});
+
+test("an upgrade that the run skipped is no lead, because the old build alone can't have one", async (t) => {
+  const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, { ...WHOLE, settles: false });
+  const { workers } = shared.session;
+  const run = workers.run.bind(workers);
+  const skipped = { id: "an upgrade is unfinished", kind: "undecided", expectation: "coverage", text: "", count: 1 };
+  t.mock.method(workers, "run", async (...given: Parameters<typeof run>) => {
+    const trial = await run(...given);
+    return given[0].programs?.length === 2 ? ({ ...trial, leads: [skipped] } as Trial) : trial;
+  });
+  await search.runSaved();
+  await search.search();
+  assert.deepEqual(namesIn(outcomeOf(comparison, exploreResult(search), GIVEN)), {});
 });
