@@ -77,6 +77,16 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       process.exitCode = await runRound();
       return process.exitCode;
     }
+    case "hold-network": {
+      const { mainOfHolder } = await import("./lib/cli/main.ts");
+      process.exitCode = await mainOfHolder(rest);
+      return process.exitCode;
+    }
+    case "forget-control": {
+      const { forgetControl } = await import("./lib/host/control-client.ts");
+      forgetControl(rest[0] ?? "");
+      return 0;
+    }
     case "find-node": {
       const { printNode } = await import("./lib/cli/find-node.ts");
       return printNode();

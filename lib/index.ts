@@ -12,6 +12,7 @@ export type { EventOf, EventSink, EventType, RunEvent } from "./model/events/eve
 export type { Evidence } from "./model/expectation.ts";
 export type { BlockFeed, HeadChange, SeenBlock } from "./model/feed.ts";
 export type { CallOptions, NodeClient, NodeResponse, Transport } from "./model/node/node-client.ts";
+export type { OfferedWallet } from "./model/node/offered-wallets.ts";
 export type { Json, Plan } from "./model/plan.ts";
 export type { Prometheus, PrometheusSample } from "./model/prometheus.ts";
 export type { RunContext } from "./model/run-context.ts";
@@ -28,7 +29,7 @@ export {
   nodeKind,
 } from "./plan/topology/custom-node-kind.ts";
 export type { CustomExpectation, CustomWorkload, WrittenPlan } from "./plan/written.ts";
-export type { DeployedCluster, Within } from "./runner/library/deployed-cluster.ts";
+export type { DeployedCluster, NodeUrl, Within } from "./runner/library/deployed-cluster.ts";
 export type { LibraryOptions } from "./runner/library/options.ts";
 export type { RunReport } from "./runner/record/run-report.ts";
 export type { BenchBuilder } from "./scenario/builder/bench.ts";

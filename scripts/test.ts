@@ -3,6 +3,7 @@ import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } 
 import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs, promisify } from "node:util";
+import { findTool } from "../lib/host/programs/find-tool.ts";
 import { hasCluster, withCluster } from "../test/cluster/cluster.ts";
 import { GLIBCS } from "../test/needs/glibc/library.ts";
 import { ACTIONLINT, ZIZMOR } from "../test/needs/pipelines/actionlint.ts";
@@ -25,7 +26,7 @@ run few rounds, and slow files run only the tests of a feature's main path (scri
 ends with "(slow)" are left out
 
 usage: scripts/test [--quick] [--all] [--thorough] [--only TEXT] [--checks-only]
-                    [--require compose,k8s,browser,deno,chroot,machine,etcd,prometheus,vitest,release,pipelines,llvm,glibc]
+                    [--require compose,k8s,browser,deno,chroot,machine,etcd,prometheus,vitest,pytest,release,pipelines,llvm,glibc]
 
   --quick          run only the static checks and the short tests, which start no nodes
   --all            run the usual rounds, and all slow tests. --require, --thorough and --only imply it
@@ -58,6 +59,7 @@ const COMPONENTS = {
     there: () => existsSync("examples/vitest/node_modules/.bin/vitest"),
     get: "npm ci --ignore-scripts --prefix examples/vitest",
   },
+  pytest: { there: () => findTool("pytest", process.env) !== null, get: "apt-get install python3-pytest" },
   release: {
     there: () => existsSync("/usr/bin/qemu-aarch64-static") && existsSync("/usr/bin/aarch64-linux-gnu-strip"),
     get: "scripts/ci-provision; npm has to reach a registry",

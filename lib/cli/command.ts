@@ -41,6 +41,8 @@ export interface CommandDetail {
    * command with `--config` uses all options, and any other command uses only `out` and `retireBug`.
    */
   fromProject?(args: Arguments): readonly ProjectKey[];
+  /** Returns the exit code if another process runs this command line, before this one has loaded any of the user's code. */
+  elsewhere?(args: Arguments, argv: readonly string[], context: CliContext): Promise<number> | undefined;
   /** Called instead of `run` if the arguments or the project file are refused. It must not throw. */
   onRefused?(args: Arguments, context: CliContext): void;
   /**

@@ -18,6 +18,10 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" |
     summary: "Leave a scenario's network up, or run your tests on it: -- COMMAND",
     load: async () => (await import("./commands/up.ts")).upCommand,
   },
+  "ctl <call> [...arguments]": {
+    summary: "Stop or start a node of a network that is up, cut links, pay, wait or skip time",
+    load: async () => (await import("./commands/ctl.ts")).ctlCommand,
+  },
   "down <run>": {
     summary: "Take down a network that was left up",
     load: async () => (await import("./commands/down.ts")).downCommand,

@@ -13,6 +13,8 @@ export interface CliContext {
   readonly folder: string;
   /** The absolute path of the project file that `--config` names. Feature files take their phrases from it. */
   readonly namedProject?: string | undefined;
+  /** True if this process is the runner that `up` leaves in the background. */
+  readonly isHolder?: true;
   /** Set if this process makes one round of `--watch`. */
   readonly round?: Round | undefined;
   /**

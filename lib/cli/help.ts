@@ -17,7 +17,7 @@ const GROUPS: Groups = [
   ["Understand a run", ["report", "logs", "list", "explain", "export"]],
   ["Compare runs", ["recheck", "diff", "summary"]],
   ["Narrow a failure", ["replay", "shrink", "bisect"]],
-  ["Keep a network up", ["attach", "follow", "down", "ps", "clean", "prune"]],
+  ["Keep a network up", ["ctl", "attach", "follow", "down", "ps", "clean", "prune"]],
   ["This program", []],
 ];
 

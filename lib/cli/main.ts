@@ -19,6 +19,7 @@ import { heedNohup } from "./interrupts.ts";
 import { logToErrors } from "./output.ts";
 import { loadingContext, withProject } from "./project/find.ts";
 import { readArguments, soundArguments } from "./read-arguments.ts";
+import type { Terminal } from "./up/holder.ts";
 import { VERSION_LINE } from "./version.ts";
 
 /** Paths in error messages are truncated to this many characters. */
@@ -37,6 +38,14 @@ export async function main(argv: readonly string[], round?: CliContext["round"])
     process.stderr.write(renderError(refused, { debug: false }));
     return exit(errorExit(refused));
   }
+}
+
+/** Runs `up` as the process that stays in the background. The first argument describes the user's terminal. */
+export async function mainOfHolder([terminal = "", ...argv]: readonly string[]): Promise<number> {
+  const { isTerminal, color, columns } = JSON.parse(terminal) as Terminal;
+  const context = processContext();
+  const shown = { isTerminal: { value: isTerminal }, color: { value: color }, columns: { value: () => columns } };
+  return await outcome(argv, { ...context, errors: Object.create(context.errors, shown), isHolder: true });
 }
 
 /** Runs a command line with these outputs, variables and working folder. Resolves with the exit code. */
@@ -119,6 +128,8 @@ async function dispatch(argv: readonly string[], context: CliContext): Promise<n
     printCommandHelp(command, context.output);
     return EXIT.passed;
   }
+  const elsewhere = command.elsewhere?.(args, argv, context);
+  if (elsewhere) return await elsewhere;
   // Imported on demand, so that other commands start quickly.
   using _level = args.has("quiet") || args.has("verbose") ? (await import("./notes.ts")).useLevel(args) : null;
   using _logs = args.has("json") || args.trailing ? logToErrors() : null;

@@ -137,6 +137,18 @@ export const ERROR_CODES = {
   "NR-SIM-OUTSIDE": { class: "error", title: "Something in a simulated run waits for real time" },
   "NR-SIM-STANDSTILL": { class: "error", title: "Code in a simulated run never lets time pass" },
   "NR-NODE-UNKNOWN": { class: "refused", title: "The network has no node of that name" },
+  "NR-CONTROL-DENIED": {
+    class: "refused",
+    title: "A call of the control API lacks the secret, or comes from a web page",
+  },
+  "NR-CONTROL-ENDED": { class: "error", title: "The network takes no more calls" },
+  "NR-CONTROL-FAILED": { class: "error", title: "The network didn't do what a call asked for" },
+  "NR-CONTROL-NETWORK": { class: "refused", title: "No network takes calls, or several do" },
+  "NR-CONTROL-REQUEST": { class: "refused", title: "A call of the control API has a wrong body" },
+  "NR-CONTROL-SIZE": { class: "refused", title: "The body of a call is too large" },
+  "NR-CONTROL-STATE": { class: "refused", title: "A call doesn't fit the network or its present state" },
+  "NR-CONTROL-UNKNOWN": { class: "refused", title: "A call names an unknown route, node, wallet or payment" },
+
   "NR-ATTACH-CHAIN": { class: "error", title: "The attached nodes don't share one growing chain" },
   "NR-ATTACH-CONTROL": { class: "error", title: "Attached nodes can't be stopped, started or cut off" },
   "NR-ATTACH-EXPECTATION": { class: "refused", title: "An expectation can't be judged on an attached network" },

@@ -3,7 +3,7 @@ import type { Clock } from "../core/clock.ts";
 import { CodedError } from "../core/errors.ts";
 import type { Engine } from "../host/docker/engine/engine.ts";
 import { type EngineRun, engineRuns, type ListedThing, removalOf } from "../host/docker/runs/things.ts";
-import { cleanRun, listRuns, type Removed, type RunOnMachine } from "../host/processes/runs.ts";
+import { cleanRun, endHolder, listRuns, type Removed, type RunOnMachine } from "../host/processes/runs.ts";
 import type { ClusterRun } from "./kubernetes/client/cluster-runs.ts";
 import { hasKubeconfig, type Variables } from "./kubernetes/client/kubeconfig-files.ts";
 
@@ -107,6 +107,7 @@ export async function removeRun(
   options: { isSettled?: boolean | undefined; inCluster?: Pick<ClusterRun, "remove"> | undefined } = {},
 ): Promise<Removal> {
   const { isSettled = false, inCluster } = options;
+  await endHolder(runId, clock);
   const things = engine ? await removeThings(runId, engine, clock, isSettled) : { removed: 0, left: [] };
   const objects = (await inCluster?.remove()) ?? { removed: 0, left: [] };
   const { removed, left } = await cleanRun({ runId, clock });

@@ -1,6 +1,6 @@
 import { largest } from "../core/statistics/extremes.ts";
 import { foldFaults } from "../model/evidence/folds/faults.ts";
-import { failedCheck, failedStep, foldSteps, type StepLife } from "../model/evidence/folds/steps.ts";
+import { failedCheck, failedStep, foldSteps, type StepLife, stepName } from "../model/evidence/folds/steps.ts";
 import { counted, seconds } from "../model/evidence/text.ts";
 import { STEPS } from "../model/steps.ts";
 import type { Violation } from "../model/verdict.ts";
@@ -49,7 +49,13 @@ export const steps: BuiltInExpectation<typeof noOptions> = {
     const idle = foldFaults(events).find(({ state }) => state === "ineffective");
     if (idle) return result("inconclusive", `the ${idle.kind} of ${idle.target} had no visible effect: ${idle.seen}`);
     const endedAt = largest(all.map(({ startedAt, ended }) => startedAt + (ended?.ms ?? 0)));
-    const judged = result("passed", `${counted(all.length, "step")} passed in ${seconds(endedAt - first.startedAt)}`);
+    const took = seconds(endedAt - first.startedAt);
+    const calls = all.length > 1 ? `, and made ${counted(all.length - 1, "call")}` : "";
+    const facts =
+      first.kind === "command"
+        ? `the command succeeded in ${took}${calls}`
+        : `${counted(all.length, "step")} passed in ${took}`;
+    const judged = result("passed", facts);
     const parents = new Set(all.map(({ parent }) => parent));
     const empty = all.filter(({ isTitle, step }) => isTitle && !parents.has(step));
     if (empty.length === 0) return judged;
@@ -71,6 +77,7 @@ function emptyGroup(group: StepLife): Violation {
   return { kind: "empty-group", text, fields: { step: group.step } };
 }
 
-function stepText({ step, source }: StepLife): string {
-  return `step ${step}${source ? ` (${source.file.split(/[\\/]/).at(-1)}:${source.line})` : ""}`;
+function stepText(life: StepLife): string {
+  const { source } = life;
+  return `${stepName(life)}${source ? ` (${source.file.split(/[\\/]/).at(-1)}:${source.line})` : ""}`;
 }

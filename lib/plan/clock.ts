@@ -5,6 +5,9 @@ import type { ClockName, Plan } from "../model/plan.ts";
 import { runsIn } from "../model/traits.ts";
 import type { ValidationError } from "../model/validation-error.ts";
 
+/** The most time that calls of the control API can skip in one run, in ms. */
+export const MOST_SKIPPED_MS = 168 * 3_600_000;
+
 export function withClock(given: Plan, clock: ClockName | undefined): Plan {
   const { clock: _, ...plan } = given;
   return clock === "fast" ? { ...plan, clock } : plan;

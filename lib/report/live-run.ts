@@ -1,6 +1,7 @@
 import { basename } from "node:path";
 import type { Clock } from "../core/clock.ts";
 import type { EventOf, RunEvent } from "../model/events/events.ts";
+import { stepName } from "../model/evidence/folds/steps.ts";
 import { seconds } from "../model/evidence/text.ts";
 import type { Plan } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
@@ -85,7 +86,7 @@ export class LiveRun {
     if (!step) return null;
     const limit = step.withinMs === undefined ? "" : ` of at most ${seconds(step.withinMs)}`;
     const sinceMs = Math.max(0, this.time() - step.t);
-    return `step ${step.step}, ${Math.floor(sinceMs / 1_000)}s${limit}: ${printable(shortIds(step.title))}`;
+    return `${stepName(step)}, ${Math.floor(sinceMs / 1_000)}s${limit}: ${printable(shortIds(step.title))}`;
   }
 
   /** Returns what that step saw last; null unless it waits. */

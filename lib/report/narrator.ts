@@ -1,5 +1,6 @@
 import { formatDuration } from "../core/duration.ts";
 import type { EventData, EventOf, RunEvent } from "../model/events/events.ts";
+import { stepName } from "../model/evidence/folds/steps.ts";
 import { duration, seconds } from "../model/evidence/text.ts";
 import { standingOf } from "../model/standing.ts";
 import { faultHas } from "../workloads/faults/kinds.ts";
@@ -77,14 +78,15 @@ export class Narrator {
   }
 
   #stepLine(event: RunEvent): EventLine | undefined {
-    if (event.type === "step.started" && this.#detail === "all") return plain(`step ${event.step}: ${event.title}`);
+    if (event.type === "step.started" && this.#detail === "all") return plain(`${stepName(event)}: ${event.title}`);
     if (event.type !== "step.ended") return undefined;
-    const { title = "" } = this.steps.get(event.step) ?? {};
+    const { title = "", kind } = this.steps.get(event.step) ?? {};
+    const name = stepName({ step: event.step, kind });
     const text = this.#detail === "all" ? title : shortIds(title);
     const took = event.ms < 1_000 ? duration(event.ms) : seconds(event.ms);
-    if (event.outcome === "passed") return plain(`step ${event.step}: ${text} (${took})`);
-    if (event.outcome === "failed") return bad(`step ${event.step} failed after ${took}: ${text}`);
-    return plain(`step ${event.step} was cancelled: ${text}`);
+    if (event.outcome === "passed") return plain(`${name}: ${text} (${took})`);
+    if (event.outcome === "failed") return bad(`${name} failed after ${took}: ${text}`);
+    return plain(`${name} was cancelled: ${text}`);
   }
 
   #otherLine(event: RunEvent): EventLine | null {

@@ -4,7 +4,7 @@ import { few } from "../expectations/diagnosis/words.ts";
 import { findingsOf } from "../model/details.ts";
 import type { RunEvent } from "../model/events/events.ts";
 import { excuseText, foldMachineTrouble } from "../model/evidence/folds/machine-trouble.ts";
-import { failedStep } from "../model/evidence/folds/steps.ts";
+import { failedStep, stepName } from "../model/evidence/folds/steps.ts";
 import { type Standing, standingOf } from "../model/standing.ts";
 import { isSteps } from "../model/steps.ts";
 import type { Detail } from "../model/verdict.ts";
@@ -167,7 +167,7 @@ function stepFailure(
   ] as const;
   return {
     outcome: judged?.outcome === "inconclusive" ? "inconclusive" : "failed",
-    title: `step ${step.step} failed: ${step.title}`,
+    title: `${stepName(step)} failed: ${step.title}`,
     facts: facts.filter(([, text]) => text !== ""),
     quoted,
     findings: findings.filter(({ kind }) => kind !== "machine").map(({ text }) => text),

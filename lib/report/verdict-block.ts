@@ -4,7 +4,7 @@ import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import { versionTexts } from "../expectations/diagnosis/versions.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
 import type { RunEvent } from "../model/events/events.ts";
-import { failedStep } from "../model/evidence/folds/steps.ts";
+import { failedStep, stepName } from "../model/evidence/folds/steps.ts";
 import { counted, longDuration, names, seconds } from "../model/evidence/text.ts";
 import { isSteps } from "../model/steps.ts";
 import { kindName } from "../model/traits.ts";
@@ -257,7 +257,7 @@ function reasonOf({ verdict, why, errors }: RunReport, { rows }: Results, events
   const step = failedStep(events);
   const deciding = rows
     .filter(({ outcome }) => outcome === verdict)
-    .map(({ name, judged }) => (step && judged && isSteps(judged) ? `step ${step.step}` : name));
+    .map(({ name, judged }) => (step && judged && isSteps(judged) ? stepName(step) : name));
   const givenUp = events.flatMap((event) => (event.type === "warning" && event.gaveUp ? [event.text] : []));
   if (verdict === "error" && error) return [`${error.code} in ${error.stage}`, ...givenUp].join("; ");
   if (verdict === "passed" || deciding.length === 0) return why;

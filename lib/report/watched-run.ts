@@ -43,7 +43,7 @@ export function watchRun({ pathOf = (file) => file }: Pick<RunHeader, "pathOf">)
     if (!step) return undefined;
     const { title, ended } = step;
     const source = siteOf(step.source);
-    const headline = `the step "${title}" failed${source ? ` at ${source.file}:${source.line}` : ""}`;
+    const headline = `the ${step.kind ?? "step"} "${title}" failed${source ? ` at ${source.file}:${source.line}` : ""}`;
     const details = ended?.failure ? [`expected: ${ended.failure.expected}`, `seen: ${ended.failure.seen}`] : [];
     return { title, source, lines: [headline, ...details] };
   };

@@ -27,7 +27,13 @@ export async function executeRun(options: RunOptions): Promise<RunReport> {
 }
 
 async function execute(options: RunOptions): Promise<RunReport> {
-  const run = beginRun(options);
+  const run: Run = {
+    ...beginRun(options),
+    async reportSoFar(end) {
+      const rest = { inventory: inventory.unaudited(), kept: true, errors: [], events: recorder.soFar() };
+      await folder.writeJson("run.json", run.redact(reportOf(run, end, rest)));
+    },
+  };
   const { clock, folder, interrupt, inventory, machine, recorder, stages } = run;
   const errors: ReportedError[] = [];
   const reported = new Set<unknown>();
@@ -60,7 +66,15 @@ async function execute(options: RunOptions): Promise<RunReport> {
   const events = await recorder.seal();
   // An error from closing the event stream can only be recorded in the report.
   if (wasWritable && recorder.failed.aborted) errors.push(describeError(recorder.failed.reason, "tear down"));
-  const { plan } = run;
+  return await writeReport(run, reportOf(run, { ...end, ...ending() }, { inventory: audit, kept, errors, events }));
+}
+
+function reportOf(
+  run: Run,
+  end: Conducted,
+  rest: Pick<RunReport, "inventory" | "kept" | "errors" | "events">,
+): RunReport {
+  const { clock, plan, stages } = run;
   const real = run.realTime ?? run;
   const nodeProgram = run.program();
   const facts = {
@@ -69,14 +83,15 @@ async function execute(options: RunOptions): Promise<RunReport> {
     profile: plan.profile,
     version: nodeProgram?.version,
   };
-  const fitted = [...(plan.fitted ?? []), ...(options.fittedToMachine ?? []), ...fittedLoads(run.recorder.events)];
-  return await writeReport(run, {
+  const fitted = [...(plan.fitted ?? []), ...(run.fittedToMachine ?? []), ...fittedLoads(run.recorder.events)];
+  return {
     v: 1,
     runId: run.runId,
     name: plan.name,
-    ...(options.marks && testFields(options.marks, facts)),
-    ...ending(),
-    decidedBy: deciding({ ...end, ...ending() }),
+    ...(run.marks && testFields(run.marks, facts)),
+    verdict: end.verdict,
+    why: end.why,
+    decidedBy: deciding(end),
     startedAt: new Date(real.wallAtStart).toISOString(),
     // Derived from the run's clock, because the wall clock may have been adjusted during the run.
     endedAt: new Date(real.wallAtStart + real.clock.now()).toISOString(),
@@ -92,11 +107,8 @@ async function execute(options: RunOptions): Promise<RunReport> {
     forecast: run.forecast,
     expectations: end.expectations,
     stages: stages.timings,
-    inventory: audit,
-    kept,
-    errors,
-    events,
-  });
+    ...rest,
+  };
 }
 
 /** Does the work of the run, and turns an error that stops it into a verdict. */

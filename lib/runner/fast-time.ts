@@ -64,7 +64,12 @@ export async function inFastTime(
       ...options,
       clock,
       wallAtStart: clock.wallAtStart,
-      realTime: { clock: options.clock, wallAtStart: options.wallAtStart, resume: () => clock.keepRealPace() },
+      realTime: {
+        clock: options.clock,
+        wallAtStart: options.wallAtStart,
+        fastTime: clock,
+        resume: () => clock.keepRealPace(),
+      },
       interrupt: AbortSignal.any([interrupt, clock.failed]),
       startGuardian: async () => clock.guarded(await options.startGuardian()),
       // The run doesn't wait for the timers of its reporters, nor for those that watch the machine.

@@ -21,6 +21,7 @@ import { problemLine } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import { checkPrepared } from "../plan/topology/check-program.ts";
 import type { TaskPlace } from "../tasks/prepare.ts";
+import type { FastTime } from "../workloads/steps/tools.ts";
 import type { CustomComponents } from "./components.ts";
 import type { PausedNetwork } from "./paused-network.ts";
 import type { Conducted } from "./record/judged.ts";
@@ -60,7 +61,12 @@ export interface RunOptions
   /** Wall-clock time at the start of the run, in ms since the Unix epoch. */
   readonly wallAtStart: number;
   /** Set if `clock` is a fast one. After `resume`, that goes on at the pace of this real one. */
-  readonly realTime?: { readonly clock: Clock; readonly wallAtStart: number; resume(): void };
+  readonly realTime?: {
+    readonly clock: Clock;
+    readonly wallAtStart: number;
+    readonly fastTime: FastTime;
+    resume(): void;
+  };
   startGuardian(): Promise<Guardian>;
   /** Consumers of the event stream. */
   readonly listeners: readonly ((event: RunEvent) => void)[];
@@ -102,6 +108,8 @@ export interface RunOptions
   readonly judgesCutOff?: boolean | undefined;
   /** An extra observer that watches the nodes like an expectation, but judges nothing. */
   readonly observer?: Omit<Expectation, "judge"> | undefined;
+  /** True if the network takes calls of the control API. */
+  readonly isControlled?: boolean | undefined;
   /** Replaces the stages before the teardown. By default they all run, up to the judgement. */
   readonly act?: ((run: Run) => Promise<Conducted>) | undefined;
 }
@@ -117,6 +125,8 @@ export interface Run extends RunOptions {
   readonly machine: MachineWatch | undefined;
   /** The guardian that starts the run's processes. Null before preflight, and for a run without processes. */
   guardian: Guardian | null;
+  /** Writes `run.json` for a network that stays up while its runner goes on. The end of the run replaces it. */
+  reportSoFar(end: Conducted): Promise<void>;
   /** Returns the nodes' program, once it was found. */
   program(): FoundProgram | undefined;
   /** Aborts with the error when the machine, the backend or the guardian fails. The nodes can't be kept after that. */
@@ -126,7 +136,7 @@ export interface Run extends RunOptions {
 }
 
 /** Records the start of a run, and begins monitoring the host. */
-export function beginRun(options: RunOptions): Run {
+export function beginRun(options: RunOptions): Omit<Run, "reportSoFar"> {
   const { clock, deployer, folder, forecast, interrupt, plan, secrets = [], hide } = options;
   const redact = redactor(secrets);
   let machine: MachineWatch | undefined;

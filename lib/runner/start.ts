@@ -76,7 +76,16 @@ export interface RunPlace {
 export interface StartOptions
   extends Pick<
     RunOptions,
-    "act" | "endsAt" | "interrupt" | "judgesCutOff" | "keep" | "observer" | "onPause" | "secrets" | "snapshotTo"
+    | "act"
+    | "endsAt"
+    | "interrupt"
+    | "isControlled"
+    | "judgesCutOff"
+    | "keep"
+    | "observer"
+    | "onPause"
+    | "secrets"
+    | "snapshotTo"
   > {
   readonly parts: Parts;
   /** If omitted, a new id is generated. */
@@ -90,6 +99,8 @@ export interface StartOptions
   readonly sources?: KeptSources | undefined;
   /** True to write the HTML report; by default only a run without `act` gets one. */
   readonly page?: boolean | undefined;
+  /** True if the runner stays in the background for a network that is up, which then counts as kept. */
+  readonly isHeld?: boolean;
   /** True if nobody reads the folder before the run has ended. */
   readonly isUnwatched?: boolean;
   /** Chooses the programs whose line coverage the run keeps; none by default. */
@@ -170,7 +181,8 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     clock: startRunClock(systemClock),
     wallAtStart: wallNow(),
     startGuardian: async () => {
-      const guardian = await startGuardianIn(path, runId);
+      const guardian = await startGuardianIn(path, runId, options.isHeld);
+      if (options.isControlled) await guardian.atEnd(["forget-control", path], {}).catch(() => undefined);
       // Nodes need their files as they are, so the guardian must hide the secrets if the nodes outlive this process.
       // A guardian that can't take the request has died, which the run reports.
       if (!hidden.isEmpty) await guardian.atEnd(["hide-secrets", path], hidden.variables).catch(() => undefined);
@@ -180,6 +192,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     interrupt,
     keep,
     act,
+    isControlled: options.isControlled,
     onPause: options.onPause,
     endsAt: options.endsAt,
     judgesCutOff: options.judgesCutOff,

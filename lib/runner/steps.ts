@@ -1,8 +1,10 @@
 import { must } from "../core/errors.ts";
 import { nodeFolder } from "../deployers/managed/node-files.ts";
+import { CAPABILITIES } from "../model/backend/capability.ts";
 import { isSteps, STEPS } from "../model/steps.ts";
 import { runsIn } from "../model/traits.ts";
 import type { Workload } from "../model/workload.ts";
+import { needsPreparing, supportOf } from "../plan/checks/capabilities.ts";
 import { noFastClock } from "../plan/clock.ts";
 import { StepFailure } from "../workloads/steps/failure.ts";
 import { StepRunner, type StepsFunction } from "../workloads/steps/steps.ts";
@@ -45,6 +47,12 @@ export function stepHost(run: Run, network: Network, driveEnds: number, signal: 
     leftDown: network.leftDown,
     dead: network.dead,
     needs: network.needs,
+    able: CAPABILITIES.filter((capability) => {
+      const { backend, nodeKind } = supportOf(capability, deployer, run.nodeKind);
+      const isReady = network.needs.includes(capability) || !needsPreparing(capability, deployer, run.nodeKind);
+      return backend && nodeKind && isReady;
+    }),
+    fastTime: run.realTime?.fastTime,
     ownsNodes,
     ...(ownsNodes && !deployer.simulate && { watchOwnWork }),
     lookMs: deployer.simulate ? plan.consensus.slotMs / SIMULATED_LOOKS : LOOK_MS,

@@ -5,6 +5,7 @@ import { EVENT_SCHEMAS } from "../../lib/model/events/events.ts";
 import { PlanSchema } from "../../lib/model/plan.ts";
 import { lockEnvironment } from "../../lib/plan/lock.ts";
 import { RunReportSchema } from "../../lib/runner/record/run-report.ts";
+import { controlOpenApi } from "./openapi.ts";
 
 /** A line of `events.ndjson`: the fields that every line has, and those of its type. */
 const eventLine = v.variant(
@@ -29,9 +30,9 @@ const DOCUMENTS: readonly (readonly [name: string, title: string, schema: v.Gene
   ["binding", "binding.json: where the nodes of a run were", BindingSchema],
 ];
 
-/** Returns the JSON schemas for the files in a run folder, by output path. */
+/** Returns the JSON schemas for the files in a run folder and the description of the control API, by output path. */
 export function schemaFiles(): ReadonlyMap<string, string> {
-  return new Map(
+  const files = new Map<string, string>(
     DOCUMENTS.map(([name, title, schema]) => {
       const document = toJsonSchema(schema, {
         // Accepts any JSON, since only code can check the value.
@@ -41,4 +42,5 @@ export function schemaFiles(): ReadonlyMap<string, string> {
       return [`assets/schemas/${name}.schema.json`, `${JSON.stringify({ $schema, title, ...rest }, null, 2)}\n`];
     }),
   );
+  return files.set("assets/schemas/control.openapi.json", `${JSON.stringify(controlOpenApi(), null, 2)}\n`);
 }

@@ -41,7 +41,7 @@ const ALONE =
 const PACED = /^test\/(runs\/paced\/|needs\/(chroot\/|compose\/run\/|deno\/(compose|run)\.))/;
 /** Tests of whole runs whose slots are long and mostly idle, so that a paced test can run beside them. */
 const LONG_SLOTS =
-  /^test\/(runs\/(paced\/nomos-nodes|real-nodes\/(real-nodes|links))\.|needs\/(etcd\/|prometheus\/|compose\/run\/(real-nodes|up|export|steps|services)\.))/;
+  /^test\/(runs\/(paced\/nomos-nodes|real-nodes\/(real-nodes|links))\.|needs\/(etcd\/|prometheus\/|pytest\/|compose\/run\/(real-nodes|up|export|steps|services)\.))/;
 /** Tests that end their runs in containers before any verdict, so that a busy machine doesn't disturb them. */
 const ENDS_EARLY = /^test\/needs\/compose\/run\/(interrupt|kill|ways-to-engine|whole-logs)\./;
 /** Chromium drops its pending requests when a network address changes, so these can't run beside Docker's tests. */

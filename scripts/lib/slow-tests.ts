@@ -45,6 +45,7 @@ const MAIN_PATHS = {
   "runs/cli/reporters": ["writes plain, JSON, JUnit and GitHub reports"],
   "runs/cli/run": ["passes with exit code 0", "prints text or one JSON document"],
   "runs/cli/suite": ["every output shows skipped tests"],
+  "runs/cli/control": ["takes calls"],
   "runs/cli/up-command": ["pays with curl"],
   "runs/cli/up-down": ["leaves a network up"],
   "runs/cli/watch": ["runs again what a change affects"],

@@ -59,7 +59,11 @@ export async function conductRun(written: WrittenPlan, options: ConductOptions):
     },
   });
   try {
-    return { ...(await conduct(run)), plan: resolved.plan, events: run.recorder.events };
+    return {
+      ...(await conduct({ ...run, reportSoFar: async () => undefined })),
+      plan: resolved.plan,
+      events: run.recorder.events,
+    };
   } finally {
     await run.teardown.run(60_000);
   }

@@ -39,7 +39,7 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     name: "workloads",
-    content: "drives a network with `traffic`, `faults` and `steps`",
+    content: "drives a network with `traffic`, `faults`, `steps` and the calls of `control`",
     packages: ["valibot"],
     pure: ["node:async_hooks", "node:util"],
   },

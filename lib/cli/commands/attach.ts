@@ -2,6 +2,7 @@ import { resolve as resolvePath } from "node:path";
 import { must } from "../../core/errors.ts";
 import { attachError, optionError } from "../../core/refusals.ts";
 import { ATTACHED, createAttachedDeployer } from "../../deployers/attached/attached.ts";
+import { remoteControlOf } from "../../deployers/attached/cluster.ts";
 import { readKeys } from "../../deployers/attached/keys.ts";
 import { checkTargets, readTargets, type Targets } from "../../deployers/attached/targets.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
@@ -78,11 +79,12 @@ export const attachCommand: CommandDetail = {
     const parts = builtIn();
     const allowWrites = args.has("allow-writes");
     const hasProcesses = runsIn(up?.lock.plan.deployer, "processes");
+    const control = up ? await remoteControlOf(up.folder) : undefined;
 
     const deployerFor = (wallets: typeof keys) =>
       createAttachedDeployer({
         nodes: targets.nodes,
-        own: up && { runId: up.runId, folder: up.folder, hasProcesses, chainStartMs: up.binding.chainStartMs },
+        own: up && { runId: up.runId, folder: up.folder, hasProcesses, control, chainStartMs: up.binding.chainStartMs },
         allowWrites,
         wallets,
         openTransport: (node) => createUndiciTransport(node, systemClock),
@@ -158,14 +160,19 @@ async function networkOf(
     );
   }
   if (written === undefined) return { up: null, targets: readTargets(nodes, args.values("testing")) };
-  const fixed = ["testing", "keys", "seed", "profile", "node-kind"].find((flag) => args.has(flag));
-  if (fixed !== undefined) {
-    throw optionError(
-      `--${fixed} and --run can't be used together`,
-      "The run that deployed the network determines this setting. Omit the flag.",
-    );
-  }
+  const refuse = (message: string) =>
+    optionError(message, "The run that deployed the network determines this setting. Omit the flag.");
+  const fixed = ["testing", "keys", "node-kind"].find((flag) => args.has(flag));
+  if (fixed !== undefined) throw refuse(`--${fixed} and --run can't be used together`);
   const up = await readUpRun(findNetworkFolder(out, written, context.folder), context.env);
+  if (up.lock.plan.clock) {
+    const message = `the nodes of run ${up.runId} keep a fast clock, which an attached run can't follow`;
+    throw attachError(message, "Start the network without --clock fast.");
+  }
+  for (const flag of ["seed", "profile"] as const) {
+    const own = up.lock.plan[flag];
+    if ((args.value(flag) ?? own) !== own) throw refuse(`--${flag} differs from the network's, which is ${own}`);
+  }
   return { up, targets: { nodes: up.binding.nodes, withoutTesting: [] } };
 }
 

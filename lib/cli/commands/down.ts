@@ -2,7 +2,8 @@ import { basename, dirname } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { runAliveError } from "../../core/refusals.ts";
 import { leftOf, removalText } from "../../deployers/present-runs.ts";
-import { listRuns, type RunOnMachine } from "../../host/processes/runs.ts";
+import { systemClock } from "../../host/machine/system-clock.ts";
+import { endHolder, folderOfRun, listRuns, type RunOnMachine } from "../../host/processes/runs.ts";
 import { nearest } from "../../plan/nearest.ts";
 import { takeDown } from "../../runner/teardown/take-down.ts";
 import type { CommandDetail } from "../command.ts";
@@ -30,6 +31,7 @@ export const downCommand: CommandDetail = {
       );
     }
     if (run && !run.guardian) notes.warn(`the guardian of ${runId} is gone; removing its nodes anyway`);
+    const wasHeld = await endHolder(runId, systemClock);
     const takenDown = await takeDown(runId, folder, context.env);
     warnOfUnreachable(takenDown);
     const { removal, report, unreachable } = takenDown;
@@ -38,7 +40,8 @@ export const downCommand: CommandDetail = {
     const made = report
       ? `; ${report.inventory.removed} of ${report.inventory.created} resources that it created are gone`
       : "";
-    const what = removalText(removal);
+    // Nodes on a fast clock end with their runner.
+    const what = removalText(removal) ?? (wasHeld ? "its runner removed it" : null);
     context.output.write(`${runId}: ${what ?? "nothing was up"}${made}\n`);
     // The user may mean the network that this run was attached to.
     const beside = what === null && folder !== null ? keptBeside(folder) : [];
@@ -63,7 +66,7 @@ function find(written: string, out: string, context: CliContext): Found {
   const runs = listRuns();
   const onMachine = runs.filter(({ runId }) => written.length >= SHORTEST_ID && runId.startsWith(written));
   const run = onMachine.length === 1 ? onMachine[0] : undefined;
-  const guardianFolder = run && folderOf(run);
+  const guardianFolder = run && folderOfRun(run);
   if (run && guardianFolder !== undefined) return { runId: run.runId, folder: guardianFolder, run };
   try {
     const folder = findNetworkFolder(out, run?.runId ?? written, context.folder);
@@ -82,12 +85,6 @@ function find(written: string, out: string, context: CliContext): Found {
 
 /** Returns the ids of networks that are still up and whose run folders share a parent with this one. */
 function keptBeside(folder: string): string[] {
-  const kept = listRuns().filter((run) => run.state === "kept" && dirname(folderOf(run) ?? "") === dirname(folder));
+  const kept = listRuns().filter((run) => run.state === "kept" && dirname(folderOfRun(run) ?? "") === dirname(folder));
   return kept.map(({ runId }) => runId);
-}
-
-/** Derives the run folder from the guardian's `--log` argument. */
-function folderOf({ guardian }: RunOnMachine): string | undefined {
-  const log = / guardian --log (.+\/guardian\.log)$/.exec(guardian?.command ?? "")?.[1];
-  return log === undefined ? undefined : dirname(log);
 }

@@ -3,13 +3,15 @@ import { durationMs } from "../../core/duration.ts";
 import { must } from "../../core/errors.ts";
 import { argumentError, invalidFlag, optionError, unlessRefused } from "../../core/refusals.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
+import { SignalInterrupt } from "../../host/processes/signal-interrupt.ts";
 import type { Node } from "../../model/backend/cluster.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { withCustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
 import { createReporter } from "../../report/create.ts";
 import type { Reporter } from "../../report/reporter.ts";
 import { tableText } from "../../report/screen.ts";
-import { bootToStay, networkOnly } from "../../runner/network-only.ts";
+import { hold, withControl } from "../../runner/control/network.ts";
+import { networkOnly } from "../../runner/network-only.ts";
 import type { Run } from "../../runner/run.ts";
 import type { RunPlace, StartOptions } from "../../runner/start.ts";
 import type { Arguments } from "../arguments.ts";
@@ -23,15 +25,17 @@ import { nodeBinaryOf } from "../planning/program-flags.ts";
 import { PROJECT_OPTIONS } from "../project/find.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
+import { commandLine, decidingWords } from "../running/again.ts";
 import { interruptNotice, startInterruptible } from "../running/run-all.ts";
-import { describeNetwork, type NetworkDocument, withNodeWallets } from "../up/network.ts";
+import { onCommandLineGone, sayUp, startHolder } from "../up/holder.ts";
+import { describeNetwork, type NetworkDocument } from "../up/network.ts";
 import { UserCommand } from "../up/user-command.ts";
 
 /** Deploys a network that stays up after this program ends, or for as long as a command runs. */
 export const upCommand: CommandDetail = {
   options: [
     ...PROJECT_OPTIONS,
-    ...without(PLAN_OPTIONS, "clock", "duration"),
+    ...without(PLAN_OPTIONS, "duration"),
     OUT_OPTION,
     {
       flags: "--json",
@@ -45,9 +49,11 @@ export const upCommand: CommandDetail = {
   examples: [
     ["up chaos.scenario.ts", "boot the network, print its addresses, and leave it running"],
     ["up chaos.scenario.ts --profile fast --json", "the same with 250 ms slots, as JSON"],
+    ["ctl stop validator-1", "stop one of its nodes"],
     ["down latest", "take it down again"],
     ["up net.scenario.ts -- cargo test", "run a command against the network, judge the nodes, and take them down"],
   ],
+  elsewhere: (args, argv, context) => (args.trailing || context.isHolder ? undefined : startHolder(argv, context)),
   async run(args, context) {
     const request = readCommand(args);
     const settings = planSettings(args, context);
@@ -60,50 +66,66 @@ export const upCommand: CommandDetail = {
       withCustomNodeKind(parts.registry, whole.customs).nodeKinds.get(whole.plan.nodeKind),
       "the nodes' kind",
     );
-    const network = withNodeWallets(networkOnly(whole), kind);
-    const { plan } = network;
-    if (parts.deployers.get(plan.deployer)?.simulate) {
+    const { plan } = whole;
+    const deployer = must(parts.deployers.get(plan.deployer), "the backend");
+    if (deployer.simulate) {
       throw optionError(
         `the simulated nodes of ${plan.name} can't stay up`,
         "They exist only within a run. Use --backend local.",
       );
     }
+    const network = withControl(networkOnly(whole), deployer, kind);
 
     let reporter: Reporter | undefined;
-    let nodes: readonly Node[] = [];
     let place: RunPlace | undefined;
     const describe = (up: readonly Node[]): NetworkDocument =>
       describeNetwork(resolved.plan, kind, must(place, "the run's folder"), up);
     const command = request && new UserCommand({ ...request, context, describe });
     const resolved = command?.driving(network, whole.plan, kind, parts.registry) ?? network;
     const { errors } = context;
+    const again = (words: readonly string[] | undefined) => {
+      const flags = decidingWords(args, without(upCommand.options, "json"), plan.seed);
+      return commandLine(["up", ...args.positionals, ...flags, ...(words ? ["--", ...words] : [])], context.env);
+    };
     // The live panel would draw over the command's output.
     const format = isQuiet() ? "quiet" : errors.isTerminal && !command ? "tty" : "plain";
     const onStart: StartOptions["onStart"] = (started) => {
       place = started;
-      const header = { ...started, plan: resolved.plan, cwd: context.folder, verbose: args.has("verbose") };
-      reporter = createReporter(format, header, errors, systemClock);
-      return reporter.event;
+      const shown = { cwd: context.folder, verbose: args.has("verbose"), command: again(request?.words) };
+      reporter = createReporter(format, { ...started, plan: resolved.plan, ...shown }, errors, systemClock);
+      return (event) => reporter?.event(event);
     };
-    const act = (run: Run) => bootToStay(run, (up) => (nodes = up));
-    const stay = command ? ({ keep: "never" } as const) : ({ keep: "on-success", act } as const);
-    const options = { parts, resolved, scenarioDigest: digest, scenario, out, onStart, ...stay };
-    const interrupts = listenForInterrupts(context, (signal) => notes.warn(interruptNotice(signal)));
-    try {
-      const first = command?.endsBefore(interrupts.first) ?? interrupts.first;
-      const run = await startInterruptible(options, { ...interrupts, first });
-      const report = await run.report;
-      if (!report.kept) {
-        const code = await command?.exitCode();
-        reporter?.end(report);
-        return code || verdictExit(report.verdict, interrupts.signal);
-      }
+
+    const letGo = new AbortController();
+    const stopBoot = new AbortController();
+    let isUp = false;
+    const onUp = (nodes: readonly Node[]) => {
+      isUp = true;
       reporter?.abandon();
-      const document = { ...describe(nodes), down: `nomos-run down ${run.runId}` };
+      reporter = undefined;
+      const described = describe(nodes);
+      const document = { ...described, down: `nomos-run down ${described.run}` };
       context.output.write(
         args.has("json") ? `${JSON.stringify(document, null, 2)}\n` : text(document, context.folder),
       );
-      return verdictExit(report.verdict, null);
+      sayUp(context);
+    };
+    // Nodes on a fast clock can't outlive the runner, which keeps their time.
+    const keep = command || plan.clock ? "never" : "on-success";
+    const held = !command && { isHeld: true, act: (run: Run) => hold(run, { onUp, letGo: letGo.signal }) };
+    // The command's arguments may have secrets, so no file gets them.
+    const recorded = again(request?.words.map((word, i) => (i === 0 ? word : "...")).slice(0, 2));
+    const options = { parts, resolved, scenarioDigest: digest, scenario, out, onStart, command: recorded };
+    const interrupts = listenForInterrupts(context, (signal) => notes.warn(interruptNotice(signal)));
+    interrupts.first.addEventListener("abort", () => (isUp ? letGo : stopBoot).abort(interrupts.first.reason));
+    if (!command) onCommandLineGone(() => isUp || stopBoot.abort(new SignalInterrupt("SIGHUP")));
+    try {
+      const first = command?.endsBefore(interrupts.first) ?? stopBoot.signal;
+      const run = await startInterruptible({ ...options, keep, isControlled: true, ...held }, { ...interrupts, first });
+      const report = await run.report;
+      const code = await command?.exitCode();
+      reporter?.end(report);
+      return code || verdictExit(report.verdict, interrupts.signal);
     } finally {
       interrupts.release();
     }
@@ -137,6 +159,7 @@ function text(up: NetworkDocument & { down: string }, folder: string): string {
     `UP  ${up.name}, run ${up.run}, seed ${up.seed}`,
     tableText([columns, ...rows]).trimEnd(),
     `logs and evidence  ${relative(folder, up.folder) || up.folder}`,
+    `control it with    nomos-run ctl status --run ${up.run}`,
     `take it down with  ${up.down}`,
     "",
   ].join("\n");

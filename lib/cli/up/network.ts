@@ -1,27 +1,11 @@
 /** The addresses and wallets of a network, which `up` offers to other programs. */
 
-import { digestOf } from "../../core/canonical-json.ts";
 import type { Node } from "../../model/backend/cluster.ts";
-import { derivedWallets } from "../../model/chain/derived-wallets.ts";
 import type { NodeKind } from "../../model/node/node-kind.ts";
+import { namedWalletsOf, numberedWalletsOf } from "../../model/node/offered-wallets.ts";
 import type { Plan } from "../../model/plan.ts";
 import { isService } from "../../model/service.ts";
-import { merge } from "../../nodes/merge.ts";
-import type { ResolvedPlan } from "../../plan/resolve.ts";
 import type { RunPlace } from "../../runner/start.ts";
-
-/** A scenario for load can have 100,000 numbered wallets, and each embedded node derives the keys of those offered. */
-const MOST_NUMBERED = 100;
-
-/** Lets the nodes pay from the wallets that {@link describeNetwork} lists. */
-export function withNodeWallets(resolved: ResolvedPlan, { chain }: NodeKind): ResolvedPlan {
-  const { topology, wallets } = resolved.plan;
-  const patch = chain?.walletPatch?.(resolved.plan, Math.min(wallets.count, MOST_NUMBERED));
-  if (patch === undefined) return resolved;
-  const nodes = topology.nodes.map((node) => ({ ...node, configPatch: merge(patch, node.configPatch) }));
-  const plan = { ...resolved.plan, topology: { ...topology, nodes } };
-  return { ...resolved, plan, digest: digestOf(plan) };
-}
 
 export type NetworkDocument = ReturnType<typeof describeNetwork>;
 
@@ -33,7 +17,7 @@ export function describeNetwork(plan: Plan, kind: NodeKind, { runId, folder }: R
     folder,
     slotMs: plan.consensus.slotMs,
     nodes: nodes.map((node) => addresses(node, kind.program.hasTestingApi)),
-    wallets: walletsOf(plan, kind),
+    wallets: [...namedWalletsOf(plan, kind), ...numberedWalletsOf(plan, kind)],
   };
 }
 
@@ -51,22 +35,4 @@ function addresses(node: Node, hasTestingApi = true) {
     handle: node.state === "running" ? node.handle : null,
     pid: node.state === "running" && node.process?.kind === "pid" ? Number(node.process.id) : null,
   };
-}
-
-function walletsOf(plan: Plan, { chain }: NodeKind) {
-  const keys = chain?.namedWallets?.(plan);
-  if (!chain || !keys) return [];
-  const named = (plan.wallets.named ?? []).map(({ name, notes }) => ({
-    name,
-    publicKey: keys.keyOf(name),
-    secretKey: keys.secretOf?.(name) ?? null,
-    funds: notes.reduce((sum, value) => sum + value, 0),
-  }));
-  const count = Math.min(plan.wallets.count, MOST_NUMBERED);
-  const numbered =
-    chain.keptWallets?.(plan).keys.slice(0, count) ??
-    derivedWallets(plan)
-      .first(count)
-      .map(({ pk }) => pk);
-  return [...named, ...numbered.map((publicKey, index) => ({ name: String(index), publicKey }))];
 }

@@ -7,8 +7,9 @@ import { constants } from "node:os";
 import { basename, join } from "node:path";
 import { digestOf } from "../../core/canonical-json.ts";
 import { formatDuration } from "../../core/duration.ts";
-import { systemCode } from "../../core/errors.ts";
+import { quotedText, systemCode } from "../../core/errors.ts";
 import { argumentError } from "../../core/refusals.ts";
+import { Secrets } from "../../core/secrets.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { CommandGroups } from "../../host/processes/command-groups.ts";
@@ -22,15 +23,19 @@ import type { Plan, PlannedComponent } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { serviceNames } from "../../model/service.ts";
 import { STEPS } from "../../model/steps.ts";
+import { isExpectationThat } from "../../model/traits.ts";
+import { MOST_SKIPPED_MS } from "../../plan/clock.ts";
 import { builtInKind } from "../../plan/components.ts";
 import { forecast } from "../../plan/forecast.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import { printable } from "../../report/printable.ts";
+import { type ControlServer, serveControl } from "../../runner/control/server.ts";
 import { StepFailure } from "../../workloads/steps/failure.ts";
-import type { Steps } from "../../workloads/steps/steps.ts";
+import { type Steps, toolsOf } from "../../workloads/steps/steps.ts";
 import type { CliContext } from "../context.ts";
 import { notes } from "../notes.ts";
 import { passSignalsToCommands } from "../pass-signals.ts";
+import { LastOutput, shortLine } from "./last-output.ts";
 import type { NetworkDocument } from "./network.ts";
 
 /** The exit code of timeout(1). */
@@ -40,6 +45,8 @@ const NOT_FOUND = 127;
 const NOT_EXECUTABLE = 126;
 /** The run's own limit is this much later than the command's, which leaves time to end the command. */
 const SPARE_MS = 60_000;
+/** Node control brings this check, and the user hasn't asked for it. */
+const countsFaults = isExpectationThat("countsSkippedFaults");
 const LABEL = "up:command";
 /** These checks need neither a workload nor a run of some length. */
 const STANDING = ["always", "with-wallets", "with-programs"];
@@ -70,7 +77,7 @@ export class UserCommand {
     if (!network.plan.setup) this.#program();
     const comes = (piece: PlannedComponent) => builtInKind(piece, registry.expectations)?.comes ?? "on-request";
     const standing = expectations.filter((piece) => STANDING.includes(comes(piece)));
-    const others = expectations.filter((piece) => !standing.includes(piece));
+    const others = expectations.filter((piece) => !standing.includes(piece) && !countsFaults(piece));
     const left = [...new Set([...workloads, ...others].map(({ name }) => name))];
     if (left.length > 0) notes.warn(printable(`left out, because the command drives the network: ${left.join(", ")}`));
     const steps = { kind: STEPS, name: STEPS, options: {}, custom: false };
@@ -81,7 +88,9 @@ export class UserCommand {
       expectations: [steps, ...standing],
     };
     const customs = { ...network.customs, steps: (tools: Steps) => this.#step(tools) };
-    return { ...network, plan, customs, digest: digestOf(plan), forecast: forecast(plan, kind, registry) };
+    // The command's limit is in real time, so skips come on top of it.
+    const whole = plan.clock ? { ...plan, durationMs: plan.durationMs + MOST_SKIPPED_MS } : plan;
+    return { ...network, plan: whole, customs, digest: digestOf(whole), forecast: forecast(plan, kind, registry) };
   }
 
   /** Ends the command on an interrupt. Returns the run's interrupt, which follows later: a clean-up may need the nodes. */
@@ -110,21 +119,30 @@ export class UserCommand {
     );
   }
 
-  #step({ ctx: { cluster, plan, signal }, step }: Steps): Promise<unknown> {
+  #step(steps: Steps): Promise<unknown> {
+    const { ctx, fastTime, step } = toolsOf(steps);
+    const { cluster, plan, signal } = ctx;
     const nodes = [...cluster.nodes(), ...serviceNames(plan).map((name) => cluster.node(name))];
     const { signal: interrupt } = this.#interrupt;
     const work = async () => {
-      this.#ended = this.#run(this.#request.describe(nodes), AbortSignal.any([signal, interrupt]));
-      await Promise.allSettled([this.#ended]);
+      const network = this.#request.describe(nodes);
+      const pace = await fastTime?.holdRealPace();
+      const control = await serveControl(steps, network.run, network.folder);
+      const run = () => this.#run(network, control, AbortSignal.any([signal, interrupt]));
+      this.#ended = fastTime ? fastTime.apart(run) : run();
+      const [ended] = await Promise.allSettled([this.#ended]);
+      pace?.[Symbol.dispose]();
       // The run must learn of the interrupt first, or it would count this step as failed.
       if (interrupt.aborted && !signal.aborted) await once(signal, "abort");
+      // A heal that fails would hide the command's own failure.
+      await control.close(ended.status === "fulfilled");
       return await this.#ended;
     };
-    return step(`run ${this.#name}`, work, { mayBeEmpty: true });
+    return step({ title: `run ${this.#name}`, nodes: [], isGroup: true, isCommand: true }, work);
   }
 
-  async #run(network: NetworkDocument, stopped: AbortSignal): Promise<void> {
-    const { timeoutMs, context } = this.#request;
+  async #run(network: NetworkDocument, control: ControlServer, stopped: AbortSignal): Promise<void> {
+    const { context } = this.#request;
     const file = join(network.folder, "network.json");
     await orWriteError(writeFile(file, `${JSON.stringify(network, null, 2)}\n`), file, "file");
     const runner = identify(process.pid);
@@ -135,15 +153,29 @@ export class UserCommand {
       ...proxyExceptions(network, context.env),
       ...variablesOf(network),
       NOMOS_NETWORK_FILE: file,
+      NOMOS_CONTROL: control.url,
       ...marks,
     };
+    const output = new LastOutput();
+    const [ended] = await Promise.allSettled([this.#supervise(network.run, env, output, stopped)]);
+    const lines = await output.end();
+    if (ended.status === "fulfilled") return;
+    if (!(ended.reason instanceof StepFailure) || lines.length === 0) throw ended.reason;
+    const { hide } = new Secrets({ ...context.env, NOMOS_CONTROL_SECRET: control.secret });
+    const quoted = quotedText(lines.map((line) => shortLine(hide(line))));
+    const { failure } = ended.reason;
+    throw new StepFailure({ ...failure, seen: `${failure.seen}; its output ends with:${quoted}` });
+  }
+
+  async #supervise(runId: string, env: NodeJS.ProcessEnv, output: LastOutput, stopped: AbortSignal): Promise<void> {
+    const { timeoutMs } = this.#request;
     const late = AbortSignal.timeout(timeoutMs);
     const signal = AbortSignal.any([stopped, late]);
     const groups = new CommandGroups(systemClock, signal, true);
     const stopPassing = passSignalsToCommands();
     try {
       stopped.throwIfAborted();
-      const end = await this.#execute(env, groups);
+      const end = await this.#execute(env, output, groups);
       stopped.throwIfAborted();
       if (late.aborted)
         throw this.#failure(TIMED_OUT, `it still ran after ${formatDuration(timeoutMs)}, the limit of --timeout`);
@@ -152,16 +184,21 @@ export class UserCommand {
     } finally {
       stopPassing();
       await groups.close();
-      await sweepProcesses({ runId: network.run, clock: systemClock, except: ({ node }) => node !== LABEL });
+      await sweepProcesses({ runId, clock: systemClock, except: ({ node }) => node !== LABEL });
     }
   }
 
   /** Runs the program without a shell, which would read its start-up files and change variables. */
-  async #execute(env: NodeJS.ProcessEnv, groups: CommandGroups) {
+  async #execute(env: NodeJS.ProcessEnv, output: LastOutput, groups: CommandGroups) {
     const { words, context } = this.#request;
     const program = this.#program();
     try {
-      const child = spawn(program, words.slice(1), { cwd: context.folder, env, stdio: "inherit", detached: true });
+      const child = spawn(program, words.slice(1), {
+        cwd: context.folder,
+        env,
+        stdio: [0, ...output.stdio],
+        detached: true,
+      });
       groups.add(child);
       await once(child, "close");
       return { exitCode: child.exitCode, signal: child.signalCode };
@@ -178,10 +215,10 @@ export class UserCommand {
   }
 }
 
-/** Exempts the nodes from the caller's proxy. Each address is listed, because many clients don't understand ranges. */
+/** Exempts the nodes and the control API from the caller's proxy. Each address is listed, because many clients don't understand ranges. */
 function proxyExceptions({ nodes }: NetworkDocument, env: CliContext["env"]): Record<string, string> {
   if (!Object.keys(env).some((name) => /^(https?|all)_proxy$/i.test(name) && env[name])) return {};
-  const hosts = nodes.map(({ api }) => new URL(api).hostname.replaceAll(/[[\]]/g, ""));
+  const hosts = [...nodes.map(({ api }) => new URL(api).hostname.replaceAll(/[[\]]/g, "")), "127.0.0.1"];
   // A star exempts every host, but only if it stands alone.
   const extended = (list = "") =>
     list === "*" ? list : [...new Set([...list.split(","), ...hosts])].filter(Boolean).join(",");

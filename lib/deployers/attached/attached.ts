@@ -30,12 +30,12 @@ export interface AttachOptions {
 /** Timeout for a node's first response. */
 const FIRST_RESPONSE_MS = 5_000;
 
-/** Creates the backend for existing nodes. It never starts, stops or removes them. */
+/** Creates the backend for existing nodes. It never removes them. */
 export function createAttachedDeployer(options: AttachOptions): Deployer {
   return {
     name: ATTACHED,
     attaches: true,
-    capabilities: () => [],
+    capabilities: () => options.own?.control?.capabilities ?? [],
     needsNodes: [],
     open: (context) => open(context, options),
   };
@@ -58,6 +58,7 @@ function open(context: DeployContext, options: AttachOptions): Deployment {
   const found: FoundNode[] = nodes.map(({ planned, client }) => ({ name: planned.name, client }));
   const over = new AbortController();
   let chain: FoundChain | undefined;
+  let cluster: AttachedCluster | undefined;
   let watching: Promise<void> | undefined;
 
   return {
@@ -85,15 +86,17 @@ function open(context: DeployContext, options: AttachOptions): Deployment {
     found: () => must(chain, "the chain that was found"),
 
     async deploy() {
-      const cluster = new AttachedCluster(context, nodes, options.own);
+      cluster = new AttachedCluster(context, nodes, options.own);
       watching = cluster.watch(over.signal);
       return cluster;
     },
 
-    async sweep() {
+    async sweep(signal) {
       over.abort();
       await watching;
       await Promise.all(nodes.map(({ client }) => client.close()));
+      // The network outlives this run, so an interrupted fault must not stay in force.
+      if (options.own?.control) await cluster?.control.release(signal);
       return [];
     },
   };

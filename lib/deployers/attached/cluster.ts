@@ -1,20 +1,23 @@
 import type { Clock } from "../../core/clock.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
+import { callControl, controlUrlOf } from "../../host/control-client.ts";
 import { processUsage } from "../../host/processes/process-usage.ts";
 import { processesOf } from "../../host/processes/processes.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
+import { type Capability, DISK_FAULTS } from "../../model/backend/capability.ts";
 import {
+  type FilteredPeer,
   type Node,
-  type NodeControl,
   type ProcessObservation,
   type ProcessUsage,
   type RunningNode,
 } from "../../model/backend/cluster.ts";
 import { type DeployContext } from "../../model/backend/deployer.ts";
+import type { LinkCondition } from "../../model/conditions.ts";
 import type { EventSink, NodeProcess } from "../../model/events/events.ts";
 import { plainLines } from "../../model/logs/log-text.ts";
-import { BackendCluster, controlOf, observationOf } from "../cluster.ts";
+import { BackendCluster, type NodeAct, observationOf } from "../cluster.ts";
 import { nodeLog } from "../managed/node-files.ts";
 
 /** The run on this machine that deployed the network. */
@@ -24,6 +27,26 @@ export interface OwnRun {
   readonly folder: string;
   /** True if its nodes are local processes, which can be checked directly. Other nodes are polled over HTTP. */
   readonly hasProcesses: boolean;
+  /** Set if its runner takes calls, and so can inject faults. */
+  readonly control?: RemoteControl | undefined;
+}
+
+export interface RemoteControl {
+  readonly url: string;
+  readonly capabilities: readonly Capability[];
+  /** True if its backend counts the packets that faults hit. */
+  readonly countsPackets: boolean;
+}
+
+/** Asks a network what it can do for an attached run. Returns undefined if it takes no calls. */
+export async function remoteControlOf(folder: string): Promise<RemoteControl | undefined> {
+  const url = controlUrlOf(folder);
+  if (url === null) return undefined;
+  const signal = AbortSignal.timeout(SILENT_MS);
+  const { capabilities, nodes } = await callControl(url, "status", { signal });
+  const { packets } = await callControl(url, "observe", { name: nodes[0]?.name, signal });
+  const isPassedOn = (capability: Capability) => !DISK_FAULTS.includes(capability) && capability !== "node.join";
+  return { url, capabilities: capabilities.filter(isPassedOn), countsPackets: packets !== undefined };
 }
 
 const POLL_MS = 1_000;
@@ -35,8 +58,10 @@ export type AttachedNode = Pick<RunningNode, "planned" | "bound" | "client">;
 
 interface Member extends AttachedNode {
   /** Cached, because scanning the process table takes milliseconds and `view` is called often. */
-  readonly handle: string;
-  readonly process?: NodeProcess;
+  handle: string;
+  process?: NodeProcess;
+  /** True while this run changes the node, or keeps it stopped or paused. Polls then expect nothing of it. */
+  isHeld: boolean;
   /** Number of starts. A node that responds again after an outage counts as restarted. */
   start: number;
   downReason: string | null;
@@ -44,32 +69,35 @@ interface Member extends AttachedNode {
   view(): Node;
 }
 
-/** Nodes that existed before the run. The run can query them but not control them. */
+/** Nodes that existed before the run. The run controls them only through the runner that started them. */
 export class AttachedCluster extends BackendCluster<Member> {
-  override readonly control: NodeControl;
+  readonly filtered?: (name: string) => Promise<readonly FilteredPeer[] | null>;
   readonly log?: (name: string) => Iterable<string>;
   readonly usage?: (name: string) => Promise<ProcessUsage | null>;
   readonly #clock: Clock;
   readonly #events: EventSink;
   readonly #own: OwnRun | null;
+  #hasLinks = false;
 
   constructor({ clock, events }: DeployContext, nodes: readonly AttachedNode[], own: OwnRun | null) {
     super(events);
     this.#clock = clock;
     this.#events = events;
     this.#own = own;
-    // An attached run injects no faults, so there is nothing to release.
-    this.control = { ...controlOf(this, events), release: async () => undefined };
     for (const { planned, bound, client } of nodes) {
       const pid = this.#process(bound.name)?.pid;
       const handle = pid === undefined ? (bound.apiUrl ?? `http://${bound.host}:${bound.apiPort}`) : `pid ${pid}`;
       const known = pid !== undefined && ({ process: { kind: "pid", id: String(pid) } } as const);
-      const state = { start: 1, downReason: null, answeredAt: clock.now() };
+      const state = { start: 1, isHeld: false, downReason: null, answeredAt: clock.now() };
       const node: Member = { planned, bound, client, handle, ...known, ...state, view: () => viewOf(node) };
       this.add(planned.name, node);
       events.emit("node.started", { node: planned.name, start: 1, handle, ...known, by: "foreign" });
     }
     if (!own) return;
+    const { control } = own;
+    if (control?.countsPackets) {
+      this.filtered = async (name) => (await callControl(control.url, "observe", { name })).packets as FilteredPeer[];
+    }
     this.log = (name) => plainLines(logLines(nodeLog(own.folder, this.member(name).planned.name)));
     if (!own.hasProcesses) return;
     this.usage = async (name) => {
@@ -80,19 +108,61 @@ export class AttachedCluster extends BackendCluster<Member> {
 
   readonly observe = async (name: string): Promise<ProcessObservation> => {
     const node = this.member(name);
+    const url = this.#own?.control?.url;
+    if (url && !this.#own?.hasProcesses)
+      return (await callControl(url, "observe", { name })).process as ProcessObservation;
     if (!this.#own?.hasProcesses) return { alive: node.downReason === null, paused: false, identity: null };
     const found = this.#process(name);
     return observationOf(found ? { paused: found.paused, identity: `pid ${found.pid} @ ${found.startTicks}` } : null);
   };
 
-  async act(): Promise<never> {
-    throw new CodedError("NR-ATTACH-CONTROL", "a run can't stop, start or disconnect nodes that it is attached to", {
-      hint: "To inject faults, deploy the network with `nomos-run run`.",
+  async act(name: string, act: NodeAct, signal?: AbortSignal): Promise<void> {
+    const url = this.#controlUrl();
+    const node = this.member(name);
+    if (act === "restart") {
+      if (node.downReason === null) await this.act(name, "stop", signal);
+      return await this.act(name, "start", signal);
+    }
+    const { isHeld: wasHeld } = node;
+    node.isHeld = true;
+    const { nodes } = await callControl(url, "act", { name, body: { act }, signal }).catch((thrown: unknown) => {
+      node.isHeld = wasHeld;
+      throw thrown;
+    });
+    node.isHeld = nodes.some((told) => told.name === name && told.state !== "running");
+    node.answeredAt = this.#clock.now();
+    if ((act === "stop" || act === "kill") && node.downReason === null) {
+      node.downReason = act === "stop" ? "stopped" : "killed";
+      this.ended({ node: name, start: node.start, expected: true, why: node.downReason });
+    }
+    if (act !== "start") return;
+    const pid = this.#process(name)?.pid;
+    if (pid !== undefined) Object.assign(node, { handle: `pid ${pid}`, process: { kind: "pid", id: String(pid) } });
+    node.downReason = null;
+    const { handle, process } = node;
+    this.#events.emit("node.started", {
+      node: name,
+      start: ++node.start,
+      handle,
+      ...(process && { process }),
+      by: "fault",
     });
   }
 
-  async setLinks(): Promise<never> {
-    return this.act();
+  async setLinks(conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void> {
+    // Every run ends by lifting its faults, also one that can have none.
+    if (conditions.length === 0 && !this.#hasLinks) return;
+    const url = this.#controlUrl();
+    this.#hasLinks = true;
+    await callControl(url, "setLinks", { body: { conditions }, signal });
+    this.#hasLinks = conditions.length > 0;
+  }
+
+  #controlUrl(): string {
+    if (this.#own?.control) return this.#own.control.url;
+    throw new CodedError("NR-ATTACH-CONTROL", "a run can't stop, start or disconnect nodes that it is attached to", {
+      hint: "To inject faults, use `nomos-run run`, or attach with --run to a network of `nomos-run up`.",
+    });
   }
 
   /** Polls every node until the signal aborts, and reports nodes that go down or come back. */
@@ -105,6 +175,7 @@ export class AttachedCluster extends BackendCluster<Member> {
 
   async #poll(node: Member, signal: AbortSignal): Promise<void> {
     const { name } = node.planned;
+    if (node.isHeld) return;
     if (this.#own?.hasProcesses) {
       if (node.downReason === null && !this.#process(name)) this.#end(node, "its process ended unexpectedly");
       return;
@@ -112,13 +183,13 @@ export class AttachedCluster extends BackendCluster<Member> {
     try {
       await node.client.info({ signal, timeoutMs: CALL_TIMEOUT_MS });
     } catch (thrown) {
-      if (signal.aborted || node.downReason !== null) return;
+      if (signal.aborted || node.isHeld || node.downReason !== null) return;
       const silent = this.#clock.now() - node.answeredAt;
       if (silent >= SILENT_MS) this.#end(node, `no response for ${Math.round(silent / 1_000)}s: ${errorText(thrown)}`);
       return;
     }
     node.answeredAt = this.#clock.now();
-    if (node.downReason === null) return;
+    if (node.downReason === null || node.isHeld) return;
     node.downReason = null;
     node.start++;
     this.#events.emit("node.started", { node: name, start: node.start, handle: node.handle, by: "foreign" });

@@ -52,10 +52,10 @@ export function stepText(history: History): { readonly title: string; readonly l
       return last ? `${who} ${last.text} (${atTime(last.t)})` : `${who} had not started`;
     }),
   );
-  const { number, title, source, failure, from, to } = step;
+  const { name, title, source, failure, from, to } = step;
   const place = source === null ? "" : ` (${source})`;
   return {
-    title: `step ${number} failed ${atTime(to)}, after ${duration(to - from)}: ${title}${place}`,
+    title: `${name} failed ${atTime(to)}, after ${duration(to - from)}: ${title}${place}`,
     lines: [...(failure ? [`expected: ${failure.expected}`, `seen: ${failure.seen}`] : []), ...lines],
   };
 }

@@ -7,7 +7,7 @@ import { foldLeaders } from "../../model/evidence/folds/leaders.ts";
 import { foldLeading, PROVEN, whyUnknown } from "../../model/evidence/folds/leading.ts";
 import { foldProving } from "../../model/evidence/folds/proving.ts";
 import type { Start } from "../../model/evidence/folds/start.ts";
-import { failedStep } from "../../model/evidence/folds/steps.ts";
+import { failedStep, stepName } from "../../model/evidence/folds/steps.ts";
 import { blindTimes } from "../../model/evidence/folds/timeline.ts";
 import { foldTransactions } from "../../model/evidence/folds/transactions.ts";
 import { findWindow, slotStart, type Window } from "../../model/evidence/folds/window.ts";
@@ -147,6 +147,7 @@ function failedStepIn(events: readonly RunEvent[]): FailedStep | null {
   const { failure, ms } = step.ended;
   return {
     number: step.step,
+    name: stepName(step),
     title: step.title,
     source: step.source ? `${step.source.file.split(/[\\/]/).at(-1)}:${step.source.line}` : null,
     from: step.startedAt,

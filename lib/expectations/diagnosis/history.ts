@@ -61,6 +61,8 @@ export interface MetricLimit {
 /** The step of the scenario that failed first, from its start to its failure. */
 export interface FailedStep extends Span {
   readonly number: number;
+  /** Such as `step 3` or `the command`. */
+  readonly name: string;
   readonly title: string;
   /** Its file and line. */
   readonly source: string | null;

@@ -46,6 +46,8 @@ export class FastClock implements Clock, AsyncDisposable {
   /** The lead over the system's clock. It is set once the keeper has ended, so that the run can still clean up. */
   #leadMs: number | null = null;
   #sent: { readonly pace: Pace; readonly deadline: number | null } = { pace: "real time", deadline: null };
+  #holds = 0;
+  #skips = 0;
   #hasChanged = false;
   #isPolling = false;
 
@@ -130,6 +132,35 @@ export class FastClock implements Clock, AsyncDisposable {
     };
   }
 
+  /** Keeps the pace of real time until the result is disposed, except during {@link skip}. */
+  async holdRealPace(): Promise<Disposable> {
+    this.#holds++;
+    // The keeper lets time jump beside a child that started at the real pace. The second wake-up shows that it has that pace.
+    await this.sleep(1);
+    await this.sleep(1);
+    return {
+      [Symbol.dispose]: () => {
+        this.#holds--;
+        this.#changed();
+      },
+    };
+  }
+
+  async skip<T>(work: () => Promise<T>): Promise<T> {
+    this.#skips++;
+    this.#changed();
+    try {
+      return await work();
+    } finally {
+      this.#skips--;
+      this.#changed();
+    }
+  }
+
+  apart<T>(work: () => T): T {
+    return this.realWaits.ignore(work);
+  }
+
   /** Goes on at the pace of real time, whatever the processes do. */
   keepRealPace(): void {
     this.#phase = "cleaning up";
@@ -174,7 +205,8 @@ export class FastClock implements Clock, AsyncDisposable {
     if (this.#stopped.signal.aborted) return;
     while (this.#sleepers.peek()?.wake === null) this.#sleepers.pop();
     const deadline = this.#sleepers.nextTime();
-    const pace = this.#phase !== "fast" ? "real time" : this.realWaits.isUnderWay ? "no jumps" : "jumps";
+    const isHeld = this.#holds > 0 && this.#skips === 0;
+    const pace = this.#phase !== "fast" || isHeld ? "real time" : this.realWaits.isUnderWay ? "no jumps" : "jumps";
     if (deadline !== this.#sent.deadline) this.#keeper.wakeAt(deadline);
     if (pace !== this.#sent.pace) this.#keeper.setPace(pace);
     this.#sent = { pace, deadline };

@@ -14,6 +14,8 @@ export interface GuardianOptions {
   readonly logFile: string;
   /** The guardian's working directory. */
   readonly cwd: string;
+  /** True if the runner stays in the background for a network that is up. */
+  readonly isHeld?: boolean;
   /** Returns the command that starts this program; only tests set it. */
   readonly self?: (args: readonly string[]) => SelfCommand;
 }
@@ -22,7 +24,7 @@ export interface GuardianOptions {
 export const SUCCESSOR = "NOMOS_RUN_SUCCESSOR";
 
 /** Starts a guardian in its own session, marked as part of the run. It runs until its standard input closes. */
-export function launchGuardian({ runId, logFile, cwd, self = selfCommand }: GuardianOptions): ChildProcess {
+export function launchGuardian({ runId, logFile, cwd, isHeld, self = selfCommand }: GuardianOptions): ChildProcess {
   const runner = identify(process.pid);
   const { command, args } = self(["guardian", "--log", logFile]);
   const successor = self(["guardian", "--log", logFile, "--successor"]);
@@ -33,7 +35,7 @@ export function launchGuardian({ runId, logFile, cwd, self = selfCommand }: Guar
     return spawn(program, rest, {
       cwd,
       env: {
-        ...markVariables({ runId, role: "guardian", ...(runner ? { runner } : {}) }),
+        ...markVariables({ runId, role: "guardian", ...(runner ? { runner } : {}), ...(isHeld && { isHeld }) }),
         [SUCCESSOR]: [successor.command, ...successor.args].map(quoteWord).join(" "),
       },
       detached: true,

@@ -25,12 +25,15 @@ export interface RunMarks {
   readonly node?: string;
   /** The process that controls the run. Once it has ended, the run is a leftover. */
   readonly runner?: ProcessIdentity;
+  /** Set on the guardian if the runner stays in the background for a network that is up. */
+  readonly isHeld?: true;
 }
 
 const RUN_ID = "NOMOS_RUN_ID";
 const ROLE = "NOMOS_RUN_ROLE";
 const NODE = "NOMOS_RUN_NODE";
 const RUNNER = "NOMOS_RUN_RUNNER";
+const HELD = "NOMOS_RUN_HELD";
 /** The variable that holds a deputy's run id. A deputy doesn't count as one of the run's processes. */
 const DEPUTY_OF = "NOMOS_RUN_DEPUTY_OF";
 
@@ -40,6 +43,7 @@ export function markVariables(marks: RunMarks): Record<string, string> {
   return {
     [RUN_ID]: marks.runId,
     [ROLE]: marks.role,
+    ...(marks.isHeld && { [HELD]: "1" }),
     ...(marks.node === undefined ? {} : { [NODE]: marks.node }),
     ...(marks.runner === undefined ? {} : { [RUNNER]: `${marks.runner.pid}@${marks.runner.startTicks}` }),
   };
@@ -68,6 +72,7 @@ export function readMarks(variables: Iterable<string>): RunMarks | null {
     runId,
     role: role === "guardian" || role === "node" ? role : "runner",
     ...(node ? { node } : {}),
+    ...(found.has(HELD) && { isHeld: true }),
     ...(runner ? { runner: { pid: Number(runner[1]), startTicks: Number(runner[2]) } } : {}),
   };
 }

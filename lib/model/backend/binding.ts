@@ -65,3 +65,9 @@ export function boundNode(binding: { readonly nodes: readonly BoundNode[] }, nam
     `the address of ${name}`,
   );
 }
+
+/** Returns the URL at which this machine reaches a node's API. */
+export function apiUrlOf(bound: BoundNode): string {
+  const { host, apiPort } = bound.reach ?? bound;
+  return bound.apiUrl ?? `http://${host.includes(":") ? `[${host}]` : host}:${apiPort}`;
+}

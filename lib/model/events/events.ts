@@ -322,6 +322,8 @@ export const EVENT_SCHEMAS = {
     withinMs: v.optional(ms),
     /** Set if the step only gives other steps a title. */
     isTitle: v.optional(v.literal(true)),
+    /** Set for the command after `up --`, and for a call of the control API. */
+    kind: v.optional(v.picklist(["command", "call"])),
   }),
   /** A step still waits, and sees something new. `withinMs` is its deadline, counted from its start. */
   "step.waiting": v.object({ step: int, seen: v.string(), withinMs: ms }),

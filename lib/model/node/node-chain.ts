@@ -1,7 +1,7 @@
 import type { BlobId, Block, Genesis, HeaderId, NotePublicKey, Share } from "../chain/types.ts";
 import type { RouteSample } from "../odd-requests.ts";
 import type { ChainOperations } from "../operations.ts";
-import type { Json, Plan } from "../plan.ts";
+import type { Plan } from "../plan.ts";
 import type { ChainProtocol } from "./chain-rules.ts";
 import type { LedgerClient } from "./ledger.ts";
 import type { NodeClient, Transport } from "./node-client.ts";
@@ -64,8 +64,6 @@ export interface MempoolRules {
 export interface NodeChain {
   /** True if a client can predict a blob's message id. Then a channel can carry more than one blob per block. */
   readonly predictableMessageIds: boolean;
-  /** Returns the patch with which nodes pay from the named wallets, and from `count` others. Absent if they need none. */
-  walletPatch?(plan: Plan, count: number): Json;
   /** Slot lengths must be a multiple of this, in ms: 1 for the embedded node, 1000 for real ones. */
   readonly slotStepMs: number;
   /** Sizes of blobs must be a multiple of this, in bytes. Absent if all sizes fit. */

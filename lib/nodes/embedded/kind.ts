@@ -153,10 +153,6 @@ const chain: NodeChain = {
     return buildGenesis({ nodes, wallets: [...walletNotes(plan), ...namedNotes(plan)] });
   },
 
-  walletPatch: ({ seed, wallets: { named = [] } }, count) => ({
-    wallets: { seed, count, names: named.map(({ name }) => name) },
-  }),
-
   namedWallets: (plan) => getOrMake(walletsOf, plan, () => embeddedWallets(plan, chain.genesis(plan))),
 
   operations: (plan) => embeddedOperations(plan),

@@ -4,6 +4,7 @@ import { genesisToJson } from "../../model/chain/genesis-json.ts";
 import type { Genesis } from "../../model/chain/types.ts";
 import { leaderSecret } from "../../model/chain/wallet.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
+import { MOST_OFFERED } from "../../model/node/offered-wallets.ts";
 import type { StartSettings } from "../../model/node/start-settings.ts";
 import type { Json, Plan, PlannedNode } from "../../model/plan.ts";
 import { programOf } from "../../model/programs.ts";
@@ -70,6 +71,11 @@ export function patchedConfig(
       neighbours: node.neighbours,
     },
     ...(conditions ? { imposed: conditions } : {}),
+    wallets: {
+      seed: plan.seed,
+      count: Math.min(plan.wallets.count, MOST_OFFERED),
+      names: (plan.wallets.named ?? []).map(({ name }) => name),
+    },
     store: STORE_FILE,
   };
   return merge(config as unknown as Json, node.configPatch);

@@ -1,4 +1,4 @@
-import { CAPABILITIES, type Capability } from "../../model/backend/capability.ts";
+import { CAPABILITIES, type Capability, DISK_FAULTS } from "../../model/backend/capability.ts";
 import type { NodeLimits, Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { STEPS } from "../../model/steps.ts";
@@ -52,6 +52,20 @@ export function supportOf(
   };
 }
 
+/** Returns true if a network has a capability only if it was deployed for it: with relays, or with another disk. */
+export function needsPreparing(
+  capability: Capability,
+  deployer: CheckContext["deployer"],
+  { program }: CheckContext["nodeKind"],
+): boolean {
+  if (DISK_FAULTS.includes(capability)) return true;
+  // Pods are cut by policies, which are tried before the nodes start.
+  const isOfLinks = capability.startsWith("link.");
+  if (isOfLinks && program.needsGates) return true;
+  if (isOfLinks && runsIn(deployer.name, "pods") && !program.applies?.includes(capability)) return true;
+  return !!program.worksWithRelays && !!deployer.relayed?.includes(capability);
+}
+
 export function capabilityMatrix({ plan, deployer, nodeKind, registry, customs }: CheckContext): CapabilityRow[] {
   const needs = needsOf(plan, registry, customs);
   return CAPABILITIES.map((capability) => ({
@@ -90,7 +104,10 @@ function whyUnsupported({ capability, ...has }: CapabilityRow, { deployer, nodeK
   }
   if (deployer.attaches) {
     const why = "but a run can't control the nodes of an attached network";
-    return { why, hint: "Remove it, or deploy a new network for the plan: nomos-run run." };
+    return {
+      why,
+      hint: "Remove it, or deploy a new network for the plan: nomos-run run. With --run, a network of up takes most faults.",
+    };
   }
   if (!has.backend)
     return { why: `but the backend ${deployer.name} can't do that`, hint: useInstead("backend", backends) };

@@ -2,10 +2,12 @@ import { join } from "node:path";
 import { type Duration, durationMs } from "../../core/duration.ts";
 import { CodedError } from "../../core/errors.ts";
 import { waitFor } from "../../core/wait.ts";
+import { apiUrlOf } from "../../model/backend/binding.ts";
 import type { Node, NodeControl, RunningNode } from "../../model/backend/cluster.ts";
 import type { TxHash } from "../../model/chain/types.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import type { BlockFeed } from "../../model/feed.ts";
+import { namedWalletsOf, type OfferedWallet } from "../../model/node/offered-wallets.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Service } from "../../model/service.ts";
 import type { Wallet } from "../../model/sign-ahead.ts";
@@ -25,6 +27,12 @@ export interface Within {
   readonly within: Duration;
 }
 
+/** The address of a node, for your own clients. */
+export interface NodeUrl {
+  /** The URL of its HTTP API, without a slash at the end. */
+  readonly apiUrl: string;
+}
+
 /**
  * A deployed network, for programs that drive it themselves. `await using` takes it down at the end of the scope, and
  * throws NR-LIB-VERDICT there if the run failed and the program hasn't read that from `close()`.
@@ -41,11 +49,11 @@ export interface DeployedCluster<Wallets extends object = object> extends AsyncD
   /** Events recorded so far. */
   readonly events: readonly RunEvent[];
   /** Current state of every node, validators first. Only running nodes have a client. */
-  readonly nodes: readonly Node[];
+  readonly nodes: readonly (Node & NodeUrl)[];
   /** Nodes that are running. */
-  readonly running: readonly RunningNode[];
+  readonly running: readonly (RunningNode & NodeUrl)[];
   /** @throws CodedError NR-NODE-UNKNOWN */
-  node(name: string): Node;
+  node(name: string): Node & NodeUrl;
   /** Returns one of the plan's services. @throws CodedError NR-SERVICE-USE */
   service(name: string): Service;
   /** Starts, stops and pauses nodes, cuts and slows links, and shifts clocks. Every call is recorded. */
@@ -54,6 +62,8 @@ export interface DeployedCluster<Wallets extends object = object> extends AsyncD
   readonly feed: BlockFeed;
   /** The wallets that are funded at genesis. */
   readonly wallets: readonly Wallet[];
+  /** The keys of the wallets that `.wallet` named, by their names. */
+  readonly namedWallets: Readonly<Record<string, OfferedWallet>>;
   /**
    * Returns a wallet's balance, based on the genesis and the transfers made here, including those that are not in the
    * chain yet.
@@ -149,6 +159,7 @@ export function deployedCluster(run: Run, network: Network, { close, closed, war
     return found === undefined ? `no block has it; ${height}` : `${found} blocks are on top of it; ${height}`;
   };
 
+  const lent = <Some extends Node>(node: Some) => ({ ...time.node(node), apiUrl: apiUrlOf(node.bound) });
   let guarding: Promise<VerdictGuard> | undefined;
   const guard = () => (guarding ??= close().then((report) => new VerdictGuard(report)));
   const named = <Args extends unknown[], Result>(call: (...args: Args) => Promise<Result>) =>
@@ -163,16 +174,19 @@ export function deployedCluster(run: Run, network: Network, { close, closed, war
       return run.recorder.events;
     },
     get nodes() {
-      return cluster.nodes().map((node) => time.node(node));
+      return cluster.nodes().map(lent);
     },
     get running() {
-      return cluster.running().map((node) => time.node(node));
+      return cluster.running().map(lent);
     },
-    node: (name) => time.node(cluster.node(name)),
+    node: (name) => lent(cluster.node(name)),
     service: (name) => cluster.service(name),
     control: whileOpen(cluster.control, checkOpen, named),
     feed,
     wallets,
+    get namedWallets() {
+      return Object.fromEntries(namedWalletsOf(plan, run.nodeKind).map((wallet) => [wallet.name, wallet]));
+    },
     balance: (wallet) => walletNotes.balance(wallet),
 
     transfer: named(async ({ from, to, value, via }) => {

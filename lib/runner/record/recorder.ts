@@ -46,9 +46,14 @@ export class Recorder implements EventSink {
     for (const listener of listeners) listener(shown);
   }
 
+  /** Returns the number and digest of the lines so far. */
+  soFar(): EventData<"run.ended"> {
+    return { count: this.#lines, sha256: this.#digest.copy().digest("hex") };
+  }
+
   /** Writes the last line, which seals the stream. @returns the line count and digest, which run.json repeats */
   async seal(): Promise<EventData<"run.ended">> {
-    const sealed = { count: this.#lines, sha256: this.#digest.copy().digest("hex") };
+    const sealed = this.soFar();
     this.emit("run.ended", sealed);
     try {
       await this.#options.writer.close();

@@ -66,14 +66,16 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
 const MOST_SIMULATED_PAUSE_MS = 2_000;
 
 function follow(
-  { act, clock, deployer, nodeKind, plan, recorder, wallAtStart }: Run,
+  { act, clock, deployer, isControlled, nodeKind, plan, recorder, wallAtStart }: Run,
   cluster: Cluster,
   reserved: Reserved,
   found: FoundChain | undefined,
 ): Pick<Network, "feed" | "health"> {
   const nodes = plan.topology.nodes.length;
   const most = deployer.simulate ? MOST_SIMULATED_PAUSE_MS : Number.POSITIVE_INFINITY;
-  const isAwaited = !deployer.simulate && !deployer.attaches && (hasSteps(plan) || act !== undefined);
+  // Frequent polls would slow a skip down.
+  const maySkip = isControlled && plan.clock;
+  const isAwaited = !maySkip && !deployer.simulate && !deployer.attaches && (hasSteps(plan) || act !== undefined);
   const feed = new ClusterFeed({
     cluster,
     root: found?.root ?? firstBlock(reserved),

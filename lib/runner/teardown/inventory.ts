@@ -22,6 +22,12 @@ export class RunInventory implements Inventory {
     this.#events.emit("inventory.removed", { id, removed: true, by: "foreign" });
   }
 
+  /** Lists every item as present. */
+  unaudited(): InventorySummary {
+    const items = this.#entries.map(({ item }) => ({ ...item, removed: false }));
+    return { created: items.length, removed: 0, items };
+  }
+
   /** Checks every item and records whether it is gone. An item that can't be checked counts as a leftover. */
   async audit(): Promise<InventorySummary> {
     const items = await Promise.all(

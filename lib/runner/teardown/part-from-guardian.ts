@@ -6,8 +6,8 @@ import { hasCode } from "../coded.ts";
 import type { TeardownStack } from "./teardown.ts";
 
 /** Starts the guardian of a run, with its log in the run folder. */
-export function startGuardianIn(folder: string, runId: string): Promise<Guardian> {
-  return startGuardian({ runId, clock: systemClock, logFile: join(folder, "guardian.log"), cwd: folder });
+export function startGuardianIn(folder: string, runId: string, isHeld = false): Promise<Guardian> {
+  return startGuardian({ runId, isHeld, clock: systemClock, logFile: join(folder, "guardian.log"), cwd: folder });
 }
 
 /**

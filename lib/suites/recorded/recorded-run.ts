@@ -23,7 +23,13 @@ export interface RecordedRun {
  * @throws CodedError NR-EVIDENCE-*, NR-PLAN-LOCK-*
  */
 export function readRecordedRun(folder: string): RecordedRun {
-  return checked(folder, readRunDocuments(folder), readEventFile(join(folder, "events.ndjson")));
+  const documents = readRunDocuments(folder);
+  if (documents.report.kept && isRunning(folder) && !isSealed(join(folder, "events.ndjson"))) {
+    throw new CodedError("NR-EVIDENCE-CUT", "the run still records the calls that control its network", {
+      hint: `Take it down first: nomos-run down ${basename(folder)}.`,
+    });
+  }
+  return checked(folder, documents, readEventFile(join(folder, "events.ndjson")));
 }
 
 const NOT_COPIED = "the events show that the run finished, so its folder was probably copied without this file";
@@ -44,9 +50,11 @@ export function readRunSoFar(folder: string): ViewedRun {
   if (report && ended) return { ...checked(folder, { lock, report }, { events, ended }), runId: report.runId };
   const started = events.find((event) => event.type === "run.started");
   if (started && started.plan !== lock.digest) throw otherPlanError(folder, lock, started.plan);
-  const soFar = unfinished(!report && isRunning(folder) ? "running" : "cut off", events);
+  // The runner of `up` writes its report early, and goes on recording calls.
+  const isHeld = report?.kept === true && isRunning(folder);
+  const soFar = unfinished(isHeld || (!report && isRunning(folder)) ? "running" : "cut off", events);
   const runId = started?.runId ?? basename(folder);
-  if (!report) {
+  if (!report || isHeld) {
     const why = ended && soFar.verdict !== "running" ? `run.json is missing: ${NOT_COPIED}` : soFar.why;
     return { lock, events, runId, report: { ...soFar, why } };
   }
@@ -92,7 +100,7 @@ function otherPlanError(folder: string, { digest }: PlanLock, used: string): Cod
 }
 
 function isRunning(folder: string): boolean {
-  return listRuns().some(({ runId, state }) => runId === basename(folder) && state === "running");
+  return listRuns().some(({ runId, runner }) => runId === basename(folder) && runner !== null);
 }
 
 /** Checks the parts of the report that repeat the event stream. */

@@ -130,6 +130,8 @@ export class Journal {
       nodes: [...about.nodes],
       ...(about.withinMs !== undefined && { withinMs: about.withinMs }),
       ...(about.isTitle && { isTitle: true }),
+      ...(about.isCommand && { kind: "command" }),
+      ...(about.call && { kind: "call" }),
     });
     return open;
   }
@@ -143,8 +145,13 @@ export class Journal {
     this.#emit("step.ended", { step: open.step, ms: this.#host.ctx.clock.now() - open.startedAt, ...result });
   }
 
-  /** Cancels a step and returns true if its error is a mistake in a line that a person typed. */
+  /** Ends only this step and returns true if it is a call, or if its error is a mistake in a line that a person typed. */
   #forgives(open: OpenStep, thrown: unknown): boolean {
+    if (open.call) {
+      const hasFailed = open.call === "changes" && thrown instanceof CodedError && countsAsFailure(thrown);
+      this.#end(open, hasFailed ? { outcome: "failed", failure: failureOf(thrown, open) } : { outcome: "cancelled" });
+      return true;
+    }
     const isTyped = (step: OpenStep | undefined): boolean => !!step && (step.forgivesMistakes ?? isTyped(step.parent));
     const isMistake = isTyped(open) && (!(thrown instanceof CodedError) || MISTAKES.includes(thrown.code));
     if (!isMistake && !this.#host.isPaused) return false;

@@ -1,4 +1,5 @@
 import { type Duration, formatDuration } from "../../core/duration.ts";
+import { must } from "../../core/errors.ts";
 import { orAbort } from "../../core/wait.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { readDuration } from "../../plan/read.ts";
@@ -60,6 +61,13 @@ export type StepsFunction<Wallets extends object = object, Result = unknown> = (
   steps: Steps<Wallets>,
 ) => Promise<Result>;
 
+const TOOLS = new WeakMap<Steps, StepTools>();
+
+/** Returns the tools behind a function's steps, for built-in code that runs as such a function. */
+export function toolsOf(steps: Steps): StepTools {
+  return must(TOOLS.get(steps), "the tools of the steps");
+}
+
 /** Runs steps on one network. After a failed step, it runs no more. */
 export class StepRunner {
   readonly #host: StepHost;
@@ -115,6 +123,7 @@ export class StepRunner {
       byHand: byHand(tools, () => ({ ...this.#steps.wallets, ...this.#steps })),
       ctx: journal.branches.lend(ctx),
     };
+    TOOLS.set(this.#steps, tools);
   }
 
   /** @throws CodedError NR-STEP-FAILED if a step fails; any other if the steps can't be run */

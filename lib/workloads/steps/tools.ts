@@ -26,6 +26,23 @@ export interface StepTitle {
   readonly sourceOfAll?: Source | undefined;
   /** True if a mistake in this step, or in one of its parts, cancels only that step. */
   readonly forgivesMistakes?: boolean;
+  /** True for the command after `up --`. */
+  readonly isCommand?: boolean;
+  /**
+   * Set for a call of the control API. Its error goes to the caller, and never ends the other steps. The run fails too
+   * if the nodes misbehave in a call that `changes` them. What a call `asks` for is only the caller's expectation.
+   */
+  readonly call?: "changes" | "asks";
+}
+
+/** Decides when a fast clock runs ahead. */
+export interface FastTime {
+  /** Keeps the pace of real time until the result is disposed. A process that starts meanwhile doesn't hold up a skip. */
+  holdRealPace(): Promise<Disposable>;
+  /** Lets time run ahead during this work, in spite of a hold. */
+  skip<T>(work: () => Promise<T>): Promise<T>;
+  /** Runs work whose timers keep real time, and don't hold up the clock. */
+  apart<T>(work: () => T): T;
 }
 
 /** Tells whether the user's code waits for something outside of the steps. */
@@ -49,6 +66,10 @@ export interface StepHost {
   readonly dead: ReadonlySet<string>;
   /** The capabilities that the network was prepared for. */
   readonly needs: readonly Capability[];
+  /** Those, and all that need no preparation on this backend. */
+  readonly able: readonly Capability[];
+  /** Only on a fast clock. */
+  readonly fastTime?: FastTime | undefined;
   /** True if nothing but these steps starts nodes, or sends the transactions of their wallets. */
   readonly ownsNodes: boolean;
   /** True while a person looks into a run that has failed. A step that fails then doesn't end the others. */

@@ -6,6 +6,7 @@ import { listenAt, openTransport, startOn } from "../../unit/deployers/processes
 
 conformance({
   name: "compose",
+  commandLine: { flags: ["--backend", "compose"] },
   start: (plan) => startOn(createComposeDeployer({ env: process.env, openTransport }), plan),
 
   async crash(node) {

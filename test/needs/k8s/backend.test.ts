@@ -35,6 +35,7 @@ const PID = `fs.readdirSync("/proc").find((pid) => pid > 1 && fs.readFileSync("/
 
 conformance({
   name: "k8s",
+  commandLine: { flags: ["--backend", "k8s"], env: CLUSTER_ENV },
   start: (plan) => startWith({}, plan),
   crash: async (node) => void (await inPod(node, `process.kill(Number(${PID}), "SIGKILL")`)),
 });

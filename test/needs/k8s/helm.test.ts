@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import test, { describe, it } from "node:test";
 import { proxyPath } from "../../../lib/deployers/kubernetes/client/resources.ts";
+import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { endHolder } from "../../../lib/host/processes/runs.ts";
 import { eventually } from "../../support/eventually.ts";
 import { nomosRun, readReport, scenario, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
@@ -38,6 +40,8 @@ test("nomos-run up creates a Helm release that works with attach, logs, down and
       },
       cwd,
     );
+    // From here on, a relay keeps the ports and the logs.
+    assert.ok(await endHolder(runId, systemClock));
     const after = (await run("logs", runId, "validator-0")).stdout;
     assert.ok(
       after.length > before.length && (await kubectl(`logs -n ${name} ${name}-validator-0-0`)).includes(after.trim()),

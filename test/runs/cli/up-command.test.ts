@@ -2,19 +2,23 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { findTool } from "../../../lib/host/programs/find-tool.ts";
 import { ask } from "../../support/ask.ts";
 import { processesWith } from "../../support/chain-fixture.ts";
-import { latestRun, readReport, scratch, start } from "../../support/program.ts";
+import { EXECUTABLE, latestRun, readReport, scratch, start } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 
 const GUIDE = readFileSync(join(import.meta.dirname, "../../../docs/own-tests.md"), "utf8");
 const shown = (language: string) => GUIDE.split(`\`\`\`${language}\n`)[1]?.split("```")[0] ?? "";
-const ONE_NODE = shown("ts").replace("validators(2))", "validators(1)).wallets(1).expectConsensusLiveness()");
+const ONE_NODE = shown("ts")
+  .replace(/networkFull.*/, "validators(1)).wallets(1).expectConsensusLiveness()")
+  .replace('.wallet("carol")', "");
+
+const WITH_CTL = { PATH: `${dirname(EXECUTABLE)}:${process.env["PATH"]}` };
 
 function up(t: TestContext, cwd: string, words: readonly string[], scenario = ONE_NODE, env = {}) {
   writeFileSync(join(cwd, "net.scenario.ts"), scenario);
@@ -33,8 +37,13 @@ function until(what: string, holds: () => boolean): Promise<unknown> {
 
 test("the guide's script pays with curl", { skip: !findTool("curl", process.env) && "there is no curl" }, (t) =>
   undisturbed(t, async (cwd) => {
-    const { code, stdout, stderr } = await up(t, cwd, ["--timeout", "2m", "--", "sh", "-c", shown("sh")], shown("ts"))
-      .finished;
+    const { code, stdout, stderr } = await up(
+      t,
+      cwd,
+      ["--timeout", "2m", "--", "sh", "-c", shown("sh")],
+      shown("ts"),
+      WITH_CTL,
+    ).finished;
     assert.equal(code, 0, stderr);
     assert.match(stdout, /^\{"hash":"\w{64}"\}\n\{.*"balance":10,.*\}\n$/);
     assert.match(stderr, /^PASSED {2}net/m);
@@ -164,5 +173,5 @@ fs.writeFileSync("began", "");`;
   }
   run.child.kill("SIGINT");
   const { code, stdout, stderr } = await run.finished;
-  assert.deepEqual([code, stdout], [130, "full 7 localhost,NODE localhost,NODE\n200\n"], stderr);
+  assert.deepEqual([code, stdout], [130, "full 7 localhost,NODE,127.0.0.1 localhost,NODE,127.0.0.1\n200\n"], stderr);
 });

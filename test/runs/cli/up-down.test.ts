@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import { cleanRun } from "../../../lib/host/processes/runs.ts";
+import { cleanRun, endHolder } from "../../../lib/host/processes/runs.ts";
 import { ask } from "../../support/ask.ts";
 import { markedProcesses } from "../../support/chain-fixture.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
@@ -81,7 +81,11 @@ describe("up and down", { concurrency: 2 }, () => {
     );
     assert.equal(network.slotMs, 250);
     assert.equal(network.folder, latestRun(cwd));
+    assert.match((await nomosRun(t, ["ps"], { cwd })).stdout, new RegExp(`${network.run} +kept +\\S+ +pid `));
+    const early = readReport(network.folder);
+    assert.deepEqual([early.verdict, early.kept], ["passed", true]);
     // The network stays up and its chain grows, with only the guardian running.
+    assert.ok(await endHolder(network.run, systemClock));
     const [first] = network.nodes;
     const before = await heightAt(first?.api ?? "");
     for (let height = before; height < before + 2; height = await heightAt(first?.api ?? "")) {
@@ -121,6 +125,7 @@ describe("up and down", { concurrency: 2 }, () => {
     const [one, two] = await Promise.all([up(t, cwd), up(t, cwd, "--out", join(cwd, "my runs"))]);
     const hosts = new Set([...one.nodes, ...two.nodes].map(({ api }) => api));
     assert.equal(hosts.size, 6);
+    assert.ok(await endHolder(one.run, systemClock));
     const guardian = markedProcesses(one.run).find((line) => line.includes(" guardian --log "));
     process.kill(Number.parseInt(guardian ?? "", 10), "SIGKILL");
     const down = await nomosRun(t, ["down", one.run], { cwd });

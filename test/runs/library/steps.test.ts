@@ -62,3 +62,22 @@ test("a program's steps start and connect processes", async (t) => {
   });
   assert.equal(cluster.running.length, 2);
 });
+
+test("an app pays over HTTP, with the URLs and named wallets of the cluster", async (t) => {
+  const named = scenario("app")
+    .topologyWith((topology) => topology.validators(1))
+    .wallet("alice", { notes: [100] })
+    .wallet("bob");
+  await using cluster = await deploy(named.build(), { profile: "fast", out: scratch(t) });
+  const { alice, bob } = cluster.namedWallets;
+  assert.deepEqual([alice?.funds, bob?.funds], [100, 0]);
+  const keys = { funding_public_keys: [alice?.publicKey], change_public_key: alice?.publicKey };
+  const answer = await fetch(`${cluster.node("validator-0").apiUrl}/wallet/transactions/transfer-funds`, {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify({ ...keys, recipient_public_key: bob?.publicKey, amount: 10 }),
+  });
+  assert.equal(answer.status, 200);
+  await cluster.steps(({ wallets, expect }) => expect(wallets.bob).toHaveBalance(10));
+  assert.notEqual((await cluster.close()).verdict, "failed");
+});

@@ -497,9 +497,9 @@ const REFUSALS: readonly Refusal[] = [
   Did you mean validator-0? Its nodes are validator-0.`,
   },
   {
-    what: "attach with both --run and --seed",
-    line: "attach ok.scenario.ts --run latest --seed x",
-    says: `error NR-CLI-OPTION: --seed and --run can't be used together
+    what: "attach with both --run and --keys",
+    line: "attach ok.scenario.ts --run latest --keys keys.json",
+    says: `error NR-CLI-OPTION: --keys and --run can't be used together
   The run that deployed the network determines this setting. Omit the flag.`,
   },
   {

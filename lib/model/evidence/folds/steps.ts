@@ -10,6 +10,11 @@ export interface StepLife extends EventData<"step.started"> {
   readonly ended: Omit<EventData<"step.ended">, "step"> | null;
 }
 
+/** Returns `step 3`, `the command` or `call 2`. */
+export function stepName({ step, kind }: Pick<StepLife, "step" | "kind">): string {
+  return kind === "command" ? "the command" : `${kind ?? "step"} ${step}`;
+}
+
 /** Returns all steps in the order of their start. */
 export function foldSteps(events: readonly RunEvent[]): readonly StepLife[] {
   const steps = new Map<number, StepLife>();

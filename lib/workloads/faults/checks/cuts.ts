@@ -92,6 +92,12 @@ export function checkCuts(occurrences: readonly PlannedFault[], plan: Plan, node
     seen.add(key);
     const sides = sidesLeft(fault, nodes);
     if (!sides) continue;
+    if (sides.length < 2 && kindOf(fault).effect === "clock") {
+      const message = "the same offset on all clocks is no fault, because the nodes still agree on the time";
+      const hint =
+        "Leave one node's clock alone. To skip time, use sleep with --clock fast or --backend sim, or nomos-run ctl skip.";
+      return [{ code: "NR-PLAN-IMPOSSIBLE", path: "", message, hint }];
+    }
     if (sides.length < 2) {
       const message = `${fault.kind} has no effect: the sides stay connected, or the layout has no link between them`;
       return [{ code: "NR-PLAN-IMPOSSIBLE", path: "", message, hint: "Choose other sides, or another layout." }];

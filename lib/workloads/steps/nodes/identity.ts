@@ -1,3 +1,4 @@
+import { apiUrlOf } from "../../../model/backend/binding.ts";
 import type { NodeIdentity } from "../../../model/node/start-settings.ts";
 import { kindName } from "../../../model/traits.ts";
 import { wrongUse } from "../failure.ts";
@@ -46,11 +47,7 @@ export function withIdentity<Node extends { readonly name: string }>(tools: Step
       throw wrongUse(`${name} is behind relays, so each peer has another address for it`, "Use peers or connect.");
     },
     blendAddress: () => lookUp("blendAddress", ({ blendAddress }) => blendAddress),
-    apiUrl() {
-      const own = ctx.cluster.node(name).bound;
-      const { host, apiPort } = own.reach ?? own;
-      return own.apiUrl ?? `http://${host}:${apiPort}`;
-    },
+    apiUrl: () => apiUrlOf(ctx.cluster.node(name).bound),
     stakeKey: () => lookUp("stakeKey", ({ keys }) => keys.stake),
     feeKey: () => lookUp("feeKey", ({ keys }) => keys.fees),
     blendKey: () => lookUp("blendKey", ({ keys }) => keys.blend),

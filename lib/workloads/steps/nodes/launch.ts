@@ -30,7 +30,7 @@ export class Launch {
     await outside(async () => {
       for (const _ of ctx.cluster.log?.(this.#name) ?? []) this.#earlierLines++;
     });
-    startsOf(this.#tools, "start").choose(this.#name, this.#withSources());
+    ctx.cluster.starts?.choose(this.#name, this.#withSources());
     await ctx.cluster.control.start(this.#name, ctx.signal);
   }
 

@@ -20,6 +20,9 @@ export function startsOf({ ctx: { cluster } }: StepTools, call: string): NodeSta
 /** Returns the settings of a node's next start: its earlier ones, with these options on top. */
 export function settingsWith(tools: StepTools, call: string, name: string, options: StartOptions): StartSettings {
   const { bound, ctx } = tools;
+  // The runner of an attached network starts a node as it was.
+  const isAsBefore = SETTINGS.every((option) => !(option in options));
+  if (isAsBefore && !ctx.cluster.starts && tools.able.includes("node.stop")) return {};
   const program = options.program !== undefined && { program: readProgram(tools, call, options.program) };
   const known = bound.startSettings ?? [];
   const unknown = SETTINGS.find((option) => options[option] !== undefined && !known.includes(option));

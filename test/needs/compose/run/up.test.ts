@@ -4,6 +4,7 @@ import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { waitFor } from "../../../../lib/core/wait.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
+import { endHolder } from "../../../../lib/host/processes/runs.ts";
 import { type Finished, latestRun, nomosRun, readReport, scratch } from "../../../support/program.ts";
 import { docker, nothingLeft, SOON_GONE_MS, thingsInEngine } from "./engine-fixture.ts";
 
@@ -70,6 +71,7 @@ test("a network in containers stays reachable and keeps logging until it is take
   assert.ok(attached.code === 0 || attached.code === 2, attached.stdout + attached.stderr);
   assert.match(attached.stdout, /^ {2}\+ agreement /m);
 
+  assert.ok(await endHolder(runId, systemClock));
   // The logs continue although the run that started the containers has ended.
   const log = join(folder, "logs/validator-0.log");
   const before = readFileSync(log, "utf8").length;
@@ -102,6 +104,7 @@ test("a network in containers stays reachable and keeps logging until it is take
 
 test("takes down a network in containers after its guardian was killed", async (t) => {
   const { ask, folder, runId, listed } = await upNetwork(t);
+  assert.ok(await endHolder(runId, systemClock));
   const { guardian } = await listed();
   process.kill(guardian ?? assert.fail(), "SIGKILL");
   assert.equal((await thingsInEngine(runId)).length, 4);

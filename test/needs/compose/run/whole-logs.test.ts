@@ -5,6 +5,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import test from "node:test";
+import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
+import { endHolder } from "../../../../lib/host/processes/runs.ts";
 import { latestRun, nomosRun, scenario, scratch } from "../../../support/program.ts";
 import { docker } from "./engine-fixture.ts";
 
@@ -19,6 +21,8 @@ test("node logs are complete after nomos-run down, even if a container was resta
   const runId = folder.split("/").at(-1) ?? "";
   remove = async () => void (await ask("down", runId));
 
+  // From here on, the guardian alone keeps the logs.
+  assert.ok(await endHolder(runId, systemClock));
   const listed = await docker("ps", "--filter", `label=nomos-run.run=${runId}`, "--format", "{{.Names}}");
   const containers = listed.split("\n");
   await docker("restart", "--time", "5", containers[0] ?? assert.fail());

@@ -3,7 +3,8 @@ import test from "node:test";
 import { readBody, writeBody } from "../../../../lib/workloads/steps/nodes/bodies.ts";
 import type { NodeStream } from "../../../../lib/workloads/steps/nodes/stream.ts";
 import type { StepsFunction } from "../../../../lib/workloads/steps/steps.ts";
-import { assertPassed, failureIn, simulateSteps, wrongUseIn } from "../../../support/steps.ts";
+import { simulate } from "../../../support/simulate.ts";
+import { assertPassed, failureIn, mesh, simulateSteps, wrongUseIn } from "../../../support/steps.ts";
 
 const FINAL = "/cryptarchia/lib-stream";
 
@@ -96,4 +97,25 @@ test("big integers keep all their digits in both directions", () => {
   const value = { most: 2n ** 64n - 1n, round: 1152921504606847000n, safe: 2 ** 53 - 1, part: 0.5 };
   assert.deepEqual(readBody(text), value);
   assert.equal(writeBody(value), text);
+});
+
+test("an embedded node pays from a named wallet over HTTP", async () => {
+  const paying = mesh()
+    .wallet("alice", { notes: [100] })
+    .wallet("bob")
+    .steps(async ({ nodes: [a], wallets: { alice, bob }, expect }) => {
+      const keys = { funding_public_keys: [alice.key], change_public_key: alice.key, recipient_public_key: bob.key };
+      await a.post("/wallet/transactions/transfer-funds", { ...keys, amount: 10 });
+      await expect(bob).toHaveBalance(10);
+    });
+  assertPassed(await simulate(paying.build(), { seed: "pay" }));
+});
+
+test("an offset of all clocks is refused, with the ways to skip time", async () => {
+  const run = await simulateSteps(
+    ({ nodes, faults }) => faults.clockOffset({ targets: nodes.map(({ name }) => name), offset: "1h", for: "4s" }),
+    mesh().allowFaults("clockOffset"),
+  );
+  const { message, hint } = wrongUseIn(run);
+  assert.match(`${message} ${hint}`, /all clocks.*skip time/);
 });

@@ -1,12 +1,15 @@
 import type { Cluster, Node, RunningNode } from "../../../../lib/model/backend/cluster.ts";
 import type { InventoryItem } from "../../../../lib/model/backend/inventory.ts";
 import type { RunEvent } from "../../../../lib/model/events/events.ts";
+import type { CommandLine } from "./controlled.ts";
 import { standInPlan } from "./stand-in/kind.ts";
 
 /** A backend, with the extra operations that the suite needs. */
 export interface BackendUnderTest {
   readonly name: string;
   start(plan: ReturnType<typeof standInPlan>): Promise<BackendRun>;
+  /** Absent for a variant that no flag selects. */
+  readonly commandLine?: CommandLine;
   /** Kills the node's process from outside the run. */
   crash(node: RunningNode): Promise<void>;
   /** Absent if each node has ports of its own, which no other program can take. */

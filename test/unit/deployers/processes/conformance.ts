@@ -8,6 +8,7 @@ import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import type { Cluster, NodeEnd, RunningNode } from "../../../../lib/model/backend/cluster.ts";
 import { takesLessThan, timed } from "../../../support/takes-less-than.ts";
 import type { BackendUnderTest } from "./backend-under-test.ts";
+import { takesCalls } from "./controlled.ts";
 import { copiesStates } from "./saved-states.ts";
 import { standInPlan } from "./stand-in/kind.ts";
 
@@ -59,6 +60,9 @@ export function conformance(backend: BackendUnderTest): void {
 }
 
 function contract(backend: BackendUnderTest): void {
+  const { commandLine } = backend;
+  if (commandLine) it("stops and starts a node for the control API", (t) => takesCalls(t, commandLine));
+
   it("copies the state of one node to another", () => copiesStates(backend.start));
 
   it("starts every node at a distinct address and leaves nothing behind", async () => {

@@ -36,7 +36,7 @@ function local(name: string, candidates: NonNullable<LocalDeployerOptions["candi
   };
 }
 
-conformance(local("local backend with an address per node", loopbackCandidates));
+conformance({ ...local("local backend with an address per node", loopbackCandidates), commandLine: { flags: [] } });
 conformance(local("local backend with one shared address", portCandidates));
 
 test("the hold on a run's addresses is no leftover if the next run takes them at once", async () => {

@@ -12,8 +12,13 @@ import type { NodeParts } from "./node-parts.ts";
 export function nodeWallet({ config, loop, machine }: NodeParts) {
   if (!config.wallets) return null;
   const { seed, count, names } = config.wallets;
-  const numbered = Array.from({ length: count }, (_, index) => walletOf(walletSecret(seed, index)));
-  const byKey = new Map([...numbered, ...names.map((name) => walletNamed(seed, name))].map((one) => [one.pk, one]));
+  const derive = () => {
+    const numbered = Array.from({ length: count }, (_, index) => walletOf(walletSecret(seed, index)));
+    return new Map([...numbered, ...names.map((name) => walletNamed(seed, name))].map((wallet) => [wallet.pk, wallet]));
+  };
+  // Keys cost time, and most runs never ask a node to pay.
+  let derived: ReturnType<typeof derive> | undefined;
+  const byKey = () => (derived ??= derive());
   const spentBy = new Map<NoteId, TxHash>();
   /** Payments that the mempool has yet to take. */
   const submitting = new Set<TxHash>();
@@ -22,12 +27,12 @@ export function nodeWallet({ config, loop, machine }: NodeParts) {
     return hash === undefined || (!submitting.has(hash) && machine.txStatus([hash])[0]?.type === "unknown");
   };
   return {
-    has: (pk: NotePublicKey) => byKey.has(pk),
+    has: (pk: NotePublicKey) => byKey().has(pk),
     async pay(request: RequestOf<typeof ROUTES.pay>): Promise<{ hash: TxHash }> {
       const [pk, other] = request.funding_public_keys;
       if (pk === undefined || other !== undefined)
         throw refuse("failed", "The embedded node needs exactly one funding key");
-      const wallet = byKey.get(pk);
+      const wallet = byKey().get(pk);
       if (!wallet) throw refuse("unknownKey", pk);
       const notes = machine.notes(pk, request.tip ?? undefined);
       if (notes === null) throw refuse("failed", `Ledger state of block ${request.tip} not found`);

@@ -1,0 +1,161 @@
+import { basename } from "node:path";
+import { CodedError } from "../../core/errors.ts";
+import { argumentError, optionError } from "../../core/refusals.ts";
+import { type CallRequest, callControl, controlUrlOf } from "../../host/control-client.ts";
+import { folderOfRun, listRuns } from "../../host/processes/runs.ts";
+import type { CallName, NetworkStatus } from "../../model/control-calls.ts";
+import { nearestOrAll } from "../../plan/nearest.ts";
+import { printable, printableJson } from "../../report/printable.ts";
+import { tableText } from "../../report/screen.ts";
+import type { Arguments } from "../arguments.ts";
+import { type CommandDetail, JSON_OPTION } from "../command.ts";
+import type { CliContext } from "../context.ts";
+
+interface Verb {
+  /** Its arguments. One that ends in `...` takes all that are left. */
+  readonly takes: readonly string[];
+  readonly flags?: readonly string[];
+  request?(words: readonly string[], args: Arguments): CallRequest;
+}
+
+const HASH = /^[0-9a-f]{64}$/;
+const ON_NODE: Verb = { takes: ["NODE"], request: ([name]) => ({ name }) };
+const numberOr = (word = "") => (/^\d+$/.test(word) ? Number(word) : word);
+
+const VERBS: Readonly<Partial<Record<CallName | "url", Verb>>> = {
+  status: { takes: [] },
+  url: { takes: [] },
+  stop: ON_NODE,
+  kill: ON_NODE,
+  start: ON_NODE,
+  restart: ON_NODE,
+  pause: ON_NODE,
+  resume: ON_NODE,
+  cut: { takes: ["NODE..."], request: (nodes) => ({ body: { nodes } }) },
+  slow: {
+    takes: ["DELAY", "NODE..."],
+    flags: ["jitter"],
+    request: ([delay, ...nodes], args) => ({ body: { nodes, delay, jitter: args.value("jitter") } }),
+  },
+  heal: { takes: [] },
+  pay: {
+    takes: ["FROM", "TO", "AMOUNT"],
+    flags: ["via", "replaces"],
+    request: ([from, to, amount], args) => ({
+      body: { from, to, amount: numberOr(amount), via: args.value("via"), replaces: args.value("replaces") },
+    }),
+  },
+  wait: {
+    takes: ["HEIGHT|TRANSACTION"],
+    flags: ["final", "on", "within"],
+    request: ([what = ""], args) => ({
+      body: {
+        ...(/^\d{1,15}$/.test(what) ? { height: Number(what) } : { transaction: what }),
+        final: args.has("final"),
+        on: args.has("on") ? args.values("on") : undefined,
+        within: args.value("within"),
+      },
+    }),
+  },
+  skip: {
+    takes: ["DURATION|epoch|TRANSACTION"],
+    request: ([what = ""]) => ({
+      body: what === "epoch" ? { epoch: "next" } : HASH.test(what) ? { transaction: what } : { duration: what },
+    }),
+  },
+};
+
+/** The client of the control API. */
+export const ctlCommand: CommandDetail = {
+  options: [
+    {
+      flags: "--run <run>",
+      summary: "The network's run; by default that of NOMOS_CONTROL, else the only one that is up",
+    },
+    { flags: "--jitter <time>", summary: "With slow: further random latency, from 0 to this" },
+    { flags: "--via <node>", summary: "With pay: the node that gets it; by default the first one that runs" },
+    { flags: "--replaces <transaction>", summary: "With pay: spend the same notes as this earlier payment" },
+    { flags: "--final", summary: "With wait: the height or transaction must be final" },
+    {
+      flags: "--on <node>",
+      summary: "With wait: a node whose chain counts; by default all that run",
+      repeatable: true,
+    },
+    { flags: "--within <time>", summary: "With wait: the deadline; by default what the lottery all but surely allows" },
+    JSON_OPTION,
+  ],
+  fromProject: () => [],
+  examples: [
+    ["ctl status", "show the nodes and their heights"],
+    ["ctl stop validator-1", "stop a node or service; also kill, start, restart, pause and resume"],
+    ["ctl cut validator-1", "cut nodes off from the others"],
+    ["ctl slow 200ms validator-1", "delay their links"],
+    ["ctl heal", "end all cuts and delays"],
+    ["ctl pay alice bob 10", "pay, and print the transaction's hash"],
+    ["ctl wait 20 --final", "wait for a height, or for a transaction by its hash"],
+    ["ctl skip 1h", "skip time, with up --clock fast; also to the next epoch, or until a transaction is final"],
+    ["ctl url", "print the URL of the control API"],
+  ],
+  async run(args, context) {
+    const [word = "", ...words] = args.positionals;
+    const request = readVerb(word, words, args);
+    const url = urlOf(args.value("run"), context);
+    const { output } = context;
+    if (word === "url") return output.write(args.has("json") ? `${JSON.stringify({ url })}\n` : `${url}\n`);
+    const answer = await callControl(url, word as CallName, request);
+    if (args.has("json")) output.write(`${printableJson(answer, 2)}\n`);
+    else if ("transaction" in answer) output.write(`${printable(answer.transaction)}\n`);
+    else if (word === "status" && "nodes" in answer) output.write(statusText(answer));
+  },
+};
+
+function readVerb(word: string, words: readonly string[], args: Arguments): CallRequest {
+  const verb = Object.hasOwn(VERBS, word) ? VERBS[word as CallName] : undefined;
+  if (!verb) throw argumentError(`ctl has no call ${JSON.stringify(word)}`, nearestOrAll(word, Object.keys(VERBS)));
+  const { takes, flags = [] } = verb;
+  const usage = `Usage: nomos-run ctl ${[word, ...takes].join(" ")}`;
+  if (words.length < takes.length) throw argumentError(`${takes[words.length]} is missing`, usage);
+  if (words.length > takes.length && !takes.at(-1)?.endsWith("...")) {
+    throw argumentError(`ctl ${word} doesn't take ${JSON.stringify(words[takes.length])}`, usage);
+  }
+  const all = Object.values(VERBS).flatMap((other) => other.flags ?? []);
+  const foreign = all.find((flag) => args.has(flag) && !flags.includes(flag));
+  if (foreign !== undefined) throw optionError(`ctl ${word} has no option --${foreign}`, usage);
+  return verb.request?.(words, args) ?? {};
+}
+
+function urlOf(written: string | undefined, { env }: CliContext): string {
+  const given = env["NOMOS_CONTROL"];
+  if (written === undefined && given) {
+    if (/^http:\/\/(127\.0\.0\.1|localhost):\d+\/\w+$/.test(given)) return given;
+    throw noNetwork(
+      "NOMOS_CONTROL is not the URL of a control API",
+      "Unset it, or set it to what nomos-run ctl url prints.",
+    );
+  }
+  const up = listRuns().flatMap((run) => {
+    const folder = run.runner && folderOfRun(run);
+    const url = folder && controlUrlOf(folder);
+    return url ? [{ runId: run.runId, url }] : [];
+  });
+  const meant =
+    written === "latest" ? up.slice(-1) : up.filter(({ runId }) => runId.startsWith(basename(written ?? "")));
+  const [first, second] = meant;
+  if (first && !second) return first.url;
+  const choose = `Choose one with --run: ${(first ? meant : up).map(({ runId }) => runId).join(", ")}.`;
+  if (first) throw noNetwork(`${meant.length} networks are up`, choose);
+  if (up.length > 0) throw noNetwork(`no network of run ${JSON.stringify(written)} takes calls`, choose);
+  throw noNetwork("no network takes calls", "Start one with nomos-run up FILE. Those that --keep left up take none.");
+}
+
+function noNetwork(message: string, hint: string): CodedError {
+  return new CodedError("NR-CONTROL-NETWORK", message, { hint });
+}
+
+function statusText({ run, time, slot, nodes, links }: NetworkStatus): string {
+  const rows = nodes.map(({ name, state, height, finalHeight, api }) =>
+    [name, state, height ?? "-", finalHeight ?? "-", api].map(String),
+  );
+  const table = tableText([["NODE", "STATE", "HEIGHT", "FINAL", "API"], ...rows]);
+  return `run ${run}, slot ${slot}, ${time}\n${table}${links.map((text) => `in force: ${printable(text)}\n`).join("")}`;
+}

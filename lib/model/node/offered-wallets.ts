@@ -1,0 +1,41 @@
+import { derivedWallets } from "../chain/derived-wallets.ts";
+import type { Plan } from "../plan.ts";
+import type { NodeKind } from "./node-kind.ts";
+
+/** A scenario for load can have 100,000 numbered wallets, and each embedded node derives the keys of those offered. */
+export const MOST_OFFERED = 100;
+
+/** A wallet that the scenario names with `.wallet`. Every node can pay from it. */
+export interface OfferedWallet {
+  /** Its name in the scenario. */
+  readonly name: string;
+  /** The key that owns its notes, in hex. */
+  readonly publicKey: string;
+  /** Its secret key in hex; null if the node kind has none to tell. */
+  readonly secretKey: string | null;
+  /** The sum of its notes in the genesis. */
+  readonly funds: number;
+}
+
+export function namedWalletsOf(plan: Plan, { chain }: NodeKind): OfferedWallet[] {
+  const keys = chain?.namedWallets?.(plan);
+  if (!keys) return [];
+  return (plan.wallets.named ?? []).map(({ name, notes }) => ({
+    name,
+    publicKey: keys.keyOf(name),
+    secretKey: keys.secretOf?.(name) ?? null,
+    funds: notes.reduce((sum, value) => sum + value, 0),
+  }));
+}
+
+/** Returns the first numbered wallets, from which nodes pay too. */
+export function numberedWalletsOf(plan: Plan, { chain }: NodeKind): Pick<OfferedWallet, "name" | "publicKey">[] {
+  if (!chain?.namedWallets) return [];
+  const count = Math.min(plan.wallets.count, MOST_OFFERED);
+  const keys =
+    chain.keptWallets?.(plan).keys.slice(0, count) ??
+    derivedWallets(plan)
+      .first(count)
+      .map(({ pk }) => pk);
+  return keys.map((publicKey, index) => ({ name: String(index), publicKey }));
+}

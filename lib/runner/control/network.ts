@@ -1,0 +1,85 @@
+/** Prepares a network for calls of the control API, and holds one that has no command. */
+
+import { getHeapStatistics } from "node:v8";
+import { digestOf } from "../../core/canonical-json.ts";
+import { pause } from "../../core/wait.ts";
+import { systemClock } from "../../host/machine/system-clock.ts";
+import type { Node } from "../../model/backend/cluster.ts";
+import type { Deployer } from "../../model/backend/deployer.ts";
+import type { NodeKind } from "../../model/node/node-kind.ts";
+import { serviceNames } from "../../model/service.ts";
+import { runsIn } from "../../model/traits.ts";
+import { needsPreparing, supportOf } from "../../plan/checks/capabilities.ts";
+import type { ResolvedPlan } from "../../plan/resolve.ts";
+import { boot } from "../conduct.ts";
+import type { Conducted } from "../record/judged.ts";
+import type { Run } from "../run.ts";
+import { stepRunner } from "../steps.ts";
+import { serveControl } from "./server.ts";
+
+/** Gives a network the relays that `cut` and `slow` need, so that a scenario needs no switch for them. */
+export function withControl(resolved: ResolvedPlan, deployer: Deployer, kind: NodeKind): ResolvedPlan {
+  const { allowed = [], services } = resolved.plan;
+  // In containers, relays need an engine on this machine. Without relays, a cluster must enforce NetworkPolicies.
+  const isHarmless =
+    runsIn(deployer.name, "processes") || (runsIn(deployer.name, "pods") && kind.program.worksWithRelays);
+  if (!isHarmless) return resolved;
+  const more = (["link.partition", "link.delay"] as const).filter((capability) => {
+    const { backend, nodeKind } = supportOf(capability, deployer, kind);
+    const hasGates = services !== undefined && deployer.hasGates;
+    return backend && nodeKind && (hasGates || needsPreparing(capability, deployer, kind));
+  });
+  if (more.length === 0) return resolved;
+  const plan = { ...resolved.plan, allowed: [...new Set([...allowed, ...more])] };
+  return { ...resolved, plan, digest: digestOf(plan) };
+}
+
+/** The runner keeps every event. At this share of its heap, it leaves the network to the guardian. */
+const FULL_HEAP = 0.7;
+const HEAP_LOOK_MS = 10_000;
+
+export interface Holding {
+  /** Called once the nodes share a first block and the control API answers. */
+  onUp(nodes: readonly Node[]): void;
+  /** Aborts when the runner is to end. */
+  readonly letGo: AbortSignal;
+}
+
+/** Boots a network, and takes calls until it is told to let go. */
+export async function hold(run: Run, { onUp, letGo }: Holding): Promise<Conducted> {
+  const network = await boot(run);
+  const { cluster } = network;
+  const nodes = cluster.nodes();
+  const count = nodes.length === 1 ? "1 node is" : `${nodes.length} nodes are`;
+  const end = { verdict: "passed", why: `${count} up; nothing was judged`, expectations: [] } as const;
+  const over = new AbortController();
+  const signal = AbortSignal.any([run.signal, letGo, over.signal]);
+  const { realTime } = run;
+  using _pace = await realTime?.fastTime.holdRealPace();
+  const server = await stepRunner(
+    run,
+    network,
+    Number.POSITIVE_INFINITY,
+    signal,
+  )((steps) => serveControl(steps, run.runId, run.folder.path));
+  try {
+    await run.reportSoFar(end);
+    onUp([...nodes, ...serviceNames(run.plan).map((name) => cluster.node(name))]);
+    await (realTime ? realTime.fastTime.apart(() => whileMemoryLasts(signal)) : whileMemoryLasts(signal));
+  } finally {
+    over.abort();
+    await server.close(false);
+  }
+  run.signal.throwIfAborted();
+  if (!letGo.aborted)
+    run.recorder.emit("warning", { text: "the control API ended, because the runner's memory is full" });
+  return end;
+}
+
+async function whileMemoryLasts(signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    await pause(systemClock, HEAP_LOOK_MS, signal);
+    const { used_heap_size: used, heap_size_limit: limit } = getHeapStatistics();
+    if (used > FULL_HEAP * limit) return;
+  }
+}

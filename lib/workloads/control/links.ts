@@ -1,0 +1,106 @@
+/** The calls that cut, slow and heal links. Each fault is that of a step, held until `heal`. */
+
+import { type Duration } from "../../core/duration.ts";
+import type { BodyOf } from "../../model/control-calls.ts";
+import { foldFaults } from "../../model/evidence/folds/faults.ts";
+import { names } from "../../model/evidence/text.ts";
+import { runsIn } from "../../model/traits.ts";
+import { linkFaultsOf } from "../faults/run/links.ts";
+import { type StepFaults, stepFaults } from "../steps/faults.ts";
+import type { StepTools } from "../steps/tools.ts";
+import { type Members, refusal } from "./members.ts";
+
+interface Held {
+  readonly title: string;
+  release(): void;
+  /** Settles once the nodes have recovered. */
+  readonly over: Promise<void>;
+}
+
+export class Links {
+  readonly #tools: StepTools;
+  readonly #members: Members;
+  readonly #faults: StepFaults;
+  #held: Held[] = [];
+  #isSetByAttach = false;
+
+  constructor(tools: StepTools, members: Members) {
+    this.#tools = tools;
+    this.#members = members;
+    this.#faults = stepFaults({ ...tools, needs: tools.able });
+  }
+
+  get inForce(): string[] {
+    return [...this.#held.map(({ title }) => title), ...(this.#isSetByAttach ? ["a fault of an attached run"] : [])];
+  }
+
+  async cut({ nodes }: BodyOf<"cut">): Promise<void> {
+    this.#members.requireAble("link.partition");
+    const targets = this.#targets("cut off", nodes);
+    await this.#hold(`cut off ${names(targets)}`, (meanwhile) => this.#faults.partition({ targets }, meanwhile));
+  }
+
+  async slow({ nodes, ...times }: BodyOf<"slow">): Promise<void> {
+    this.#members.requireAble("link.delay");
+    const options = { targets: this.#targets("slow", nodes), ...(times as { delay: Duration }) };
+    const title = `slow ${names(options.targets)} by ${times.delay}`;
+    await this.#hold(title, (meanwhile) => this.#faults.delay(options, meanwhile));
+  }
+
+  async heal(): Promise<void> {
+    if (this.#isSetByAttach) await this.set({ conditions: [] });
+    const held = this.#held.splice(0);
+    for (const { release } of held) release();
+    const failed = (await Promise.allSettled(held.map(({ over }) => over))).find(({ status }) => status === "rejected");
+    if (failed?.status === "rejected") throw failed.reason;
+  }
+
+  /** Replaces the conditions that an attached run has imposed. */
+  async set({ conditions }: BodyOf<"setLinks">): Promise<void> {
+    const { ctx } = this.#tools;
+    for (const { from, to, loss, delayMs, jitterMs, bandwidthKbit } of conditions) {
+      for (const name of [from, to]) this.#members.stateOf(name);
+      if (loss > 0) this.#members.requireAble(loss === 1 ? "link.partition" : "link.loss");
+      if (delayMs + jitterMs > 0) this.#members.requireAble("link.delay");
+      if (bandwidthKbit !== undefined) this.#members.requireAble("link.bandwidth");
+    }
+    if (conditions.length === 0 && !this.#isSetByAttach) return;
+    this.#isSetByAttach = conditions.length > 0;
+    const title = `${conditions.length > 0 ? "impair" : "heal"} links for an attached run`;
+    await this.#tools.step({ title, nodes: [] }, () => linkFaultsOf(ctx.cluster).impose(ctx, this, conditions));
+  }
+
+  #targets(verb: string, nodes: readonly string[]): string[] {
+    for (const name of nodes) this.#members.require(verb, name, "running");
+    const { cluster, plan } = this.#tools.ctx;
+    const service = nodes.find((name) => !this.#members.nodes.includes(name));
+    if (service !== undefined && !cluster.gated && !runsIn(plan.deployer, "containers")) {
+      const hint = 'Add .allowFaults("partition", "delay") to the scenario.';
+      throw refusal("STATE", `the network was not prepared to ${verb} the service ${service}`, hint);
+    }
+    const [paused] = this.#members.paused;
+    if (paused === undefined) return [...new Set(nodes)];
+    const message = `a fault of links can't be verified while ${paused} is paused`;
+    throw refusal("STATE", message, "Change the links first, and then pause it.");
+  }
+
+  async #hold(title: string, inject: (meanwhile: () => Promise<void>) => Promise<void>): Promise<void> {
+    const { recorded, ctx } = this.#tools;
+    const from = recorded.length;
+    const begun = Promise.withResolvers<void>();
+    const released = Promise.withResolvers<void>();
+    const release = () => released.resolve();
+    const over = inject(async () => {
+      ctx.signal.addEventListener("abort", release, { once: true });
+      begun.resolve();
+      await released.promise;
+      ctx.signal.removeEventListener("abort", release);
+    });
+    await Promise.race([begun.promise, over]);
+    const unseen = foldFaults(recorded.slice(from)).find(({ state }) => state === "ineffective");
+    if (!unseen) return void this.#held.push({ title, release, over });
+    release();
+    await over;
+    throw refusal("FAILED", `the fault showed no effect, and was undone: ${unseen.seen}`);
+  }
+}

@@ -1,0 +1,281 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { existsSync, globSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { request } from "node:http";
+import { join } from "node:path";
+import test, { describe, it, type TestContext } from "node:test";
+import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { cleanRun, listRuns } from "../../../lib/host/processes/runs.ts";
+import { MAX_BODY_BYTES, type NetworkStatus } from "../../../lib/model/control-calls.ts";
+import { foldFaults } from "../../../lib/model/evidence/folds/faults.ts";
+import { foldSteps } from "../../../lib/model/evidence/folds/steps.ts";
+import { ask } from "../../support/ask.ts";
+import { markedProcesses, processesWith } from "../../support/chain-fixture.ts";
+import { eventually } from "../../support/eventually.ts";
+import {
+  awaitEvent,
+  EXECUTABLE,
+  latestRun,
+  nomosRun,
+  readEvents,
+  readReport,
+  scratch,
+  start,
+} from "../../support/program.ts";
+import { undisturbed } from "../../support/undisturbed.ts";
+
+const network = (more = "", nodes = 2) => `import { scenario } from "nomos-run";
+export default scenario("net")
+  .topologyWith((t) => t.networkFull().validators(${nodes}).slotDuration("500ms").activeSlotCoeff(0.5).securityParam(100))
+  .wallet("alice", { notes: [100_000] })
+  .wallet("bob")${more}
+  .build();
+`;
+const SLOW_CHAIN = network().replace('"500ms"', '"5s"').replace("0.5", "0.2").replace("100)", "10)");
+
+/** Leaves a network up, and returns the means to call it. */
+async function held(t: TestContext, scenario = network(), ...flags: string[]) {
+  let run = "";
+  t.after(() => cleanRun({ runId: run, clock: systemClock, graceMs: 0 }));
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, "net.scenario.ts"), scenario);
+  const up = await nomosRun(t, ["up", "net.scenario.ts", "--json", ...flags], { cwd });
+  assert.equal(up.code, 0, up.stderr);
+  run = JSON.parse(up.stdout).run;
+  const ctl = (line: string) => ask(["ctl", ...line.split(" "), "--run", run], { cwd });
+  const url = (await ctl("url")).stdout.trim();
+  const post = async (path: string, body: string | object = "", signal: AbortSignal | null = null) => {
+    const answer = await fetch(url + path, {
+      method: "POST",
+      body: typeof body === "string" ? body : JSON.stringify(body),
+      signal,
+    });
+    return { status: answer.status, ...((await answer.json()) as NetworkStatus & { error?: { code: string } }) };
+  };
+  const status = async () => JSON.parse((await ctl("status --json")).stdout) as NetworkStatus;
+  return { cwd, run, folder: latestRun(cwd), up, url, ctl, post, status };
+}
+
+function withCommand(t: TestContext, cwd: string, line: string, scenario = network(), ...flags: string[]) {
+  writeFileSync(join(cwd, "net.scenario.ts"), scenario);
+  const script = `set -e; ctl() { "${EXECUTABLE}" ctl "$@"; }; ${line}`;
+  return start(t, ["up", "net.scenario.ts", ...flags, "--", "sh", "-c", script], { cwd, env: { MARK: cwd } });
+}
+
+function filesWith(folder: string, text: string): string[] {
+  const files = globSync("**", { cwd: folder }).filter((name) => statSync(join(folder, name)).isFile());
+  return files.filter((name) => readFileSync(join(folder, name), "latin1").includes(text));
+}
+
+test("a network that is up takes calls, and only from its owner", async (t) => {
+  const { cwd, run, folder, up, url, ctl, post, status } = await held(t, network("", 3));
+  const secret = new URL(url).pathname.slice(1);
+  const calls = () => foldSteps(readEvents(folder));
+
+  await t.test("a wrong call gets a coded 4xx, and changes nothing", async () => {
+    const pay = { from: "alice", to: "bob", amount: 1 };
+    for (const [path, body, expected] of [
+      ["/nodes/validator-9/stop", "", "404 UNKNOWN"],
+      ["/nodes/%E0%A4%A/stop", "", "404 UNKNOWN"],
+      ["/nodes/__proto__/kill", "", "404 UNKNOWN"],
+      ["/nodes/validator-1/explode", "", "404 UNKNOWN"],
+      ["/status", "", "404 UNKNOWN"],
+      ["/nodes/validator-1/start", "", "409 STATE"],
+      ["/nodes/validator-1/resume", "", "409 STATE"],
+      ["/nodes/validator-1/stop", "process.exit()", "400 REQUEST"],
+      ["/nodes/validator-1/stop", "[]", "400 REQUEST"],
+      ["/nodes/validator-1/stop", '{"__proto__":1}', "400 REQUEST"],
+      ["/nodes/validator-1/stop", " ".repeat(MAX_BODY_BYTES + 1), "413 SIZE"],
+      ["/links/cut", { nodes: [] }, "400 REQUEST"],
+      ["/links/cut", { nodes: ["validator-0", "nobody"] }, "404 UNKNOWN"],
+      ["/links/cut", { nodes: ["validator-0", "validator-1", "validator-2"] }, "400 REQUEST"],
+      ["/links/slow", { nodes: ["validator-0"], delay: "soon" }, "400 REQUEST"],
+      ["/pay", { ...pay, amount: 1.5 }, "400 REQUEST"],
+      ["/pay", { ...pay, from: "mallory" }, "404 UNKNOWN"],
+      ["/pay", { ...pay, amount: 100_001 }, "409 STATE"],
+      ["/pay", { ...pay, replaces: "0".repeat(64) }, "404 UNKNOWN"],
+      ["/wait", {}, "400 REQUEST"],
+      ["/skip", { duration: "1h" }, "409 STATE"],
+    ] as const) {
+      const { status, error } = await post(path, body);
+      assert.equal(
+        `${status} ${error?.code.replace("NR-CONTROL-", "")}`,
+        expected,
+        `${path} ${JSON.stringify(body).slice(0, 80)}`,
+      );
+    }
+    assert.match((await ctl("skip 1h")).stderr, /--clock fast/);
+    assert.deepEqual(calls(), []);
+  });
+
+  await t.test("a wrong secret and a web page are denied", async () => {
+    const stop = "/nodes/validator-1/stop";
+    for (const [base, headers] of [
+      [new URL(url).origin, {}],
+      [url.replace(secret, "0".repeat(secret.length)), {}],
+      [url, { origin: "http://localhost:3000" }],
+      [url, { "sec-fetch-site": "cross-site" }],
+      [url, { host: "rebound.test" }],
+    ] as const) {
+      const [response] = await once(request(base + stop, { method: "POST", headers, agent: false }).end(), "response");
+      assert.equal(response.resume().statusCode, 403);
+    }
+    assert.equal(statSync(join(folder, "control.url")).mode & 0o777, 0o600);
+    assert.deepEqual(calls(), []);
+  });
+
+  await t.test("every route of the OpenAPI description exists", async () => {
+    const { paths } = (await (await fetch(`${url}/openapi.json`)).json()) as { paths: Record<string, object> };
+    const posts = Object.keys(paths).filter((path) => "post" in (paths[path] ?? {}));
+    assert.ok(posts.length >= 12);
+    for (const path of posts) assert.equal((await post(path.replace("{name}", "validator-0"), "?")).status, 400, path);
+  });
+
+  await t.test("calls at the same time take turns", async () => {
+    const answers = await Promise.all([1, 2, 3].map(() => post("/nodes/validator-1/stop")));
+    assert.deepEqual(
+      answers.map(({ status }) => status).sort((a, b) => a - b),
+      [200, 409, 409],
+    );
+  });
+
+  await t.test("a client that hangs up ends its wait, but not its change", async () => {
+    const hangUp = new AbortController();
+    const gone = [
+      post("/wait", { height: 1e6, on: ["validator-0"] }, hangUp.signal),
+      post("/nodes/validator-1/start", "", hangUp.signal),
+    ];
+    await eventually("both calls to begin", () => assert.equal(calls().length, 3));
+    hangUp.abort();
+    await Promise.allSettled(gone);
+    await eventually("both calls to end", () =>
+      assert.deepEqual(
+        calls()
+          .map(({ title, ended }) => `${title}: ${ended?.outcome}`)
+          .sort(),
+        [
+          "expect validator-0 to reach height 1000000: cancelled",
+          "start validator-1: passed",
+          "stop validator-1: passed",
+        ],
+      ),
+    );
+    assert.equal((await post("/wait", { height: 1e6, within: "100ms" })).status, 504);
+  });
+
+  await t.test("attach --run injects faults, and takes the network's own profile", async () => {
+    const steps = `.allowFaults("partition").steps(async ({ nodes: [, b, c], faults, expect }) => {
+      await b.restart();
+      await faults.partition({ targets: [c], for: "1s" });
+      await expect(b).toAdvance(1);
+      await b.stop();
+    })`;
+    writeFileSync(join(cwd, "faults.scenario.ts"), network(steps, 3));
+    const attach = ["attach", "faults.scenario.ts", "--run", run, "--profile"];
+    assert.match((await ask([...attach, "fast"], { cwd })).stderr, /--profile differs from the network's/);
+    await undisturbed(
+      t,
+      async () => {
+        await ctl("start validator-1");
+        const { code, stdout, stderr } = await nomosRun(t, [...attach, readReport(folder).profile], { cwd });
+        assert.equal(code, 0, stdout + stderr);
+      },
+      cwd,
+    );
+    const { nodes, links } = await status();
+    assert.deepEqual([nodes.map(({ state }) => state), links], [["running", "stopped", "running"], []]);
+  });
+
+  assert.equal((await nomosRun(t, ["down", run], { cwd })).code, 0);
+  assert.deepEqual(filesWith(folder, secret), []);
+  assert.ok(!(up.stdout + up.stderr).includes(secret));
+  assert.match((await ask(["ctl", "status"], { cwd, env: { NOMOS_CONTROL: url } })).stderr, /NR-CONTROL-ENDED/);
+  assert.equal((await ask(["recheck", run], { cwd })).code, 0);
+});
+
+test("ctl refuses a wrong command line before it looks for a network", async (t) => {
+  for (const [line, says] of [
+    ["stpo validator-0", /no call "stpo".*stop/s],
+    ["stop", /NODE is missing/],
+    ["heal validator-0", /doesn't take "validator-0"/],
+    ["stop validator-0 --final", /has no option --final/],
+    ["status --run 19700101", /NR-CONTROL-NETWORK/],
+  ] as const) {
+    const { code, stderr } = await ask(["ctl", ...line.split(" ")], { cwd: scratch(t) });
+    assert.match(stderr, says);
+    assert.equal(code, 64);
+  }
+});
+
+describe("under a command", { concurrency: 2 }, () => {
+  it("faults that the command leaves in force are healed and excused", (t) =>
+    undisturbed(t, async (cwd) => {
+      const line = "ctl kill validator-2; ctl slow 20ms validator-0; ctl cut validator-1; ctl pause validator-1";
+      const { code, stderr } = await withCommand(t, cwd, line, network("", 3)).finished;
+      assert.equal(code, 0, stderr);
+      const faults = foldFaults(readEvents(latestRun(cwd)));
+      assert.deepEqual(
+        faults.map(({ kind, state }) => `${kind} ${state}`),
+        ["delay healed", "partition healed"],
+      );
+    }));
+
+  it("the report has a failed command's last output, without the secret", async (t) => {
+    const cwd = scratch(t);
+    const line = 'echo "expected $((5 + 5)), got 0"; echo "$NOMOS_CONTROL" > /dev/stderr; exit 1';
+    const { code, stdout, stderr } = await withCommand(t, cwd, line, network("", 1), "--seed", "7").finished;
+    assert.deepEqual([code, stdout], [1, "expected 10, got 0\n"]);
+    assert.match(stderr, /^ {2}again +nomos-run up net.scenario.ts --seed 7 -- sh -c 'set -e/m);
+    assert.match(stderr, /^FAILED .*: the command failed/m);
+    assert.doesNotMatch(stderr, /step 1/);
+    const folder = latestRun(cwd);
+    assert.deepEqual(filesWith(folder, "expected 10, got 0").sort(), ["events.ndjson", "report.html", "run.json"]);
+    assert.deepEqual(filesWith(folder, /^http:\S+\/(\w{48})$/m.exec(stderr)?.[1] ?? assert.fail(stderr)), []);
+    assert.deepEqual(filesWith(folder, "5 + 5"), [], "the command's arguments may have secrets");
+  });
+
+  it("skip moves the nodes' time, while the command keeps real time", { skip: process.platform !== "linux" }, (t) =>
+    undisturbed(t, async (cwd) => {
+      const line = `ctl status --json > before; sleep 1; ctl status --json > calm; ctl skip 6m
+        ctl skip $(ctl pay alice bob 10); ctl status --json > after; date +%s > date`;
+      const { code, stderr } = await withCommand(t, cwd, line, SLOW_CHAIN, "--clock", "fast", "--timeout", "5m")
+        .finished;
+      assert.equal(code, 0, stderr);
+      const read = (name: string) => JSON.parse(readFileSync(join(cwd, name), "utf8"));
+      const [before, calm, after] = ["before", "calm", "after"].map(read) as [
+        NetworkStatus,
+        NetworkStatus,
+        NetworkStatus,
+      ];
+      const ms = ({ time }: NetworkStatus) => Date.parse(time);
+      const realMs = statSync(join(cwd, "calm")).mtimeMs - statSync(join(cwd, "net.scenario.ts")).mtimeMs;
+      assert.ok(ms(calm) - ms(before) >= 1_000 && ms(calm) - ms(before) < realMs);
+      assert.ok(ms(after) - ms(calm) >= 360_000);
+      assert.ok(after.nodes.every(({ finalHeight }) => (finalHeight ?? 0) > (calm.nodes[0]?.height ?? 0)));
+      assert.ok(read("date") * 1_000 <= Date.now());
+    }),
+  );
+
+  for (const victim of ["runner", "command"]) {
+    it(`nothing is left after SIGKILL of the ${victim} in the middle of a call`, async (t) => {
+      const cwd = scratch(t);
+      const run = withCommand(t, cwd, "echo $$ > pid; ctl pause validator-1; ctl wait 1000000");
+      await awaitEvent(cwd, "the wait", (event) => event.type === "step.started" && event.title.includes("height"));
+      process.kill(victim === "runner" ? run.pid : Number(readFileSync(join(cwd, "pid"), "utf8")), "SIGKILL");
+      assert.equal((await run.finished).code, victim === "runner" ? null : 137);
+      const folder = latestRun(cwd);
+      const { runId } = JSON.parse(readFileSync(join(folder, "binding.json"), "utf8"));
+      await eventually("all to end", () =>
+        assert.deepEqual([...markedProcesses(runId), ...processesWith(`MARK=${cwd}`)], []),
+      );
+      assert.ok(!existsSync(join(folder, "control.url")));
+    });
+  }
+
+  it("nothing is left after SIGKILL of the runner that holds a network", async (t) => {
+    const { run, folder } = await held(t, network("", 1));
+    process.kill(listRuns().find(({ runId }) => runId === run)?.runner?.pid ?? assert.fail(), "SIGKILL");
+    await eventually("all to end", () => assert.deepEqual(markedProcesses(run), []));
+    assert.ok(!existsSync(join(folder, "control.url")));
+  });
+});
