@@ -27,6 +27,7 @@ import { inputDigest } from "./scripts/build/inputs.mjs";
 import { withLock } from "./scripts/build/lock.mjs";
 import { manual, packManual } from "./scripts/build/manual.mjs";
 import { makePackage } from "./scripts/build/npm-package.mjs";
+import { quicAddon } from "./scripts/build/quic.mjs";
 import { makeRelease } from "./scripts/build/release.mjs";
 import { PAGE_SCRIPT, pageScript } from "./scripts/build/report-page.mjs";
 import { buildStamp } from "./scripts/build/stamp.mjs";
@@ -90,6 +91,7 @@ async function makeForThisMachine(folder, { inputs, texts, stamp }) {
     ["declarations.br", types],
     ["manual.br", join(dist, "manual.br")],
     ...clock,
+    ...quicAddon(target, (name) => join(root, "node_modules", name)),
   ]);
   const scenario = join(root, "scenarios/smoke.scenario.ts");
   const made = makeExecutable({ folder, target, node: process.execPath, program, scenario, files });

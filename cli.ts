@@ -59,6 +59,10 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       const { runLinkRelay } = await import("./lib/host/relay/main.ts");
       return runLinkRelay(process.cwd(), process.env, termination(), print);
     }
+    case "test-peer": {
+      const { runTestPeer } = await import("./lib/nodes/peer/main.ts");
+      return runTestPeer({ folder: process.cwd(), env: process.env, terminate: termination(), say: print });
+    }
     case "keep-cluster": {
       const { runRelay } = await import("./lib/deployers/kubernetes/relay.ts");
       await runRelay(rest, process.env, termination(), print);

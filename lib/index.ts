@@ -51,6 +51,7 @@ export type {
 export type { ProgramOptions } from "./scenario/builder/programs.ts";
 export { type ScenarioBuilder, scenario } from "./scenario/builder/scenario.ts";
 export type { Capabilities, WalletConfig } from "./scenario/builder/shapes.ts";
+export type { PeerCaseOptions, TestPeerBuilder } from "./scenario/builder/test-peer.ts";
 export type { TopologyBuilder } from "./scenario/builder/topology.ts";
 export type {
   GroupShares,
@@ -74,11 +75,13 @@ export {
   type TargetChoice,
   type TargetRole,
 } from "./workloads/faults/targets.ts";
+export type { PeerCase } from "./workloads/peer/cases.ts";
 export type { WaitOptions } from "./workloads/steps/check.ts";
 export type { SavedState } from "./workloads/steps/nodes/restore.ts";
 export type { Query } from "./workloads/steps/nodes/routes.ts";
 export type { StepNode } from "./workloads/steps/nodes/step-node.ts";
 export type { NodeStream } from "./workloads/steps/nodes/stream.ts";
+export type { PeerOffer, StepPeer } from "./workloads/steps/peer.ts";
 export type { StepService } from "./workloads/steps/service.ts";
 export type { Snapshot } from "./workloads/steps/snapshots.ts";
 export type { Steps } from "./workloads/steps/steps.ts";

@@ -20,6 +20,7 @@ import { schemaFiles } from "./generate/schemas.ts";
 import { searchPage } from "./generate/search-page.ts";
 import { selftestPage } from "./generate/selftest-page.ts";
 import { tasksPage } from "./generate/tasks-page.ts";
+import { testPeerPage } from "./generate/test-peer-page.ts";
 
 const ROOT = resolve(import.meta.dirname, "..");
 
@@ -38,6 +39,7 @@ const files = new Map<string, string>([
   knownFaultsPage(),
   selftestPage(),
   tasksPage(),
+  testPeerPage(),
 ]);
 // These come last, because a page can have both generated tables and lists of calls.
 for (const [path, content] of apiPages(files)) files.set(path, content);

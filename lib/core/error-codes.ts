@@ -92,6 +92,7 @@ export const ERROR_CODES = {
   "NR-HOST-PAGE": { class: "error", title: "The script for the HTML report is missing" },
   "NR-HOST-PERMISSION": { class: "error", title: "Deno denied a permission that the program needs" },
   "NR-HOST-REGISTRY": { class: "error", title: "An image can't be pushed to its registry" },
+  "NR-HOST-PEER": { class: "error", title: "The test peer's process didn't start, or ended" },
   "NR-HOST-RELAY": { class: "error", title: "The relay between the nodes didn't start, or ended" },
   "NR-HOST-REPLACED": { class: "error", title: "The program's file was replaced during a run" },
   "NR-HOST-SCENARIO-COMPILE": { class: "error", title: "A scenario file can't be compiled on this machine" },
@@ -236,6 +237,8 @@ export const ERROR_CODES = {
   "NR-SNAPSHOT-FIT": { class: "refused", title: "A snapshot is of another network or other nodes" },
   "NR-SNAPSHOT-MISSING": { class: "refused", title: "There is no snapshot at this path" },
   // library
+  "NR-PEER-LINK": { class: "error", title: "A node didn't take part in the test peer's protocol" },
+  "NR-PEER-UNTESTED": { class: "error", title: "The test peer couldn't test a case" },
   "NR-STEP-FAILED": { class: "error", title: "The network didn't do what a step expected" },
   "NR-STEP-USE": { class: "error", title: "A step is written wrongly, or these nodes can't do it" },
   "NR-LIB-CLOSED": { class: "error", title: "The deployed network is closed" },

@@ -30,6 +30,7 @@ import { arrivalSamples, propagation } from "./propagation.ts";
 import { resources } from "./resources.ts";
 import { sometimes } from "./sometimes.ts";
 import { steps } from "./steps.ts";
+import { testPeer } from "./test-peer.ts";
 import { createThresholds } from "./thresholds.ts";
 import { transactionInclusion } from "./transaction-inclusion.ts";
 import { transactionLimit } from "./transaction-limit.ts";
@@ -69,6 +70,7 @@ const CHECKS = {
   "clean-stop": cleanStop,
   operations,
   "odd-requests": oddRequests,
+  "test-peer": testPeer,
 } as const;
 
 // These two checks depend on the list of the other checks.

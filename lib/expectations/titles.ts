@@ -280,10 +280,19 @@ const PROCESSES = {
   "disk-grows-faster": "a node's disk use grows faster and faster",
 } satisfies Titles;
 
+const OF_PEER = {
+  "invalid-block-taken": (fields) => `a node takes an invalid block (${fields["case"]})`,
+  "true-block-refused": (fields) => `a node doesn't take a true block (${fields["case"] ?? "after invalid ones"})`,
+  "rule-skipped": (fields) => `a node overlooks the flaw of a block (${fields["case"]})`,
+  "limit-ignored": (fields) => `a node ignores a limit of downloads (${fields["case"]})`,
+  "foreign-block": "a node has a block that no node of the run made",
+  "memory-grew": "a node's memory use grows with invalid blocks",
+} satisfies Titles;
+
 type Titles = Readonly<Record<string, string | ((fields: Fields) => string | Named)>>;
 
 const OF_VIOLATIONS = new Map<string, Titles[string]>(
-  [CONSENSUS, PROGRESS, LEDGER, TRAFFIC, PROCESSES].flatMap((titles) => Object.entries(titles)),
+  [CONSENSUS, PROGRESS, LEDGER, TRAFFIC, PROCESSES, OF_PEER].flatMap((titles) => Object.entries(titles)),
 );
 
 /** Names a violation of a built-in check. It is undefined if the check names its failure as a whole. */

@@ -18,6 +18,7 @@ const WORKLOADS = {
   "data-availability": ["inscribes", "sendsBlobs"],
   operations: ["sendsOperations"],
   "odd-requests": ["sendsOddRequests"],
+  "test-peer": ["offersBlocks"],
   chaos: ["injectsFaults"],
 } as const;
 

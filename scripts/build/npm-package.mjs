@@ -88,7 +88,7 @@ function pinnedNodes(root) {
 
 /** @param {string} root */
 function manifest(root) {
-  const { name, version, description, license, engines, dependencies } = JSON.parse(
+  const { name, version, description, license, engines, dependencies, optionalDependencies } = JSON.parse(
     readFileSync(join(root, "package.json"), "utf8"),
   );
   return {
@@ -101,5 +101,6 @@ function manifest(root) {
     bin: { "nomos-run": "cli.js" },
     exports: { ".": { types: "./lib/index.d.ts", default: "./lib/index.js" } },
     dependencies,
+    optionalDependencies,
   };
 }

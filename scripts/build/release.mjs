@@ -16,6 +16,7 @@ import { makeExecutable } from "./executable.mjs";
 import { billOfMaterials, components, licences } from "./inventory.mjs";
 import { makePackage } from "./npm-package.mjs";
 import { lockOf, packageFolder } from "./packages.mjs";
+import { quicAddon, quicPackage } from "./quic.mjs";
 import { RELEASED } from "./targets.mjs";
 
 /** Packages whose declarations are embedded for editors. */
@@ -48,7 +49,8 @@ export async function makeRelease({ root, dist, inputs, stamp, program, types })
       const nodeFolder = packageFolder({ root, cache, name: target.node });
       refuseOtherVersion(root, target);
       const esbuildFolder = packageFolder({ root, cache, name: `@esbuild/${target.name}` });
-      folders.push(nodeFolder, esbuildFolder);
+      const quicFolder = packageFolder({ root, cache, name: quicPackage(target) });
+      folders.push(nodeFolder, esbuildFolder, quicFolder);
       const folder = join(lab, target.name);
       mkdirSync(folder);
       const clock = compileClock({ root, folder, target, isRequired: true });
@@ -58,6 +60,7 @@ export async function makeRelease({ root, dist, inputs, stamp, program, types })
         ["declarations.br", types],
         ["manual.br", join(dist, "manual.br")],
         ...clock,
+        ...quicAddon(target, () => quicFolder),
       ]);
       const node = join(nodeFolder, "bin/node");
       const executable = join(made, `${name}-${version}-${target.name}`);

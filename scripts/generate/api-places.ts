@@ -23,6 +23,7 @@ export const EXPLAINED: Readonly<Record<string, readonly string[]>> = {
   "workloads.md#data-availability": ["DataAvailabilityBuilder"],
   "workloads.md#operations": ["OperationsBuilder", "OperationKind", "Flaw"],
   "workloads.md#lists-of-actions": ["ActionOptions", "OperationOptions", "OddRequestOptions"],
+  "test-peer.md#cases": ["PeerCase"],
   "expectations.md": [
     ...["ExpectationCalls", "ExpectationName", "ExpectationOptions", "BenchBuilder", "ConvergenceLimit"],
     ...["LogPatterns", "SometimesState"],

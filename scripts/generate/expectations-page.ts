@@ -31,6 +31,7 @@ const METHODS: Readonly<Record<string, string>> = {
   "data-availability": "daWith",
   operations: "operationsWith",
   "odd-requests": "oddRequestsWith",
+  "test-peer": "testPeerWith",
   liveness: "expectConsensusLiveness",
   convergence: "expectConvergence",
   "fair-share": "expectFairShare",

@@ -65,6 +65,7 @@ const MAIN_PATHS = {
   "runs/search-page": ["the record of an earlier version"],
   "runs/selftest/selftest": ["only the case that is named"],
   "runs/services/services": ["services start in order", "a service is cut from one node"],
+  "runs/test-peer": ["refuse the whole table"],
   "unit/docs/processes/code": ["in README and docs compiles", "accepts every command line"],
   "unit/search/compare/suspect": ["takes eight runs", "an incompatibility needs two runs"],
   "unit/search/compare/processes/against": ["an error that only the new build logs"],

@@ -69,6 +69,12 @@ const ROWS: Readonly<Record<string, Row>> = {
     inconclusive: { run: runs.quiet, says: /no odd request was sent/ },
     tighter: "it has no limit",
   },
+  "test-peer": {
+    passes: { run: runs.offered, says: /^1 of 1 offer tested$/ },
+    fails: { run: runs.trusting, says: /^(validator-0) got a block whose leader's proof .* and took it/ },
+    inconclusive: { run: runs.quiet, says: /the test peer offered nothing/ },
+    tighter: "it has no limit",
+  },
   promptness: {
     passes: { run: runs.quiet, says: /^a tip crossed a link \d+ times/ },
     fails: { run: runs.partlyWithheld, says: /^(validator-3) had block \w+ at height \d+ as its tip/ },

@@ -306,6 +306,17 @@ export const operatedTwice = simulated("operated-twice", (written) =>
     .withRunDuration("20s"),
 );
 
+const offering = (written: ScenarioBuilder) =>
+  written.testPeerWith((peer) => peer.send("false-leader-proof")).withRunDuration("60s");
+
+/** A healthy node gets a block with a false proof. */
+export const offered = simulated("offered", (written) => offering(written).topologyWith((t) => t.validators(2)));
+
+/** The same on a node that checks no proofs. */
+export const trusting = simulated("trusting", (written) =>
+  offering(written).topologyWith((t) => t.validators(2).nodeConfigPatch(0, { misbehave: { kind: "trust-blocks" } })),
+);
+
 /** The same as {@link operated}, as if the nodes had answered their refusals with status 503. */
 export const erring = once(async () => {
   const { plan, events } = await operated();

@@ -22,6 +22,7 @@ const LATENT: readonly Kind[] = [
   "ban-peers-after-pause",
   "skip-storing-download",
   "leak-import-workers",
+  "trust-blocks",
 ];
 /** The selftest shows that `chain-rules` catches these. */
 const BY_RULES = RULE_CASES.map(({ misbehaviour }) => misbehaviour?.kind);

@@ -52,7 +52,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "nodes",
     content: "the files and clients of real nodes, and the `embedded` node",
-    packages: ["immutable", "undici", "valibot", "yaml"],
+    packages: ["immutable", "protobufjs", "undici", "valibot", "yaml"],
   },
   {
     name: "scenario",

@@ -17,6 +17,7 @@ import { type Candidate, gateHost, SYSTEM_ADDRESSES } from "./addresses.ts";
 import { findPrlimit } from "./full-disk.ts";
 import { ProcessDriver } from "./process-driver.ts";
 import { type Reservation, reserveAddresses } from "./reserve.ts";
+import { PeerProcess } from "./test-peer.ts";
 
 /** Bandwidth can't be limited without relays: all nodes share one interface and can't limit it themselves. */
 const LOCAL_CAPABILITIES = CAPABILITIES.filter((capability) => capability !== "link.bandwidth");
@@ -57,6 +58,7 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
   const hasGates = IS_LINUX && needsGates(context);
   const tasks = hasGates ? { links: false, clocks: false, ...ofNodes, gateOf: gateHost } : ofNodes;
   const relays = tasks ? new RelayProcess(context, tasks, lost.resolve) : undefined;
+  let peer: PeerProcess | undefined;
 
   return {
     lost: lost.promise,
@@ -79,13 +81,18 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
       const delivered = await deliverFiles(context, bound, signal);
       const nodes = delivered.map((node) => ({ ...node, driver: new ProcessDriver(context, node) }));
       const openTransport = (node: BoundNode) => options.openTransport(node, context.clock);
-      cluster = new ManagedCluster(context, { nodes, access: bound, openTransport, relays });
+      const joinPeer = (name: string, until: AbortSignal) => {
+        peer ??= new PeerProcess(context, lost.resolve);
+        return peer.join(bound.binding, name, until);
+      };
+      cluster = new ManagedCluster(context, { nodes, access: bound, openTransport, relays, joinPeer });
       await cluster.startAll(signal);
       return cluster;
     },
 
     async sweep(signal) {
       try {
+        await peer?.remove();
         await relays?.remove();
         return await sweepNodes(context, cluster?.members() ?? [], signal);
       } finally {

@@ -35,6 +35,7 @@ export interface ManagedClusterOptions {
   ownLinks?(links: readonly LinkCondition[]): readonly LinkCondition[];
   /** Makes faults in place of the drivers and the nodes. */
   readonly relays?: Relays | undefined;
+  readonly joinPeer?: Cluster["joinPeer"];
 }
 
 /** A cluster whose nodes the run starts and stops itself, through the backend's drivers. */
@@ -42,6 +43,7 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   readonly filtered?: NonNullable<Cluster["filtered"]>;
   readonly gated?: NonNullable<Cluster["gated"]>;
   readonly isRelayed?: true;
+  readonly joinPeer: Cluster["joinPeer"];
   readonly starts = this.startsOf((name) => this.member(name));
   readonly states: NodeStates = {
     save: (name, folder) =>
@@ -61,12 +63,13 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
 
   constructor(
     { plan, folder, events, clock, nodeKind, states }: DeployContext,
-    { nodes, access, openTransport, ownLinks, relays }: ManagedClusterOptions,
+    { nodes, access, openTransport, ownLinks, relays, joinPeer }: ManagedClusterOptions,
   ) {
     super(events);
     this.#folder = folder;
     this.#firstStates = states;
     this.#relays = relays;
+    this.joinPeer = joinPeer;
     if (relays?.gateOf) this.gated = (name) => relays.counts(name);
     this.#hasGatedNodes = this.gated !== undefined && nodeKind.program.needsGates === true;
     if (relays?.links) {

@@ -1,4 +1,4 @@
-import type { NodeStates, ProcessObservation } from "../../model/backend/cluster.ts";
+import type { Cluster, NodeStates, ProcessObservation } from "../../model/backend/cluster.ts";
 import type { DeployContext } from "../../model/backend/deployer.ts";
 import type { LinkCondition } from "../../model/conditions.ts";
 import { conditionsOf, refuseNarrowLinks } from "../../model/conditions.ts";
@@ -9,6 +9,7 @@ import type { SimulatedConfig } from "./deploy.ts";
 import type { NodeLogs } from "./node-logs.ts";
 import { SimulatedNode } from "./simulated-node.ts";
 import { simulatedStates } from "./states.ts";
+import { simulatedPeer } from "./test-peer.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 import type { LinkModel } from "./virtual-links.ts";
 import { VirtualNetwork } from "./virtual-network.ts";
@@ -21,6 +22,7 @@ export class SimulatedCluster extends BackendCluster<SimulatedNode> {
   readonly network: VirtualNetwork;
   readonly starts = this.startsOf((name) => this.member(name));
   readonly states: NodeStates;
+  readonly joinPeer: Cluster["joinPeer"];
   readonly #logs: NodeLogs;
 
   constructor(
@@ -41,6 +43,7 @@ export class SimulatedCluster extends BackendCluster<SimulatedNode> {
       onCrash: (name, error) => this.member(name).crash(error),
     });
     this.network = network;
+    this.joinPeer = (name) => simulatedPeer(network, clock, genesis.id, name);
     this.states = simulatedStates(network, genesis.id, (name) => this.member(name));
     const knownKeys = new Set(genesis.tx.tx.ledger.outputs.map((note) => note.pk));
     for (const one of deployed) {

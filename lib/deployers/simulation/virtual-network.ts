@@ -57,6 +57,8 @@ interface Node {
  */
 export class VirtualNetwork {
   readonly links: VirtualLinks;
+  /** The links of the test peer by name, each with the function that gets its messages; null once it is closed. */
+  readonly guests = new Map<string, ((message: Message) => void) | null>();
   readonly #clock: VirtualClock;
   readonly #options: VirtualNetworkOptions;
   readonly #nodes = new Map<string, Node>();
@@ -345,7 +347,8 @@ export class VirtualNetwork {
 
   #send(from: string, to: string, message: Message): void {
     const target = this.#nodes.get(to);
-    if (!target?.machine || !this.links.isOpen(from, to)) return;
+    if (!target) return this.guests.get(to)?.(message);
+    if (!target.machine || !this.links.isOpen(from, to)) return;
     const arrival = this.links.arrival(from, to, this.#clock.now());
     if (arrival === undefined) return;
     const { life } = target;

@@ -13,6 +13,7 @@ import { KnownFaults, knownFaultsFor } from "../judging/known-faults.ts";
 import { countOf, errorViolation, type FaultsAt, type Group, panicViolation } from "./findings.ts";
 import { missedTransactions, ownTransactions } from "./lacked-transactions.ts";
 import { foldCalmTimes, ranOn } from "./moments.ts";
+import { provokedErrors } from "./provoked.ts";
 
 /**
  * The most groups of a run, and the most different panics of a node, that are recorded. New ones and those of known bugs
@@ -75,6 +76,7 @@ class Errors {
   readonly #failedWrites = new Map<string, number[]>();
   #missedTx: ReturnType<typeof missedTransactions> | undefined;
   #hasTx: ReturnType<typeof ownTransactions> | undefined;
+  #isProvoked: ReturnType<typeof provokedErrors> | undefined;
   #logs = 0;
   #lines = 0;
   #errors = 0;
@@ -153,7 +155,7 @@ class Errors {
     const { nodeKind, plan, recorded: events = [] } = this.#ctx;
     const lacked = this.#lackedTx(line, node, t);
     const listed = nodeKind.usualErrors?.find(({ pattern }) => pattern.test(first.message));
-    const usual = lacked === "missed" ? { name: "missed transaction" } : listed;
+    const usual = lacked === "missed" ? { name: "missed transaction" } : (listed ?? this.#provoked(first, t));
     if (usual) {
       this.#isCalm ??= foldCalmTimes({ events, plan });
       if (this.#isCalm(t)) addToGroup(this.#calmGroups, first, { node, t }, usual.name);
@@ -167,6 +169,12 @@ class Errors {
     const fits = this.#fits(() => errorViolation(alone(), this.#active));
     const groups = getOrMake(this.#otherGroups, fits, () => new Map<string, LineGroup>());
     addToGroup(groups, first, { node, t }, `${endsService} ${lacksOwnTx} ${first.module} ${first.template}`);
+  }
+
+  /** Names an error with which a node refuses what the test peer has sent. */
+  #provoked({ message }: Complaint, t: number): { readonly name: string } | undefined {
+    this.#isProvoked ??= provokedErrors(this.#ctx);
+    return this.#isProvoked(message, t) ? { name: "refused test peer" } : undefined;
   }
 
   #calmCounts(usual: string): Pick<Group, "calmCounts"> {

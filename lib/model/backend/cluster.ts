@@ -2,6 +2,7 @@ import type { LinkCondition } from "../conditions.ts";
 import type { EventData, NodeProcess } from "../events/events.ts";
 import type { NodeClient } from "../node/node-client.ts";
 import type { StartSettings } from "../node/start-settings.ts";
+import type { PeerLink } from "../peer.ts";
 import type { PlannedNode } from "../plan.ts";
 import type { Service } from "../service.ts";
 import type { BoundNode } from "./binding.ts";
@@ -124,6 +125,8 @@ export interface Cluster {
   write?(name: string, text: string): Promise<boolean>;
   /** Returns true if a service accepts TCP connections on a port. */
   listens?(name: string, port: number): Promise<boolean>;
+  /** Connects the test peer to a node of the run. Absent if the backend has no test peer. */
+  readonly joinPeer?: ((name: string, signal: AbortSignal) => Promise<PeerLink>) | undefined;
   /** Absent if the run doesn't start the nodes. */
   readonly starts?: NodeStarts;
   /** Absent if the backend can't reach the nodes' disks. */

@@ -3,6 +3,7 @@ import { CHAIN_RULE_EVENTS } from "../node/chain-rules.ts";
 import { nodeStop } from "../node/node-stop.ts";
 import { figures, JudgementSchema } from "./judgement-schema.ts";
 import { LOG_EVENTS } from "./log-events.ts";
+import { PEER_EVENTS } from "./peer-events.ts";
 import { TRAFFIC_EVENTS } from "./traffic-events.ts";
 import { USAGE_EVENTS } from "./usage-events.ts";
 
@@ -246,6 +247,7 @@ export const EVENT_SCHEMAS = {
    */
   "machine.waits": v.object({ ms, percent: v.number(), machine: v.optional(id) }),
   ...TRAFFIC_EVENTS,
+  ...PEER_EVENTS,
   "fault.planned": v.object({
     fault: v.string(),
     kind: v.string(),

@@ -2,6 +2,8 @@ import type { BlobId, Block, Genesis, HeaderId, NotePublicKey, Share } from "../
 import type { RouteSample } from "../odd-requests.ts";
 import type { ChainOperations } from "../operations.ts";
 import type { Plan } from "../plan.ts";
+import type { PeerRules } from "../peer.ts";
+import type { Json, Plan } from "../plan.ts";
 import type { ChainProtocol } from "./chain-rules.ts";
 import type { LedgerClient } from "./ledger.ts";
 import type { NodeClient, Transport } from "./node-client.ts";
@@ -97,6 +99,8 @@ export interface NodeChain {
   namedWallets?(plan: Plan): NamedWallets;
   /** Returns all operations that the named wallets can send. Absent if clients can't write transactions. */
   operations?(plan: Plan): ChainOperations;
+  /** Returns how the test peer deals with these nodes. Absent if it doesn't speak their protocol. */
+  peer?(plan: Plan): PeerRules;
   /** Returns the routes of the nodes' API, for odd requests. Absent if they aren't described. */
   routes?(): readonly RouteSample[];
   /** Returns the calls of steps to a node's own wallet and services. Absent if nodes have none. */

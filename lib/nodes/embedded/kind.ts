@@ -31,6 +31,7 @@ import { embeddedAccess } from "./chain-ledger.ts";
 import { daLayout } from "./da-layout.ts";
 import { MACHINE_METRICS } from "./machine/metrics.ts";
 import { embeddedWallets, namedNotes } from "./named-wallets.ts";
+import { embeddedPeer } from "./peer/rules.ts";
 import { findEmbedded, programValidationErrors } from "./programs.ts";
 import {
   CONFIG_FILE,
@@ -156,6 +157,7 @@ const chain: NodeChain = {
   namedWallets: (plan) => getOrMake(walletsOf, plan, () => embeddedWallets(plan, chain.genesis(plan))),
 
   operations: (plan) => embeddedOperations(plan),
+  peer: (plan) => embeddedPeer(plan, chain.genesis(plan)),
   routes: () => EMBEDDED_SAMPLES,
 
   leaders: (plan) => new Map(plan.topology.nodes.map(({ name }) => [leaderKey(plan.seed, name), name])),

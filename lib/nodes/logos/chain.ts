@@ -9,6 +9,7 @@ import { createLogosServices } from "./api/client.ts";
 import { LOGOS_SAMPLES } from "./api/samples.ts";
 import type { KeyRule } from "./dialect.ts";
 import { nodeKeys, underRule } from "./keys.ts";
+import { logosPeer } from "./peer/rules.ts";
 import { logosProtocol } from "./protocol.ts";
 import { logosOperations } from "./transactions/acts.ts";
 import { feeNotes, INPUTS_PER_TRANSFER, namedKey, walletKeys } from "./transactions/wallets.ts";
@@ -40,6 +41,7 @@ export const logosChain: NodeChain = {
     at: (client) => must(client.ledger, "the ledger of a logos node"),
   }),
   operations: (plan) => logosOperations(plan),
+  peer: () => logosPeer,
   routes: () => LOGOS_SAMPLES,
   // The client is loaded on first access, which a plan must not cause.
   services: (node, transport, signal) => createLogosServices(node, transport, signal),

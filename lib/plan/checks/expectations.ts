@@ -1,3 +1,4 @@
+import { TEST_PEER } from "../../model/peer.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
@@ -30,7 +31,12 @@ const RESERVED = [
 /** Checks that custom workloads and expectations have unique names, different from built-in ones. */
 export function checkNames(document: WrittenDocument, registry: Kinds): ValidationError[] {
   return [
-    ...clashes("workload", document.workloads, [...registry.workloads.keys()]),
+    // Existing scenarios may have a custom workload with the name of this newer one.
+    ...clashes(
+      "workload",
+      document.workloads,
+      [...registry.workloads.keys()].filter((name) => name !== TEST_PEER),
+    ),
     ...clashes("expectation", document.expectations, RESERVED),
   ];
 }

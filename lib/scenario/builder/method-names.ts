@@ -5,6 +5,7 @@ import { DataAvailabilityBuilder } from "./data-availability.ts";
 import { InscriptionsBuilder } from "./inscriptions.ts";
 import { OddRequestsBuilder, OperationsBuilder } from "./operations.ts";
 import { ScenarioBuilder } from "./scenario.ts";
+import { TestPeerBuilder } from "./test-peer.ts";
 import { TopologyBuilder } from "./topology.ts";
 import { TransactionsBuilder } from "./transactions.ts";
 
@@ -16,6 +17,7 @@ const BUILDERS = {
   inscriptionsWith: InscriptionsBuilder,
   operationsWith: OperationsBuilder,
   oddRequestsWith: OddRequestsBuilder,
+  testPeerWith: TestPeerBuilder,
   daWith: DataAvailabilityBuilder,
   chaosWith: ChaosRestartBuilder,
   benchWith: BenchBuilder,

@@ -31,7 +31,7 @@ function readNames(method: string, given: unknown, known?: readonly string[]): R
 }
 
 /** The start time and node of an action. */
-interface ActionOptions {
+export interface ActionOptions {
   /** Its time, counted from the start of the drive. Without it, the action begins when all earlier ones are over. */
   readonly at?: Duration;
   /** The name of the node that gets it; by default the first node. */
@@ -73,7 +73,7 @@ type Reader = (call: string, value: unknown) => Read<Json>;
 const readText: Reader = (call, value) =>
   typeof value === "string" ? { value } : isNot(call, value, "text", "Write it in quotes.");
 
-const oneOf =
+export const oneOf =
   (known: readonly string[]): Reader =>
   (call, value) =>
     typeof value === "string" && known.includes(value)
@@ -85,7 +85,7 @@ const number =
   (call, value) =>
     readOption(call, key, OperationSchema.entries[key], value);
 
-const OF_PLACES = { at: readDuration, node: readText };
+export const OF_PLACES = { at: readDuration, node: readText };
 const OF_OPERATIONS: Readonly<Record<keyof OperationOptions, Reader>> = {
   flaw: oneOf(FLAWS),
   in: oneOf(CHANNEL_ACTS),
@@ -105,7 +105,7 @@ const OF_REQUESTS: Readonly<Record<keyof OddRequestOptions, Reader>> = {
 };
 
 /** Adds an action to a workload's list. @param first the call's first argument, with its key in the plan */
-function addAction(
+export function addAction(
   { options }: DraftComponent,
   ofOptions: Part,
   first: { readonly key: string; readonly value: unknown; readonly read: Reader },

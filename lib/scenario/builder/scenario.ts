@@ -11,6 +11,7 @@ import type { CustomWorkload, WrittenPlan } from "../../plan/written.ts";
 import { refusalOf } from "../../plan/written.ts";
 import { chaos } from "../../workloads/faults/chaos.ts";
 import type { FaultMethod } from "../../workloads/faults/kinds.ts";
+import { testPeer } from "../../workloads/peer/test-peer.ts";
 import type { StepsFunction } from "../../workloads/steps/steps.ts";
 import type { StepWallet } from "../../workloads/steps/wallets/wallet.ts";
 import { dataAvailability } from "../../workloads/traffic/data-availability/data-availability.ts";
@@ -39,6 +40,7 @@ import { addService } from "./services.ts";
 import { SettingCalls } from "./setting-calls.ts";
 import type { WalletConfig } from "./shapes.ts";
 import { allowFaults, setSteps } from "./steps.ts";
+import { TestPeerBuilder } from "./test-peer.ts";
 import { TopologyBuilder } from "./topology.ts";
 import { TransactionsBuilder } from "./transactions.ts";
 import { addBuiltIn } from "./workload-builder.ts";
@@ -222,6 +224,20 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
   oddRequestsWith(closure: (requests: OddRequestsBuilder) => OddRequestsBuilder | ScenarioBuilder | void): this {
     this.draft.document.wallets = withOwnWallets(this.draft.document.wallets, [REQUEST_WALLET]);
     return this.#workloadWith(this.oddRequestsWith, oddRequests, OddRequestsBuilder, closure);
+  }
+
+  /**
+   * Adds a peer that offers invalid blocks and faulty downloads to the run's own nodes, and the expectation `test-peer`.
+   * @example .testPeerWith((peer) => peer.send("false-leader-proof"))
+   */
+  testPeerWith(closure: (peer: TestPeerBuilder) => TestPeerBuilder | ScenarioBuilder | void): this {
+    return this.#workloadWith(this.testPeerWith, testPeer, TestPeerBuilder, closure);
+  }
+
+  /** Prepares the network for `testPeer` in steps, and adds the expectation `test-peer`. */
+  allowTestPeer(): this {
+    addBuiltIn(this.draft, testPeer, callSite(this.allowTestPeer)).options["bySteps"] = true;
+    return this;
   }
 
   /** Allows workloads to restart, stop and kill nodes. Refused if the backend or node kind can't do that. */

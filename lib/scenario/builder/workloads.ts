@@ -1,5 +1,6 @@
 import type { WorkloadKind } from "../../model/workload.ts";
 import { chaos } from "../../workloads/faults/chaos.ts";
+import { testPeer } from "../../workloads/peer/test-peer.ts";
 import { dataAvailability } from "../../workloads/traffic/data-availability/data-availability.ts";
 import { inscriptions } from "../../workloads/traffic/inscriptions/inscriptions.ts";
 import { oddRequests } from "../../workloads/traffic/odd-requests/odd-requests.ts";
@@ -12,6 +13,7 @@ const WORKLOADS = {
   "data-availability": dataAvailability,
   operations,
   "odd-requests": oddRequests,
+  "test-peer": testPeer,
   chaos,
 } as const;
 export type WorkloadName = keyof typeof WORKLOADS;

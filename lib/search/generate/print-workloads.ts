@@ -61,7 +61,7 @@ export function requestCalls({ rate, actions, ...others }: JsonObject): string[]
  * Returns a `send` call for each listed action.
  * @param first the field that is the call's first argument
  */
-function sendCalls(options: object, first: string): string[] {
+export function sendCalls(options: object, first: string): string[] {
   return (listedActions(options) ?? []).map(({ [first]: name = "", ...others }) => {
     const written = withDurations(others as JsonObject);
     return Object.keys(written).length === 0 ? call("send", name) : call("send", name, written);

@@ -4,14 +4,23 @@ import { type Action, listedActions } from "../../model/actions.ts";
 import type { Json } from "../../model/plan.ts";
 import type { JsonObject, WrittenComponent } from "../../plan/written.ts";
 import { BUILT_IN_WORKLOADS, type WorkloadName } from "../../scenario/builder/workloads.ts";
+import { PeerActionSchema, peerActionInWords } from "../../workloads/peer/options.ts";
 import { RequestSchema, requestInWords } from "../../workloads/traffic/odd-requests/options.ts";
 import { OperationSchema, operationInWords } from "../../workloads/traffic/operations/action.ts";
 import { FLAW_KINDS, FLAWS } from "../../workloads/traffic/operations/flaws.ts";
 import { SIZES } from "../../workloads/traffic/operations/kind.ts";
 import { KINDS, OPERATION_KINDS } from "../../workloads/traffic/operations/kinds.ts";
 import { changed, defaultsOf } from "./document.ts";
-import { chaosCalls, operationCalls, rateName, requestCalls, setters, transactionCalls } from "./print-workloads.ts";
-import { closureCall } from "./source-text.ts";
+import {
+  chaosCalls,
+  operationCalls,
+  rateName,
+  requestCalls,
+  sendCalls,
+  setters,
+  transactionCalls,
+} from "./print-workloads.ts";
+import { call, closureCall } from "./source-text.ts";
 
 /** The functions that a search needs to describe and shrink a workload's actions. */
 interface SearchedList {
@@ -111,6 +120,20 @@ const SEARCHED: Readonly<Record<WorkloadName, SearchedWorkload>> = {
     draw: scaling("rate"),
     print: (options) => closureCall("oddRequestsWith", "requests", requestCalls(options)),
     cut: (options) => narrowing(options, "routes", []),
+  },
+  "test-peer": {
+    about: "offer invalid blocks and faulty downloads",
+    list: {
+      inWords: (action) => peerActionInWords(v.parse(PeerActionSchema, action)),
+      details: ["by"],
+      ordinary: { case: "unknown-parent" },
+      // A case waits for true blocks of one node, before and after it.
+      lasts: (blockMs) => ({ usualMs: 2 * blockMs, spareMs: 16 * blockMs }),
+    },
+    draw: (options) => options,
+    print: (options) =>
+      options["bySteps"] ? call("allowTestPeer") : closureCall("testPeerWith", "peer", sendCalls(options, "case")),
+    cut: () => [],
   },
 };
 

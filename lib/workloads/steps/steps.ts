@@ -11,6 +11,7 @@ import { type StepFaults, stepFaults } from "./faults.ts";
 import { Journal } from "./journal.ts";
 import { stepNode } from "./nodes/node.ts";
 import type { StepNode } from "./nodes/step-node.ts";
+import { stepPeer, type TestPeer } from "./peer.ts";
 import { type StepService, stepService } from "./service.ts";
 import { type Snapshots, stepSnapshots } from "./snapshots.ts";
 import type { OwnWork, StepHost, StepTools } from "./tools.ts";
@@ -40,6 +41,8 @@ export interface Steps<Wallets extends object = object> {
   readonly expect: Expect;
   /** Injects the faults of `chaosWith`, one call at a time. */
   readonly faults: StepFaults;
+  /** Returns a peer that offers invalid blocks to a node. The scenario needs `allowTestPeer()`. */
+  readonly testPeer: TestPeer;
   /** Saves the nodes' states, for `node.restore` or a later run. */
   readonly snapshots: Snapshots;
   /** Gives several steps one title in the evidence. */
@@ -99,6 +102,7 @@ export class StepRunner {
       service: (name) => stepService(tools, name),
       expect: createExpect(tools),
       faults: stepFaults(tools),
+      testPeer: stepPeer(tools),
       snapshots: stepSnapshots(tools),
       step(title, steps, options = {}) {
         checkKeys("step", options, ["source", "mayBeEmpty"]);

@@ -119,7 +119,7 @@ export class Importer {
     if (this.hasArrived(block.id)) return false;
     if (slot > this.#slot + SLOT_ALLOWANCE) return this.#refuse(offered, `its slot ${slot} is in the future`);
     const check = this.#parts.verifier.block(block, (signed) => this.#parts.mempool.holds(signed));
-    if (!check.ok) return this.#refuse(offered, check.reason);
+    if (!check.ok && !this.#parts.config.trustsBlocks) return this.#refuse(offered, check.reason);
     if (slot > this.#slot) {
       this.#early.set(block.id, { ...offered, waited: true });
       return false;

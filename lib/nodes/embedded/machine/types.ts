@@ -36,6 +36,8 @@ export interface MachineConfig {
   readonly mempoolCapacity?: number;
   /** Plants a bug: the transactions of abandoned blocks don't return to the mempool. */
   readonly losesAbandoned?: true;
+  /** Plants a bug: the node takes blocks that its verifier refuses. */
+  readonly trustsBlocks?: true;
   /** Plants a bug: the node enters the lottery only in every fifth slot, or builds on its tip's parent in those. */
   readonly everyFifthSlot?: "leads" | "builds-on-parent";
 }

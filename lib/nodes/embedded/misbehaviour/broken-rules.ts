@@ -20,6 +20,8 @@ export function configOf(config: MachineConfig, misbehave?: Misbehaviour): Machi
       return { ...config, chainStart: chainStart - consensus.slotMs };
     case "lead-rarely":
       return { ...config, everyFifthSlot: "leads" };
+    case "trust-blocks":
+      return { ...config, trustsBlocks: true };
     case "build-on-old-block":
       return { ...config, everyFifthSlot: "builds-on-parent" };
     default:

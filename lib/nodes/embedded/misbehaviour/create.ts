@@ -105,6 +105,7 @@ const DISGUISES: {
   "ban-peers-after-pause": BansPeersAfterPause,
   "skip-storing-download": SkipsStoringDownload,
   "leak-import-workers": LeaksImportWorkers,
+  "trust-blocks": StartsWrong,
 };
 
 const OTHER_RULES: Partial<Record<Misbehaviour["kind"], LedgerRules>> = {

@@ -112,6 +112,8 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("skip-storing-download") }),
   /** Imports no more blocks once it has been restarted, paused and cut off. */
   v.strictObject({ kind: v.literal("leak-import-workers") }),
+  /** Takes blocks without checking their root, signature, proof and transactions' signatures. */
+  v.strictObject({ kind: v.literal("trust-blocks") }),
 ]);
 
 export type Misbehaviour = v.InferOutput<typeof MisbehaviourSchema>;

@@ -1,6 +1,7 @@
 import type { SeenBlock } from "../../../model/feed.ts";
 import type { Check } from "../check.ts";
 import { wrongUse } from "../failure.ts";
+import { type PeerWaits, peerWaits } from "../peer.ts";
 import type { StepTools } from "../tools.ts";
 import { type MempoolWaits, mempoolWaits } from "../wallets/transaction-waits.ts";
 import { nodeWallet } from "../wallets/wallet.ts";
@@ -34,6 +35,7 @@ export interface NodeWaits
     TimeWaits,
     ProviderWaits,
     ChannelWaits,
+    PeerWaits,
     MinerWaits {}
 
 export function stepNode(tools: StepTools, name: string): StepNode {
@@ -76,6 +78,7 @@ export function nodeWaits(tools: StepTools, nodes: readonly StepNode[], check: C
     ...mempoolWaits(tools, names, check),
     ...timeWaits(tools, names, check),
     ...channelWaits(tools, names, check),
+    ...peerWaits(tools, names, check),
     ...minerWaits(tools, names, check),
     ...providerWaits(tools, names, check, isWanted),
   };

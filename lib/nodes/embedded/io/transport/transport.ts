@@ -4,6 +4,7 @@ import { errorText, must } from "../../../../core/errors.ts";
 import type { Random } from "../../../../core/random.ts";
 import { pause } from "../../../../core/wait.ts";
 import type { LinkConditions } from "../../../../model/chain/http/link-conditions.ts";
+import { TEST_PEER } from "../../../../model/peer.ts";
 import type { Message } from "../../machine/types.ts";
 import type { NodeConfig } from "../config.ts";
 import { listen } from "../listen.ts";
@@ -228,7 +229,8 @@ export class PeerTransport {
     const { name, genesis } = this.#options.greeting;
     if (theirs.genesis !== genesis) return `${theirs.name} has genesis ${theirs.genesis}, but ${name} has ${genesis}`;
     if (dialled !== null && theirs.name !== dialled) return `${name} dialled ${dialled}, but ${theirs.name} answered`;
-    if (!this.#addresses.has(theirs.name)) return `${theirs.name} is not a peer of ${name}`;
+    const isKnown = this.#addresses.has(theirs.name) || theirs.name.startsWith(`${TEST_PEER}-`);
+    if (!isKnown) return `${theirs.name} is not a peer of ${name}`;
     if (this.#link(theirs.name).blocked) return "the link is blocked";
     return null;
   }

@@ -1,0 +1,149 @@
+import type { EventOf, RunEvent } from "../model/events/events.ts";
+import { foldLeaders } from "../model/evidence/folds/leaders.ts";
+import { counted } from "../model/evidence/text.ts";
+import type { Evidence } from "../model/expectation.ts";
+import { TEST_PEER } from "../model/peer.ts";
+import type { Judgement, Violation } from "../model/verdict.ts";
+import { noOptions } from "../plan/bounds.ts";
+import { CASE_KINDS, type PeerCase } from "../workloads/peer/cases.ts";
+import { undecided } from "./judging/judgements.ts";
+import { judgeViolations, kindsBy, merged } from "./judging/violations.ts";
+import type { BuiltInExpectation } from "./kind.ts";
+
+const MIB = 1024 * 1024;
+/** All cases together send about 35 MiB, so a node that keeps all of it stays far below this. */
+const MOST_GROWN_MIB = 256;
+
+type Tried = EventOf<"peer.tried">;
+
+/** Expects that nodes refuse what the test peer offers, and still take true blocks. */
+export const testPeer: BuiltInExpectation<typeof noOptions> = {
+  kind: TEST_PEER,
+  rule: "no node takes an invalid block or one that no node made, and each still takes true blocks",
+  options: noOptions,
+  comes: "with-workload",
+  needsChain: true,
+  dependsOnPace: true,
+
+  judge,
+
+  results: {
+    hasKnownFaults: true,
+    figures: () => ["offers", "tested", "untested"],
+    kindsOfViolation: kindsBy("case"),
+    testedLess: ({ figures }) => Number(figures["untested"]) > 0,
+  },
+};
+
+function judge(evidence: Evidence): Judgement {
+  const { events } = evidence;
+  const all = withoutHidden(events.filter((event) => event.type === "peer.tried"));
+  const cut = events.filter((event) => event.type === "action.ended" && event.workload === TEST_PEER && event.isCut);
+  if (all.length + cut.length === 0) return undecided("the test peer offered nothing");
+  const untested = all.filter(({ outcome }) => outcome === "untested");
+  const figures = {
+    offers: all.length + cut.length,
+    tested: all.length - untested.length,
+    untested: untested.length + cut.length,
+  };
+  const taken = all.filter(({ outcome }) => outcome === "invalid-block-taken");
+  const violations = [
+    ...taken.map(violationOf),
+    ...takenLater(events, all),
+    ...all.filter((tried) => !["passed", "untested", "invalid-block-taken"].includes(tried.outcome)).map(violationOf),
+    ...foreignBlocks(evidence, all),
+    ...events.flatMap(afterCases),
+  ];
+  const warnings = untested.map(({ case: name, by, said, node }) => ({
+    kind: "untested-case",
+    text: `${name} by ${by} was not tested: ${said}`,
+    node,
+    fields: { case: name, by, said },
+  }));
+  const facts = `${figures.tested} of ${counted(figures.offers, "offer")} tested`;
+  const judgement = judgeViolations(evidence, {
+    facts,
+    figures,
+    violations: merged(evidence, violations, ({ kind, fields }) => `${kind} ${fields["case"]}`),
+    warnings: merged(evidence, warnings, ({ fields }) => String(fields["said"])),
+  });
+  if (judgement.outcome !== "passed" || figures.untested === 0) return judgement;
+  const doubt = warnings[0]?.text ?? `the run ended before ${counted(cut.length, "offer")}`;
+  return { ...judgement, outcome: "inconclusive", doubt, summary: `${doubt}; ${facts}` };
+}
+
+/** A node that names no flaw before the leader's proof may simply check that proof first, which hides every rule. */
+function withoutHidden(all: readonly Tried[]): readonly Tried[] {
+  const telling = new Set(
+    all.flatMap(({ node, isFromLog, outcome }) => (isFromLog && outcome === "passed" ? node : [])),
+  );
+  return all.map((tried) =>
+    tried.outcome !== "rule-skipped" || telling.has(tried.node)
+      ? tried
+      : { ...tried, outcome: "untested", said: `${tried.node} ${tried.said}, which hides the flaw` },
+  );
+}
+
+function violationOf({ node, case: name, by, outcome, said, block, n, since, t }: Tried): Violation {
+  // A stored run may have a case that this version lacks.
+  const kind = Object.hasOwn(CASE_KINDS, name) ? CASE_KINDS[name as PeerCase] : undefined;
+  return {
+    kind: outcome,
+    text: `${node} got ${kind?.words ?? name} by ${by}, and ${said}${kind ? ` (the rule: ${kind.rule})` : ""}`,
+    node,
+    atMs: t,
+    ...(outcome === "true-block-refused" && { lateSinceMs: since }),
+    fields: { case: name, by, block: block ?? null, ...(n !== undefined && { action: n }) },
+  };
+}
+
+/** Finds the invalid blocks that a node showed although the peer's own look had missed them. */
+function takenLater(events: readonly RunEvent[], all: readonly Tried[]): Violation[] {
+  const refused = all.filter(({ isCopy, outcome }) => !isCopy && outcome !== "invalid-block-taken");
+  const forged = new Map(refused.map((tried) => [tried.block, tried]));
+  return events
+    .filter((event) => event.type === "block.seen")
+    .flatMap(({ block, node, t }) => {
+      const tried = forged.get(block);
+      return tried ? violationOf({ ...tried, node, t, outcome: "invalid-block-taken", said: "took it" }) : [];
+    });
+}
+
+/** Finds other blocks without a maker, if the run knows all makers: a node that ends may not have logged its last block. */
+function foreignBlocks({ events, plan }: Evidence, all: readonly Tried[]): Violation[] {
+  const made = foldLeaders(events);
+  const judged = events.find((event) => event.type === "stage.started" && event.stage === "judge")?.seq ?? Infinity;
+  const hasGaps = events.some(
+    (event) =>
+      (event.type === "node.ended" && event.seq < judged) || (event.type === "log.read" && event.cut.length > 0),
+  );
+  // A node's level of logging may hide its proposals.
+  const isPatched = plan.topology.nodes.some(({ configPatch }) =>
+    JSON.stringify(configPatch ?? {}).includes('"tracing"'),
+  );
+  if (made.size === 0 || hasGaps || isPatched || plan.snapshot) return [];
+  const offered = new Set(all.map(({ block }) => block));
+  return events
+    .filter((event) => event.type === "block.seen")
+    .filter(({ block }) => !made.has(block) && !offered.has(block))
+    .map(({ block, node, t }) => ({
+      kind: "foreign-block",
+      text: `${node} has block ${block}, which no node of the run made`,
+      node,
+      atMs: t,
+      fields: { block },
+    }));
+}
+
+function afterCases(event: RunEvent): Violation[] {
+  if (event.type === "peer.proved" && event.isLast && !event.isTaken) {
+    const { node, by, block, since, t } = event;
+    const text = `${node} took a true block by ${by} before the test peer's cases, but not after them`;
+    return [{ kind: "true-block-refused", text, node, atMs: t, lateSinceMs: since, fields: { by, block } }];
+  }
+  if (event.type !== "peer.measured" || event.grownBytes <= MOST_GROWN_MIB * MIB) return [];
+  const { node, t } = event;
+  const grownMiB = Math.round(event.grownBytes / MIB);
+  const text = `the memory of ${node} grew by ${grownMiB} MiB during the test peer's cases, but the limit is ${MOST_GROWN_MIB} MiB`;
+  return [{ kind: "memory-grew", text, node, atMs: t, fields: { grownMiB } }];
+}

@@ -1,0 +1,44 @@
+import * as v from "valibot";
+import { WAYS } from "../peer.ts";
+
+const id = v.string();
+const way = v.picklist(WAYS);
+
+/** The events of the test peer. `EVENT_SCHEMAS` includes them. */
+export const PEER_EVENTS = {
+  /** The test peer has connected to `node`. It gets true blocks from `source`, which it cuts off for that. */
+  "peer.joined": v.object({ node: id, source: v.optional(id) }),
+  /** The test peer has offered a true block, to show that its messages arrive. `isLast`: it followed the cases. */
+  "peer.proved": v.object({
+    node: id,
+    by: way,
+    block: id,
+    isTaken: v.boolean(),
+    isLast: v.boolean(),
+    since: v.number(),
+  }),
+  /** A case of the test peer has ended. `said` completes a sentence about the node, or says why it is `untested`. */
+  "peer.tried": v.object({
+    n: v.optional(v.pipe(v.number(), v.integer())),
+    node: id,
+    case: v.string(),
+    by: way,
+    outcome: v.picklist([
+      "passed",
+      "untested",
+      "invalid-block-taken",
+      "true-block-refused",
+      "rule-skipped",
+      "limit-ignored",
+    ]),
+    said: v.string(),
+    /** The invalid block, if the case has one. A copy has the id of its true block. */
+    block: v.optional(id),
+    isCopy: v.optional(v.literal(true)),
+    /** Set if only the reason in the node's log could show the rule. */
+    isFromLog: v.optional(v.literal(true)),
+    since: v.number(),
+  }),
+  /** The resident memory of a node grew by this many bytes during the test peer's cases. */
+  "peer.measured": v.object({ node: id, grownBytes: v.number() }),
+} as const;

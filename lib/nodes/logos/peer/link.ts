@@ -1,0 +1,180 @@
+import { bytesToHex, concatBytes } from "../../../core/bytes.ts";
+import type { Clock } from "../../../core/clock.ts";
+import { waitFor } from "../../../core/wait.ts";
+import { Writer } from "../../../model/chain/encoding.ts";
+import type { HeaderId } from "../../../model/chain/types.ts";
+import type { DownloadAnswer, PeerLink } from "../../../model/peer.ts";
+import { Answers } from "../../peer/answers.ts";
+import type { QuicConnection, QuicStream } from "./quic.ts";
+import * as wire from "./wire.ts";
+
+const MULTISTREAM = "/multistream/1.0.0";
+const GOSSIP = "/meshsub/1.1.0";
+const TOPICS = { blocks: "cryptarchia", transactions: "mempool" } as const;
+/** A node drops a request that it can't read, but also one that comes at the same moment as another peer's. */
+const ATTEMPTS = 3;
+const SUBSCRIBES_MS = 10_000;
+/** A node takes gossip and requests in one loop, but in random order. So one answer doesn't show that gossip is done. */
+const FLUSH = { afterMs: 100, requests: 4 } as const;
+/** A download that the peer asks for has one block. A node that sends many more is cut short. */
+const MOST_BLOCKS = 64;
+/** What the peer promises, and what it sends of that: more than the limit and QUIC's window of 10 MB together. */
+const OVERLONG = { promised: 64 * 1024 * 1024, sentMiB: 28 } as const;
+
+/** Speaks gossipsub and the node's downloads on one connection. It subscribes to nothing, so it joins no mesh. */
+export class Libp2pLink implements PeerLink {
+  readonly #connection: QuicConnection;
+  readonly #chain: string;
+  readonly #clock: Clock;
+  readonly #answers = new Answers();
+  readonly #topics = new Set<string>();
+  /** The add-on closes a stream that is collected, so those that must stay silent are kept here. */
+  readonly #silent: QuicStream[] = [];
+  #gossip: ReturnType<Libp2pLink["dial"]> | undefined;
+
+  constructor(connection: QuicConnection, chain: string, clock: Clock) {
+    this.#connection = connection;
+    this.#chain = chain;
+    this.#clock = clock;
+    void this.#accept();
+  }
+
+  /** Resolves once the node has subscribed to the topic of blocks, which shows that it has the names that we know. */
+  static async open(connection: QuicConnection, chain: string, clock: Clock): Promise<Libp2pLink> {
+    const link = new Libp2pLink(connection, chain, clock);
+    try {
+      await link.#subscribed("blocks");
+      return link;
+    } catch (thrown) {
+      connection.abort();
+      throw thrown;
+    }
+  }
+
+  async publish(topic: keyof typeof TOPICS, message: string): Promise<void> {
+    const name = await this.#subscribed(topic);
+    this.#gossip ??= this.dial(GOSSIP);
+    await (await this.#gossip).stream.write(wire.publication(name, Buffer.from(message, "hex")));
+  }
+
+  async download(want: HeaderId, known: readonly HeaderId[]): Promise<readonly string[] | null> {
+    const asked = await this.#ask(wire.blocksRequest(want, known));
+    if (!asked) return null;
+    const blocks: string[] = [];
+    for (let message = asked.first; blocks.length < MOST_BLOCKS; message = await asked.reader.packed()) {
+      const response = wire.readResponse(message);
+      if (response === "failure") return null;
+      if (response === "end") break;
+      blocks.push(bytesToHex(response));
+    }
+    return blocks;
+  }
+
+  async prepare(answer: DownloadAnswer): Promise<void> {
+    this.#answers.prepare(answer);
+  }
+
+  async fateOf(want: HeaderId) {
+    return this.#answers.fateOf(want);
+  }
+
+  async flush(): Promise<void> {
+    await this.#clock.sleep(FLUSH.afterMs);
+    for (let i = 0; i < FLUSH.requests; i++) {
+      if (!(await this.#ask(wire.tipRequest()))) throw wire.brokenLink("the node drops requests for its tip");
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#connection.abort();
+  }
+
+  /** Opens a stream, and agrees on its protocol. */
+  async dial(protocol: string): Promise<{ readonly stream: QuicStream; readonly reader: wire.MessageReader }> {
+    const stream = await this.#connection.outboundStream();
+    const reader = new wire.MessageReader(stream);
+    await stream.write(concatBytes(wire.line(MULTISTREAM), wire.line(protocol)));
+    await reader.line();
+    if ((await reader.line()) !== protocol) throw wire.brokenLink(`the node doesn't speak ${protocol}`);
+    return { stream, reader };
+  }
+
+  #named(name: string): string {
+    return `/${this.#chain}/${name}/1.0.0`;
+  }
+
+  #subscribed(topic: keyof typeof TOPICS): Promise<string> {
+    const name = this.#named(TOPICS[topic]);
+    return waitFor({
+      clock: this.#clock,
+      what: `a subscription to ${name}`,
+      timeoutMs: SUBSCRIBES_MS,
+      intervalMs: 20,
+      code: "NR-PEER-LINK",
+      look: () =>
+        this.#topics.has(name)
+          ? { done: true, value: name }
+          : { done: false, seen: [...this.#topics].slice(0, 4).join(", ") || "none" },
+    });
+  }
+
+  /** Returns the first message of the answer, or null if the node drops the request each time. */
+  async #ask(request: Uint8Array): Promise<{ readonly first: Uint8Array; readonly reader: wire.MessageReader } | null> {
+    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+      const { stream, reader } = await this.dial(this.#named("chain_sync"));
+      const answer = stream.write(request).then(() => reader.packed());
+      const first = await answer.catch(() => null);
+      if (first) return { first, reader };
+    }
+    return null;
+  }
+
+  async #accept(): Promise<void> {
+    for (;;) {
+      // The connection has ended, which the next call of the link reports.
+      const stream = await this.#connection.inboundStream().catch(() => null);
+      if (!stream) return;
+      // A node drops a stream whose protocol we decline, or whose answer it refuses.
+      this.#serve(stream).catch(() => undefined);
+    }
+  }
+
+  async #serve(stream: QuicStream): Promise<void> {
+    const reader = new wire.MessageReader(stream);
+    await reader.line();
+    await stream.write(wire.line(MULTISTREAM));
+    let protocol = await reader.line();
+    for (; protocol !== GOSSIP && protocol !== this.#named("chain_sync"); protocol = await reader.line()) {
+      await stream.write(wire.line("na"));
+    }
+    await stream.write(wire.line(protocol));
+    while (protocol === GOSSIP) for (const topic of wire.topicsIn(await reader.delimited())) this.#topics.add(topic);
+    const want = wire.wantedIn(await reader.packed());
+    if (want !== null) return await this.#answers.give(want, (answer) => this.#send(stream, answer));
+    await stream.write(wire.noTip());
+    await stream.finishWrite();
+  }
+
+  async #send(stream: QuicStream, { want, delayMs, blocks, ending }: DownloadAnswer): Promise<boolean> {
+    if (delayMs) await this.#clock.sleep(delayMs);
+    for (const block of blocks) await stream.write(wire.blockResponse(Buffer.from(block, "hex")));
+    if (ending === "overlong") return await sendOverlong(stream);
+    if (ending === "silence") {
+      this.#silent.push(stream);
+      return false;
+    }
+    const last = ending === "refusal" ? wire.notFound(want) : wire.endResponse();
+    await stream.write(ending === "break" ? last.subarray(0, -1) : last);
+    await stream.finishWrite();
+    return false;
+  }
+}
+
+/** Returns true if the node reads on. One that refuses the length closes the stream, and the next write rejects. */
+async function sendOverlong(stream: QuicStream): Promise<boolean> {
+  await stream.write(new Writer().u32(OVERLONG.promised).finish());
+  const mebibyte = new Uint8Array(1024 * 1024);
+  for (let i = 0; i < OVERLONG.sentMiB; i++) await stream.write(mebibyte);
+  await stream.resetWrite();
+  return true;
+}

@@ -1,0 +1,36 @@
+import { bytesToHex } from "../../../core/bytes.ts";
+import { must } from "../../../core/errors.ts";
+import { attempt } from "../../../host/files/attempt.ts";
+import { Writer } from "../../../model/chain/encoding.ts";
+import type { PeerRules } from "../../../model/peer.ts";
+import { whyNoAddon } from "./addon.ts";
+import { encoded, idOf, partsOf } from "./blocks.ts";
+import { DAMAGES, FORGES, randomId, resigned } from "./forges.ts";
+
+/** How the test peer deals with `logos-blockchain-node`. */
+export const logosPeer: PeerRules = {
+  lacks: whyNoAddon,
+  contactOf: ({ host, peerPort, relay }, { runId, chainId = runId }) => ({
+    protocol: "libp2p",
+    host: relay?.from ?? host,
+    port: peerPort,
+    chain: chainId,
+  }),
+  limits: ["message-length", "known-blocks"],
+  forges: FORGES,
+  damages: DAMAGES,
+  canRead: (block) => attempt(() => idOf(partsOf(block).header), ["NR-CHAIN-DECODE"]) === block.id,
+  offerOf: (block) => encoded(partsOf(block)),
+  pointer(block, random) {
+    // A node can't check the proof of a block without its parent, so it asks its peers for the chain.
+    const orphan = encoded(resigned({ block, random }, { parent: randomId(random) }));
+    return { ...orphan, gossip: must(orphan.gossip, "the proposal of an empty block") };
+  },
+  transaction({ binary }) {
+    const bytes = binary?.();
+    return bytes ? bytesToHex(new Writer().u64(bytes.length).bytes(bytes).finish()) : null;
+  },
+  proofReason: /Ledger\(InvalidProof\)|reason: InvalidProof/,
+  provoked:
+    /^(?:Failed to process block|Error processing (?:reconstructed|orphan downloader) block|Proposal header failed the checks|Failed to reconstruct block from proposal: NoMatching|LeaderProof verification failed|Error while (?:fetching blocks|starting download|processing incoming request)|Failed to enqueue block for orphan processing)/,
+};

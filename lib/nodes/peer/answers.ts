@@ -1,0 +1,31 @@
+import type { HeaderId } from "../../model/chain/types.ts";
+import type { AnswerFate, DownloadAnswer } from "../../model/peer.ts";
+
+/** The prepared answers of one link. Each serves one request, so a node that asks again causes no flood. */
+export class Answers {
+  readonly #prepared = new Map<HeaderId, DownloadAnswer>();
+  readonly #fates = new Map<HeaderId, AnswerFate>();
+
+  prepare(answer: DownloadAnswer): void {
+    this.#prepared.set(answer.want, answer);
+    this.#fates.delete(answer.want);
+  }
+
+  fateOf(want: HeaderId): AnswerFate {
+    return this.#fates.get(want) ?? "unasked";
+  }
+
+  /** Passes the answer to a request to `send`, which returns true if the node has read too much of it. */
+  async give(want: HeaderId, send: (answer: DownloadAnswer) => Promise<boolean>): Promise<void> {
+    const answer = this.#prepared.get(want);
+    if (!answer) return void (await send({ want, blocks: [], ending: "refusal" }));
+    this.#prepared.delete(want);
+    this.#fates.set(want, "sending");
+    let isOverread = false;
+    try {
+      isOverread = await send(answer);
+    } finally {
+      this.#fates.set(want, isOverread ? "overread" : "sent");
+    }
+  }
+}

@@ -1,0 +1,20 @@
+import type { Helper } from "../../host/helper/serve-calls.ts";
+import type { PeerContact, PeerLink } from "../../model/peer.ts";
+
+export const PEER: Helper = { command: "test-peer", tokenVariable: "NOMOS_RUN_PEER_TOKEN", portFile: ".peer-port" };
+
+/** Opens the link with this number. */
+export interface JoinCall {
+  readonly link: number;
+  readonly contact: PeerContact;
+}
+
+/** Calls a method of an open link. */
+export interface LinkCall {
+  readonly link: number;
+  readonly method: keyof PeerLink;
+  readonly args: readonly unknown[];
+}
+
+/** `broken` says how the node failed to take part. It is no failure of the peer's process. */
+export type PeerResult = { readonly value?: unknown } | { readonly broken: string };

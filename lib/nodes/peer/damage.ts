@@ -1,0 +1,15 @@
+import type { Offer, PeerRules, TrueBlock } from "../../model/peer.ts";
+
+/** Returns a copy with some bits of one byte inverted. */
+export function flipped(bytes: Uint8Array, at: number, bits = 1): Uint8Array {
+  return Uint8Array.from(bytes, (byte, i) => (i === at ? byte ^ bits : byte));
+}
+
+/** Returns the damages that need no knowledge of the format. */
+export function damagedForms(offerOf: (block: TrueBlock) => Offer): PeerRules["damages"] {
+  const changing = (change: (hex: string) => string) => (block: TrueBlock) => {
+    const { id, gossip, download } = offerOf(block);
+    return { id, ...(gossip && { gossip: change(gossip) }), ...(download && { download: change(download) }) };
+  };
+  return { "trailing-bytes": changing((hex) => `${hex}00`), "cut-off": changing((hex) => hex.slice(0, -2)) };
+}

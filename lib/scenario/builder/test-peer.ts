@@ -1,0 +1,24 @@
+import { WAYS } from "../../model/peer.ts";
+import { callSite } from "../../plan/call-site.ts";
+import { PEER_CASES, type PeerCase } from "../../workloads/peer/cases.ts";
+import { type ActionOptions, addAction, OF_PLACES, oneOf } from "./operations.ts";
+import { WorkloadBuilder } from "./workload-builder.ts";
+
+/** The options of one case of the test peer. */
+export interface PeerCaseOptions extends ActionOptions {
+  /** The way in which the node gets it; by default gossip, if the case has that way. */
+  readonly by?: "gossip" | "download";
+}
+
+/** Chooses the cases of the test peer. */
+export class TestPeerBuilder extends WorkloadBuilder {
+  /**
+   * Adds one case to a list. The peer then runs only that list, in its order, instead of the whole table.
+   * @example .send("false-leader-proof").send("false-signature", { by: "download", node: "validator-1" })
+   */
+  send(name: PeerCase, options: PeerCaseOptions = {}): this {
+    const first = { key: "case", value: name, read: oneOf(PEER_CASES) };
+    addAction(this.component, this.optionsPart(callSite(this.send)), first, options, { by: oneOf(WAYS), ...OF_PLACES });
+    return this;
+  }
+}

@@ -1,0 +1,197 @@
+import { formatDuration } from "../../core/duration.ts";
+import { CodedError, must } from "../../core/errors.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
+import type { BlockOutline } from "../../model/feed.ts";
+import type { DownloadAnswer, Offer, PeerLink, PeerRules, TrueBlock, Way } from "../../model/peer.ts";
+import type { Plan, PlannedNode } from "../../model/plan.ts";
+import type { RunContext } from "../../model/run-context.ts";
+import { occupancyOf } from "../../plan/forecast.ts";
+
+/** A node asks for a block, or takes one, within this time. A real node gives up a silent download after 5 s. */
+export const TAKES_MS = 12_000;
+const LOOK_MS = 100;
+
+/** Ends a case without a result. */
+export function untested(why: string): CodedError {
+  return new CodedError("NR-PEER-UNTESTED", why);
+}
+
+/** Polls until `holds` returns true. Returns false if the time ends first. */
+export async function within({ clock, signal }: RunContext, ms: number, holds: () => Promise<boolean>) {
+  const deadline = clock.now() + ms;
+  while (!(await holds())) {
+    if (clock.now() >= deadline) return false;
+    await clock.sleep(LOOK_MS, signal);
+  }
+  return true;
+}
+
+/** Returns the node whose blocks the peer holds back. The cut of a node with the fewest neighbours separates no others. */
+export function sourceFor({ topology }: Plan, target: string): PlannedNode | undefined {
+  return topology.nodes
+    .filter(({ name }) => name !== target)
+    .toSorted((a, b) => a.neighbours.length - b.neighbours.length || b.stake - a.stake)[0];
+}
+
+export async function hasBlock({ cluster, signal }: RunContext, name: string, id: HeaderId): Promise<boolean> {
+  const node = cluster.node(name);
+  if (node.state !== "running") throw untested(`${name} isn't running`);
+  return (await node.client.outline(id, { signal })) !== null;
+}
+
+/** One node as the test peer reaches it: through a link, and through its API to see what it has. */
+export class PeerEnd {
+  readonly name: string;
+  readonly link: PeerLink;
+  readonly #ctx: RunContext;
+  readonly #rules: PeerRules;
+  readonly #random: ReturnType<RunContext["random"]>;
+
+  constructor(ctx: RunContext, name: string, link: PeerLink, random: ReturnType<RunContext["random"]>) {
+    this.name = name;
+    this.link = link;
+    this.#ctx = ctx;
+    this.#rules = must(ctx.nodeKind.peer?.(ctx.plan), "the rules of the test peer");
+    this.#random = random;
+  }
+
+  has(id: HeaderId): Promise<boolean> {
+    return hasBlock(this.#ctx, this.name, id);
+  }
+
+  /** Yields the node's chain from its tip down, without the genesis. */
+  async *chain(): AsyncGenerator<BlockOutline> {
+    const { cluster, signal } = this.#ctx;
+    const node = cluster.node(this.name);
+    if (node.state !== "running") throw untested(`${this.name} isn't running`);
+    let block = await node.client.outline((await node.client.info({ signal })).tip, { signal });
+    while (block && block.slot > 0) {
+      yield block;
+      const parent = await node.client.outline(block.parent, { signal });
+      block = parent && parent.slot < block.slot ? parent : null;
+    }
+  }
+
+  /** Returns the blocks of this node's chain that the other node lacks, oldest first. */
+  async beyond(other: PeerEnd): Promise<BlockOutline[]> {
+    const blocks: BlockOutline[] = [];
+    for await (const block of this.chain()) {
+      if (await other.has(block.id)) break;
+      blocks.unshift(block);
+    }
+    return blocks;
+  }
+
+  async fetch({ id, parent, slot }: BlockOutline): Promise<TrueBlock> {
+    const bytes = (await this.link.download(id, [parent]))?.at(-1);
+    if (bytes === undefined) throw untested(`${this.name} didn't serve its block ${id}`);
+    const block = { id, parent, slot, bytes };
+    if (this.#rules.canRead(block)) return block;
+    throw untested(`the blocks of ${this.name} have a format that the test peer doesn't know`);
+  }
+
+  /** Fetches one block at a time, because a node serves only a few requests at once. */
+  async fetchAll(outlines: readonly BlockOutline[]): Promise<TrueBlock[]> {
+    const blocks: TrueBlock[] = [];
+    for (const outline of outlines) blocks.push(await this.fetch(outline));
+    return blocks;
+  }
+
+  /**
+   * Makes the node ask its peers for a download, and returns the id that it will ask for.
+   * @param answers each link's answer. The first link announces the download
+   */
+  async announce(near: TrueBlock, ...answers: readonly (readonly [PeerLink, Omit<DownloadAnswer, "want">])[]) {
+    const { id: want, gossip, download } = this.#rules.pointer(near, this.#random);
+    for (const [link, answer] of answers) {
+      const isWhole = download !== undefined && answer.ending === "end" && answer.blocks.length > 0;
+      await link.prepare({ ...answer, want, blocks: isWhole ? [...answer.blocks, download] : answer.blocks });
+    }
+    await (answers[0]?.[0] ?? this.link).publish("blocks", gossip);
+    return want;
+  }
+
+  /** Sends blocks, and waits until the node has worked through them. @param near any true block */
+  async send(by: Way, offers: readonly Offer[], near: TrueBlock): Promise<void> {
+    const forms = offers.map((offer) => must(offer[by], `the form of a block for ${by}`));
+    if (by === "gossip") for (const form of forms) await this.link.publish("blocks", form);
+    else {
+      const want = await this.announce(near, [this.link, { blocks: forms, ending: "end" }]);
+      const isSent = await within(this.#ctx, TAKES_MS, async () => (await this.link.fateOf(want)) === "sent");
+      if (!isSent) throw untested(`${this.name} didn't ask the test peer for an announced block`);
+    }
+    await this.link.flush();
+  }
+
+  /** Sends a true block, and returns whether the node takes it. */
+  async takes(by: Way, block: TrueBlock): Promise<boolean> {
+    await this.send(by, [this.#rules.offerOf(block)], block);
+    return await within(this.#ctx, TAKES_MS, () => this.has(block.id));
+  }
+
+  /** Passes on another node's blocks. Gossip comes first, because it also reaches this node's neighbours. */
+  async relay(from: PeerEnd, outlines: readonly BlockOutline[]): Promise<void> {
+    const blocks = await from.fetchAll(outlines);
+    const last = blocks.at(-1);
+    if (!last) return;
+    const offers = blocks.map((block) => this.#rules.offerOf(block));
+    if (offers.every(({ gossip }) => gossip !== undefined)) await this.send("gossip", offers, last);
+    if (!(await this.has(last.id))) await this.send("download", offers, last);
+  }
+}
+
+/** The most blocks that a case needs. The bridge keeps that many back for the next case. */
+const KEPT = 2;
+/** The wait for a block of the source ends after this many times its mean. */
+const PATIENCE = 30;
+
+/**
+ * While the source is cut off, the test peer is its only link to the others. It passes blocks on in both directions, so
+ * that the chain stays one, but holds back the source's newest ones. These are true blocks that the target hasn't seen.
+ */
+export class Bridge {
+  readonly #ctx: RunContext;
+  readonly #target: PeerEnd;
+  readonly #source: PeerEnd;
+
+  constructor(ctx: RunContext, target: PeerEnd, source: PeerEnd) {
+    this.#ctx = ctx;
+    this.#target = target;
+    this.#source = source;
+  }
+
+  /** Passes on all blocks but the source's newest `kept`, and returns those. */
+  async level(kept = KEPT): Promise<readonly BlockOutline[]> {
+    await this.#source.relay(this.#target, await this.#target.beyond(this.#source));
+    const ahead = await this.#source.beyond(this.#target);
+    await this.#target.relay(this.#source, ahead.splice(0, Math.max(0, ahead.length - kept)));
+    return ahead;
+  }
+
+  /** Some nodes don't serve the genesis, so a parent that the source doesn't show counts as known. */
+  async #isNext({ parent }: BlockOutline): Promise<boolean> {
+    return (await this.#target.has(parent)) || !(await this.#source.has(parent));
+  }
+
+  /**
+   * Waits for true blocks in a row that the target lacks, although it has the parent of the first.
+   * @param isFit tells whether a case can use a block. Others are passed on
+   */
+  async withheld(count: number, isFit: (block: TrueBlock) => boolean): Promise<readonly TrueBlock[]> {
+    const { clock, nodeKind, plan, signal } = this.#ctx;
+    const { name } = this.#source;
+    const sources = plan.topology.nodes.filter((node) => node.name === name);
+    const ms = PATIENCE * count * Math.ceil(1 / occupancyOf(sources, plan, nodeKind)) * plan.consensus.slotMs;
+    for (const deadline = clock.now() + ms; clock.now() < deadline; ) {
+      const ahead = (await this.level()).slice(0, count);
+      const [first] = ahead;
+      if (first && ahead.length === count && (await this.#isNext(first))) {
+        const blocks = await this.#source.fetchAll(ahead);
+        if (blocks.every(isFit)) return blocks;
+        await this.#target.relay(this.#source, [first]);
+      }
+      await clock.sleep(plan.consensus.slotMs / 4, signal);
+    }
+    throw untested(`${name} made too few blocks that the test peer could hold back in ${formatDuration(ms)}`);
+  }
+}

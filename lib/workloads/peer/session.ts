@@ -1,0 +1,137 @@
+import { CodedError, errorText, must } from "../../core/errors.ts";
+import type { Random } from "../../core/random.ts";
+import type { EventData } from "../../model/events/events.ts";
+import type { PeerLink, Way } from "../../model/peer.ts";
+import type { RunContext } from "../../model/run-context.ts";
+import { Bridge, PeerEnd, sourceFor, untested } from "./bridge.ts";
+import { CASE_KINDS, type PeerCase } from "./cases.ts";
+import type { Bench } from "./trials.ts";
+
+export type Tried = EventData<"peer.tried">;
+
+/** Blocks that were under way at the cut have arrived after this time. */
+const CUT_MS = 500;
+
+/** Returns true for the errors that leave a case untested. Other checks judge a node that doesn't answer. */
+export function isUntested(thrown: unknown): thrown is CodedError {
+  return thrown instanceof CodedError && /^NR-(?:PEER|NODE)-/.test(thrown.code);
+}
+
+export function joinPeer({ cluster, signal }: RunContext, node: string): Promise<PeerLink> {
+  return must(cluster.joinPeer, "the backend's test peer")(node, signal);
+}
+
+/** The test peer's visit to one node. The source is cut off from the first case until `end`. */
+export class Session {
+  readonly #ctx: RunContext;
+  readonly #node: string;
+  readonly #random: Random;
+  readonly #links: PeerLink[] = [];
+  readonly #proofs = new Map<Way, Promise<void>>();
+  #bench: Promise<Bench> | undefined;
+  #isCut = false;
+  #bytesBefore: number | undefined;
+
+  constructor(ctx: RunContext, node: string, random: Random) {
+    this.#ctx = ctx;
+    this.#node = node;
+    this.#random = random;
+  }
+
+  /** Runs one case, and records its outcome. @param n the number of its action */
+  async run(name: PeerCase, by: Way, n?: number): Promise<Tried> {
+    const { clock, events, signal } = this.#ctx;
+    const common = { ...(n !== undefined && { n }), node: this.#node, case: name, by, since: clock.now() };
+    let tried: Tried;
+    try {
+      this.#bench ??= this.#open();
+      const bench = await this.#bench;
+      if (!this.#proofs.has(by)) this.#proofs.set(by, this.#prove(bench, by, false));
+      await this.#proofs.get(by);
+      await bench.bridge.level();
+      tried = { ...common, ...(await CASE_KINDS[name].run(bench, by)) };
+    } catch (thrown) {
+      signal.throwIfAborted();
+      if (!isUntested(thrown)) throw thrown;
+      tried = { ...common, outcome: "untested", said: errorText(thrown) };
+    }
+    events.emit("peer.tried", tried);
+    return tried;
+  }
+
+  /** Shows that the node still takes a true block, and measures its memory. */
+  async conclude(): Promise<void> {
+    const { events, signal } = this.#ctx;
+    const [first] = this.#proofs;
+    try {
+      if (!first || !this.#bench) return;
+      const bench = await this.#bench;
+      await first[1];
+      const bytes = await this.#residentBytes();
+      if (bytes !== undefined && this.#bytesBefore !== undefined) {
+        events.emit("peer.measured", { node: this.#node, grownBytes: bytes - this.#bytesBefore });
+      }
+      await this.#prove(bench, first[0], true);
+      await bench.bridge.level(0);
+    } catch (thrown) {
+      signal.throwIfAborted();
+      if (!isUntested(thrown)) throw thrown;
+    }
+  }
+
+  /** Heals the cut, and closes the links. */
+  async end(): Promise<void> {
+    if (this.#isCut) await this.#ctx.cluster.control.setLinks([]);
+    // The teardown may have ended the peer's process already.
+    await Promise.allSettled(this.#links.map((link) => link.close()));
+  }
+
+  async #open(): Promise<Bench> {
+    const ctx = this.#ctx;
+    const { clock, cluster, events, nodeKind, plan, signal } = ctx;
+    const random = this.#random;
+    const from = must(sourceFor(plan, this.#node), "a second node").name;
+    const endAt = async (name: string) => {
+      const link = await joinPeer(ctx, name);
+      this.#links.push(link);
+      return new PeerEnd(ctx, name, link, random);
+    };
+    const [target, source] = [await endAt(this.#node), await endAt(from)];
+    events.emit("peer.joined", { node: this.#node, source: from });
+    this.#bytesBefore = await this.#residentBytes();
+    const cut = { delayMs: 0, jitterMs: 0, loss: 1 };
+    const others = plan.topology.nodes.filter(({ name }) => name !== from);
+    this.#isCut = true;
+    await cluster.control.setLinks(
+      others.flatMap(({ name }) => [
+        { from, to: name, ...cut },
+        { from: name, to: from, ...cut },
+      ]),
+      signal,
+    );
+    await clock.sleep(CUT_MS, signal);
+    const rules = must(nodeKind.peer?.(plan), "the rules of the test peer");
+    return {
+      ctx,
+      rules,
+      target,
+      random,
+      bridge: new Bridge(ctx, target, source),
+      join: () => joinPeer(ctx, this.#node),
+    };
+  }
+
+  /** A refusal counts only if a true block gets in by the same way. */
+  async #prove({ bridge, rules, target }: Bench, by: Way, isLast: boolean): Promise<void> {
+    const { clock, events } = this.#ctx;
+    const block = must((await bridge.withheld(1, (next) => rules.offerOf(next)[by] !== undefined))[0], "a true block");
+    const since = clock.now();
+    const isTaken = await target.takes(by, block);
+    events.emit("peer.proved", { node: this.#node, by, block: block.id, isTaken, isLast, since });
+    if (!isTaken) throw untested(`${this.#node} didn't take a true block by ${by}, so a refusal would prove nothing`);
+  }
+
+  async #residentBytes(): Promise<number | undefined> {
+    return (await this.#ctx.cluster.usage?.(this.#node))?.residentBytes;
+  }
+}

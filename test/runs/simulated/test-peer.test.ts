@@ -1,0 +1,114 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import type { SimulatedCluster } from "../../../lib/deployers/simulation/cluster.ts";
+import { TEST_PEER } from "../../../lib/model/peer.ts";
+import type { Message } from "../../../lib/nodes/embedded/machine/types.ts";
+import { type ScenarioBuilder, scenario } from "../../../lib/scenario/builder/scenario.ts";
+import { type SimulatedRun, simulate } from "../../support/simulate.ts";
+import { assertPassed, failureIn, simulateSteps, wrongUseIn } from "../../support/steps.ts";
+
+const pair = () => scenario("peer").topologyWith((t) => t.validators(2).stake(1, 9_000).slotDuration("1s"));
+const table = (network: ScenarioBuilder) => network.testPeerWith((peer) => peer).withRunDuration("90s");
+const trusting = (network: ScenarioBuilder) =>
+  network.topologyWith((t) => t.nodeConfigPatch(0, { misbehave: { kind: "trust-blocks" } }));
+const triedIn = ({ events }: SimulatedRun) => events.filter((event) => event.type === "peer.tried");
+const judged = ({ report }: SimulatedRun) => report.expectations.find(({ kind }) => kind === TEST_PEER);
+
+/** Returns the options of a run in which validator-0 drops some of the test peer's messages. */
+function dropping(drops: (message: Message) => boolean) {
+  const begin = ({ network }: SimulatedCluster) => {
+    const deliver = network.deliver.bind(network);
+    network.deliver = (name, input) => {
+      const isOfPeer = name === "validator-0" && input.type === "message" && input.from.startsWith(TEST_PEER);
+      return isOfPeer && drops(input.message) ? [] : deliver(name, input);
+    };
+  };
+  return { seed: "dropping", begin };
+}
+
+test("healthy nodes pass the whole table, and keep one chain while the source is cut off", async () => {
+  const star = pair().topologyWith((t) => t.validators(3).stake(2, 5_000));
+  const run = await simulate(table(star).withRunDuration("150s").build(), { seed: "table" });
+  assertPassed(run);
+  assert.equal(judged(run)?.summary, "33 of 33 offers tested");
+  const proofs = run.events.filter((event) => event.type === "peer.proved");
+  assert.deepEqual(
+    proofs.map(({ by, isTaken, isLast }) => [by, isTaken, isLast]),
+    [
+      ["gossip", true, false],
+      ["download", true, false],
+      ["gossip", true, true],
+    ],
+  );
+  assert.deepEqual(run.events.findLast((event) => event.type === "links.set")?.conditions, []);
+});
+
+test("a node that trusts blocks fails exactly the cases whose check it lacks, by both ways", async () => {
+  const run = await simulate(table(trusting(pair())).build(), { seed: "trusting" });
+  assert.equal(judged(run)?.outcome, "failed");
+  const taken = triedIn(run).filter(({ outcome }) => outcome === "invalid-block-taken");
+  const expected = [
+    ...["false-leader-proof", "malformed-leader-proof", "false-signature", "wrong-body-root", "forged-transaction"],
+    ...["damaged-signature", "changed-body"],
+  ].flatMap((name) => [`${name} gossip`, `${name} download`]);
+  assert.deepEqual(
+    taken.map((tried) => `${tried.case} ${tried.by}`),
+    [...expected, "copy-before-download gossip"],
+  );
+});
+
+test("a node that gets none of the peer's blocks is not tested, although it has no invalid block", async () => {
+  const plan = pair().testPeerWith((peer) => peer.send("false-leader-proof"));
+  const run = await simulate(
+    plan.withRunDuration("60s").build(),
+    dropping(({ type }) => type === "block"),
+  );
+  assert.equal(judged(run)?.outcome, "inconclusive");
+  assert.match(judged(run)?.summary ?? "", /didn't take a true block by gossip, so a refusal would prove nothing/);
+});
+
+test("a node that remembers the id of a damaged copy fails for the true block", async () => {
+  const seen = new Set<string>();
+  const isRepeat = (message: Message) => message.type === "block" && seen.size === seen.add(message.block.id).size;
+  const plan = pair().testPeerWith((peer) => peer.send("damaged-signature"));
+  const run = await simulate(plan.withRunDuration("60s").build(), dropping(isRepeat));
+  const [violation] = judged(run)?.violations ?? [];
+  assert.equal(violation?.kind, "true-block-refused");
+  assert.equal(violation.fields["case"], "damaged-signature");
+});
+
+test("cases that the drive has no time for make the run inconclusive", async () => {
+  const run = await simulate(table(pair()).withRunDuration("8s").build(), { seed: "short" });
+  assert.equal(run.report.verdict, "inconclusive");
+  assert.match(judged(run)?.summary ?? "", /^the run ended before \d+ offers/);
+});
+
+for (const name of ["false-leader-proof", "changed-body"] as const) {
+  test(`toRefuse fails on a node that takes ${name}`, async () => {
+    const run = await simulateSteps(async ({ nodes: [a], testPeer, expect }) => {
+      await expect(a).toRefuse(await (await testPeer({ to: a })).offer(name));
+    }, trusting(pair()).allowTestPeer());
+    assert.match(failureIn(run).seen, /^validator-0 took the invalid block [0-9a-f]{64}$/);
+  });
+}
+
+test("steps refuse an address, a case that doesn't apply, and a network that isn't prepared", async () => {
+  const mistake = async (steps: Parameters<typeof simulateSteps>[0], network = pair().allowTestPeer()) =>
+    wrongUseIn(await simulateSteps(steps, network)).message;
+  assert.match(await mistake(({ testPeer }) => testPeer({ to: { name: "validator-0:3000" } })), /is not a node/);
+  assert.match(await mistake(({ nodes: [to], testPeer }) => testPeer({ to }), pair()), /isn't prepared/);
+  assert.match(
+    await mistake(async ({ nodes: [to], testPeer }) => (await testPeer({ to })).offer("uncle-on-chain")),
+    /the case uncle-on-chain doesn't apply to embedded nodes/,
+  );
+});
+
+test("plan refuses a single node, faults beside the peer, and a way that a case lacks", async () => {
+  const refused = (write: () => ScenarioBuilder, message: RegExp) =>
+    assert.rejects(async () => await simulate(write().build(), { seed: "refused" }), message);
+  await refused(() => table(scenario("one").topologyWith((t) => t.validators(1))), /the network has only one/);
+  const cut = () => table(pair().enableNodeControl()).chaosWith((chaos) => chaos.pause({ at: "9s", for: "2s" }));
+  await refused(cut, /the test peer cuts links itself/);
+  const way = () => pair().testPeerWith((peer) => peer.send("download-stalls", { by: "gossip" }));
+  await refused(way, /can't get the case download-stalls by gossip/);
+});

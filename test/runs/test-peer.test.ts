@@ -1,0 +1,81 @@
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import test, { type TestContext } from "node:test";
+import { waitFor } from "../../lib/core/wait.ts";
+import { attempt } from "../../lib/host/files/attempt.ts";
+import { systemClock } from "../../lib/host/machine/system-clock.ts";
+import { PEER } from "../../lib/nodes/peer/calls.ts";
+import { markedProcesses } from "../support/chain-fixture.ts";
+import { UNDER_DENO } from "../support/deno.ts";
+import { awaitEvent, EXECUTABLE, latestRun, nomosRun, readReport, scratch, start } from "../support/program.ts";
+import { listeningPeer } from "../support/quic-peer.ts";
+import { nothingLeft } from "./paced/kill-series.ts";
+
+function withTable(t: TestContext): string {
+  const cwd = scratch(t);
+  writeFileSync(
+    join(cwd, "table.scenario.ts"),
+    `import { scenario } from "nomos-run";
+     export default scenario("table")
+       .topologyWith((t) => t.validators(2).stake(1, 19_000).slotDuration("1s"))
+       .testPeerWith((peer) => peer)
+       .withRunDuration("70s")
+       .build();`,
+  );
+  return cwd;
+}
+
+test("the processes of embedded nodes refuse the whole table, on the fast clock", async (t) => {
+  const cwd = withTable(t);
+  const { code, stdout } = await nomosRun(t, ["run", "table.scenario.ts", "--clock", "fast", "--seed", "1"], { cwd });
+  assert.equal(code, 0, stdout);
+  const { expectations } = readReport(latestRun(cwd));
+  assert.equal(expectations.find(({ kind }) => kind === "test-peer")?.summary, "33 of 33 offers tested");
+  assert.deepEqual(markedProcesses(basename(latestRun(cwd))), []);
+});
+
+test("no peer is left after SIGKILL of the runner, and no process of embedded nodes has the add-on", async (t) => {
+  const cwd = withTable(t);
+  const run = start(t, ["run", "table.scenario.ts"], { cwd });
+  await awaitEvent(cwd, "the test peer", (event) => event.type === "peer.joined");
+  const id = basename(latestRun(cwd));
+  const processes = markedProcesses(id);
+  assert.equal(processes.filter((line) => line.includes(" test-peer")).length, 1, processes.join("\n"));
+  for (const pid of [run.pid, ...processes.map((line) => Number.parseInt(line, 10))]) {
+    assert.doesNotMatch(readFileSync(`/proc/${pid}/maps`, "utf8"), /quic/);
+  }
+  run.child.kill("SIGKILL");
+  await run.finished;
+  await nothingLeft(id, () => markedProcesses(id));
+});
+
+for (const [name, program] of [
+  ["the executable", [EXECUTABLE]],
+  ["Deno", UNDER_DENO],
+] as const) {
+  test(`the peer's process of ${name} speaks QUIC, and takes only loopback addresses`, async (t) => {
+    const cwd = scratch(t);
+    const { contact } = listeningPeer(t);
+    start(t, [PEER.command], { cwd, program, env: { [PEER.tokenVariable]: "token" } });
+    const port = await waitFor({
+      clock: systemClock,
+      what: "the peer's port",
+      timeoutMs: 60_000,
+      intervalMs: 50,
+      look() {
+        const value = attempt(() => readFileSync(join(cwd, PEER.portFile), "utf8"));
+        return value ? { done: true, value } : { done: false, seen: "no file" };
+      },
+    });
+    const call = async (path: string, body: object, authorization = "token") => {
+      const request = { method: "POST", headers: { authorization }, body: JSON.stringify(body) };
+      return await (await fetch(`http://127.0.0.1:${port}/${path}`, request)).text();
+    };
+    assert.equal(await call("join", { link: 0, contact }, "other"), "the token is wrong");
+    assert.match(await call("join", { link: 0, contact: { ...contact, host: "localhost" } }), /is no loopback address/);
+    assert.equal(await call("join", { link: 0, contact }), "{}");
+    assert.equal(await call("use", { link: 0, method: "flush", args: [] }), "{}");
+    assert.deepEqual(readdirSync(cwd), [PEER.portFile], "the unpacked add-on is gone");
+  });
+}

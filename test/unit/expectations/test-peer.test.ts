@@ -1,0 +1,64 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { testPeer } from "../../../lib/expectations/test-peer.ts";
+import type { EventData, RunEvent } from "../../../lib/model/events/events.ts";
+import { logosChain } from "../../../lib/nodes/logos/chain.ts";
+import { logosPeer } from "../../../lib/nodes/logos/peer/rules.ts";
+import { whyNoPeer } from "../../../lib/workloads/peer/support.ts";
+import { testPeer as workload } from "../../../lib/workloads/peer/test-peer.ts";
+import { planOf } from "../../support/recording.ts";
+
+const PLAN = planOf({ validators: 2, executors: 0 });
+const node = "validator-0";
+const tried = (more: Partial<EventData<"peer.tried">>) =>
+  ({
+    type: "peer.tried",
+    node,
+    case: "future-slot",
+    by: "gossip",
+    outcome: "passed",
+    said: "",
+    since: 0,
+    ...more,
+  }) as const;
+const seen = (block: string, leader?: string) => ({ type: "block.seen", node, block, leader });
+
+function judge(...data: readonly object[]) {
+  const events = data.map((event, seq) => ({ v: 1, seq, t: seq, ...event }) as RunEvent);
+  const judgement = testPeer.judge({ plan: PLAN, events, occupancy: () => 0.5, judgementOf: () => undefined }, {});
+  return [judgement.outcome, ...(judgement.violations ?? []).map(({ kind }) => kind)].join(" ");
+}
+
+test("a block that reaches the proof shows a skipped rule only if the node names another flaw first", () => {
+  const skipped = tried({ outcome: "rule-skipped", isFromLog: true });
+  assert.equal(judge(skipped, tried({ case: "false-leader-proof" })), "inconclusive");
+  assert.equal(judge(skipped, tried({ case: "slot-of-parent", isFromLog: true })), "failed rule-skipped");
+});
+
+test("an invalid block that a node shows later fails the run, but the true block of a copy doesn't", () => {
+  assert.equal(judge(tried({ block: "a" }), seen("a")), "failed invalid-block-taken");
+  assert.equal(judge(tried({ block: "a", isCopy: true }), seen("a", node)), "passed");
+});
+
+test("a block without a maker fails the run, unless a node that ended may have made it", () => {
+  assert.equal(judge(tried({}), seen("a", node), seen("b")), "failed foreign-block");
+  assert.equal(judge(tried({}), seen("a", node), seen("b"), { type: "node.ended", node }), "passed");
+});
+
+test("a node fails if it takes no true block after the cases, or grows by more than 256 MiB", () => {
+  const last = { type: "peer.proved", node, by: "gossip", block: "a", isTaken: false, isLast: true, since: 0 };
+  assert.equal(judge(tried({}), last), "failed true-block-refused");
+  const grown = (mib: number) => ({ type: "peer.measured", node, grownBytes: mib * 2 ** 20 });
+  assert.equal(judge(tried({}), grown(256)), "passed");
+  assert.equal(judge(tried({}), grown(257)), "failed memory-grew");
+});
+
+test("a plan with a peer is refused without the add-on, in containers, and on nodes that others run", () => {
+  const local = { ...PLAN, deployer: "local" };
+  assert.equal(whyNoPeer(local, { chain: logosChain }), null);
+  const chain = { ...logosChain, peer: () => ({ ...logosPeer, lacks: () => "the add-on is missing" }) };
+  assert.match(whyNoPeer(local, { chain })?.message ?? "", /because the add-on is missing$/);
+  assert.match(whyNoPeer({ ...PLAN, deployer: "compose" }, { chain: logosChain })?.message ?? "", /has no test peer/);
+  const means = { allowWrites: true, wallets: 9, isOwnRun: true, hasProcesses: true, withoutTesting: [] };
+  assert.equal(workload.attach?.({}, PLAN, means)[0]?.code, "NR-ATTACH-WRITES");
+});
