@@ -1,9 +1,8 @@
 import type { BlobId, Block, Genesis, HeaderId, NotePublicKey, Share } from "../chain/types.ts";
 import type { RouteSample } from "../odd-requests.ts";
 import type { ChainOperations } from "../operations.ts";
-import type { Plan } from "../plan.ts";
 import type { PeerRules } from "../peer.ts";
-import type { Json, Plan } from "../plan.ts";
+import type { Plan } from "../plan.ts";
 import type { ChainProtocol } from "./chain-rules.ts";
 import type { LedgerClient } from "./ledger.ts";
 import type { NodeClient, Transport } from "./node-client.ts";
