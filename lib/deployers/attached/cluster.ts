@@ -8,6 +8,7 @@ import { logLines } from "../../host/run-folder/log-lines.ts";
 import { type Capability, DISK_FAULTS } from "../../model/backend/capability.ts";
 import {
   type FilteredPeer,
+  type NodeControl,
   type Node,
   type ProcessObservation,
   type ProcessUsage,
@@ -71,6 +72,7 @@ interface Member extends AttachedNode {
 
 /** Nodes that existed before the run. The run controls them only through the runner that started them. */
 export class AttachedCluster extends BackendCluster<Member> {
+  declare control: NodeControl;
   readonly filtered?: (name: string) => Promise<readonly FilteredPeer[] | null>;
   readonly log?: (name: string) => Iterable<string>;
   readonly usage?: (name: string) => Promise<ProcessUsage | null>;
@@ -84,6 +86,8 @@ export class AttachedCluster extends BackendCluster<Member> {
     this.#clock = clock;
     this.#events = events;
     this.#own = own;
+    // A run that can inject no faults has nothing to release.
+    if (!own?.control) this.control = { ...this.control, release: async () => undefined };
     for (const { planned, bound, client } of nodes) {
       const pid = this.#process(bound.name)?.pid;
       const handle = pid === undefined ? (bound.apiUrl ?? `http://${bound.host}:${bound.apiPort}`) : `pid ${pid}`;
@@ -150,9 +154,9 @@ export class AttachedCluster extends BackendCluster<Member> {
   }
 
   async setLinks(conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void> {
-    // Every run ends by lifting its faults, also one that can have none.
-    if (conditions.length === 0 && !this.#hasLinks) return;
     const url = this.#controlUrl();
+    // Another attached run may have faults in force.
+    if (conditions.length === 0 && !this.#hasLinks) return;
     this.#hasLinks = true;
     await callControl(url, "setLinks", { body: { conditions }, signal });
     this.#hasLinks = conditions.length > 0;
