@@ -8,8 +8,8 @@ import { logLines } from "../../host/run-folder/log-lines.ts";
 import { type Capability, DISK_FAULTS } from "../../model/backend/capability.ts";
 import {
   type FilteredPeer,
-  type NodeControl,
   type Node,
+  type NodeControl,
   type ProcessObservation,
   type ProcessUsage,
   type RunningNode,
