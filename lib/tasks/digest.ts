@@ -3,6 +3,7 @@ import { closeSync, lstatSync, openSync, readdirSync, readlinkSync, readSync, ty
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { attempt } from "../host/files/attempt.ts";
 import { ifExists } from "../host/files/paths.ts";
 
 /** The owner's execute bit, which is the only permission that affects an output's digest. */
@@ -45,6 +46,11 @@ export class TreeReader {
     yield [path, entry];
     if (entry.isDirectory()) for (const name of readdirSync(path).sort()) yield* this.entries(join(path, name));
   }
+}
+
+/** Describes a link by its target, and not by what it leads to. Returns null for anything but a link. */
+export function linkDigest(path: string): string | null {
+  return attempt(() => `link:${readlinkSync(path)}`);
 }
 
 /**

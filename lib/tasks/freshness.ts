@@ -1,12 +1,13 @@
-import { resolve } from "node:path";
+import { existsSync, realpathSync } from "node:fs";
+import { basename, resolve } from "node:path";
 import { digestOf } from "../core/canonical-json.ts";
 import { CodedError, systemCode } from "../core/errors.ts";
+import { physicalPath } from "../host/files/paths.ts";
 import { findTool } from "../host/programs/find-tool.ts";
-import type { Task } from "../model/task.ts";
 import { isSecret } from "../plan/task.ts";
-import { contentDigest } from "./digest.ts";
+import { contentDigest, linkDigest } from "./digest.ts";
 import { type InputFiles, readInputFiles, touchedBetween } from "./input-files.ts";
-import { type Build, hasAliases, isForeignLink, isRealFolder, readRecord } from "./outputs.ts";
+import { type Build, hasAliases, isForeignLink, isRealFolder, type Origin, readRecord } from "./outputs.ts";
 import type { PreparedTask } from "./prepare.ts";
 import type { TaskRunner } from "./task-context.ts";
 
@@ -25,11 +26,13 @@ export interface Freshness {
 interface Fingerprint {
   /** Digest of everything that affects the result. */
   readonly digest: string;
+  /** The paths that `inputs` gave. */
+  readonly listed: readonly string[];
   readonly files: InputFiles;
 }
 
 async function fingerprint(prepared: PreparedTask, { env, signal }: TaskRunner): Promise<Fingerprint> {
-  const { task, given, code, tools } = prepared;
+  const { task, code, tools } = prepared;
   const { files: paths, values } = prepared.inputs();
   const files = await readInputFiles(paths, prepared, signal);
   const contents: (string | null)[] = files.stamps.size === 0 ? [] : [files.digest];
@@ -41,10 +44,16 @@ async function fingerprint(prepared: PreparedTask, { env, signal }: TaskRunner):
     });
     contents.push(content);
   }
-  const options = Object.fromEntries(
-    Object.entries(given.options).filter(([name, value]) => affectsOutputs(task, name, value)),
-  );
-  return { digest: digestOf({ task: task.name, recipe: code, options, values, files: contents }), files };
+  const digest = digestOf({ task: task.name, recipe: code, options: countedOptions(prepared), values, files: contents });
+  return { digest, listed: paths, files };
+}
+
+/** Returns the paths that a task's outputs may rely on, although its fingerprint lacks them. */
+export function placesOf({ given: { folder }, outputs }: PreparedTask, { files }: Fingerprint): Origin["places"] {
+  // The first output stands for the project, because a task that writes elsewhere may be called from any folder.
+  const own = physicalPath(Object.values(outputs)[0] ?? folder);
+  const versions = [...files.versions].map((path): [string, string[]] => [path, [basename(path)]]);
+  return new Map([[own, [folder, realpathSync(folder)]], ...versions]);
 }
 
 /** Names an input that has changed since the task began, even if the change was undone; null if there is none. */
@@ -78,8 +87,11 @@ export async function freshnessOf(prepared: PreparedTask, runner: TaskRunner): P
   const known = await readRecord(task.name, outputs);
   const present: Record<string, string> = {};
   for (const [name, path] of Object.entries(outputs)) {
-    const found = await contentDigest(path, signal);
-    const isOurs = known.some((build) => build.outputs[name] === found);
+    const isKnown = (digest: string | null) => known.some((build) => build.outputs[name] === digest);
+    const link = linkDigest(path);
+    if (isKnown(link) && !existsSync(path)) continue;
+    const found = isKnown(link) ? link : await contentDigest(path, signal);
+    const isOurs = isKnown(found);
     if (!isOurs && (await isRealFolder(path))) throw foreign(task.name, path);
     if (found === null && !force && (await isForeignLink(path))) throw foreign(task.name, path);
     if (found === null) continue;
@@ -100,13 +112,19 @@ export async function freshnessOf(prepared: PreparedTask, runner: TaskRunner): P
   if (complete.length === 0) return stale("it was interrupted while replacing its outputs", makings);
   const same = complete.find((build) => build.inputs === inputs.digest);
   if (!same) return stale("its inputs have changed", makings);
-  if (!hasAliases(same, outputs)) return stale("a path that its outputs mention has changed", makings);
+  const places = placesOf(prepared, inputs);
+  if (!hasAliases(same, outputs) || !same.places.every((path) => places.has(path)))
+    return stale("a path that its outputs mention has changed", makings);
   return { fresh: true, why: "its outputs are up to date", inputs, makings };
 }
 
-/** Returns true if an option affects the outputs. Secrets don't, and they are never recorded. */
-function affectsOutputs({ options }: Task, name: string, value: string | undefined): boolean {
-  return value !== undefined && !isSecret(name, options[name] ?? { summary: "" });
+/** Returns the options that affect the outputs. Secrets don't, and they are never recorded. */
+export function countedOptions({ task, given }: PreparedTask): Readonly<Record<string, string | undefined>> {
+  return Object.fromEntries(
+    Object.entries(given.options).filter(
+      ([name, value]) => value !== undefined && !isSecret(name, task.options[name] ?? { summary: "" }),
+    ),
+  );
 }
 
 function foreign(task: string, path: string): CodedError {

@@ -28,6 +28,8 @@ export interface InputFiles {
   readonly stamps: ReadonlyMap<string, string>;
   /** The generated folders that don't count, each with a value that changes when it is created anew. */
   readonly leftOut: ReadonlyMap<string, string>;
+  /** The hidden folders behind the outputs of other tasks. Each build has another one. */
+  readonly versions: ReadonlySet<string>;
 }
 
 /**
@@ -46,7 +48,7 @@ export async function readInputFiles(
       throw new CodedError("NR-TASK-INPUT", `${path} can't be read: ${errorText(error)}`, { cause: error });
     });
   }
-  return { digest: walk.hash.digest("hex"), stamps: walk.stamps, leftOut: walk.leftOut };
+  return { digest: walk.hash.digest("hex"), stamps: walk.stamps, leftOut: walk.leftOut, versions: walk.versions };
 }
 
 /** Returns a path that was written to between two readings, if there is one. */
@@ -63,6 +65,7 @@ class InputWalk {
   readonly hash = createHash("sha256");
   readonly stamps = new Map<string, string>();
   readonly leftOut = new Map<string, string>();
+  readonly versions = new Set<string>();
   readonly #reader: TreeReader;
   readonly #outputs: readonly string[];
   /** The first name of each folder. Links may lead to a folder again, or in a circle. */
@@ -80,7 +83,7 @@ class InputWalk {
   async addListed(path: string, name: string): Promise<void> {
     const parent = this.#listedParent(dirname(path));
     // A pattern may match the hidden files of a task.
-    if (isBookkeeping(path)) return;
+    if (isBookkeeping(path, name)) return;
     if (parent !== null && attempt(() => statSync(path), LEADS_NOWHERE))
       return await this.#add(join(parent, basename(path)), name, false);
     throw new CodedError("NR-TASK-INPUT", `${path} doesn't exist`, {
@@ -95,7 +98,9 @@ class InputWalk {
       if (real === null || real === path) return real;
       this.#listedParent(dirname(path));
       const entry = lstatSync(path);
-      if (entry.isSymbolicLink()) this.stamps.set(path, stampOf(entry));
+      if (!entry.isSymbolicLink()) return real;
+      this.stamps.set(path, stampOf(entry));
+      if (isVersionOf(path, basename(real))) this.versions.add(real);
       return real;
     });
   }
@@ -118,7 +123,9 @@ class InputWalk {
     const isOutput = isVersionOf(path, target);
     if (!isOutput) this.hash.update(`link\0${name}\0${target}\0`);
     const real = realPath(path);
-    if (real !== null) await this.#add(real, name, isMade || isOutput);
+    if (real === null) return;
+    if (isOutput) this.versions.add(real);
+    await this.#add(real, name, isMade || isOutput);
   }
 
   async #addFolder(path: string, name: string, isMade: boolean): Promise<void> {
@@ -128,7 +135,7 @@ class InputWalk {
     this.#visited.set(path, name);
     for (const inner of readdirSync(path).sort()) {
       const below = join(path, inner);
-      if (isBookkeeping(below) || this.#isOwnOutput(below)) continue;
+      if (isBookkeeping(below, inner) || this.#isOwnOutput(below)) continue;
       if (!isMade && GENERATED.get(inner)?.some((proof) => existsSync(join(below, proof))) && existsSync(`${below}/`)) {
         const { ino, birthtimeMs } = lstatSync(below);
         this.leftOut.set(below, `${ino} ${birthtimeMs}`);

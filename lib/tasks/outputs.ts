@@ -1,5 +1,5 @@
-import { readlinkSync, realpathSync } from "node:fs";
-import { lstat, mkdtemp, readdir, readFile, readlink, realpath, rename, rm, symlink } from "node:fs/promises";
+import { existsSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
+import { lstat, mkdtemp, readdir, readFile, readlink, rename, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, relative } from "node:path";
 import * as v from "valibot";
@@ -8,7 +8,7 @@ import { linkAtomically, writeFileAtomically } from "../host/files/atomic-files.
 import { attempt, jsonOrNull } from "../host/files/attempt.ts";
 import { writeError } from "../host/files/disk-errors.ts";
 import { ifExists, makeFolder } from "../host/files/paths.ts";
-import { contentDigest } from "./digest.ts";
+import { contentDigest, linkDigest } from "./digest.ts";
 import { markLives, ownMark } from "./lock.ts";
 import type { PreparedTask } from "./prepare.ts";
 import { relocate } from "./relocation.ts";
@@ -32,8 +32,10 @@ export interface Staging {
 const PART = ".part";
 /** Matches the hidden folder that an output's link leads to, and captures the output's name. */
 const VERSION = /^\.([^/]+)\.\d+-\d+-\d+$/;
-/** Matches a task's record or lock, and all that lies in a temporary folder. */
-const BOOKKEEPING = /\/\.[^/]+\.(task\.(json|lock)$|\d+-\d+(-\d+)?\.part(\/|$))/;
+/** Matches the name of a task's record or lock, and captures which it is. */
+const TASK_FILE = /^\..+\.task\.(json|lock)$/;
+/** Matches a temporary folder and all that lies in it. */
+const IN_PART = /(^|\/)\.[^/]+\.\d+-[1-9]\d{2,}(-\d+)?\.part(\/|$)/;
 /** A user's copy with a date, such as `.out.2026-01-15`, has the form of a version. No process starts that early. */
 const DATED = /^\d+-(0\d*|\d{1,2})-/;
 
@@ -70,6 +72,16 @@ export async function stage(task: string, outputs: Outputs): Promise<Staging> {
   return { out: Object.fromEntries(out), scratch: join([...parts.values()][0] as string, "scratch"), remove };
 }
 
+/** What new outputs were made from. */
+export interface Origin {
+  /** The digest of the inputs. */
+  readonly inputs: string;
+  /** The paths that can change while that digest stays the same. Each has the texts by which an output mentions it. */
+  readonly places: ReadonlyMap<string, readonly string[]>;
+  /** The builds of the outputs that these replace. */
+  readonly makings: readonly Build[];
+}
+
 /**
  * Moves new outputs to their final paths. At any moment each output is either the old or the new one, and the record
  * contains both.
@@ -78,27 +90,26 @@ export async function stage(task: string, outputs: Outputs): Promise<Staging> {
 export async function commit(
   { task: { name: task }, outputs }: PreparedTask,
   staging: Staging,
-  { inputs, makings: before }: { readonly inputs: string; readonly makings: readonly Build[] },
+  { inputs, places, makings: before }: Origin,
   signal: AbortSignal,
   note: (text: string) => void,
 ): Promise<void> {
   const moves = [];
   for (const [name, to] of Object.entries(outputs)) {
     const from = staging.out[name] as string;
-    // An output that is itself a link leads nowhere between its correction and its move.
-    const content = await ifExists(realpath(from));
-    if (content === null) {
+    if (!existsSync(from)) {
       throw new CodedError("NR-TASK-OUTPUT", `task ${task} finished without creating its output ${name}`, {
         hint: `The task's run function must write this output to the path in ctx.out.${name}.`,
       });
     }
-    moves.push({ name, part: partOf(from), from, to, content });
+    moves.push({ name, part: partOf(from), from, to });
   }
-  const mentioned = await relocate(moves, signal, note);
+  const { mentioned, found } = await relocate(moves, [...places.values()].flat(), signal, note);
   const digests: Record<string, string> = {};
-  for (const { name, content } of moves) digests[name] = (await contentDigest(content, signal)) ?? "";
+  for (const { name, from } of moves) digests[name] = linkDigest(from) ?? (await contentDigest(from, signal)) ?? "";
   const aliases = moves.filter((move) => mentioned.includes(move)).map(({ name, from }) => [name, from] as const);
-  const build: Build = { inputs, outputs: digests, aliases: Object.fromEntries(aliases) };
+  const used = [...places].flatMap(([path, texts]) => (texts.some((text) => found.includes(text)) ? [path] : []));
+  const build: Build = { inputs, outputs: digests, aliases: Object.fromEntries(aliases), places: used };
   // From here on, signals are ignored: a partial set of outputs would be useless.
   await writeRecord(task, outputs, [build, ...before]);
   for (const { from, to } of moves) await place(from, to);
@@ -129,11 +140,18 @@ export function isVersionOf(output: string, name: string): boolean {
   return VERSION.exec(name)?.[1] === basename(output);
 }
 
-/** Returns true for the hidden files and folders that tasks keep beside their outputs. */
-export function isBookkeeping(path: string): boolean {
+/**
+ * Returns true for the hidden files and folders that tasks keep beside their outputs.
+ * @param name the path from the project's folder, which may itself lie in the scratch folder of another task
+ */
+export function isBookkeeping(path: string, name: string): boolean {
   const [version, output] = VERSION.exec(basename(path)) ?? [];
-  if (output === undefined) return BOOKKEEPING.test(path);
-  return attempt(() => readlinkSync(join(dirname(path), output))) === version;
+  if (output !== undefined) return attempt(() => readlinkSync(join(dirname(path), output))) === version;
+  const kind = TASK_FILE.exec(basename(path))?.[1];
+  if (kind === undefined) return IN_PART.test(name);
+  // A lock is a link that leads nowhere.
+  if (kind === "lock") return !existsSync(path);
+  return v.is(record, jsonOrNull(attempt(() => readFileSync(path, "utf8")) ?? ""));
 }
 
 /** Returns true if a path is a folder and not a link to one. A task's output can't replace such a folder. */
@@ -200,6 +218,8 @@ const build = v.object({
   outputs: v.record(v.string(), v.string()),
   /** The temporary paths that the outputs' files mention, by name. Each stays as a link to its output. */
   aliases: v.optional(v.record(v.string(), v.string()), {}),
+  /** Those places of its {@link Origin} that the outputs mention. */
+  places: v.optional(v.array(v.string()), []),
 });
 /** One build of a task's outputs. */
 export type Build = v.InferOutput<typeof build>;

@@ -15,21 +15,24 @@ export interface Move {
 
 /**
  * Corrects the links that the move would break. Files aren't rewritten, because that would damage programs and checksums.
- * @returns the moves whose temporary path a file mentions, as a script's first line may
+ * @param sought further texts to look for in files and links
+ * @returns the moves whose temporary path a file mentions, as a script's first line may, and the sought texts that occur
  * @throws CodedError NR-TASK-OUTPUT for a link to a temporary file
  */
 export async function relocate(
   moves: readonly Move[],
+  sought: readonly string[],
   signal: AbortSignal,
   note: (text: string) => void,
-): Promise<readonly Move[]> {
+): Promise<{ readonly mentioned: readonly Move[]; readonly found: readonly string[] }> {
   const reader = new TreeReader(signal);
   const physical = moves.map(({ part, from, to }) => ({
     part: physicalPath(part),
     from: physicalPath(from),
     to: physicalPath(to),
   }));
-  const texts = moves.flatMap(({ part }) => [`${basename(part)}/out`, `${basename(part)}/scratch`]);
+  const temporary = moves.flatMap(({ part }) => [`${basename(part)}/out`, `${basename(part)}/scratch`]);
+  const texts = [...temporary, ...sought];
   const mentions = new Map<string, string>();
   const links: (readonly [path: string, target: string])[] = [];
   for (const move of physical) {
@@ -44,10 +47,14 @@ export async function relocate(
     symlinkSync(target, path);
   }
   for (const [text, file] of mentions) {
+    if (!temporary.includes(text)) continue;
     if (basename(text) === "scratch") note(`${file} mentions the scratch folder, which is removed when the task ends`);
     else note(`${file} mentions the temporary path ${text}, so a link stays there`);
   }
-  return moves.filter(({ part }) => mentions.has(`${basename(part)}/out`));
+  return {
+    mentioned: moves.filter(({ part }) => mentions.has(`${basename(part)}/out`)),
+    found: sought.filter((text) => mentions.has(text) || links.some(([, target]) => target.includes(text))),
+  };
 }
 
 function moved(path: string, { from, to }: Move): string {

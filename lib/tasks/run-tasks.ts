@@ -1,12 +1,15 @@
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { relative } from "node:path";
+import { digestOf } from "../core/canonical-json.ts";
 import type { Clock } from "../core/clock.ts";
 import { formatDuration } from "../core/duration.ts";
 import { CodedError, errorText } from "../core/errors.ts";
 import { isInside } from "../host/files/paths.ts";
 import { names } from "../model/evidence/text.ts";
-import type { Task, TaskEvent, TaskOutcome } from "../model/task.ts";
-import { changedInput, type Freshness, freshnessOf } from "./freshness.ts";
+import type { Task, TaskEvent, TaskInputs, TaskOutcome } from "../model/task.ts";
+import { changedInput, countedOptions, type Freshness, freshnessOf, placesOf } from "./freshness.ts";
+import { watchInputs } from "./input-watch.ts";
 import { isAbandoned, withLock } from "./lock.ts";
 import { commit, type Staging, stage, taskFile } from "./outputs.ts";
 import { type AskedTask, checkTools, hiddenError, inOrder, type PreparedTask, prepareTask } from "./prepare.ts";
@@ -69,13 +72,23 @@ function prepareAll(asked: readonly AskedTask[], runner: TaskRunner): readonly P
   return prepared.map((each) => {
     const needs = new Set(each.task.needs);
     for (const need of needs) for (const further of runner.known.get(need)?.needs ?? []) needs.add(further);
-    const made = prepared.flatMap(({ task, outputs }) => (needs.has(task.name) ? Object.values(outputs) : []));
+    const needed = prepared.filter(({ task }) => needs.has(task.name));
     const inputs = () => {
-      const { files, values } = each.inputs();
-      return { files: [...new Set([...files, ...made])], values };
+      const all = [each.inputs(), ...needed.map(resultOf)];
+      const values = Object.fromEntries(all.flatMap((part) => Object.entries(part.values)));
+      return { files: [...new Set(all.flatMap(({ files }) => files))], values };
     };
     return { ...each, inputs };
   });
+}
+
+/** Returns what a task gives to those that need it. If it has no outputs, only its own inputs tell what it has done. */
+function resultOf(needed: PreparedTask): TaskInputs {
+  const made = Object.values(needed.outputs);
+  if (made.length > 0) return { files: made, values: {} };
+  const { files, values } = needed.inputs();
+  const digest = digestOf({ code: needed.code, options: countedOptions(needed), values });
+  return { files: files.filter((file) => existsSync(file)), values: { [`task ${needed.task.name}`]: digest } };
 }
 
 async function runOne(prepared: PreparedTask, runner: TaskRunner): Promise<void> {
@@ -155,12 +168,15 @@ async function make(prepared: PreparedTask, runner: TaskRunner): Promise<Made> {
       // Another process may have built the outputs while this one waited for the lock.
       const now = await freshnessOf(prepared, runner);
       if (now.fresh) return skipped(now);
-      await execute(prepared, runner, staging);
+      const ended = new AbortController();
+      const watched = watchInputs(prepared, now.inputs.listed, clock, ended.signal);
+      await execute(prepared, runner, staging).finally(() => ended.abort());
       progress("moving the outputs into place");
-      const changed = await changedInput(prepared, runner, now.inputs);
+      const changed = (await watched) ?? (await changedInput(prepared, runner, now.inputs));
       if (changed !== null) note(`${changed} changed while the task ran, so it will run again next time`);
       const inputs = changed === null ? now.inputs.digest : "unknown";
-      await commit(prepared, staging, { inputs, makings: now.makings }, signal, note);
+      const origin = { inputs, places: placesOf(prepared, now.inputs), makings: now.makings };
+      await commit(prepared, staging, origin, signal, note);
       return { fresh: false, why: now.whyItRan ?? now.why };
     }),
   );

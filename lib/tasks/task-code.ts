@@ -1,28 +1,33 @@
 import { dirname } from "node:path";
 import { digestOf } from "../core/canonical-json.ts";
+import { getOrMake } from "../core/get-or-make.ts";
 import { isSecretName } from "../core/secret-variables.ts";
 import type { Task } from "../model/task.ts";
-import { isInPackage } from "../scenario/loader/imports.ts";
-import { digestOfSources, loadedText, loadedWithImports } from "../scenario/loader/loaded-files.ts";
+import { isInPackage, lateImports, readWithImports } from "../scenario/loader/imports.ts";
+import { digestOfSources, loadedWithImports } from "../scenario/loader/loaded-files.ts";
 
-/** Matches a variable as a shell or a script reads it: `$NAME`, `${NAME}`, `env.NAME` or `env["NAME"]`. */
-const VARIABLE = /(?:\$\{?|\benv\??\.|\benv\[["'`])([A-Za-z]\w*)/g;
+/** Code can read a variable in many ways, such as `$NAME`, `const { NAME } = env` or `printenv NAME`, so any word counts. */
+const WORD = /\b_*[A-Za-z]\w*/g;
 
-/** A running task may import further files, which the next process wouldn't find when it decides. */
-const firstSeen = new WeakMap<Task, ReadonlyMap<string, string>>();
+/** A process loads each file once. A running task may import further ones, which the next process wouldn't know of. */
+const firstSeen = new Map<string, ReadonlyMap<string, string>>();
+
+function textsOf(file: string, definedIn: readonly string[]): ReadonlyMap<string, string> {
+  const loaded = loadedWithImports(definedIn);
+  // Under the library, another loader has loaded the file, so only its text tells what it imports.
+  return new Map([...readWithImports(loaded.size === 0 ? [file] : lateImports(loaded)), ...loaded]);
+}
 
 /** Returns a digest of the files that define a task, of their imports, and of the variables that they name. */
 export function codeDigest(task: Task, env: Readonly<Record<string, string | undefined>>): string {
   const [file] = task.definedIn;
   if (file === undefined) return task.recipe;
-  // Under the library, another loader has loaded the file, so its imports are unknown.
-  const texts = firstSeen.get(task) ?? new Map([[file, loadedText(file) ?? ""], ...loadedWithImports(task.definedIn)]);
-  firstSeen.set(task, texts);
+  const texts = getOrMake(firstSeen, task.definedIn.join("\0"), () => textsOf(file, task.definedIn));
   const own = [...texts].flatMap(([path, text]) => (isInPackage(path) ? [] : [text]));
   const ofOptions = Object.values(task.options).map(({ variable }) => variable);
-  const variables = [...[task.recipe, ...own].join("\n").matchAll(VARIABLE)]
-    .map(([, name = ""]) => name)
-    .filter((name) => typeof env[name] === "string" && !isSecretName(name) && !ofOptions.includes(name));
+  const variables = [...new Set([task.recipe, ...own].join("\n").match(WORD))].filter(
+    (name) => typeof env[name] === "string" && !isSecretName(name) && !ofOptions.includes(name),
+  );
   return digestOf({
     recipe: task.recipe,
     files: digestOfSources(texts, dirname(file)),

@@ -90,6 +90,21 @@ export default task("say", { needs: { tools: ["./tool"] }, outputs: { said: "sai
   assert.match(await say("b", "b", "b", "changed"), /skipped/);
 });
 
+test("a task runs again after a change to a file that it imports late, or a variable that it destructures", async (t) => {
+  const cwd = scratch(t);
+  writeFileSync(
+    join(cwd, "nomos.tasks.ts"),
+    `import { task } from "nomos-run";
+export default task("say", { outputs: { said: "said" },
+  run: async ({ $, out, env: { MODE } }) => void (await $\`echo \${(await import("./word.ts")).default + MODE} > \${out.said}\`) });`,
+  );
+  for (const [word, MODE] of ["aa", "ba", "bb"]) {
+    writeFileSync(join(cwd, "word.ts"), `export default "${word}";`);
+    const { stderr } = await runProgram(t, ["task", "say"], { cwd, env: { MODE: String(MODE) } });
+    assert.equal(readFileSync(join(cwd, "said"), "utf8"), `${word}${MODE}\n`, stderr);
+  }
+});
+
 test("an error names the command that failed, and not one that ran beside it", async (t) => {
   const { run } = project(t);
   assert.match((await run("piped")).stderr, /exit 5 exited with code 5:\s+the cause/);

@@ -195,3 +195,100 @@ test("two runs in one process build an output once", async (t) => {
   await Promise.all([run(folder, tasks), run(folder, tasks)]);
   assert.equal(sh(folder, "cat made ran"), "1\n1\n");
 });
+
+for (const [what, line] of [
+  ["a file matches its pattern for a while", "touch src/b; sleep 0.5; rm src/b"],
+  ["a new folder matches its pattern for a while", "mkdir src/in; touch src/in/b; sleep 0.5; rm -r src/in"],
+  ["the folder of its listed files is exchanged for a moment", "mv src away; cp -r away src; rm -r src; mv away src"],
+] as const) {
+  test(`a task runs again if ${what} while it runs`, async (t) => {
+    const folder = project(t, "mkdir src; touch src/a");
+    const inputs = () => fs.globSync("src/**/[ab]", { cwd: folder });
+    const tasks = [script(`touch $made src/other; rm src/other; [ -e once ] || { ${line}; }; touch once`, { inputs })];
+    assert.match((await run(folder, tasks)).notes, /src\S* changed while the task ran/);
+    assert.deepEqual(await run(folder, tasks), { outcome: "done", notes: "" });
+    assert.equal((await run(folder, tasks)).outcome, "skipped");
+  });
+}
+
+test("a user's file counts even if it is named like a task's record, lock or temporary folder", async (t) => {
+  const paths = ["src/.lint.task.json", "src/.lint.task.lock", "src/.talk.2026-01.part/a"];
+  const folder = join(project(t, "mkdir -p .outer.12-345-1.part/src/.talk.2026-01.part"), ".outer.12-345-1.part");
+  const tasks = [script("touch $made", { inputs: ["src"] })];
+  await run(folder, tasks);
+  for (const path of paths) {
+    fs.writeFileSync(join(folder, path), "{}");
+    assert.equal((await run(folder, tasks)).outcome, "done", path);
+  }
+});
+
+test("a task runs again if the inputs of a needed task without outputs have changed", async (t) => {
+  const folder = project(t, "echo 1 > source");
+  const tasks = [
+    script("cp source generated", { inputs: ["source", "absent"], outputs: {} }, "generate"),
+    script("cp generated $made", { needs: { tasks: ["generate"] } }),
+  ];
+  await run(folder, tasks);
+  assert.equal((await run(folder, tasks)).outcome, "skipped");
+  sh(folder, "echo 2 > source");
+  await run(folder, tasks);
+  assert.equal(sh(folder, "cat made"), "2\n");
+});
+
+test("an output that has resolved the path of another task's folder still works after that task ran again", async (t) => {
+  const folder = scratch(t);
+  const first = script("mkdir $made; echo 1 > $made/a", {}, "first");
+  const needs = { tasks: ["first"] };
+  const tasks = [
+    first,
+    script("ln -s $(realpath made/a) $link", { needs, outputs: { link: "link" } }, "link"),
+    script("echo cat $(realpath made/a) > $show", { needs, outputs: { show: "show" } }, "show"),
+  ];
+  await run(folder, tasks);
+  await run(folder, [first], true);
+  await run(folder, tasks);
+  assert.equal(sh(folder, "cat link; sh show"), "1\n1\n");
+  assert.equal((await run(folder, tasks)).outcome, "skipped");
+});
+
+test("a copy of a project runs a task again only if its output mentions the project's folder", async (t) => {
+  const root = project(t, "mkdir first; echo 1 > first/source");
+  const [first, second] = [join(root, "first"), join(root, "second")];
+  const plain = script("cp source $plain", { outputs: { plain: "plain" } }, "plain");
+  const tasks = [
+    plain,
+    script("echo cat $PWD/source > $show", { outputs: { show: "show" } }, "show"),
+    script("mkdir $made; ln -s $PWD/source $made/link"),
+  ];
+  await run(first, tasks);
+  sh(root, "cp -a first second; echo 2 > first/source");
+  assert.equal((await run(second, [plain])).outcome, "skipped");
+  await run(second, tasks);
+  assert.equal(sh(second, "sh show; cat made/link"), "1\n1\n");
+});
+
+test("an output that is a link to an input doesn't count as altered when that input changes", async (t) => {
+  const folder = project(t, "echo 1 > source");
+  const tasks = [script("ln -s $PWD/source $made", { inputs: ["source"] })];
+  await run(folder, tasks);
+  sh(folder, "echo 2 > source");
+  assert.equal((await run(folder, tasks)).outcome, "done");
+  sh(folder, "echo 3 > other; ln -sf other made");
+  await assert.rejects(run(folder, tasks), { code: "NR-TASK-ALTERED" });
+});
+
+test("under the library, a task runs again after a change to a file that its file imports", async (t) => {
+  const folder = project(t, "echo 'export default 1' > word.mjs");
+  const lib = join(import.meta.dirname, "../../../../lib");
+  fs.writeFileSync(
+    join(folder, "digest.mjs"),
+    `import "./word.mjs";
+import { task } from "${lib}/plan/task.ts";
+import { codeDigest } from "${lib}/tasks/task-code.ts";
+console.log(codeDigest(task("a", { run() {} }), {}));`,
+  );
+  const digest = () => execFileSync(process.execPath, ["digest.mjs"], { cwd: folder, encoding: "utf8" });
+  const before = digest();
+  sh(folder, "echo 'export default 2' > word.mjs");
+  assert.notEqual(digest(), before);
+});

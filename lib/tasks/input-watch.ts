@@ -1,0 +1,65 @@
+/** Notices the changes that leave no trace on a list of input files once they are undone. */
+
+import { watch } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import type { Clock } from "../core/clock.ts";
+import { pause } from "../core/wait.ts";
+import { attempt } from "../host/files/attempt.ts";
+import { isInside } from "../host/files/paths.ts";
+import { isBookkeeping } from "./outputs.ts";
+import type { PreparedTask } from "./prepare.ts";
+
+/** After each new listing, the watch rests this many times as long as the listing took. */
+const REST_FACTOR = 20;
+
+/**
+ * Watches the folders on the way to the listed inputs until `until` aborts.
+ * @returns a folder that was moved, or a further file that the task's pattern matched; null if there was none
+ */
+export async function watchInputs(
+  prepared: PreparedTask,
+  listed: readonly string[],
+  clock: Clock,
+  until: AbortSignal,
+): Promise<string | null> {
+  const folders = foldersOf(listed, prepared.given.folder);
+  const known = new Set(listed);
+  const cwd = process.cwd();
+  let moved: string | null = null;
+  let news = Promise.withResolvers<void>();
+  until.addEventListener("abort", () => news.resolve(), { once: true });
+  for (const folder of folders) {
+    const onEvent = (type: string, name: string | null) => {
+      if (type !== "rename") return;
+      if (name && folders.has(join(folder, name))) moved ??= join(folder, name);
+      news.resolve();
+    };
+    // The system limits the number of watches. The comparison after the task doesn't need them.
+    attempt(() => watch(folder, { signal: until }, onEvent).on("error", () => undefined));
+  }
+  for (;;) {
+    await news.promise;
+    if (moved !== null || until.aborted) return moved;
+    news = Promise.withResolvers();
+    const began = clock.now();
+    // After zx's `cd`, a pattern would match other files.
+    const further = attempt(() => process.cwd()) === cwd ? furtherInput(prepared, known) : undefined;
+    if (further !== undefined) return further;
+    await pause(clock, REST_FACTOR * (clock.now() - began), until);
+  }
+}
+
+function foldersOf(files: readonly string[], project: string): ReadonlySet<string> {
+  const folders = new Set(files.map((file) => dirname(file)));
+  for (const folder of folders) if (isInside(dirname(folder), project)) folders.add(dirname(folder));
+  return folders;
+}
+
+function furtherInput({ inputs, given }: PreparedTask, known: ReadonlySet<string>): string | undefined {
+  try {
+    return inputs().files.find((file) => !known.has(file) && !isBookkeeping(file, relative(given.folder, file)));
+  } catch {
+    // A folder may vanish while it is listed. The comparison after the task reports an error that lasts.
+    return undefined;
+  }
+}
