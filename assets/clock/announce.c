@@ -14,6 +14,7 @@ void announce_self(void) {
   /* Without this, Yama hides from the keeper in which system call a thread sleeps. */
   prctl(PR_SET_PTRACER, (long)shared->keeper, 0L, 0L, 0L);
   shared->members[getpid()].has_clock = true;
+  shared->members[getpid()].is_exact = is_exact;
   announce(getpid());
   errno = error;
 }

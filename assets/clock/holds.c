@@ -94,6 +94,7 @@ static enum timeout timeout_of(long call, const unsigned long arguments[6]) {
     case SYS_epoll_pwait2:
     case SYS_io_uring_enter:
     case SYS_connect:
+    case SYS_close: /* with SO_LINGER */
     case SYS_nanosleep:
     case SYS_restart_syscall: return DURATION;
     default: return NONE;
@@ -110,6 +111,12 @@ static bool read_proc(int pid, int thread, const char *name, char text[256]) {
   return bytes > 0;
 }
 
+static bool is_terminal(int pid, int file) {
+  char path[48], name[9] = "";
+  snprintf(path, sizeof path, "/proc/%d/fd/%d", pid, file);
+  return readlink(path, name, sizeof name - 1) > 0 && (!strcmp(name, "/dev/pts") || !strcmp(name, "/dev/tty"));
+}
+
 /* Returns the timeout of a wait that has bypassed the library. A thread that runs or hides its wait may have one. */
 static enum timeout unknown_timeout(int pid, struct thread thread) {
   struct waiter *waiter = &shared->waiters[thread.id];
@@ -120,6 +127,8 @@ static enum timeout unknown_timeout(int pid, struct thread thread) {
   long call = (long)parse_number(text, &rest, 10);
   unsigned long arguments[6];
   for (int i = 0; i < 6; i++) arguments[i] = parse_number(rest, &rest, 16);
+  /* A terminal has a timeout of its own. */
+  if (call == SYS_read || call == SYS_readv) return is_terminal(pid, (int)arguments[0]) ? DURATION : NONE;
   return timeout_of(call, arguments);
 }
 

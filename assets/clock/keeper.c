@@ -14,11 +14,11 @@
 #include <sys/wait.h>
 
 /* lib/host/fast-clock/keeper.ts has the same numbers. */
-enum command { SET_DEADLINE, SET_PACE, ADD_PROCESS, ADD_SERVER };
+enum command { SET_DEADLINE, SET_PACE, ADD_PROCESS, ADD_TCP_SERVER, ADD_UDP_SERVER };
 enum pace { REAL_TIME, NO_JUMPS, JUMPS };
 #define SHARED_FILE 4
 
-/* Jumps end on multiples of this, so that close deadlines share one. */
+/* Jumps end on multiples of this, so that close deadlines share one. Those of services are kept exactly. */
 #define GRAIN (5 * MILLISECOND)
 /* While a thread computes, the time is updated at the next deadline, but within these limits. */
 #define MIN_STEP (2 * MILLISECOND)
@@ -231,7 +231,8 @@ static bool take_news(void) {
     int64_t command = commands[i][0], value = commands[i][1];
     if (command == SET_DEADLINE) runner_deadline = value;
     if (command == ADD_PROCESS) add_process((int)value, FOLLOWER);
-    if (command == ADD_SERVER) shared->listeners[htons((uint16_t)value)] = getpid();
+    if (command == ADD_TCP_SERVER) shared->listeners[TCP][htons((uint16_t)value)] = getpid();
+    if (command == ADD_UDP_SERVER) shared->listeners[UDP][htons((uint16_t)value)] = getpid();
     if (command != SET_PACE) continue;
     /* The pace decides the kind of the runner's new children, so list those that it has now. */
     list_threads(processes);
@@ -260,14 +261,19 @@ static nanos ring_alarm(struct process *process, nanos now) {
   return now;
 }
 
-/* Ends the waits that are due. Returns the first deadline, including theirs, or INT64_MAX if there is none. */
-static nanos wake_due(void) {
-  nanos now = shared->now, first = runner_deadline ? runner_deadline : INT64_MAX;
+/* The first deadline of all, and the first of a service. INT64_MAX stands for none. */
+struct deadlines {
+  nanos first, exact;
+};
+
+/* Ends the waits that are due. Their deadlines count too. */
+static struct deadlines wake_due(void) {
+  nanos now = shared->now;
+  struct deadlines next = {runner_deadline ? runner_deadline : INT64_MAX, INT64_MAX};
   for (struct process *process = processes; process; process = process->next) {
     if (process->kind != FOLLOWER) continue;
-    first = least(first, ring_alarm(process, now));
-    if (process->is_stopped) continue;
-    for (size_t i = 0; i < process->count; i++) {
+    nanos first = ring_alarm(process, now);
+    for (size_t i = 0; i < process->count && !process->is_stopped; i++) {
       int id = process->threads[i].id;
       nanos deadline = shared->waiters[id].deadline;
       if (deadline <= 0) continue;
@@ -278,13 +284,15 @@ static nanos wake_due(void) {
       process->has_run = true;
       process->awake = process->threads[i];
     }
+    next.first = least(next.first, first);
+    if (shared->members[process->pid].is_exact) next.exact = least(next.exact, first);
   }
   if (runner_deadline && runner_deadline <= now) {
     runner_deadline = 0;
     if (processes->count) processes->awake = processes->threads[0];
     require(write(STDOUT_FILENO, "", 1) == 1, "write");
   }
-  return first;
+  return next;
 }
 
 static void rest(nanos duration) { nanosleep(&(struct timespec){0, duration}, NULL); }
@@ -349,14 +357,16 @@ static int keep_time(int trial) {
     nanos step = least(is_idle && !may_jump ? real : computed, 2 * MAX_STEP);
     shared->now += pace == REAL_TIME ? real : processes->is_stopped ? 0 : step;
 
-    nanos first = wake_due(), now = shared->now;
+    struct deadlines next = wake_due();
+    nanos first = next.first, now = shared->now;
     if (may_jump && first > now && first - now < FOREVER_SECONDS / 2 * SECOND) {
-      shared->now += (first + GRAIN - 1) / GRAIN * GRAIN - now;
+      shared->now += least((first + GRAIN - 1) / GRAIN * GRAIN, next.exact) - now;
       wake_due();
       looks = 0;
       last_jump = last_look;
     }
-    wait_for_known_work(last_jump, last_look + most(MIN_STEP, least(first - shared->now, MAX_STEP)));
+    nanos pause = least(most(MIN_STEP, least(first - shared->now, MAX_STEP)), next.exact - shared->now);
+    wait_for_known_work(last_jump, last_look + pause);
   }
 }
 

@@ -20,6 +20,9 @@
 
 #pragma GCC visibility push(hidden)
 
+/* True for a service. It gets none of the shortcuts that make the clock fast for the chain's nodes. */
+extern bool is_exact;
+
 void attach(void);
 /* Announces this process, and from then on its children. */
 void announce_processes(void);
@@ -28,6 +31,8 @@ void announce_self(void);
 /* Returns false for the clocks of CPU time, and for unknown ones. */
 bool is_replaced(clockid_t id);
 nanos real_time(void);
+/* Returns how far the time of day is ahead of the real one. */
+nanos lead_of_day(void);
 nanos after(nanos duration);
 nanos at(clockid_t id, const struct timespec *time);
 nanos left_until(nanos deadline);

@@ -12,6 +12,7 @@
 #include <sys/time.h>
 
 struct shared *shared;
+bool is_exact;
 PER_THREAD struct timespec limit;
 static PER_THREAD struct waiter *self;
 /* The deadline of the wait that the thread is in, or 0. */
@@ -42,6 +43,7 @@ void attach(void) {
     _exit(70);
   }
   close(file);
+  is_exact = getenv("NOMOS_RUN_CLOCK_EXACT");
   sigaction(WAKE_SIGNAL, &(struct sigaction){.sa_handler = on_wake, .sa_flags = SA_RESTART}, NULL);
 }
 
@@ -91,12 +93,15 @@ bool is_replaced(clockid_t id) {
 
 static nanos offset_of(clockid_t id) { return is_time_of_day(id) ? shared->wall_offset : 0; }
 
-nanos real_time(void) {
+static nanos read_real_clock(clockid_t id) {
   REAL(clock_gettime);
   struct timespec time;
-  real(CLOCK_MONOTONIC, &time);
+  real(id, &time);
   return to_nanos(&time);
 }
+
+nanos real_time(void) { return read_real_clock(CLOCK_MONOTONIC); }
+nanos lead_of_day(void) { return shared->now + shared->wall_offset - read_real_clock(CLOCK_REALTIME); }
 
 /* Each reading takes a nanosecond, because programs divide by durations. */
 static nanos read_clock(clockid_t id) {

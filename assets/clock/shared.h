@@ -24,6 +24,7 @@ typedef int64_t nanos;
 /* This stands for the inode of any timerfd, because they have none of their own. */
 #define ANY_TIMERFD UINT64_MAX
 
+enum protocol { TCP, UDP };
 enum refusal { NO_REFUSAL, TAKES_SIGNAL, HAS_MANY_TIMERS, WAITS_FOR_REAL_DATE };
 
 struct shared {
@@ -37,10 +38,10 @@ struct shared {
 
   /* The inodes of files whose events come in real time. The keeper takes them from here, and leaves 0. */
   _Atomic uint64_t new_files[MAX_NEW_FILES];
-  /* Until this real time, the answer to a datagram may come from another machine. */
+  /* Until this real time, the answer to a datagram or a delayed acknowledgement may come. */
   _Atomic nanos answer_due;
-  /* The process that last began to listen at each TCP port of 127.0.0.1. The keeper stands for the runner. */
-  _Atomic int listeners[1 << 16];
+  /* The process that last began to listen at each port of 127.0.0.1, for TCP and UDP. The keeper stands for the runner. */
+  _Atomic int listeners[2][1 << 16];
   /* The id of a process that can't use the clock times 256, plus its `enum refusal`. */
   _Atomic int refusal;
 
@@ -65,6 +66,7 @@ struct shared {
     _Atomic nanos alarm; /* the time of its next SIGALRM, or 0 */
     _Atomic nanos interval;
     _Atomic bool has_clock;
+    _Atomic bool is_exact;
   } members[MAX_THREAD_ID];
 };
 

@@ -1,12 +1,17 @@
 /* This part of the preloaded library finds the sockets whose events come in real time, and tells the keeper. */
 #include "library.h"
+#include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sched.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 
 /* Nothing tells whether a datagram will be answered, so time doesn't jump for this long after one. */
 #define ANSWER_TIME (2 * SECOND)
+/* The kernel delays an acknowledgement by at most 200 ms. */
+#define ACKNOWLEDGEMENT_TIME (220 * MILLISECOND)
 
 void hold_file(uint64_t inode) {
   /* If the table is full, the keeper empties it with its next look. */
@@ -53,57 +58,121 @@ static enum place place_of(const void *address, socklen_t size) {
 }
 
 /* Both families keep the port in the same place. */
+static void claim_port(int file, enum protocol protocol) {
+  struct sockaddr_in6 own;
+  socklen_t size = sizeof own;
+  if (!getsockname(file, (struct sockaddr *)&own, &size) && place_of(&own, size) == LOCALHOST) shared->listeners[protocol][own.sin6_port] = getpid();
+}
+
+static enum protocol protocol_of(int file) {
+  int type;
+  return !getsockopt(file, SOL_SOCKET, SO_TYPE, &type, &(socklen_t){sizeof type}) && type == SOCK_DGRAM ? UDP : TCP;
+}
+
 int listen(int file, int backlog) {
   REAL(listen);
   if (real(file, backlog)) return -1;
-  struct sockaddr_in6 own;
-  socklen_t size = sizeof own;
-  if (!getsockname(file, (struct sockaddr *)&own, &size) && place_of(&own, size) == LOCALHOST) shared->listeners[own.sin6_port] = getpid();
+  claim_port(file, TCP);
   return 0;
 }
 
-static bool leads_outside(int file, __CONST_SOCKADDR_ARG address, socklen_t size) {
-  enum place place = place_of(address.__sockaddr__, size);
-  if (place == RUN || place == REMOTE) return place == REMOTE;
-  /* The run's time server takes datagrams on 127.0.0.1, and a log server never answers them. */
-  int type;
-  if (getsockopt(file, SOL_SOCKET, SO_TYPE, &type, &(socklen_t){sizeof type}) || type == SOCK_DGRAM) return false;
-  if (place == LOCALHOST) return !shared->members[shared->listeners[address.__sockaddr_in__->sin_port]].has_clock;
+int bind(int file, __CONST_SOCKADDR_ARG address, socklen_t size) {
+  REAL(bind);
+  if (real(file, address, size)) return -1;
+  if (protocol_of(file) == UDP) claim_port(file, UDP);
+  return 0;
+}
+
+static bool is_outside(const void *address, socklen_t size, enum protocol protocol) {
+  enum place place = place_of(address, size);
+  if (place != LOCALHOST) return place == REMOTE;
+  return !shared->members[shared->listeners[protocol][((const struct sockaddr_in *)address)->sin_port]].has_clock;
+}
+
+static bool leads_outside(int file, const struct sockaddr *address, socklen_t size) {
+  enum protocol protocol = protocol_of(file);
+  if (protocol == UDP) claim_port(file, UDP);
+  /* A node's only local server outside the run is one for its logs. */
+  if (protocol == UDP && !is_exact) return place_of(address, size) == REMOTE;
+  if (address->sa_family != AF_UNIX) return is_outside(address, size, protocol);
+  /* The system's log takes datagrams, and never answers them. */
   struct ucred server;
-  return address.__sockaddr__->sa_family == AF_UNIX && !getsockopt(file, SOL_SOCKET, SO_PEERCRED, &server, &(socklen_t){sizeof server}) &&
-         !shared->members[server.pid].has_clock;
+  return protocol == TCP && !getsockopt(file, SOL_SOCKET, SO_PEERCRED, &server, &(socklen_t){sizeof server}) && !shared->members[server.pid].has_clock;
 }
 
 /* While this call blocks, the keeper sees that by itself. */
 int connect(int file, __CONST_SOCKADDR_ARG address, socklen_t size) {
   REAL(connect);
   int result = real(file, address, size), error = errno;
-  if ((!result || error == EINPROGRESS || error == EINTR) && leads_outside(file, address, size)) hold_while_open(file);
+  if ((!result || error == EINPROGRESS || error == EINTR) && leads_outside(file, address.__sockaddr__, size)) hold_while_open(file);
   errno = error;
   return result;
 }
 
-static ssize_t await_answer(ssize_t sent, const void *address, socklen_t size) {
-  if (sent >= 0 && place_of(address, size) == REMOTE) shared->answer_due = real_time() + ANSWER_TIME;
+static void hold_for(nanos duration) {
+  nanos due = real_time() + duration;
+  if (due > shared->answer_due) shared->answer_due = due;
+}
+
+/* The checks of a service would slow a node down, which sends very many datagrams. */
+static ssize_t after_sending(ssize_t sent, int file, const void *address, socklen_t size) {
+  if (sent < 0) return sent;
+  int error = errno, unsent;
+  if (place_of(address, size) == REMOTE || (is_exact && is_outside(address, size, UDP))) hold_for(ANSWER_TIME);
+  /* A socket without `bind` gets its port with its first datagram. */
+  if (is_exact && address) claim_port(file, UDP);
+  if (is_exact && !address && !ioctl(file, SIOCOUTQNSD, &unsent) && unsent) hold_for(ACKNOWLEDGEMENT_TIME);
+  errno = error;
   return sent;
 }
 
 ssize_t sendto(int file, const void *data, size_t bytes, int flags, __CONST_SOCKADDR_ARG address, socklen_t size) {
   REAL(sendto);
-  return await_answer(real(file, data, bytes, flags, address, size), address.__sockaddr__, size);
+  return after_sending(real(file, data, bytes, flags, address, size), file, address.__sockaddr__, size);
 }
 
 ssize_t sendmsg(int file, const struct msghdr *message, int flags) {
   REAL(sendmsg);
   ssize_t sent = real(file, message, flags);
-  return sent < 0 ? sent : await_answer(sent, message->msg_name, message->msg_namelen);
+  return sent < 0 ? sent : after_sending(sent, file, message->msg_name, message->msg_namelen);
 }
 
-/* The kernel delays acknowledgements in real time, so no data may wait for one. */
+ssize_t send(int file, const void *data, size_t bytes, int flags) {
+  REAL(send);
+  return after_sending(real(file, data, bytes, flags), file, NULL, 0);
+}
+
+/* Sanitizers call these two before `attach` can work. */
+ssize_t write(int file, const void *data, size_t bytes) {
+  FIND(write);
+  return after_sending(real(file, data, bytes), file, NULL, 0);
+}
+
+ssize_t writev(int file, const struct iovec *parts, int count) {
+  FIND(writev);
+  return after_sending(real(file, parts, count), file, NULL, 0);
+}
+
+/* The kernel stamps a packet with the real time of day. Only its real age can be kept. */
+ssize_t recvmsg(int file, struct msghdr *message, int flags) {
+  REAL(recvmsg);
+  ssize_t bytes = real(file, message, flags);
+  for (struct cmsghdr *part = bytes < 0 ? NULL : CMSG_FIRSTHDR(message); part; part = CMSG_NXTHDR(message, part)) {
+    bool is_stamp = part->cmsg_level == SOL_SOCKET && (part->cmsg_type == SO_TIMESTAMP || part->cmsg_type == SO_TIMESTAMPNS);
+    if (!is_stamp || part->cmsg_len < CMSG_LEN(sizeof(struct timespec))) continue;
+    struct timespec *stamp = (struct timespec *)CMSG_DATA(part);
+    nanos unit = part->cmsg_type == SO_TIMESTAMP ? MICROSECOND : 1;
+    *stamp = to_timespec(stamp->tv_sec * SECOND + stamp->tv_nsec * unit + lead_of_day());
+    stamp->tv_nsec /= unit;
+  }
+  return bytes;
+}
+
+/* The kernel delays acknowledgements in real time, so no data of a node may wait for one. */
 int socket(int domain, int type, int protocol) {
   REAL(socket);
   int file = real(domain, type, protocol);
   bool is_tcp = (domain == AF_INET || domain == AF_INET6) && (type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) == SOCK_STREAM;
-  if (file >= 0 && is_tcp) setsockopt(file, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+  if (file >= 0 && is_tcp && !is_exact) setsockopt(file, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
   return file;
 }

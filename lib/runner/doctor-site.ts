@@ -75,7 +75,7 @@ export async function onSite<T>(
     chainStartMs: chainStartMs - 2 * epochSlots(alone) * alone.consensus.slotMs,
     nodes: addresses.nodes.filter(({ name }) => name === SOLO),
   };
-  const place = { program, clock, guardian: fast?.guarded(guardian) ?? guardian, folder, signal };
+  const place = { program, clock, guardian: fast?.guarded(guardian, []) ?? guardian, folder, signal };
   const nodes = {
     leader: benchProcess(LEADER, plan, binding, place),
     follower: benchProcess(FOLLOWER, plan, binding, place),

@@ -9,6 +9,7 @@ import { systemClock, wallNow } from "../host/machine/system-clock.ts";
 import { askTool } from "../host/programs/ask-tool.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
+import { serviceNames } from "../model/service.ts";
 import { ANSWER_MS } from "../nodes/real/ask-program.ts";
 import { noFastClock } from "../plan/clock.ts";
 import type { EarlyProgram } from "./node-program.ts";
@@ -71,7 +72,7 @@ export async function inFastTime(
         resume: () => clock.keepRealPace(),
       },
       interrupt: AbortSignal.any([interrupt, clock.failed]),
-      startGuardian: async () => clock.guarded(await options.startGuardian()),
+      startGuardian: async () => clock.guarded(await options.startGuardian(), serviceNames(options.plan)),
       // The run doesn't wait for the timers of its reporters, nor for those that watch the machine.
       listeners: [(event) => realWaits.ignore(() => listeners.forEach((listener) => listener(event)))],
       ...(watchMachine && { watchMachine: (given) => realWaits.ignore(() => watchMachine(given)) }),

@@ -35,7 +35,7 @@ export class FastClock implements Clock, AsyncDisposable {
   readonly realWaits: RealWaits = new RealWaits(
     this,
     () => this.#changed(),
-    (port) => this.#keeper.addServer(port),
+    (protocol, port) => this.#keeper.addServer(protocol, port),
   );
   readonly #keeper: Keeper;
   readonly #sleepers = new EventQueue<Sleeper>();
@@ -101,18 +101,22 @@ export class FastClock implements Clock, AsyncDisposable {
     });
   }
 
-  /** Returns a process's variables with those that put it on the clock. */
-  variablesFor(env: Readonly<Record<string, string>>): Record<string, string> {
+  /**
+   * Returns a process's variables with those that put it on the clock.
+   * @param isService true to give it none of the shortcuts that are known to do the chain's nodes no harm
+   */
+  variablesFor(env: Readonly<Record<string, string>>, isService = false): Record<string, string> {
     const { variables } = this.#keeper;
     // A sanitizer's library must stay first. One that is linked into the program can't, and mustn't insist on it.
     const LD_PRELOAD = `${env["LD_PRELOAD"] ?? ""} ${variables.LD_PRELOAD}`.trim();
     const ASAN_OPTIONS = `verify_asan_link_order=0 ${env["ASAN_OPTIONS"] ?? ""}`.trim();
-    return { ...env, ...variables, LD_PRELOAD, ASAN_OPTIONS };
+    return { ...env, ...variables, LD_PRELOAD, ASAN_OPTIONS, ...(isService && { NOMOS_RUN_CLOCK_EXACT: "1" }) };
   }
 
   /** Makes time wait for a process that has those variables, and for its children. */
   add(name: string, pid: number, exited: Promise<unknown>): void {
     this.#keeper.watch(pid);
+    this.realWaits.watchCommands();
     if (this.#phase === "before the first process") this.#phase = "fast";
     const over = new AbortController();
     void exited.then(() => over.abort("the process has ended"));
@@ -120,12 +124,13 @@ export class FastClock implements Clock, AsyncDisposable {
   }
 
   /** Returns a guardian whose processes follow this clock. The guardian itself keeps real time. */
-  guarded(guardian: Guardian): Guardian {
+  guarded(guardian: Guardian, services: readonly string[]): Guardian {
     return {
       ...guardian,
       spawn: async (spec, listener) => {
         await checkProgram(spec.command);
-        const process = await guardian.spawn({ ...spec, env: this.variablesFor(spec.env) }, listener);
+        const env = this.variablesFor(spec.env, services.includes(spec.name));
+        const process = await guardian.spawn({ ...spec, env }, listener);
         this.add(spec.name, process.pid, process.exited);
         return process;
       },

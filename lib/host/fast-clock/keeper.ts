@@ -11,7 +11,7 @@ import { systemClock } from "../machine/system-clock.ts";
 import { builtFile } from "../runtime/self.ts";
 
 /** The positions in these lists are the keeper's numbers. */
-const COMMANDS = ["deadline", "pace", "process", "server"] as const;
+const COMMANDS = ["deadline", "pace", "process", "tcp", "udp"] as const;
 const PACES = ["real time", "no jumps", "jumps"] as const;
 export type Pace = (typeof PACES)[number];
 
@@ -40,8 +40,8 @@ export interface Keeper {
   setPace(pace: Pace): void;
   /** Makes time wait for a process that has those variables, and for its children. */
   watch(pid: number): void;
-  /** Lets time jump while processes are connected to this TCP port of the runner. */
-  addServer(port: number): void;
+  /** Lets time jump while processes use this port of the runner. */
+  addServer(protocol: "tcp" | "udp", port: number): void;
   stop(): Promise<void>;
 }
 
@@ -135,7 +135,7 @@ function connect(child: ChildProcessWithoutNullStreams, ended: Promise<string>, 
     },
     setPace: (pace) => send("pace", PACES.indexOf(pace)),
     watch: (pid) => send("process", pid),
-    addServer: (port) => send("server", port),
+    addServer: send,
     async stop() {
       child.kill("SIGKILL");
       await ended;

@@ -1,7 +1,11 @@
 import { AsyncLocalStorage, createHook } from "node:async_hooks";
+import type { ChildProcess } from "node:child_process";
+import type { Socket as UdpSocket } from "node:dgram";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Server, Socket } from "node:net";
+import { getCallSites } from "node:util";
 import type { Clock } from "../../core/clock.ts";
+import type { Keeper } from "./keeper.ts";
 
 /** A timer, or the handle of a worker. */
 interface Timer {
@@ -10,11 +14,20 @@ interface Timer {
   readonly _destroyed?: boolean;
 }
 
-const NEW_CONNECTION = "net.client.socket";
-const NEW_SERVER = "tracing:net.server.listen:asyncEnd";
-
 /** Nodes and services have loopback addresses of their own. Any server may listen on the usual one. */
 const isOfRun = (address = "") => /^(::ffff:)?127\.(?!0\.0\.)/.test(address);
+
+/** An HTTP agent has a listener of its own for each event, and only closes idle connections. */
+const awaitsTimeout = (socket: Socket) =>
+  Boolean(socket.timeout) && socket.listenerCount("timeout") > socket.listenerCount("free");
+
+/** Returns true if a scenario's own file makes the present timer. Those of Node and of packages mostly keep house. */
+function isTimerOfScenario(): boolean {
+  // The first two calls are this function and the hook.
+  const [own, , ...callers] = getCallSites().map(({ scriptName }) => scriptName);
+  const caller = callers.find((file) => !/^node:(internal\/(async_hooks|timers)|timers)/.test(file));
+  return caller !== undefined && caller !== own && !/^node:|\/node_modules\//.test(caller);
+}
 
 const realTimeout = AbortSignal.timeout.bind(AbortSignal);
 
@@ -27,10 +40,12 @@ export class RealWaits implements Disposable {
   readonly #clock: Clock;
   readonly #isWatched = new AsyncLocalStorage<boolean>();
   readonly #onChange: () => void;
-  readonly #onServer: (port: number) => void;
+  readonly #onServer: Keeper["addServer"];
   readonly #hook: ReturnType<typeof createHook>;
   /** Each function returns true while its wait lasts. */
   #waits: (() => boolean)[] = [];
+  readonly #sockets = new Set<Socket>();
+  #watchesCommands = false;
 
   /** Nothing shows whether anybody still waits for such a signal, so in a run it follows the run's clock. */
   static #timeout(this: void, ms: number): AbortSignal {
@@ -43,19 +58,26 @@ export class RealWaits implements Disposable {
   }
 
   /** @param onServer gets the port of each server that the run opens, such as the one for metrics. Its waits are watched too */
-  constructor(clock: Clock, onChange: () => void, onServer: (port: number) => void) {
+  constructor(clock: Clock, onChange: () => void, onServer: Keeper["addServer"]) {
     RealWaits.#open.add(this);
     AbortSignal.timeout = RealWaits.#timeout;
     this.#clock = clock;
     this.#onChange = onChange;
     this.#onServer = onServer;
     const init = (_id: number, type: string, _trigger: number, timer: Timer) => {
-      if (type === "Timeout" || type === "WORKER") this.#add(() => !timer._destroyed && timer.hasRef() === true);
+      if (type !== "Timeout" && type !== "WORKER") return;
+      // A scenario's time limit often has no reference, so that it doesn't keep the process alive.
+      const isLimit = type === "Timeout" && this.#isWatched.getStore() === true && isTimerOfScenario();
+      this.#add(() => !timer._destroyed && (isLimit || timer.hasRef() === true));
     };
     const callbacks = { init, trackPromises: false };
     this.#hook = createHook(callbacks).enable();
-    subscribe(NEW_SERVER, this.#onListening);
-    subscribe(NEW_CONNECTION, this.#onConnection);
+    for (const [name, listener] of this.#channels) subscribe(name, listener);
+  }
+
+  /** From now on, a new command counts until its output is closed. The keeper can't find its orphans. */
+  watchCommands(): void {
+    this.#watchesCommands = true;
   }
 
   /** Watches everything that `work` starts, now or later. */
@@ -69,7 +91,7 @@ export class RealWaits implements Disposable {
 
   get isUnderWay(): boolean {
     this.#waits = this.#waits.filter((lasts) => lasts());
-    return this.#waits.length > 0;
+    return this.#waits.length > 0 || [...this.#sockets].some(awaitsTimeout);
   }
 
   [Symbol.dispose](): void {
@@ -77,20 +99,41 @@ export class RealWaits implements Disposable {
     if (RealWaits.#open.size === 0) AbortSignal.timeout = realTimeout;
     this.#hook.disable();
     this.#isWatched.disable();
-    unsubscribe(NEW_SERVER, this.#onListening);
-    unsubscribe(NEW_CONNECTION, this.#onConnection);
+    for (const [name, listener] of this.#channels) unsubscribe(name, listener);
   }
 
   readonly #onConnection = (message: unknown): void => {
     const { socket } = message as { readonly socket: Socket };
     this.#add(() => !socket.destroyed && !isOfRun(socket.remoteAddress));
+    if (this.#isWatched.getStore()) this.#sockets.add(socket.once("close", () => this.#sockets.delete(socket)));
     socket.once("connect", this.#onChange).once("close", this.#onChange);
   };
 
   readonly #onListening = (message: unknown): void => {
     const at = (message as { readonly server: Server }).server.address();
-    if (this.#isWatched.getStore() && at && typeof at === "object" && !isOfRun(at.address)) this.#onServer(at.port);
+    if (this.#isWatched.getStore() && at && typeof at === "object" && !isOfRun(at.address))
+      this.#onServer("tcp", at.port);
   };
+
+  readonly #onUdpSocket = (message: unknown): void => {
+    const { socket } = message as { readonly socket: UdpSocket };
+    if (this.#isWatched.getStore()) socket.once("listening", () => this.#onServer("udp", socket.address().port));
+  };
+
+  readonly #onCommand = (message: unknown): void => {
+    if (!this.#watchesCommands) return;
+    const { process: child } = message as { readonly process: ChildProcess };
+    let isOpen = true;
+    child.once("close", () => (isOpen = false));
+    this.#add(() => isOpen && child.pid !== undefined);
+  };
+
+  readonly #channels = Object.entries({
+    "net.client.socket": this.#onConnection,
+    "tracing:net.server.listen:asyncEnd": this.#onListening,
+    "udp.socket": this.#onUdpSocket,
+    child_process: this.#onCommand,
+  });
 
   #add(lasts: () => boolean): void {
     if (!this.#isWatched.getStore()) return;

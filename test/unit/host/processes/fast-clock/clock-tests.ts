@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { execFile, execFileSync, spawn, spawnSync } from "node:child_process";
+import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
+import { createServer, get } from "node:http";
+import { type AddressInfo, connect } from "node:net";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { setTimeout as realSleep } from "node:timers/promises";
@@ -19,6 +20,8 @@ const ROOT = join(import.meta.dirname, "../../../../..");
 const HOUR_MS = 3_600_000;
 /** The clock begins a year ahead, so that a real time of day can't pass for its own. */
 const WALL = Date.now() + 365 * 24 * HOUR_MS;
+/** With this argument, a process gets the rules for services. */
+const AS_SERVICE = "as a service";
 const skip = (process.platform !== "linux" || spawnSync("cc", ["--version"]).error) && "needs Linux and a C compiler";
 
 /** @param waitFlags the compiler's flags for the program that waits. The clock itself is always built in the same way */
@@ -50,7 +53,8 @@ function defineTests(waitFlags: readonly string[]): void {
 
   /** Starts a process on the clock. It is killed at the end of its scope. */
   function start(clock: FastClock, program: string, ...args: string[]) {
-    const running = promisify(execFile)(program, args, { env: clock.variablesFor({ PATH: "/usr/bin:/bin" }) });
+    const env = clock.variablesFor({ PATH: "/usr/bin:/bin" }, args.includes(AS_SERVICE));
+    const running = promisify(execFile)(program, args, { env });
     clock.add("the test", Number(running.child.pid), Promise.allSettled([running]));
     return Object.assign(running, { [Symbol.dispose]: () => void running.child.kill("SIGKILL") });
   }
@@ -74,7 +78,7 @@ function defineTests(waitFlags: readonly string[]): void {
     ...["shared lock to read", "shared lock to write", "signalled condition", "odd arguments", "reset signals"],
     ...["alarm", "interval timer", "alarm across exec", "wait in a handler", "jump from a handler", "_Fork"],
     ...["C11 sleep", "C11 condition", "C11 mutex", "sigtimedwait", "message queue", "ended timers"],
-    ...["own server", "own server at a mapped address"],
+    ...["own server", "own server at a mapped address", "stamped datagram"],
   ]) {
     test(`it skips a wait of an hour: ${way}`, async () => within(await timeOf(way, 3_600), HOUR_MS, HOUR_MS + 500));
   }
@@ -101,6 +105,8 @@ function defineTests(waitFlags: readonly string[]): void {
     "inherited socket",
     "direct sleep",
     "semtimedop",
+    "lingering close",
+    "terminal timeout",
   ])
     test(`it doesn't jump while the kernel keeps a timer: ${way}`, async () =>
       within(await withoutJump(way, 1), 1_000, 60_000));
@@ -113,6 +119,48 @@ function defineTests(waitFlags: readonly string[]): void {
     using running = start(clock, "bash", "--norc", "-c", `read -t 5 answer < /dev/tcp/127.0.0.1/${port}; echo $answer`);
     assert.equal((await running).stdout, "late\n");
   });
+
+  for (const [way, least, most] of [
+    ["own datagrams", HOUR_MS, HOUR_MS + 500],
+    ["short sleeps", 1_000, 2_000],
+    ["delayed acknowledgements", 300, 10_000],
+  ] as const) {
+    test(`a service's waits take as long as in real time: ${way}`, async () => {
+      await using clock = await FastClock.start(WALL, parts);
+      using running = start(clock, waits, way, "3600", AS_SERVICE);
+      const { stdout } = await withDeadline({ clock, what: way, timeoutMs: 2 * HOUR_MS }, () => running);
+      within(Number.parseInt(stdout, 10), least, most);
+    });
+  }
+
+  for (const way of ["datagram", "connected datagram"]) {
+    const echo = (delayMs: number) => {
+      const server = createSocket("udp4");
+      return server.on("message", (text, from) =>
+        setTimeout(() => server.send(text, from.port, from.address), delayMs),
+      );
+    };
+    test(`it doesn't jump while a process waits for a local server outside the run: ${way}`, async () => {
+      await using server = echo(300);
+      await once(server.bind(0, "127.0.0.1"), "listening");
+      await using clock = await FastClock.start(WALL, parts);
+      using running = start(clock, waits, way, "5", String(server.address().port), AS_SERVICE);
+      within(Number.parseInt((await running).stdout, 10), 0, 4_000);
+    });
+
+    test(`it jumps after the answer of the run's own server: ${way}`, async () => {
+      await using clock = await FastClock.start(WALL, parts);
+      await using server = clock.realWaits.watch(() => echo(0));
+      await clock.realWaits.watch(() => once(server.bind(0, "127.0.0.1"), "listening"));
+      await clock.sleep(1);
+      const script = `for i in $(seq 500); do ${waits} "${way}" 5 ${server.address().port} || exit; sleep 60; done`;
+      using _running = start(clock, "sh", "-c", script, AS_SERVICE);
+      const began = performance.now();
+      await clock.sleep(HOUR_MS / 2);
+      // Each datagram to the outside would cost two real seconds.
+      within(performance.now() - began, 0, 50_000);
+    });
+  }
 
   test("it waits for the answer of the run's own server, and jumps while that connection stays open", async () => {
     await using clock = await FastClock.start(WALL, parts);
@@ -202,11 +250,28 @@ function defineTests(waitFlags: readonly string[]): void {
       setTimeout(() => response.setHeader("connection", "close").end(), 100);
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
+    // Such an address belongs to a node or a service, so a connection to it doesn't stop the jumps by itself.
+    await using silent = createServer(() => undefined);
+    await once(silent.listen(0, "127.0.8.3"), "listening");
+    using _connections = { [Symbol.dispose]: () => silent.closeAllConnections() };
+    const ofRun = { host: "127.0.8.3", port: (silent.address() as AddressInfo).port };
     await using clock = await FastClock.start(WALL, parts);
     using _sleeper = start(clock, waits, "sleep", "1000000");
     const works: Record<string, () => Promise<unknown>> = {
       timer: () => realSleep(100),
+      "timer without a reference": () => new Promise((fire) => setTimeout(fire, 100).unref()),
+      async "timeout of a socket"() {
+        await using socket = connect(ofRun).on("error", () => undefined);
+        await once(socket, "connect");
+        await once(socket.setTimeout(100), "timeout");
+      },
+      async "timeout of a request"() {
+        const request = get({ ...ofRun, timeout: 100 }).on("error", () => undefined);
+        await once(request, "timeout");
+        request.destroy();
+      },
       command: () => promisify(execFile)("sleep", ["0.1"]),
+      "background job": () => promisify(execFile)("sh", ["-c", "sleep 0.2 &"]),
       "blocking command": async () => execFileSync("sleep", ["0.1"]),
       worker: () => once(new Worker("setTimeout(() => {}, 100)", { eval: true }), "exit"),
       request: () => fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`),
@@ -215,7 +280,7 @@ function defineTests(waitFlags: readonly string[]): void {
       await clock.realWaits.watch(() => withDeadline({ clock, what, timeoutMs: HOUR_MS }, work));
       await clock.sleep(HOUR_MS);
     }
-    within(clock.now(), 5 * HOUR_MS, 5.1 * HOUR_MS);
+    within(clock.now(), 9 * HOUR_MS, 9.1 * HOUR_MS);
   });
 
   test("static programs and those in Go are refused, also behind a script", async () => {

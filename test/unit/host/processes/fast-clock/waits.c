@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <gnu/libc-version.h>
 #include <linux/futex.h>
 #include <mqueue.h>
@@ -23,6 +24,7 @@
 #include <sys/time.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
+#include <termios.h>
 #include <threads.h>
 #include <time.h>
 #include <unistd.h>
@@ -67,6 +69,13 @@ static void *lock_for_ever(void *lock) {
 }
 
 int __ppoll_chk(struct pollfd *, nfds_t, const struct timespec *, const sigset_t *, size_t);
+
+static void connect_pair(int pair[2]) {
+  struct sockaddr_in own = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
+  int server = socket(AF_INET, SOCK_STREAM, 0);
+  assert(!bind(server, &own, sizeof own) && !listen(server, 1) && !getsockname(server, &own, &(socklen_t){sizeof own}));
+  assert(!connect(pair[0] = socket(AF_INET, SOCK_STREAM, 0), &own, sizeof own) && (pair[1] = accept(server, NULL, NULL)) >= 0);
+}
 
 #define WAY(name) if (!strcmp(arguments[1], name))
 
@@ -248,6 +257,53 @@ int main(int count, char **arguments) {
     WAY("own server") assert(!connect(socket(AF_INET, SOCK_STREAM, 0), &own, sizeof own));
     else assert(!connect(socket(AF_INET6, SOCK_STREAM, 0), &mapped, sizeof mapped));
     sleep(seconds);
+  }
+  /* The asker gets its port without `bind`. Two real seconds for each datagram would outlast the test. */
+  WAY("own datagrams") {
+    struct sockaddr_in own = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}}, from;
+    int server = socket(AF_INET, SOCK_DGRAM, 0), asker = socket(AF_INET, SOCK_DGRAM, 0);
+    assert(!bind(server, &own, sizeof own) && !getsockname(server, &own, &(socklen_t){sizeof own}));
+    for (int i = 0; i < 360; i++) {
+      assert(sendto(asker, "", 1, 0, &own, sizeof own) == 1 && recvfrom(server, bytes, 1, 0, &from, &(socklen_t){sizeof from}) == 1);
+      assert(sendto(server, "", 1, 0, &from, sizeof from) == 1 && recv(asker, bytes, 1, 0) == 1);
+      poll(NULL, 0, began + seconds * 1000.0 * (i + 1) / 360 - ms_of(CLOCK_MONOTONIC) + 1);
+    }
+  }
+  if (!strcmp(arguments[1], "datagram") || !strcmp(arguments[1], "connected datagram")) {
+    struct sockaddr_in server = {AF_INET, htons(atoi(arguments[3])), {htonl(INADDR_LOOPBACK)}};
+    struct pollfd asker = {socket(AF_INET, SOCK_DGRAM, 0), POLLIN};
+    WAY("datagram") assert(sendto(asker.fd, "", 1, 0, &server, sizeof server) == 1);
+    WAY("connected datagram") assert(!connect(asker.fd, &server, sizeof server) && write(asker.fd, "", 1) == 1);
+    assert(poll(&asker, 1, seconds * 1000) == 1);
+  }
+  WAY("stamped datagram") {
+    struct { struct cmsghdr header; struct timeval time; } stamp;
+    sleep(seconds);
+    socketpair(AF_UNIX, SOCK_DGRAM, 0, pair);
+    assert(!setsockopt(pair[0], SOL_SOCKET, SO_TIMESTAMP, &(int){1}, sizeof(int)) && write(pair[1], "", 1) == 1);
+    assert(recvmsg(pair[0], &(struct msghdr){.msg_control = &stamp, .msg_controllen = sizeof stamp}, 0) == 0);
+    assert(labs(time(NULL) - stamp.time.tv_sec) < 60);
+  }
+  WAY("short sleeps") for (int i = 0; i < 1000; i++) usleep(1000);
+  /* Each second write waits 40 ms for the acknowledgement of the first. */
+  WAY("delayed acknowledgements") {
+    connect_pair(pair);
+    for (int i = 0; i < 20; i++) {
+      assert(write(pair[0], "", 1) == 1 && write(pair[0], "", 1) == 1 && recv(pair[1], bytes, 2, MSG_WAITALL) == 2);
+      assert(write(pair[1], "", 1) == 1 && read(pair[0], bytes, 1) == 1);
+    }
+  }
+  WAY("lingering close") {
+    static char much[1 << 16];
+    connect_pair(pair);
+    while (send(pair[0], much, sizeof much, MSG_DONTWAIT) > 0);
+    setsockopt(pair[0], SOL_SOCKET, SO_LINGER, &(struct linger){1, seconds}, sizeof(struct linger));
+    close(pair[0]);
+  }
+  WAY("terminal timeout") {
+    int master = posix_openpt(O_RDWR | O_NOCTTY), terminal = unlockpt(master) ? -1 : open(ptsname(master), O_RDWR | O_NOCTTY);
+    struct termios mode = {.c_cc[VTIME] = 10 * seconds};
+    assert(!tcsetattr(terminal, TCSANOW, &mode) && read(terminal, bytes, 1) == 0);
   }
 
   WAY("POSIX timer") {
