@@ -63,7 +63,9 @@ export class Gate {
     caller.once("close", () => this.#finders.delete(find));
     await (await line("in")?.send(NO_DATA))?.arrived;
     if (!this.#server.listening) return;
-    const far = this.#keep(connect({ ...target, allowHalfOpen: true, noDelay: true }));
+    // The system would choose the usual loopback address by itself.
+    const own = /^127\.(?!0\.0\.1$)/.test(from.host) && { localAddress: from.host };
+    const far = this.#keep(connect({ ...target, ...own, allowHalfOpen: true, noDelay: true }));
     await Promise.all([pump(near, far, () => line("in")), pump(far, near, () => line("out"))]);
   }
 

@@ -147,3 +147,9 @@ test("a caller that has closed its socket neither crosses a cut nor counts as it
   while (heard.length < 2) await nextTurn();
   assert.deepEqual(heard.toSorted(), ["held", "later"]);
 });
+
+test("a program behind a gate sees the loopback address that its caller has bound", onLinux, async (t) => {
+  const { server } = await gateBefore(t, (socket) => socket.end(socket.remoteAddress ?? ""));
+  const caller = connect({ host: GATE, port: (server.address() as AddressInfo).port, localAddress: "127.0.8.4" });
+  assert.equal(String(await buffer(caller)), "127.0.8.4");
+});
