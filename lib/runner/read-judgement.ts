@@ -37,6 +37,8 @@ export function readJudgement(returned: unknown): Judgement | { readonly mistake
     findings: findings ?? [],
   };
   const { success, output, issues } = v.safeParse(JudgementSchema, whole);
+  if (success && output.outcome === "passed" && output.violations?.length)
+    return { mistake: 'it lists violations, but its outcome is "passed". Let it fail, or list them as warnings' };
   if (success) return output;
   const [issue] = issues;
   const [field = "", ...within] = issue.path?.map(({ key }) => String(key)) ?? [];

@@ -1,10 +1,14 @@
-import { errorText } from "../core/errors.ts";
+import { CodedError, errorText } from "../core/errors.ts";
+import { withDeadline } from "../core/wait.ts";
 import type { Expectation } from "../model/expectation.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { Workload } from "../model/workload.ts";
 import { makeExpectations, makeWorkloads, type PlannedExpectation } from "./components.ts";
 import { contextFor } from "./context.ts";
 import { currentSlot, type Network, type Run } from "./run.ts";
+
+/** A custom observer may finish its last pause or request for this long. */
+const END_OBSERVING_MS = 30_000;
 
 /** The judged part of a run, from the first common block to the end of the settle stage. */
 export interface Window {
@@ -20,6 +24,8 @@ export interface Window {
   resend(workload: Workload): void;
   /** Ends all resending, so that the workloads can settle. */
   stopResending(): Promise<void>;
+  /** Ends the observers of custom expectations, and waits for what they record last. */
+  endObserving(): Promise<void>;
 }
 
 /** Creates the plan's workloads, and lets the built-in ones probe the nodes if these are running. */
@@ -49,10 +55,32 @@ export function openWindow(
   const context = (component: string, signal: AbortSignal) => contextFor(run, network, driveEnds, component, signal);
   const expectations = makeExpectations(plan, registry, customs);
   const observers = [...expectations.map(({ expectation }) => expectation), ...(run.observer ? [run.observer] : [])];
+  const settled = new AbortController();
+  const ownObservers = new Map<string, Promise<void>>();
   teardown.background("the observers", async (over) => {
-    const signal = AbortSignal.any([over, run.signal]);
-    await Promise.all(observers.map((observer) => observe(observer, context(observer.name, signal))));
+    const ended = AbortSignal.any([over, run.signal]);
+    await Promise.all(
+      observers.map((observer) => {
+        const isOwn = expectations.some(({ custom, expectation }) => custom && expectation === observer);
+        const signal = isOwn ? AbortSignal.any([ended, settled.signal]) : ended;
+        const observing = observe(observer, context(observer.name, signal), ended);
+        if (isOwn && observer.observe) ownObservers.set(observer.name, observing);
+        return observing;
+      }),
+    );
   });
+  const endObserving = async () => {
+    settled.abort();
+    const limit = { clock, what: "the observer", timeoutMs: END_OBSERVING_MS, signal: run.signal };
+    await Promise.all(
+      [...ownObservers].map(([name, observing]) =>
+        withDeadline(limit, () => observing).catch(() => {
+          run.signal.throwIfAborted();
+          recorder.emit("warning", { text: `expectation ${name} didn't return from observe in time`, observer: name });
+        }),
+      ),
+    );
+  };
   for (const { expectation, lookBeforeStop } of expectations) {
     if (lookBeforeStop)
       network.lastLooks.push({
@@ -71,7 +99,7 @@ export function openWindow(
     if (customs.workloads.has(workload.name)) return;
     resending.push(resendIn(workload, context(workload.name, AbortSignal.any([settling.signal, run.signal]))));
   };
-  return { driveEnds, workloads, expectations, observers, context, resend, stopResending };
+  return { driveEnds, workloads, expectations, observers, context, resend, stopResending, endObserving };
 }
 
 async function resendIn(workload: Workload, context: RunContext): Promise<void> {
@@ -85,16 +113,29 @@ async function resendIn(workload: Workload, context: RunContext): Promise<void> 
 
 /**
  * Observes until the signal aborts. If the observer fails, its expectation lacks evidence, but the run is still judged.
+ * @param ended aborts once no evidence counts any more
  */
-async function observe(expectation: Omit<Expectation, "judge">, context: RunContext): Promise<void> {
+async function observe(
+  expectation: Omit<Expectation, "judge">,
+  context: RunContext,
+  ended: AbortSignal,
+): Promise<void> {
   try {
     await expectation.observe?.(context);
   } catch (thrown) {
-    if (context.signal.aborted) return;
+    if (ended.aborted || (context.signal.aborted && mayFollowAbort(thrown))) return;
     context.events.emit("warning", {
       text: `expectation ${expectation.name} stopped observing: ${errorText(thrown)}`,
       gaveUp: true,
       observer: expectation.name,
     });
   }
+}
+
+/** Returns true for the errors with which an abort ends a wait, a request or a command. */
+function mayFollowAbort(thrown: unknown): boolean {
+  if (!(thrown instanceof Error)) return false;
+  return (
+    thrown.name === "AbortError" || thrown instanceof CodedError || "exitCode" in thrown || mayFollowAbort(thrown.cause)
+  );
 }

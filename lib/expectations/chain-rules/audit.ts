@@ -107,7 +107,7 @@ export class Auditor {
   async #warnOfSilence(node: RunningNode, { id, height }: SeenBlock, call: Call): Promise<void> {
     if (!(await this.ask(node, call.signal, () => node.client.info(call)))) return;
     const text = `${node.planned.name} didn't serve its final block ${short(id)} at height ${height}, so its old blocks are unchecked`;
-    this.#ctx.events.emit("warning", { text, gaveUp: true });
+    this.#ctx.events.emit("warning", { text, gaveUp: true, observer: "chain-rules" });
   }
 
   /** Remembers the first answer about a block's events, and compares each later one with it. */

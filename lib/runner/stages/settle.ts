@@ -45,6 +45,7 @@ export async function settle(
     recorder.emit("warning", { text: `expectation ${name} had no time to collect its evidence`, observer: name });
   early?.stop();
   if (!early?.signal.aborted) await watchSuspects(run, network, plannedMs > 0);
+  await window.endObserving();
   const slot = currentSlot(run, network) - 1;
   await network.health.catchUp(signal);
   recorder.emit("window.closed", { slot, height: network.feed.head().height });

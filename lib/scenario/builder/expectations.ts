@@ -141,6 +141,14 @@ export type SometimesState =
 
 const STATES = { fork: "fork", nodeBehind: "node-behind", mempool: "mempool" } as const;
 
+/** JavaScript counts every promise and list as true, whatever they hold. */
+function isReached(answer: unknown): boolean {
+  if (!(answer instanceof Promise)) return Array.isArray(answer) ? answer.length > 0 : Boolean(answer);
+  // Nobody awaits it, and its rejection would end the run.
+  answer.catch(() => undefined);
+  throw new TypeError("the function of sometimes returned a promise, but it can't be async");
+}
+
 /** Adds a predefined state to the expectation `sometimes`, or a custom expectation for a predicate. */
 export function addSometimes(
   draft: Draft,
@@ -151,7 +159,7 @@ export function addSometimes(
   if (typeof state === "function") {
     return addExpectation(
       draft,
-      { name, isState: true, judge: (evidence) => stateJudgement(Boolean(state(evidence))) },
+      { name, isState: true, judge: (evidence) => stateJudgement(isReached(state(evidence))) },
       at,
     );
   }

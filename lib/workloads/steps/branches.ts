@@ -18,6 +18,8 @@ export class Branches<Step extends Branch = Branch> {
   readonly #present = new AsyncLocalStorage<Step | null | undefined>();
   readonly #stuck = new Set<Step>();
   #sleeping = 0;
+  /** The user's sleeps that have no signal, so that nothing ends them. */
+  readonly endless = new Set<Promise<unknown>>();
   #acts = 0;
   #isShared = false;
 
@@ -77,7 +79,11 @@ export class Branches<Step extends Branch = Branch> {
       sleep: (ms, signal) => {
         const sleep = ctx.clock.sleep(ms, signal);
         this.#sleeping++;
-        return sleep.finally(() => this.#sleeping--);
+        if (!signal) this.endless.add(sleep);
+        return sleep.finally(() => {
+          this.#sleeping--;
+          this.endless.delete(sleep);
+        });
       },
     };
     const lent: RunContext = Object.create(ctx, { clock: { value: clock } });

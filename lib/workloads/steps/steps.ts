@@ -19,6 +19,9 @@ import { type Until, until } from "./until.ts";
 import { valueText } from "./values.ts";
 import { namedWallets } from "./wallets/wallet.ts";
 
+/** The longest wait for the user's sleeps once the steps have returned. One of them may only have lost a race. */
+const SLEEPERS_MS = 5_000;
+
 type Four = readonly [StepNode, StepNode, StepNode, StepNode];
 
 /** The options of `step`. */
@@ -140,6 +143,7 @@ export class StepRunner {
     try {
       const running = branches.run(null, async () => await steps(this.#steps));
       const result = await orAbort(running, journal.signal);
+      if (branches.endless.size > 0) await this.#awaitSleepers();
       journal.signal.throwIfAborted();
       journal.checkAllEnded();
       return result;
@@ -156,6 +160,19 @@ export class StepRunner {
     this.#scope ??= { ...this.#steps.wallets, ...this.#steps };
     const scope = this.#scope;
     return this.#journal.step({ title: "run a command", nodes: [], isGroup: true }, () => run(scope));
+  }
+
+  /** A callback that nobody awaits, as in `forEach(async ...)`, may make a check after its sleep. */
+  async #awaitSleepers(): Promise<void> {
+    const { clock, driveEnds, events } = this.#host.ctx;
+    const { branches, signal } = this.#journal;
+    const { lookMs } = this.#host;
+    const until = Math.min(clock.now() + SLEEPERS_MS, driveEnds - 2 * lookMs);
+    while (branches.endless.size > 0 && clock.now() < until) await clock.sleep(lookMs, signal);
+    if (branches.endless.size === 0) return;
+    events.emit("warning", {
+      text: "the steps ended while their code still slept, so no check after that sleep counts",
+    });
   }
 
   #breakOff(): void {

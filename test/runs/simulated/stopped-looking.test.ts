@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { CodedError } from "../../../lib/core/errors.ts";
 import { Migration } from "../../../lib/model/evidence/stream/migration.ts";
 import type { Expectation } from "../../../lib/model/expectation.ts";
 import { recheck } from "../../../lib/runner/record/recheck.ts";
@@ -9,6 +10,12 @@ import { registryOf, simulate } from "../../support/simulate.ts";
 const fail = () => Promise.reject(new Error("no answer"));
 const WAYS: Record<string, Partial<Expectation>> = {
   "observe throws": { observe: fail },
+  "observe throws at its end": {
+    async observe(ctx) {
+      while (!ctx.signal.aborted) await ctx.clock.sleep(1_000);
+      assert.fail("no answer");
+    },
+  },
   "collect throws": { collect: fail },
   "collect never ends": { collect: (ctx) => ctx.clock.sleep(36_000_000, ctx.signal) },
   "listener throws": { observe: async (ctx) => void ctx.feed.subscribe(() => assert.fail("no answer")) },
@@ -54,4 +61,70 @@ test("recheck withdraws the pass in a stored run that names the observer only in
     migration.of(event.type === "warning" ? { ...event, observer: undefined } : event),
   );
   assert.equal(again(stored).expectations.find(({ expectation }) => expectation === "blind")?.outcome, "inconclusive");
+});
+
+async function outcomeOf(build: (base: ReturnType<typeof scenario>) => ReturnType<typeof scenario>) {
+  const base = scenario("blind")
+    .topologyWith((t) => t.validators(1))
+    .withRunDuration("16s");
+  const { report, events } = await simulate(build(base).build(), { seed: "blind" });
+  const of = (name: string) => report.expectations.find(({ expectation }) => expectation === name)?.outcome;
+  return { of, events, verdict: report.verdict };
+}
+
+test("a check judges what its observer records at its end, and the abort itself is no error", async () => {
+  const { of } = await outcomeOf((base) =>
+    base.withExpectation({
+      name: "last",
+      observe: (ctx) =>
+        ctx.clock.sleep(1e7, ctx.signal).finally(() => ctx.events.emit("observation", { by: "last", data: {} })),
+      judge: ({ events }) => ({
+        outcome: events.some(({ type }) => type === "observation") ? "passed" : "failed",
+        summary: "looked",
+      }),
+    }),
+  );
+  assert.equal(of("last"), "passed");
+});
+
+test("a check can't pass with violations, and neither can a state by a promise or an empty list", async () => {
+  const violations = [{ kind: "own", text: "bad", fields: {} }];
+  const { of } = await outcomeOf((base) =>
+    base
+      .withExpectation({ name: "violated", judge: () => ({ outcome: "passed", summary: "fine", violations }) })
+      .sometimes("promise", (async () => false) as never)
+      .sometimes("empty", (() => []) as never)
+      .sometimes("found", (() => [1]) as never),
+  );
+  const outcomes = ["violated", "promise", "empty", "found"].map(of);
+  assert.deepEqual(outcomes, ["inconclusive", "inconclusive", "inconclusive", "passed"]);
+});
+
+test("a check after a sleep that the steps don't await still counts, and a long sleep gets a warning", async () => {
+  const late = (ms: number) =>
+    outcomeOf((base) =>
+      base.steps(async ({ ctx, expect }) => {
+        expect(1).toBe(1);
+        ctx.clock
+          .sleep(ms)
+          .then(() => expect(1).toBe(2))
+          .catch(() => undefined);
+      }),
+    );
+  assert.equal((await late(500)).verdict, "failed");
+  assert.ok((await late(3_600_000)).events.some((event) => event.type === "warning" && /still slept/.test(event.text)));
+});
+
+test("chain-rules can't pass if a node withholds its final blocks", async () => {
+  const { of } = await outcomeOf((base) =>
+    base.withExpectation({
+      name: "withholding",
+      async collect({ cluster }) {
+        const outline = () => Promise.reject(new CodedError("NR-CORE-DEADLINE", "no answer"));
+        for (const { client } of cluster.running()) Object.assign(client, { outline });
+      },
+      judge: () => ({ outcome: "passed", summary: "fine" }),
+    }),
+  );
+  assert.equal(of("chain-rules"), "inconclusive");
 });
