@@ -1,8 +1,9 @@
 import { existsSync, realpathSync } from "node:fs";
-import { basename, resolve } from "node:path";
+import { basename, relative, resolve } from "node:path";
 import { digestOf } from "../core/canonical-json.ts";
 import { CodedError, systemCode } from "../core/errors.ts";
-import { physicalPath } from "../host/files/paths.ts";
+import { attempt } from "../host/files/attempt.ts";
+import { isInside, physicalPath } from "../host/files/paths.ts";
 import { findTool } from "../host/programs/find-tool.ts";
 import { isSecret } from "../plan/task.ts";
 import { contentDigest, linkDigest } from "./digest.ts";
@@ -32,20 +33,34 @@ interface Fingerprint {
 }
 
 async function fingerprint(prepared: PreparedTask, { env, signal }: TaskRunner): Promise<Fingerprint> {
-  const { task, code, tools } = prepared;
+  const { task, given, code, tools } = prepared;
   const { files: paths, values } = prepared.inputs();
   const files = await readInputFiles(paths, prepared, signal);
   const contents: (string | null)[] = files.stamps.size === 0 ? [] : [files.digest];
   for (const tool of tools) {
-    const content = await contentDigest(resolve(findTool(tool, env) ?? tool), signal).catch((error: unknown) => {
+    // The same script in another installation starts other programs.
+    const path = physicalFile(resolve(findTool(tool, env) ?? tool));
+    const project = physicalFile(given.folder);
+    contents.push(isInside(path, project) ? relative(project, path) : path);
+    const content = await contentDigest(path, signal).catch((error: unknown) => {
       // Some systems let users run sudo, but not read it.
       if (systemCode(error) === "EACCES") return null;
       throw error;
     });
     contents.push(content);
   }
-  const digest = digestOf({ task: task.name, recipe: code, options: countedOptions(prepared), values, files: contents });
+  const digest = digestOf({
+    task: task.name,
+    recipe: code,
+    options: countedOptions(prepared),
+    values,
+    files: contents,
+  });
   return { digest, listed: paths, files };
+}
+
+function physicalFile(path: string): string {
+  return attempt(() => realpathSync.native(path)) ?? path;
 }
 
 /** Returns the paths that a task's outputs may rely on, although its fingerprint lacks them. */
@@ -53,7 +68,7 @@ export function placesOf({ given: { folder }, outputs }: PreparedTask, { files }
   // The first output stands for the project, because a task that writes elsewhere may be called from any folder.
   const own = physicalPath(Object.values(outputs)[0] ?? folder);
   const versions = [...files.versions].map((path): [string, string[]] => [path, [basename(path)]]);
-  return new Map([[own, [folder, realpathSync(folder)]], ...versions]);
+  return new Map([[own, [folder, physicalFile(folder)]], ...versions]);
 }
 
 /** Names an input that has changed since the task began, even if the change was undone; null if there is none. */
@@ -112,6 +127,8 @@ export async function freshnessOf(prepared: PreparedTask, runner: TaskRunner): P
   if (complete.length === 0) return stale("it was interrupted while replacing its outputs", makings);
   const same = complete.find((build) => build.inputs === inputs.digest);
   if (!same) return stale("its inputs have changed", makings);
+  const { untrackedNeed } = prepared;
+  if (untrackedNeed) return stale(`it needs ${untrackedNeed}, which has neither inputs nor outputs`, makings);
   const places = placesOf(prepared, inputs);
   if (!hasAliases(same, outputs) || !same.places.every((path) => places.has(path)))
     return stale("a path that its outputs mention has changed", makings);

@@ -112,7 +112,7 @@ class InputWalk {
     const entry = lstatSync(path);
     this.stamps.set(path, stampOf(entry));
     if (entry.isSymbolicLink()) return await this.#addLink(path, name, isMade);
-    if (entry.isDirectory()) return await this.#addFolder(path, name, isMade);
+    if (entry.isDirectory()) return await this.#addFolder(path, name, entry, isMade);
     this.hash.update(`file\0${name}\0${entry.mode & PERMISSIONS}\0${entry.size}\0`);
     if (entry.isFile()) await this.#reader.read(path, (chunk) => this.hash.update(chunk));
   }
@@ -128,9 +128,9 @@ class InputWalk {
     await this.#add(real, name, isMade || isOutput);
   }
 
-  async #addFolder(path: string, name: string, isMade: boolean): Promise<void> {
+  async #addFolder(path: string, name: string, { mode }: Stats, isMade: boolean): Promise<void> {
     const first = this.#visited.get(path);
-    this.hash.update(`folder\0${name}\0${first ?? name}\0`);
+    this.hash.update(`folder\0${name}\0${mode & PERMISSIONS}\0${first ?? name}\0`);
     if (first !== undefined) return;
     this.#visited.set(path, name);
     for (const inner of readdirSync(path).sort()) {

@@ -1,6 +1,8 @@
-import { join, resolve } from "node:path";
+import { realpathSync } from "node:fs";
+import { isAbsolute, join, resolve } from "node:path";
 import { CodedError, errorText, systemCode } from "../core/errors.ts";
 import { textRedactor } from "../core/redaction.ts";
+import { attempt } from "../host/files/attempt.ts";
 import { findTool } from "../host/programs/find-tool.ts";
 import type { Task, TaskGiven, TaskInputs } from "../model/task.ts";
 import { ENVIRONMENT } from "../plan/environment.ts";
@@ -32,6 +34,8 @@ export interface PreparedTask {
   /** Absolute paths by name. */
   readonly outputs: Readonly<Record<string, string>>;
   readonly tools: readonly string[];
+  /** A task that it needs, and whose result nothing describes. */
+  readonly untrackedNeed?: string | undefined;
   /** Removes the task's secrets, and passwords in URLs, from anything that is shown or recorded. */
   hide<T>(value: T): T;
 }
@@ -54,7 +58,7 @@ export function prepareTask({ task, options, asked }: TaskRequest, place: TaskPl
     given,
     inputs() {
       const { files, values } = callDefinition(task, hide, () => task.inputs(given));
-      return { files: files.map(absolute), values };
+      return { files: files.map((file) => absolute(behindLinks(file, place.folder))), values };
     },
     code: codeDigest(task, place.env),
     outputs: Object.fromEntries(Object.entries(outputs).map(([name, path]) => [name, absolute(path)])),
@@ -101,6 +105,13 @@ function callDefinition<T>(task: Task, hide: PreparedTask["hide"], call: () => T
     const hint = "The task's definition has a bug; --debug shows where.";
     throw hiddenError(new CodedError("NR-TASK-FAILED", message, { hint, cause: thrown }), hide);
   }
+}
+
+/** Resolves a path up to its last `..` as the system does, which first follows links. */
+function behindLinks(path: string, folder: string): string {
+  const [, start, rest = ""] = /^(.*[^./]\/(?:.*\/)?\.\.)(\/.*|$)/s.exec(path) ?? [];
+  const real = start && attempt(() => realpathSync.native(isAbsolute(start) ? start : `${folder}/${start}`));
+  return real ? real + rest : path;
 }
 
 /** Expands `~/` like a shell. */

@@ -78,8 +78,14 @@ function prepareAll(asked: readonly AskedTask[], runner: TaskRunner): readonly P
       const values = Object.fromEntries(all.flatMap((part) => Object.entries(part.values)));
       return { files: [...new Set(all.flatMap(({ files }) => files))], values };
     };
-    return { ...each, inputs };
+    return { ...each, inputs, untrackedNeed: needed.find(isUntracked)?.task.name };
   });
+}
+
+function isUntracked({ inputs, outputs }: PreparedTask): boolean {
+  if (Object.keys(outputs).length > 0) return false;
+  const { files, values } = inputs();
+  return files.length + Object.keys(values).length === 0;
 }
 
 /** Returns what a task gives to those that need it. If it has no outputs, only its own inputs tell what it has done. */

@@ -1,3 +1,4 @@
+import { scryptSync } from "node:crypto";
 import { dirname } from "node:path";
 import { digestOf } from "../core/canonical-json.ts";
 import { getOrMake } from "../core/get-or-make.ts";
@@ -26,11 +27,15 @@ export function codeDigest(task: Task, env: Readonly<Record<string, string | und
   const own = [...texts].flatMap(([path, text]) => (isInPackage(path) ? [] : [text]));
   const ofOptions = Object.values(task.options).map(({ variable }) => variable);
   const variables = [...new Set([task.recipe, ...own].join("\n").match(WORD))].filter(
-    (name) => typeof env[name] === "string" && !isSecretName(name) && !ofOptions.includes(name),
+    (name) => typeof env[name] === "string" && !ofOptions.includes(name),
   );
+  const files = digestOfSources(texts, dirname(file));
+  // The digest is stored, so guessing a secret from it must be slow.
+  const valueOf = (name: string) =>
+    isSecretName(name) ? scryptSync(env[name] ?? "", files, 16).toString("hex") : env[name];
   return digestOf({
     recipe: task.recipe,
-    files: digestOfSources(texts, dirname(file)),
-    variables: Object.fromEntries(variables.map((name) => [name, env[name]])),
+    files,
+    variables: Object.fromEntries(variables.map((name) => [name, valueOf(name)])),
   });
 }

@@ -9,6 +9,7 @@ import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import type { Task, TaskEvent } from "../../../../lib/model/task.ts";
 import { type TaskDefinition, task } from "../../../../lib/plan/task.ts";
 import { runTasks } from "../../../../lib/tasks/run-tasks.ts";
+import { codeDigest } from "../../../../lib/tasks/task-code.ts";
 import { scratch } from "../../../support/program.ts";
 
 const sh = (cwd: string, line: string) => execFileSync("sh", ["-ec", line], { cwd, encoding: "utf8" });
@@ -291,4 +292,39 @@ console.log(codeDigest(task("a", { run() {} }), {}));`,
   const before = digest();
   sh(folder, "echo 'export default 2' > word.mjs");
   assert.notEqual(digest(), before);
+});
+
+for (const [what, setup, change, parts] of [
+  ["a folder's permissions", "mkdir -p src/in", "chmod 700 src/in", { inputs: ["src"] }],
+  ["a file behind a link and ..", "mkdir -p a/b; ln -s a/b link; touch f a/f", "echo > a/f", { inputs: ["link/../f"] }],
+] as const) {
+  test(`a task runs again after a change to ${what}`, async (t) => {
+    const folder = project(t, setup);
+    const tasks = [script("touch $made", parts)];
+    await run(folder, tasks);
+    sh(folder, change);
+    assert.equal((await run(folder, tasks)).outcome, "done");
+  });
+}
+
+test("a task runs again if its tool is the same script in another installation", async (t) => {
+  const folder = project(t, "mkdir old new; touch old/tool; chmod +x old/tool; cp old/tool new; ln -s old current");
+  const tasks = [script("touch $made", { needs: { tools: [join(folder, "current/tool")] } })];
+  await run(folder, tasks);
+  sh(folder, "ln -sfn new current");
+  assert.equal((await run(folder, tasks)).outcome, "done");
+});
+
+test("a task always runs if it needs one that declares neither inputs nor outputs", async (t) => {
+  const folder = scratch(t);
+  const tasks = [script("true", { outputs: {} }, "unknown"), script("touch $made", { needs: { tasks: ["unknown"] } })];
+  await run(folder, tasks);
+  assert.equal((await run(folder, tasks)).outcome, "done");
+});
+
+test("a variable counts even if it is named like a secret, unless a secret option reads it", () => {
+  const digests = (parts: Partial<TaskDefinition>) =>
+    new Set(["a", "b"].map((GAS_TOKEN) => codeDigest(script("true", parts), { GAS_TOKEN }))).size;
+  const options = { token: { summary: "a token", variable: "GAS_TOKEN" } };
+  assert.deepEqual([digests({}), digests({ options })], [2, 1]);
 });
