@@ -60,7 +60,7 @@ export function contextFor(
       },
     },
     get $() {
-      shell ??= run.shell(signal);
+      shell ??= run.shell(signal, loopbackHosts(network));
       return shell;
     },
     telemetry: { prometheus: fetch && queryUrl ? prometheusAt(queryUrl, { fetch, clock, runId, signal }) : null },
@@ -144,4 +144,11 @@ function readBack(data: unknown): unknown {
 function isJson(value: unknown): boolean {
   if (typeof value === "object") return value === null || Array.isArray(value) || isPlainObject(value);
   return typeof value === "string" || typeof value === "boolean" || Number.isFinite(value);
+}
+
+/** No proxy can reach these hosts, while attached nodes may need one. */
+function loopbackHosts({ access }: Network): readonly string[] {
+  return [...access.binding.nodes, ...(access.binding.services ?? [])]
+    .map((node) => (node.reach ?? node).host)
+    .filter((host) => host.startsWith("127."));
 }

@@ -85,7 +85,7 @@ export interface RunOptions
   /** Returns the folder and the variables with which the programs of services are found. */
   readonly place?: () => Pick<TaskPlace, "folder" | "env">;
   /** Returns zx's `$` for custom code. Its commands are killed when the signal aborts. */
-  shell(signal: AbortSignal): RunContext["$"];
+  shell(signal: AbortSignal, directHosts: readonly string[]): RunContext["$"];
   /** Fetches from servers other than nodes; absent in a simulation. */
   readonly fetch?: typeof fetch;
   /** Signs transfers in a separate thread; absent in a simulation. */

@@ -12,15 +12,18 @@ const PROGRESS_EVERY_MS = 2_000;
 /**
  * Runs the tasks that a plan needs.
  * @param events null in a simulation, whose event stream must be reproducible
+ * @param onNote gets the tasks' notes instead
  * @throws CodedError NR-TASK-*, NR-HOST-*; the signal's reason when it aborts
  */
 export async function runSetup(
   setup: NonNullable<Plan["setup"]>,
   runner: Omit<TaskRunner, "clock" | "force" | "report">,
   events: EventSink | null,
+  onNote?: (text: string) => void,
 ): Promise<void> {
   const asked = setup.map(({ task, options }) => ({ task: must(runner.known.get(task), `task ${task}`), options }));
-  const report = events ? recorderOf(events) : () => undefined;
+  const showNote = (event: TaskEvent) => event.type === "note" && onNote?.(`${event.task}: ${event.text}`);
+  const report = events ? recorderOf(events) : showNote;
   await runTasks(asked, { ...runner, clock: systemClock, force: false, report });
 }
 

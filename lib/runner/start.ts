@@ -8,6 +8,7 @@ import { watchMachine } from "../host/machine/machine-watch.ts";
 import { memoryLimit } from "../host/machine/memory-limit.ts";
 import { systemClock, wallNow } from "../host/machine/system-clock.ts";
 import { markVariables } from "../host/processes/run-marks.ts";
+import { proxyExceptions } from "../host/programs/no-proxy.ts";
 import { openShell } from "../host/programs/shell.ts";
 import { hideSecretsIn } from "../host/run-folder/hide-secrets.ts";
 import { openLineWriter } from "../host/run-folder/line-writer.ts";
@@ -107,6 +108,8 @@ export interface StartOptions
   readonly wantsCounts?: WantsCounts;
   /** Absolute path of the folder that run folders are made in. */
   readonly out: string;
+  /** Called before the tasks of a run. Its result gets the notes that a simulation can't record, and is disposed after the tasks. */
+  onSetup?(): Disposable & { note(text: string): void };
   /** Called before the run's first event. Returns a listener for its events. */
   onStart(run: RunPlace): (event: RunEvent) => void;
 }
@@ -202,9 +205,9 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     secrets,
     hide,
     place: () => parts.place(),
-    shell: (signal) => {
+    shell: (signal, hosts) => {
       const { folder: cwd, env } = parts.place();
-      const marked = { ...env, ...markVariables({ runId, role: "runner" }) };
+      const marked = { ...env, ...proxyExceptions(hosts, env), ...markVariables({ runId, role: "runner" }) };
       return openShell({ folder: cwd, env: marked, clock: systemClock, signal }).$;
     },
     watchMachine: (options) => watchMachine({ ...options, folder: path, ignoresTime: plan.clock === "fast" }),
@@ -215,7 +218,8 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
         // Imported on demand: most runs have no tasks, and the download and archive code is slow to load.
         const { runSetup } = await import("./setup.ts");
         const known = new Map([...registry.tasks, ...customs.tasks]);
-        await runSetup(setup, { ...parts.place(), known, runId, signal }, events);
+        using watcher = options.onSetup?.();
+        await runSetup(setup, { ...parts.place(), known, runId, signal }, events, (text) => watcher?.note(hide(text)));
       },
     }),
   });

@@ -8,6 +8,7 @@ import type { Node } from "../../model/backend/cluster.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { withCustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
 import { createReporter } from "../../report/create.ts";
+import { printable } from "../../report/printable.ts";
 import type { Reporter } from "../../report/reporter.ts";
 import { tableText } from "../../report/screen.ts";
 import { hold, withControl } from "../../runner/control/network.ts";
@@ -29,7 +30,7 @@ import { commandLine, decidingWords } from "../running/again.ts";
 import { interruptNotice, startInterruptible } from "../running/run-all.ts";
 import { onCommandLineGone, sayUp, startHolder } from "../up/holder.ts";
 import { describeNetwork, type NetworkDocument } from "../up/network.ts";
-import { UserCommand } from "../up/user-command.ts";
+import { directAccess, UserCommand } from "../up/user-command.ts";
 
 /** Deploys a network that stays up after this program ends, or for as long as a command runs. */
 export const upCommand: CommandDetail = {
@@ -108,6 +109,9 @@ export const upCommand: CommandDetail = {
       context.output.write(
         args.has("json") ? `${JSON.stringify(document, null, 2)}\n` : text(document, context.folder),
       );
+      const { no_proxy: exempt = "*" } = directAccess(described, context.env);
+      if (exempt !== "*")
+        notes.warn(printable(`your clients use a proxy; to reach the nodes, export no_proxy=${exempt}`));
       sayUp(context);
     };
     // Nodes on a fast clock can't outlive the runner, which keeps their time.

@@ -35,6 +35,7 @@ import { type Interrupts, listenForInterrupts } from "../interrupts.ts";
 import { notes, notesTo } from "../notes.ts";
 import { logToErrors } from "../output.ts";
 import { hideOwnSecrets, ownSecrets } from "../own-secrets.ts";
+import { passSignalsToCommands } from "../pass-signals.ts";
 import { IS_CHILD, warnOfIdleVariables } from "../planning/idle-variables.ts";
 import { untilSignal } from "../until-signal.ts";
 import { commandLine } from "./again.ts";
@@ -355,7 +356,11 @@ export async function startInterruptible(
   options: Omit<StartOptions, "interrupt">,
   { first, second }: Interrupts,
 ): Promise<StartedRun> {
-  const run = await startRun({ ...options, interrupt: first });
+  const onSetup = () => ({
+    [Symbol.dispose]: passSignalsToCommands(),
+    note: (text: string) => notes.info(printable(text)),
+  });
+  const run = await startRun({ ...options, interrupt: first, onSetup });
   return { ...run, report: Promise.race([run.report, forced(run.runId, second)]) };
 }
 

@@ -16,6 +16,7 @@ import { CommandGroups } from "../../host/processes/command-groups.ts";
 import { identify, sweepProcesses } from "../../host/processes/processes.ts";
 import { markVariables } from "../../host/processes/run-marks.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
+import { proxyExceptions } from "../../host/programs/no-proxy.ts";
 import type { Node } from "../../model/backend/cluster.ts";
 import { names } from "../../model/evidence/text.ts";
 import type { NodeKind } from "../../model/node/node-kind.ts";
@@ -150,7 +151,7 @@ export class UserCommand {
     const marks = markVariables({ runId: network.run, role: "runner", node: LABEL, ...(runner && { runner }) });
     const env = {
       ...context.env,
-      ...proxyExceptions(network, context.env),
+      ...directAccess(network, context.env),
       ...variablesOf(network),
       NOMOS_NETWORK_FILE: file,
       NOMOS_CONTROL: control.url,
@@ -215,15 +216,10 @@ export class UserCommand {
   }
 }
 
-/** Exempts the nodes and the control API from the caller's proxy. Each address is listed, because many clients don't understand ranges. */
-function proxyExceptions({ nodes }: NetworkDocument, env: CliContext["env"]): Record<string, string> {
-  if (!Object.keys(env).some((name) => /^(https?|all)_proxy$/i.test(name) && env[name])) return {};
-  const hosts = [...nodes.map(({ api }) => new URL(api).hostname.replaceAll(/[[\]]/g, "")), "127.0.0.1"];
-  // A star exempts every host, but only if it stands alone.
-  const extended = (list = "") =>
-    list === "*" ? list : [...new Set([...list.split(","), ...hosts])].filter(Boolean).join(",");
-  const { no_proxy: lower, NO_PROXY: upper } = env;
-  return { no_proxy: extended(lower || upper), NO_PROXY: extended(upper || lower) };
+/** Returns the variables that exempt the nodes and the control API from the caller's proxy. */
+export function directAccess({ nodes }: NetworkDocument, env: CliContext["env"]): Record<string, string> {
+  const hosts = nodes.map(({ api }) => new URL(api).hostname.replaceAll(/[[\]]/g, ""));
+  return proxyExceptions([...hosts, "127.0.0.1"], env);
 }
 
 function variablesOf({ nodes, wallets }: NetworkDocument): Record<string, string | undefined> {

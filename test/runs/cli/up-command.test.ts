@@ -175,3 +175,20 @@ fs.writeFileSync("began", "");`;
   const { code, stdout, stderr } = await run.finished;
   assert.deepEqual([code, stdout], [130, "full 7 localhost,NODE,127.0.0.1 localhost,NODE,127.0.0.1\n200\n"], stderr);
 });
+
+test("behind a proxy, the commands of steps are exempt from it, and up alone says what to set", async (t) => {
+  const cwd = scratch(t);
+  const env = { https_proxy: "http://127.0.0.1:1", no_proxy: "localhost" };
+  const { stdout, stderr } = await up(t, cwd, ["--json"], ONE_NODE, env).finished;
+  const { run, nodes } = JSON.parse(stdout);
+  await start(t, ["down", run], { cwd }).finished;
+  assert.ok(stderr.includes(`no_proxy=localhost,${new URL(nodes[0].api).hostname}`), stderr);
+  const steps = `.steps(async ({ ctx, expect }) =>
+    expect((await ctx.$\`printenv no_proxy\`).stdout).toContain(ctx.cluster.nodes()[0].bound.host)).build()`;
+  writeFileSync(
+    join(cwd, "steps.scenario.ts"),
+    ONE_NODE.replace(".expectConsensusLiveness()", "").replace(".build()", () => steps),
+  );
+  const ran = await start(t, ["steps.scenario.ts", "--profile", "fast"], { cwd, env }).finished;
+  assert.match(ran.stdout, /^ {2}\+ steps /m);
+});

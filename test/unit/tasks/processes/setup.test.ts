@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { processesOf } from "../../../../lib/host/processes/processes.ts";
 import { awaitEvent, latestRun, readEvents, readReport, scratch } from "../../../support/program.ts";
-import { runProgram, startProgram } from "./support/program.ts";
+import { runProgram, startProgram, until } from "./support/program.ts";
 
 const SCENARIO = `import { scenario, task } from "nomos-run";
 
@@ -86,6 +86,7 @@ test("runs tasks before a simulation, and records the same events whether or not
       cwd,
     });
     assert.equal(code, 0, `${stdout}${stderr}`);
+    assert.match(stderr, /^shown: seed 3$/m);
     return readFileSync(join(latestRun(cwd), "events.ndjson"), "utf8");
   };
   const first = await simulate();
@@ -102,6 +103,14 @@ test("ends the run with an error before the deployment if a task fails", async (
   const report = readReport(latestRun(cwd));
   assert.deepEqual([report.verdict, report.inventory.created], ["error", 0]);
   assert.ok(!existsSync(join(cwd, "made/never")));
+});
+
+test("passes Ctrl-\\ on to the command of a scenario's task", async (t) => {
+  const cwd = prepare(t);
+  const { child, finished } = startProgram(t, ["a.scenario.ts#resting"], { cwd });
+  await until("the command to begin", () => existsSync(join(cwd, "started")));
+  child.kill("SIGQUIT");
+  assert.match((await finished).stdout, /sleep 60 was killed by SIGQUIT/);
 });
 
 test("ends the run cleanly on Ctrl-C during a task", async (t) => {

@@ -1,0 +1,13 @@
+/** Exempts hosts from the caller's proxy, if there is one. Each is listed, because many clients don't understand ranges. */
+export function proxyExceptions(
+  hosts: readonly string[],
+  env: Readonly<Record<string, string | undefined>>,
+): Record<string, string> {
+  if (hosts.length === 0 || !Object.keys(env).some((name) => /^(https?|all)_proxy$/i.test(name) && env[name]))
+    return {};
+  // A star exempts every host, but only if it stands alone.
+  const extended = (list = "") =>
+    list === "*" ? list : [...new Set([...list.split(","), ...hosts])].filter(Boolean).join(",");
+  const { no_proxy: lower, NO_PROXY: upper } = env;
+  return { no_proxy: extended(lower || upper), NO_PROXY: extended(upper || lower) };
+}
