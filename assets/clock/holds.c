@@ -147,7 +147,7 @@ static bool has_unknown_wait(struct process *process) {
 
 /* The real time is one from before the threads were seen asleep. */
 bool is_held(nanos real_time) {
-  bool has_hold = has_file() || shared->answer_due > real_time || shared->refusal;
+  bool has_hold = has_file() || shared->answer_due > real_time || shared->acknowledgement_due > real_time || shared->refusal;
   for (int i = 0; i < shared->timer_count; i++) has_hold |= shared->timers[i].pid && shared->timers[i].ends > real_time - TIMER_SLACK;
   for (struct process *process = processes; process; process = process->next)
     has_hold |= process->kind == COMMAND || has_unknown_wait(process);

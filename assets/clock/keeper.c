@@ -18,7 +18,7 @@ enum command { SET_DEADLINE, SET_PACE, ADD_PROCESS, ADD_TCP_SERVER, ADD_UDP_SERV
 enum pace { REAL_TIME, NO_JUMPS, JUMPS };
 #define SHARED_FILE 4
 
-/* Jumps end on multiples of this, so that close deadlines share one. Those of services are kept exactly. */
+/* Jumps end on multiples of this, so that close deadlines share one. */
 #define GRAIN (5 * MILLISECOND)
 /* While a thread computes, the time is updated at the next deadline, but within these limits. */
 #define MIN_STEP (2 * MILLISECOND)
@@ -261,19 +261,14 @@ static nanos ring_alarm(struct process *process, nanos now) {
   return now;
 }
 
-/* The first deadline of all, and the first of a service. INT64_MAX stands for none. */
-struct deadlines {
-  nanos first, exact;
-};
-
-/* Ends the waits that are due. Their deadlines count too. */
-static struct deadlines wake_due(void) {
-  nanos now = shared->now;
-  struct deadlines next = {runner_deadline ? runner_deadline : INT64_MAX, INT64_MAX};
+/* Ends the waits that are due. Returns the first deadline, including theirs, or INT64_MAX if there is none. */
+static nanos wake_due(void) {
+  nanos now = shared->now, first = runner_deadline ? runner_deadline : INT64_MAX;
   for (struct process *process = processes; process; process = process->next) {
     if (process->kind != FOLLOWER) continue;
-    nanos first = ring_alarm(process, now);
-    for (size_t i = 0; i < process->count && !process->is_stopped; i++) {
+    first = least(first, ring_alarm(process, now));
+    if (process->is_stopped) continue;
+    for (size_t i = 0; i < process->count; i++) {
       int id = process->threads[i].id;
       nanos deadline = shared->waiters[id].deadline;
       if (deadline <= 0) continue;
@@ -284,15 +279,27 @@ static struct deadlines wake_due(void) {
       process->has_run = true;
       process->awake = process->threads[i];
     }
-    next.first = least(next.first, first);
-    if (shared->members[process->pid].is_exact) next.exact = least(next.exact, first);
   }
   if (runner_deadline && runner_deadline <= now) {
     runner_deadline = 0;
     if (processes->count) processes->awake = processes->threads[0];
     require(write(STDOUT_FILENO, "", 1) == 1, "write");
   }
-  return next;
+  return first;
+}
+
+/* Time stops at each deadline of a service, so this cuts a duration that would pass one. */
+static nanos up_to_exact_deadline(nanos duration) {
+  nanos now = shared->now;
+  for (struct process *process = processes; process; process = process->next) {
+    struct member *member = &shared->members[process->pid];
+    if (!member->is_exact || process->is_stopped) continue;
+    for (size_t i = 0; i <= process->count; i++) {
+      nanos deadline = i < process->count ? shared->waiters[process->threads[i].id].deadline : member->alarm;
+      if (deadline > 0) duration = least(duration, most(0, deadline - now));
+    }
+  }
+  return duration;
 }
 
 static void rest(nanos duration) { nanosleep(&(struct timespec){0, duration}, NULL); }
@@ -355,18 +362,18 @@ static int keep_time(int trial) {
     nanos computed = least(real, (used + meanwhile) / (busy ? busy : 1) + real / MAX_SLOWDOWN);
     /* If the keeper itself had to wait for a CPU, it has woken nobody meanwhile, so that time must not count. */
     nanos step = least(is_idle && !may_jump ? real : computed, 2 * MAX_STEP);
-    shared->now += pace == REAL_TIME ? real : processes->is_stopped ? 0 : step;
+    /* The kernel delays an acknowledgement in real time, however busy the machine is. */
+    if (shared->acknowledgement_due > last_look - real) step = real;
+    shared->now += pace == REAL_TIME ? real : processes->is_stopped ? 0 : up_to_exact_deadline(step);
 
-    struct deadlines next = wake_due();
-    nanos first = next.first, now = shared->now;
+    nanos first = wake_due(), now = shared->now;
     if (may_jump && first > now && first - now < FOREVER_SECONDS / 2 * SECOND) {
-      shared->now += least((first + GRAIN - 1) / GRAIN * GRAIN, next.exact) - now;
+      shared->now += up_to_exact_deadline((first + GRAIN - 1) / GRAIN * GRAIN - now);
       wake_due();
       looks = 0;
       last_jump = last_look;
     }
-    nanos pause = least(most(MIN_STEP, least(first - shared->now, MAX_STEP)), next.exact - shared->now);
-    wait_for_known_work(last_jump, last_look + pause);
+    wait_for_known_work(last_jump, last_look + up_to_exact_deadline(most(MIN_STEP, least(first - shared->now, MAX_STEP))));
   }
 }
 

@@ -38,8 +38,10 @@ struct shared {
 
   /* The inodes of files whose events come in real time. The keeper takes them from here, and leaves 0. */
   _Atomic uint64_t new_files[MAX_NEW_FILES];
-  /* Until this real time, the answer to a datagram or a delayed acknowledgement may come. */
+  /* Until this real time, the answer to a datagram may come from outside the run. */
   _Atomic nanos answer_due;
+  /* Until this one, the data of a service may wait for an acknowledgement. */
+  _Atomic nanos acknowledgement_due;
   /* The process that last began to listen at each port of 127.0.0.1, for TCP and UDP. The keeper stands for the runner. */
   _Atomic int listeners[2][1 << 16];
   /* The id of a process that can't use the clock times 256, plus its `enum refusal`. */

@@ -109,19 +109,14 @@ int connect(int file, __CONST_SOCKADDR_ARG address, socklen_t size) {
   return result;
 }
 
-static void hold_for(nanos duration) {
-  nanos due = real_time() + duration;
-  if (due > shared->answer_due) shared->answer_due = due;
-}
-
 /* The checks of a service would slow a node down, which sends very many datagrams. */
 static ssize_t after_sending(ssize_t sent, int file, const void *address, socklen_t size) {
   if (sent < 0) return sent;
   int error = errno, unsent;
-  if (place_of(address, size) == REMOTE || (is_exact && is_outside(address, size, UDP))) hold_for(ANSWER_TIME);
+  if (place_of(address, size) == REMOTE || (is_exact && is_outside(address, size, UDP))) shared->answer_due = real_time() + ANSWER_TIME;
   /* A socket without `bind` gets its port with its first datagram. */
   if (is_exact && address) claim_port(file, UDP);
-  if (is_exact && !address && !ioctl(file, SIOCOUTQNSD, &unsent) && unsent) hold_for(ACKNOWLEDGEMENT_TIME);
+  if (is_exact && !address && !ioctl(file, SIOCOUTQNSD, &unsent) && unsent) shared->acknowledgement_due = real_time() + ACKNOWLEDGEMENT_TIME;
   errno = error;
   return sent;
 }
