@@ -302,7 +302,10 @@ int main(int count, char **arguments) {
   }
   WAY("terminal timeout") {
     int master = posix_openpt(O_RDWR | O_NOCTTY), terminal = unlockpt(master) ? -1 : open(ptsname(master), O_RDWR | O_NOCTTY);
-    struct termios mode = {.c_cc[VTIME] = 10 * seconds};
+    struct termios mode;
+    assert(!tcgetattr(terminal, &mode));
+    cfmakeraw(&mode);
+    mode.c_cc[VMIN] = 0, mode.c_cc[VTIME] = 10 * seconds;
     assert(!tcsetattr(terminal, TCSANOW, &mode) && read(terminal, bytes, 1) == 0);
   }
 
