@@ -23,10 +23,10 @@ const awaitsTimeout = (socket: Socket) =>
 
 /** Returns true if a scenario's own file makes the present timer. Those of Node and of packages mostly keep house. */
 function isTimerOfScenario(): boolean {
-  // The first two calls are this function and the hook.
-  const [own, , ...callers] = getCallSites().map(({ scriptName }) => scriptName);
-  const caller = callers.find((file) => !/^node:(internal\/(async_hooks|timers)|timers)/.test(file));
-  return caller !== undefined && caller !== own && !/^node:|\/node_modules\//.test(caller);
+  // The first two calls are this function and the hook. The executable's own files have no paths.
+  const files = getCallSites().map(({ scriptName }) => scriptName);
+  const caller = files.slice(2).find((file) => !/^node:(internal\/(async_hooks|timers)|timers)/.test(file)) ?? "";
+  return /^(file:|\/)/.test(caller) && !caller.includes("/node_modules/");
 }
 
 const realTimeout = AbortSignal.timeout.bind(AbortSignal);
