@@ -67,6 +67,8 @@ export class Comparison {
   readonly hasRoutes: boolean;
   /** The tests of whether the builds can work together. Null if they are identical. */
   together: Together | null = null;
+  /** True if the runs so far prove something new that isn't accepted. */
+  hasFailed = false;
   /** True if `--until-failure` has ended the search. */
   hasEnded = false;
   /** The number of trials that a failure has ended early, even without old nodes. */
@@ -284,7 +286,8 @@ export class Comparison {
       this.#log(scenario, side, trial);
       this.#observe({ scenario, first: trial, seconds }, side);
     }
-    if (!this.#options.untilFailure || !this.#hasFound) return;
+    this.hasFailed = this.#hasFound;
+    if (!this.#options.untilFailure || !this.hasFailed) return;
     this.hasEnded = true;
     this.queue.close("trial", "confirm", "difference");
   }

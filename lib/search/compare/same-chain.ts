@@ -1,6 +1,5 @@
 /** Finds where the answers of two nodes differ, although both have the same tip. */
 
-import { getOrMake } from "../../core/get-or-make.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { RouteSample, Value } from "../../model/odd-requests.ts";
 import { jsonOf } from "../../workloads/traffic/odd-requests/oddities.ts";
@@ -12,6 +11,8 @@ import { bodyOf, FIELD_SEPARATOR, isSuccess, itemsOf, requestName, typeOf } from
 export type Mismatch = Pick<Disagreement, "topic" | "subject" | "fails" | "values">;
 
 const QUOTED = 160;
+/** Two items that differ in more values than this are different items, such as in a list that begins at another block. */
+const MAX_FIELDS_OF_ITEM = 3;
 const OBJECT_ID = /[\da-f]{64}/;
 
 /** Compares two answers to one request. Of a node's own fields, it compares only the shape. */
@@ -24,30 +25,35 @@ export function mismatchesOf(route: RouteSample, first: Answer, second: Answer):
   if (!isSuccess(first) || first.text === second.text) return [];
   // The last lines of two streams can be about rival blocks.
   if (route.lines === "endless" && OBJECT_ID.exec(first.text)?.[0] !== OBJECT_ID.exec(second.text)?.[0]) return [];
-  const found = new Map<string, Mismatch>();
-  const walk = (a: unknown, b: unknown, path: readonly string[], isInOwn: boolean): void => {
+  const walk = (a: unknown, b: unknown, path: readonly string[], isInOwn: boolean): Mismatch[] => {
     const field = path.join(".");
     const isOwn = isInOwn || (route.ownFields !== "all" && route.ownFields?.includes(field) === true);
-    const note = (topic: Mismatch["topic"], values: Mismatch["values"]) => {
-      const subject = `${first.route} ${field}`.trim();
-      if (topic !== "value" || !isOwn)
-        getOrMake(found, `${topic} ${subject}`, () => ({ topic, subject, fails: topic === "value", values }));
-    };
-    if (a === b) return;
-    if (a !== null && b !== null && typeOf(a) !== typeOf(b)) return note("type", [typeOf(a), typeOf(b)]);
-    if (!isComposite(a) || !isComposite(b)) return note("value", [quoted(a), quoted(b)]);
+    const here = (topic: Mismatch["topic"], values: Mismatch["values"]): Mismatch[] =>
+      topic === "value" && isOwn
+        ? []
+        : [{ topic, subject: `${first.route} ${field}`.trim(), fails: topic === "value", values }];
+    if (a === b) return [];
+    if (a !== null && b !== null && typeOf(a) !== typeOf(b)) return here("type", [typeOf(a), typeOf(b)]);
+    if (!isComposite(a) || !isComposite(b)) return here("value", [quoted(a), quoted(b)]);
     const [left, right] = [new Map(Object.entries(a)), new Map(Object.entries(b))];
     const isCollection = itemsOf(a) !== null && itemsOf(b) !== null;
     const extra = [keysOnlyIn(left, right), keysOnlyIn(right, left)] as const;
-    if (extra.some(({ length }) => length > 0)) {
-      if (isCollection) return note("value", [sized(a), sized(b)]);
-      note("fields", [extra[0].join(FIELD_SEPARATOR), extra[1].join(FIELD_SEPARATOR)]);
-    }
-    for (const [key, member] of left)
-      if (right.has(key)) walk(member, right.get(key), [...path, isCollection ? "*" : key], isOwn);
+    const hasExtra = extra.some(({ length }) => length > 0);
+    if (hasExtra && isCollection) return here("value", [sized(a), sized(b)]);
+    const inside = [...left].flatMap(([key, member]) =>
+      right.has(key) ? walk(member, right.get(key), [...path, isCollection ? "*" : key], isOwn) : [],
+    );
+    const fields = hasExtra ? here("fields", [extra[0].join(FIELD_SEPARATOR), extra[1].join(FIELD_SEPARATOR)]) : [];
+    const found = [...fields, ...distinct(inside)];
+    const isOtherItem = path.at(-1) === "*" && found.filter(({ fails }) => fails).length > MAX_FIELDS_OF_ITEM;
+    return isOtherItem ? here("value", [quoted(a), quoted(b)]) : found;
   };
-  walk(bodyOf(first), bodyOf(second), [], route.ownFields === "all");
-  return [...found.values()];
+  return walk(bodyOf(first), bodyOf(second), [], route.ownFields === "all");
+}
+
+function distinct(all: readonly Mismatch[]): Mismatch[] {
+  const alike = Map.groupBy(all, ({ topic, subject }) => `${topic} ${subject}`);
+  return [...alike.values()].flatMap((same) => same.slice(0, 1));
 }
 
 type Reply = Pick<Answer, "status" | "text">;

@@ -341,12 +341,9 @@ export class Findings {
           this.#add(bundle, trial, { number: (this.#groupOf(bundle.main) ?? group).trial ?? 0 });
       },
     };
-    const { shrunk, withRealTime } = await shrinkInto(
-      file,
-      group.document,
-      { ...this.#options, ...means, others },
-      onWritten,
-    );
+    const { session, setting } = this.#options;
+    const all = { session, setting, ...means, others };
+    const { shrunk, withRealTime } = await shrinkInto(file, group.document, all, onWritten);
     group.shrunk = shrunk;
     const isDone = isFinished(shrunk) || shrunk.end === "lost" || file.isEdited;
     this.#remember(file, isDone, bugOf(file.evidence.failure).replace(APART, ""));

@@ -13,13 +13,15 @@ import type { EndedRun, Scenario, Table } from "./table.ts";
 export const FINISHING: readonly Purpose[] = ["shrink", "rate", "seeds", "real time"];
 
 /** A free worker takes a run from the first of these rows in which one waits. */
-const ORDER: readonly (readonly (Purpose | "first round" | "overdue lead")[])[] = [
+const ORDER: readonly (readonly (Purpose | "first round" | "further proof" | "overdue lead")[])[] = [
   // Checks that both builds of a comparison form a network.
   ["start"],
   ["saved"],
   // The verdict depends on these: whether a bug is new, or a lead is a bug.
   ["confirm"],
   ["first round"],
+  // The verdict stands by then, and a frequent bug's proofs would keep the other themes from their only trial.
+  ["further proof"],
   ["difference"],
   FINISHING,
   ["overdue lead"],
@@ -42,6 +44,8 @@ export interface QueueOptions {
   readonly isCompared?: boolean;
   /** Returns true while some theme waits for an opening trial. */
   readonly isOpening?: () => boolean;
+  /** Returns true once a comparison has proved something new. */
+  readonly hasFailed?: () => boolean;
 }
 
 export interface Request {
@@ -246,6 +250,7 @@ export class Queue {
 
   #placeOf(purpose: Purpose): (typeof ORDER)[number][number] {
     if (purpose === "trial" && this.#options.isOpening?.()) return "first round";
+    if (purpose === "confirm" && this.#options.hasFailed?.()) return "further proof";
     return purpose === "lead" && this.#trialsSinceLead >= TRIALS_PER_LEAD ? "overdue lead" : purpose;
   }
 

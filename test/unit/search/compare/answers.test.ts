@@ -41,6 +41,13 @@ test("another value fails, in any field and at any depth, and is quoted from bot
     assert.deepEqual(mismatches(answer(old), answer(mine)), [`fails value GET /x ${expected}`]);
 });
 
+test("a list with other items is one disagreement, and not one for each field of an item", () => {
+  const block = (n: number) => ({ header: { id: `i${n}`, parent: `p${n}`, slot: n }, txs: [n] });
+  const [found, ...others] = mismatches(answer({ blocks: [block(1), block(2)] }), answer({ blocks: [block(2), block(3)] }));
+  assert.deepEqual(others, []);
+  assert.match(found ?? "", /^fails value GET \/x blocks\.\*: /);
+});
+
 test("the order of an object's fields means nothing", () => {
   assert.deepEqual(mismatches(answer({ a: 1, ids: [1, 2] }), answer({ ids: [1, 2], a: 1 })), []);
 });

@@ -109,6 +109,15 @@ test("runs start in the order of their purposes, and only the first round's tria
   assert.deepEqual(purposes(), order);
 });
 
+test("once a comparison has failed, its first round goes before the proof of further bugs", async () => {
+  const { queue, purposes } = timed({ isOpening: () => true, hasFailed: () => true });
+  const order = ["trial", "confirm", "difference"] as const;
+  const scenario = named("a");
+  const request = { job: scenario.jobFor("new", 1), side: "new", scenario, onRefusal: () => PASSED } as const;
+  await Promise.all(order.toReversed().map((purpose) => queue.run(purpose, request)));
+  assert.deepEqual(purposes(), order);
+});
+
 test("a comparison begins the trials of its first round however little time is left", async () => {
   const { makeTrials, purposes } = timed({ budgetMs: 200_000, isCompared: true, isOpening: () => true });
   await makeTrials(20);

@@ -114,3 +114,14 @@ test("a .fail mark covers the names on its finding's page, and no other name of 
   next.addSaved([savedRun(join(options.saved, "keep-up-a.scenario.ts"), marked, options)]);
   assert.deepEqual([next.isNew(late("b")), next.isNew(late("c"))], [false, true]);
 });
+
+test("a finding gets only the rest of its search's budget", async (t) => {
+  const { options } = await search(t);
+  const wholeSearch = { ...options, budgetMs: 600_000 };
+  const findings = new Findings(wholeSearch);
+  findings.add(ran([failure("a")]), 1);
+  const { queue, session } = scriptedQueue(() => ran([failure("a")]), { budgetMs: 600_000 });
+  session.seconds += 600;
+  await findings.shrink(must(findings.named("a"), "the finding"), { queue, jobs: 1, isRough: true });
+  assert.deepEqual([queue.table.rows.length, findings.named("a")?.shrunk?.end], [0, "budget"]);
+});
