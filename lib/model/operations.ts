@@ -32,6 +32,8 @@ export type Act =
       readonly parent: MessageId;
       readonly inscription: Uint8Array;
       readonly signer: Signer;
+      /** A configuration that came after `parent`. Some builds take it for the channel's latest message. */
+      readonly configured?: Act | undefined;
     }
   /** Gives a channel its keys. `threshold` of them must sign each later change and each move of its notes. */
   | ({
@@ -40,6 +42,8 @@ export type Act =
       readonly threshold: number;
       /** The number of signatures needed to move the channel's notes, if it differs from `threshold`. */
       readonly transferThreshold?: number;
+      /** The slots after which the next key writes: in any case, and without a message. By default, only the first writes. */
+      readonly turns?: { readonly timeframe: number; readonly timeout: number } | undefined;
       /** The channel's latest configuration, if it has one. */
       readonly after?: Act | undefined;
     } & InChannel)

@@ -125,7 +125,7 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     ["0.4.0-rc.2", "configure declare deposit fund message move retire transfer withdraw"],
   ] as const) {
     it(`each type of operation is encoded in the format of ${version}`, async (t) => {
-      const kinds = 'kinds(["configuration", "withdrawal", "declaration", "funded"])';
+      const kinds = 'kinds(["configuration", "withdrawal", "declaration", "funded", "sequencers"])';
       const { operations, events, output, report } = await run(
         t,
         { STAND_IN_VERSION: version },

@@ -64,7 +64,8 @@ export function encodeAct(act: Act, forms = USUAL_FORMS, listed?: Listed): Encod
       return { opcode: 0, payload: () => payload, bytes: encodeLedgerTx(payload), owners, outputs };
     }
     case "message": {
-      const { channel: channel_id, parent, inscription, signer } = act;
+      const { channel: channel_id, inscription, signer, configured } = act;
+      const parent = configured && !forms.chainsConfigurations ? idOfAct(configured, forms) : act.parent;
       const fields = { channel_id, inscription, parent, signer: signer.key };
       const payload = () => ({ ...fields, inscription: bytesToHex(inscription) });
       return { opcode: 17, payload, bytes: encodeInscription(fields), signer };
@@ -76,9 +77,9 @@ export function encodeAct(act: Act, forms = USUAL_FORMS, listed?: Listed): Encod
       if (parent) out.id(parent);
       out.u16(keys.length);
       for (const key of keys) out.id(key);
-      // Without a timeframe and a timeout, the first key writes all messages.
-      const bytes = out.u32(0).u32(0).u16(threshold).u16(transferThreshold).finish();
-      const turns = { posting_timeframe: 0, posting_timeout: 0 };
+      const { timeframe = 0, timeout = 0 } = act.turns ?? {};
+      const bytes = out.u32(timeframe).u32(timeout).u16(threshold).u16(transferThreshold).finish();
+      const turns = { posting_timeframe: timeframe, posting_timeout: timeout };
       const payload = () => ({
         channel,
         ...(parent && { parent }),

@@ -134,7 +134,7 @@ export function operationsClient(
 
     async build(acts, signal) {
       const fork = await forkOf(caller, signal);
-      const isSame = acts.every(({ type }) => SAME_IN_ALL.includes(type));
+      const isSame = acts.every((act) => SAME_IN_ALL.includes(act.type) && !("configured" in act));
       const forms = isSame ? USUAL_FORMS : await probeForms(caller, signal);
       const encoded = await Promise.all(acts.map(async (act) => encodeAct(act, forms, await listedFor(act, signal))));
       const id = idOfTransaction(fork, encoded);

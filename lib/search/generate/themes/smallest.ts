@@ -166,7 +166,7 @@ const BOTH_WAYS = { oneWay: false } as const;
 
 const SMALLEST = new Map<Theme, Add>([
   [traffic.payments, inTurn(quick, sending(7, withFewItems(traffic.PLAIN_KINDS)))],
-  [traffic.channels, sending(8, withFewItems(traffic.CHANNEL_KINDS, { age: "included" }))],
+  [traffic.channels, sending(8, withFewItems([...traffic.CHANNEL_KINDS, "sequencers"], { age: "included" }))],
   [
     traffic.nodeWallets,
     sending(12, withFewItems(["funded", "declaration", "declaration", "chain", "deposit", "configuration"])),

@@ -71,7 +71,7 @@ function someOf(random: Random, kinds: readonly OperationKind[]): readonly Opera
   return random.int(0, 1) === 0 ? kinds : random.shuffle(kinds).slice(0, random.int(2, kinds.length));
 }
 
-export const CHANNEL_KINDS = ["message", "configuration", "deposit", "withdrawal"] as const;
+export const CHANNEL_KINDS = ["message", "configuration", "deposit", "withdrawal", "sequencers"] as const;
 
 /** The theme `payments` sends every other kind, so a new kind needs no theme of its own. */
 const OF_OTHER_THEMES: readonly OperationKind[] = [

@@ -14,6 +14,9 @@ import { ownNotes } from "./payments.ts";
 /** A message up to this size is no `large-message`. */
 const SMALL_BYTES = 4_096;
 const MOST_KEYS = 64;
+const MOST_SEQUENCERS = 4;
+/** Turns are short, in slots, so that the first key's has usually ended before the messages come. */
+const LONGEST_TURN = 2;
 /** A burst has at most this many transactions, so a small `maxBytes` makes it smaller than a block. */
 const LONGEST_BURST = 64;
 const LEAST_BURST_BYTES = 2 ** 17;
@@ -101,11 +104,15 @@ export const threadBurst: KindOfOperation = {
   },
 };
 
+/** Returns the value of a note that pays for this message, and leaves some change. */
+async function fareOf(action: ActionRun, act: Act): Promise<number> {
+  const { note } = action;
+  return 1 + (await action.fee([act, { type: "transfer", inputs: [note], outputs: [note] }]));
+}
+
 /** Builds a transaction for each message. Each pays with a note of its own, which the chain already has. */
 async function paidApart(action: ActionRun, messages: readonly Act[]) {
-  const { note } = action;
-  const fare = 1 + (await action.fee([...messages.slice(0, 1), { type: "transfer", inputs: [note], outputs: [note] }]));
-  const notes = await ownNotes(action, messages.length, fare);
+  const notes = await ownNotes(action, messages.length, await fareOf(action, must(messages[0], "a message")));
   const txs = [];
   for (const [index, act] of messages.entries()) {
     txs.push(await action.build(await action.paid({ acts: [act] }, notes[index], action.unknownId())));
@@ -163,6 +170,42 @@ export const configuration: KindOfOperation = {
     const channel = await openChannel(action, true);
     await action.perhapsIncluded();
     await configure(action, channel, count);
+  },
+};
+
+/** Each key of a channel offers the next message. Exactly one of them has its turn, whichever slot a block has. */
+export const sequencers: KindOfOperation = {
+  needs: "channels",
+  sizes: { count: { least: 2, most: () => MOST_SEQUENCERS } },
+  words: ({ count }) => `open a channel whose ${count} keys take turns, and let each offer the next message`,
+  async run(action, { count }) {
+    const first = action.opening(8);
+    const { channel, signer: opener } = first;
+    const signers = times(count, () => action.newSigner());
+    const slots = action.size(1, LONGEST_TURN);
+    const configured = {
+      type: "configure",
+      channel,
+      keys: signers.map(({ key }) => key),
+      threshold: 1,
+      turns: action.perhaps() ? { timeframe: 0, timeout: slots } : { timeframe: slots, timeout: 0 },
+      signatures: [{ signer: opener, index: 0 }],
+    } as const;
+    await action.send("the first message of a channel", { acts: [first] });
+    await action.send(`a configuration whose ${count} keys take turns`, { acts: [configured] });
+    const next = { ...first, parent: action.chain.tipAfter(first), configured };
+    const [note] = await ownNotes(action, 1, await fareOf(action, next));
+    const offers = [];
+    for (const signer of signers) {
+      const tx = await action.build(await action.paid({ acts: [{ ...next, signer }] }, note, action.unknownId()));
+      offers.push({ tx, node: action.node.planned.name, takers: new Set<string>() });
+    }
+    // In the block of the configuration, the turn is always the first key's.
+    await action.included();
+    for (const { tx } of offers)
+      action.record(tx.id, { role: "rival", what: "the message of one of several sequencers" });
+    action.wallet.outbox.add(offers);
+    await Promise.all(offers.map((posted) => action.offer(posted, action.node)));
   },
 };
 

@@ -218,7 +218,13 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
   "zero-threshold": configuring({ threshold: 0, transferThreshold: 1 }),
   "zero-transfer-threshold": configuring({ transferThreshold: 0 }),
   "no-keys": configuring({ keys: [] }),
-  "too-few-signatures": missigned((right) => right.slice(1)),
+  // No signature at all meets other code than one that is enough for the new threshold, but not for the present one.
+  async "too-few-signatures"(action, types) {
+    const opened = await twoOfThree(action);
+    return await inEach(action, opened, types, async (right) =>
+      "signatures" in right ? [right.signatures.slice(1), []].map((signatures) => ({ ...right, signatures })) : [],
+    );
+  },
   "too-many-signatures": missigned(
     (_right, _action, { signers }) => signers.map((signer, index) => ({ signer, index })),
     twoOfThree,
@@ -248,10 +254,11 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
   "spend-deposit": async (action) => forgery(action, { inputs: await otherChannelsNotes(action) }, ownInput(action)),
   "no-notes": withNotes(async () => [[]]),
   "note-twice": withNotes(async ({ inputs }) => [[...inputs, ...inputs]]),
-  "foreign-notes": withNotes(async ({ type }, action) => [
-    await otherChannelsNotes(action),
-    ...(type === "deposit" ? [] : [await ownNotes(action, 1, 2)]),
-  ]),
+  // A node may look only at the first note of a list, or be content with one right note.
+  "foreign-notes": withNotes(async ({ type, inputs }, action) => {
+    const foreign = await otherChannelsNotes(action);
+    return [foreign, [...inputs, ...foreign], ...(type === "deposit" ? [] : [await ownNotes(action, 1, 2)])];
+  }),
   "unknown-note": withNotes(async ({ inputs }, action) => [
     inputs.map((note) => ({ ...note, id: action.unknownId() })),
   ]),

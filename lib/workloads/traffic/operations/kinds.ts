@@ -1,4 +1,13 @@
-import { byteBurst, configuration, deposit, largeMessage, message, threadBurst, withdrawal } from "./channels.ts";
+import {
+  byteBurst,
+  configuration,
+  deposit,
+  largeMessage,
+  message,
+  sequencers,
+  threadBurst,
+  withdrawal,
+} from "./channels.ts";
 import type { KindOfOperation } from "./kind.ts";
 import {
   chain,
@@ -36,6 +45,7 @@ export const KINDS = {
   "byte-burst": byteBurst,
   "count-burst": countBurst,
   "thread-burst": threadBurst,
+  sequencers,
 } as const satisfies Record<string, KindOfOperation>;
 
 export type OperationKind = keyof typeof KINDS;

@@ -43,7 +43,10 @@ test("another value fails, in any field and at any depth, and is quoted from bot
 
 test("a list with other items is one disagreement, and not one for each field of an item", () => {
   const block = (n: number) => ({ header: { id: `i${n}`, parent: `p${n}`, slot: n }, txs: [n] });
-  const [found, ...others] = mismatches(answer({ blocks: [block(1), block(2)] }), answer({ blocks: [block(2), block(3)] }));
+  const [found, ...others] = mismatches(
+    answer({ blocks: [block(1), block(2)] }),
+    answer({ blocks: [block(2), block(3)] }),
+  );
   assert.deepEqual(others, []);
   assert.match(found ?? "", /^fails value GET \/x blocks\.\*: /);
 });
