@@ -93,7 +93,7 @@ export interface BuiltTx {
   readonly id: TxHash;
   /** The transaction in the form of its node kind. */
   readonly body: unknown;
-  /** Returns the transaction as nodes gossip it. Absent if `body` is that form, or if the form is unknown. */
+  /** Returns the transaction as nodes gossip it. Absent if `body` is that form. */
   binary?(): Uint8Array;
   /** The number of proofs that the node made for this transaction. */
   readonly proofs?: number;

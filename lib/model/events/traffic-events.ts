@@ -225,6 +225,8 @@ export const TRAFFIC_EVENTS = {
     again: v.optional(v.literal(true)),
     /** Set if it goes to this node because its own running node didn't get it into the chain. */
     handedOver: v.optional(v.literal(true)),
+    /** Set if the test peer sent it. The answer then tells whether the node has it in its mempool. */
+    by: v.optional(v.literal("gossip")),
   }),
   /** Nodes kept accepting a transaction whose inputs the chain has, but this many blocks left it out. */
   "operation.stuck": v.object({ tx: id, blocks: int, nodes: v.array(id), since: ms }),

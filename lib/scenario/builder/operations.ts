@@ -46,6 +46,8 @@ export interface OperationOptions extends ActionOptions {
   readonly in?: "deposit" | "withdraw" | "move" | "configure";
   /** Whether the wrong transaction comes before its valid twin, or while that is pending; `"before"` by default. */
   readonly order?: "before" | "after";
+  /** With `"gossip"`, the test peer sends the wrong transaction, instead of a client. */
+  readonly by?: "gossip";
   /** How old the notes or the channel are when it uses them. With `"restarted"`, it waits for a restart of its node. */
   readonly age?: "pending" | "included" | "final" | "restarted";
   /** The number of its outputs, inputs, payments, messages, keys or notes. */
@@ -90,6 +92,7 @@ const OF_OPERATIONS: Readonly<Record<keyof OperationOptions, Reader>> = {
   flaw: oneOf(FLAWS),
   in: oneOf(CHANNEL_ACTS),
   order: oneOf(ORDERS),
+  by: oneOf(["gossip"]),
   age: oneOf(AGES),
   count: number("count"),
   bytes: number("bytes"),

@@ -81,7 +81,7 @@ const SEARCHED: Readonly<Record<WorkloadName, SearchedWorkload>> = {
     about: "keep sending operations of several kinds",
     list: {
       inWords: (action) => operationInWords(v.parse(OperationSchema, action)),
-      details: ["seed", "wallet", "age", "order", ...SIZES],
+      details: ["seed", "wallet", "age", "order", "by", ...SIZES],
       simpler(action) {
         const { flaw, in: type, ...sizes } = v.parse(OperationSchema, action);
         const types = (flaw && !type && FLAW_KINDS[flaw].in) || [];

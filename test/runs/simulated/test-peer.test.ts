@@ -112,3 +112,31 @@ test("plan refuses a single node, faults beside the peer, and a way that a case 
   const way = () => pair().testPeerWith((peer) => peer.send("download-stalls", { by: "gossip" }));
   await refused(way, /can't get the case download-stalls by gossip/);
 });
+
+const gossiping = (network: ScenarioBuilder) =>
+  network
+    .operationsWith((ops) => ops.send("wrong", { flaw: "spent-input", by: "gossip" }))
+    .withRunDuration("30s")
+    .build();
+const gossipedIn = ({ events }: SimulatedRun) =>
+  events.flatMap((event) => (event.type === "operation.offered" && event.by ? event.answer : []));
+
+test("a wrong transaction follows a valid one by gossip, and fails a node that includes it", async () => {
+  const healthy = await simulate(gossiping(pair()), { seed: "gossip" });
+  assertPassed(healthy);
+  assert.equal(gossipedIn(healthy).length, 2);
+  assert.match(healthy.report.expectations.find(({ kind }) => kind === "operations")?.summary ?? "", /1 wrong ones kept out/);
+  const misbehave = { kind: "accept-double-spends" };
+  const alone = scenario("peer").topologyWith((t) => t.validators(1).nodeConfigPatch(0, { misbehave }));
+  const { report } = await simulate(gossiping(alone), { seed: "gossip" });
+  assert.equal(report.expectations.find(({ kind }) => kind === "operations")?.violations?.[0]?.kind, "wrong-included");
+});
+
+test("no wrong transaction counts as kept out if the node takes none by gossip", async () => {
+  const run = await simulate(
+    gossiping(pair()),
+    dropping(({ type }) => type === "tx"),
+  );
+  assert.deepEqual(gossipedIn(run), []);
+  assert.equal(run.report.verdict, "inconclusive", run.report.why);
+});

@@ -16,6 +16,7 @@ import { overlaid } from "../files/overlaid.ts";
 import { PADDING_KEY } from "../keys.ts";
 import { reasonOf, WALLET_TIMEOUT_MS } from "../ledger.ts";
 import { type EncodedAct, encodeAct, idOfAct, type Listed, sizeOf, USUAL_FORMS } from "./act-encoding.ts";
+import { encodeSigned } from "./binary.ts";
 import { gasOf } from "./costs.ts";
 import { noteId, operationId, outputId } from "./note-id.ts";
 import { headBytes, idOfTransaction } from "./transaction.ts";
@@ -145,6 +146,7 @@ export function operationsClient(
       return {
         id,
         body: { mantle_tx: { ...fork, ops }, ops_proofs },
+        binary: () => encodeSigned(fork.fork_digest ?? "", encoded, ops_proofs),
         proofs: encoded.filter(({ owners = [] }) => owners.length > 0).length,
         noteOf(act, index) {
           const { bytes, outputs, released } = must(encoded[act], `operation ${act}`);

@@ -21,6 +21,8 @@ export const OperationSchema = v.strictObject({
   flaw: v.optional(v.picklist(FLAWS)),
   in: v.optional(v.picklist(CHANNEL_ACTS)),
   order: v.optional(v.picklist(ORDERS)),
+  /** Set if the test peer sends the wrong transaction, instead of a client. */
+  by: v.optional(v.literal("gossip")),
   age: v.optional(v.picklist(AGES)),
   count: v.optional(wholeFromOne),
   bytes: v.optional(whole),
@@ -35,8 +37,8 @@ export type Operation = Readonly<v.InferOutput<typeof OperationSchema>>;
 
 export function detailsOf(action: Operation): Details {
   const size = (name: SizeName) => action[name] ?? KINDS[action.kind].sizes[name]?.least ?? 0;
-  const { flaw, order } = action;
-  return { count: size("count"), bytes: size("bytes"), amount: size("amount"), flaw, in: action.in, order };
+  const { flaw, order, by } = action;
+  return { count: size("count"), bytes: size("bytes"), amount: size("amount"), flaw, in: action.in, order, by };
 }
 
 /** Draws the sizes of a new operation. It omits those that equal their minimum. */
@@ -88,12 +90,12 @@ export function misfits(action: Operation): Mistake[] {
   const { kind, flaw } = action;
   const own = [
     ...SIZES.filter((name) => KINDS[kind].sizes[name]),
-    ...(kind === "wrong" ? ["flaw", "order", ...(!flaw || FLAW_KINDS[flaw].in ? ["in"] : [])] : []),
+    ...(kind === "wrong" ? ["flaw", "order", "by", ...(!flaw || FLAW_KINDS[flaw].in ? ["in"] : [])] : []),
   ];
   const hint = `Options: ${[...own, "at", "node", "wallet", "seed", "age"].join(", ")}.`;
   const places = (flaw && FLAW_KINDS[flaw].in) ?? CHANNEL_ACTS;
   return [
-    ...([...SIZES, "flaw", "in", "order"] as const)
+    ...([...SIZES, "flaw", "in", "order", "by"] as const)
       .filter((name) => action[name] !== undefined && !own.includes(name))
       .map((name) => ({
         message: `has the option ${name}, which ${(name === "in" && flaw) || kind} doesn't take`,

@@ -14,6 +14,7 @@ export type Details = Readonly<Record<SizeName, number>> & {
   readonly flaw?: Flaw | undefined;
   readonly in?: ChannelAct | undefined;
   readonly order?: (typeof ORDERS)[number] | undefined;
+  readonly by?: "gossip" | undefined;
 };
 
 export interface Size {

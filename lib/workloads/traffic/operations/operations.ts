@@ -6,6 +6,7 @@ import type { ValidationError } from "../../../model/validation-error.ts";
 import type { WorkloadKind } from "../../../model/workload.ts";
 import { blockIntervalMs } from "../../../plan/forecast.ts";
 import { metric } from "../../../plan/shown.ts";
+import { whyNoPeer } from "../../peer/support.ts";
 import { checkList, checkTimes, describeList } from "../actions.ts";
 import { missingWallets, onlyOwnNodes } from "../own-wallets.ts";
 import { tooRare } from "../too-rare.ts";
@@ -76,7 +77,9 @@ export const operations: WorkloadKind<OperationsOptions> = {
       return [{ code: "NR-PLAN-NODE-KIND", path, message, hint, ...(to.length > 0 && { fits: [{ path, to }] }) }];
     };
     const wanted = `${metric(options.rate)} operations per block`;
+    const noPeer = actions?.some(({ by }) => by) && whyNoPeer(plan, nodeKind);
     return [
+      ...(noPeer ? [{ ...noPeer, path: "options.actions" }] : []),
       ...lacking("kinds", carried(KINDS, chain.features)),
       ...lacking("flaws", carried(FLAW_KINDS, chain.features)),
       ...missingWallets(plan, OPERATION_WALLETS, "operations"),

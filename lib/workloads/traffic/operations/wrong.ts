@@ -5,6 +5,7 @@ import { counterpartsOf } from "../offer.ts";
 import { Abandoned, type ActionRun } from "./action-run.ts";
 import { DEPOSITING, FLAW_KINDS, type Flaw } from "./flaws.ts";
 import { FORGES, type Forgery } from "./forgeries.ts";
+import { type Gossip, withGossip } from "./gossip.ts";
 import type { Details, KindOfOperation } from "./kind.ts";
 import { ACT_NAMES } from "./plainest.ts";
 
@@ -34,13 +35,17 @@ export const wrong: KindOfOperation = {
   sizes: {},
   words: (details) => {
     const { types, words, setUp } = flawOf(details);
-    const when = details.order === "after" ? ", just after a valid copy of it" : "";
+    const when = (details.by ? ", by gossip" : "") + (details.order === "after" ? ", just after a valid copy of it" : "");
     if (types.length === 0) return `${setUp ? `${setUp}, and ` : ""}send a transaction that ${words}${when}`;
     const needsNote = types.some((type) => type === "withdraw" || type === "move");
     const first = setUp ?? (needsNote ? DEPOSITING : "open a channel");
     return `${first}, and send ${names(types.map((type) => ACT_NAMES[type]))}${types.length > 1 ? ", each of which" : " that"} ${words}${when}`;
   },
-  async run(action, details) {
+  run: (action, details) =>
+    details.by ? withGossip(action, (gossip) => sendWrong(action, details, gossip)) : sendWrong(action, details),
+};
+
+async function sendWrong(action: ActionRun, details: Details, gossip?: Gossip): Promise<void> {
     const { ctx } = action;
     const { flaw, types, mustRefuse } = flawOf(details);
     const built: Built[] = [];
@@ -63,7 +68,8 @@ export const wrong: KindOfOperation = {
         ...(twin && { hasTwin: true }),
       });
       action.wallet.outbox.addWrong(tx.id);
-      for (const asked of [node, ...counterpartsOf(ctx, node)])
+      if (gossip) answers.add(await gossip(tx));
+      for (const asked of gossip ? [] : [node, ...counterpartsOf(ctx, node)])
         answers.add(await action.offer({ tx, node: asked.planned.name, takers: new Set() }, asked));
     }
     const until = ctx.feed.head().height + (answers.has("accepted") ? CHANCE_BLOCKS : 0);
@@ -76,5 +82,4 @@ export const wrong: KindOfOperation = {
     if (!isAfter) await sendTwins(action, flaw, built);
     if (answers.has("none") || answers.has("busy"))
       throw new Abandoned("the node didn't decide on a wrong transaction");
-  },
-};
+}
