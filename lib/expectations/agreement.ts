@@ -24,7 +24,7 @@ import {
 import { atTime, counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { hasOwnPace } from "../model/node/node-kind.ts";
-import { fullOccupancy } from "../model/stake.ts";
+import { fullOccupancy, stakeOf } from "../model/stake.ts";
 import { hasSteps } from "../model/steps.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { deeperFinality } from "../plan/fit.ts";
@@ -175,7 +175,9 @@ function reachText(chains: FinalityEvidence["chains"], nodes: ReadonlySet<string
 function naturalConflictOf(evidence: Evidence, window: Window): number {
   const { consensus, topology } = evidence.plan;
   const network = { nodes: topology.nodes.length, occupancy: fullOccupancy(evidence), tieBreak: consensus.tieBreak };
-  return naturalConflict({ ...network, slots: slotsOf(window).length }, consensus.k);
+  const shared = topology.sharedStake ? topology.nodes.slice(0, 1).map(({ stake }) => stake) : [];
+  const twinSlots = shared.length > 0 ? evidence.occupancy(shared, stakeOf(topology.nodes)) : 0;
+  return naturalConflict({ ...network, twinSlots, slots: slotsOf(window).length }, consensus.k);
 }
 
 /** A node may be unresponsive for this long: on a busy machine, a healthy node can miss one or two requests. */

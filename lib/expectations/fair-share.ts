@@ -52,6 +52,12 @@ export const fairShare: BuiltInExpectation<typeof schema> = {
       ];
     },
 
+    object(_options, { topology }) {
+      if (!topology.sharedStake) return [];
+      const message = "two nodes with a shared stake have no fair shares: each of their blocks has a rival";
+      return [{ code: "NR-PLAN-EXPECTATION", path: "", message, hint: "Remove expectFairShare or sharedStake." }];
+    },
+
     warn({ falseAlarm }, plan, forecast, _nodeKind, asWritten) {
       const slots = fairShareSlots(plan, forecast, falseAlarm);
       if (forecast.windowSlots >= slots) return [];

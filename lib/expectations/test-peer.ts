@@ -121,7 +121,7 @@ function foreignBlocks({ events, plan }: Evidence, all: readonly Tried[]): Viola
   const isPatched = plan.topology.nodes.some(({ configPatch }) =>
     JSON.stringify(configPatch ?? {}).includes('"tracing"'),
   );
-  if (made.size === 0 || hasGaps || isPatched || plan.snapshot) return [];
+  if (made.size === 0 || hasGaps || isPatched || plan.snapshot || plan.topology.sharedStake) return [];
   const offered = new Set(all.map(({ block }) => block));
   return events
     .filter((event) => event.type === "block.seen")

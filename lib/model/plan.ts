@@ -203,6 +203,8 @@ export const PlanSchema = v.object({
     restMs: v.optional(ms),
     /** Set if no node starts by itself. Steps choose the peers, so the layout is a full mesh of possible links. */
     startedBySteps: v.optional(v.literal(true)),
+    /** Set if the second node leads with the stake of the first. Its own stake is then the least possible. */
+    sharedStake: v.optional(v.literal(true)),
   }),
   /** Wallets of the genesis. The total is split evenly; the first `total % count` wallets get one more. */
   wallets: v.object({

@@ -114,7 +114,9 @@ export function rareBlocksMs({ consensus }: Plan, occupancy: number): number {
 /** Returns the network parameters that determine how often a healthy chain forks. */
 export function healthyNetwork(plan: Plan, nodeKind: NodeKind): Omit<HealthyNetwork, "slots"> {
   const { nodes } = plan.topology;
-  return { nodes: nodes.length, occupancy: occupancyOf(nodes, plan, nodeKind), tieBreak: plan.consensus.tieBreak };
+  const twins = plan.topology.sharedStake && { twinSlots: occupancyOf(nodes.slice(0, 1), plan, nodeKind) };
+  const { tieBreak } = plan.consensus;
+  return { nodes: nodes.length, occupancy: occupancyOf(nodes, plan, nodeKind), tieBreak, ...twins };
 }
 
 /** Returns the probability of a new block per slot if only these nodes build on the chain. */

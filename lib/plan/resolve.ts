@@ -270,6 +270,7 @@ function draftPlan(
       ...(Object.keys(topology.limits).length > 0 && { limits: { ...topology.limits } }),
       ...(restMs !== undefined && { restMs }),
       ...(topology.startedBySteps && { startedBySteps: true as const }),
+      ...(topology.sharedStake && { sharedStake: true as const }),
     },
     wallets: { ...wallets },
     da: nodeKind.chain?.da(nodes) ?? null,

@@ -90,6 +90,7 @@ export interface WrittenDocument {
     /** Limits on the resources of each node. */
     readonly limits: NodeLimits;
     readonly startedBySteps?: true;
+    readonly sharedStake?: true;
   };
   readonly consensus: Readonly<Partial<Consensus>>;
   readonly chain?: ChainDefinition;

@@ -65,6 +65,8 @@ export interface MempoolRules {
 export interface NodeChain {
   /** True if a client can predict a blob's message id. Then a channel can carry more than one blob per block. */
   readonly predictableMessageIds: boolean;
+  /** Set if a node can lead with the key of another. */
+  readonly sharesStake?: true;
   /** Slot lengths must be a multiple of this, in ms: 1 for the embedded node, 1000 for real ones. */
   readonly slotStepMs: number;
   /** Sizes of blobs must be a multiple of this, in bytes. Absent if all sizes fit. */

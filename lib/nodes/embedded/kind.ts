@@ -1,3 +1,4 @@
+import { stakeOwnerOf } from "../../model/twins.ts";
 import { must } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { VERSION } from "../../host/runtime/build-stamp.ts";
@@ -117,6 +118,7 @@ const walletsOf = new WeakMap<Plan, NamedWallets>();
 
 const chain: NodeChain = {
   predictableMessageIds: true,
+  sharesStake: true,
   slotStepMs: 1,
   mempool: { evictsWhenLeading: false, reportsIncluded: true, spreadMs: 3_000, reconnectMs: GRACES.embeddedGossip.ms },
 
@@ -136,7 +138,7 @@ const chain: NodeChain = {
 
   winners(plan) {
     const electorate = electorateOf(chain.genesis(plan));
-    const leaders = plan.topology.nodes.map(({ name }) => ({ name, key: leaderOf(leaderSecret(plan.seed, name)) }));
+    const leaders = plan.topology.nodes.map(({ name }) => ({ name, key: leaderOf(leaderSecret(plan.seed, stakeOwnerOf(plan, name))) }));
     return (slot) => leaders.filter(({ key }) => leads(key, electorate, plan.consensus, slot)).map(({ name }) => name);
   },
 
@@ -160,7 +162,9 @@ const chain: NodeChain = {
   peer: (plan) => embeddedPeer(plan, chain.genesis(plan)),
   routes: () => EMBEDDED_SAMPLES,
 
-  leaders: (plan) => new Map(plan.topology.nodes.map(({ name }) => [leaderKey(plan.seed, name), name])),
+  // A key that two nodes share doesn't tell which of them made a block.
+  leaders: ({ seed, topology: { nodes, sharedStake } }) =>
+    new Map(nodes.slice(sharedStake ? 1 : 0).map(({ name }) => [leaderKey(seed, name), name])),
 };
 
 /** The embedded node: a nomos-run process that serves the real node's HTTP API. */

@@ -1,3 +1,4 @@
+import { stakeOwnerOf } from "../../model/twins.ts";
 import { bytesToHex } from "../../core/bytes.ts";
 import { type Binding, type BoundNode, boundNode } from "../../model/backend/binding.ts";
 import { genesisToJson } from "../../model/chain/genesis-json.ts";
@@ -57,7 +58,7 @@ export function patchedConfig(
     version: 1,
     name: node.name,
     role: node.role,
-    leaderSecret: bytesToHex(leaderSecret(plan.seed, node.name)),
+    leaderSecret: bytesToHex(leaderSecret(plan.seed, stakeOwnerOf(plan, node.name))),
     genesis: genesisToJson(genesis),
     genesisId: genesis.id,
     consensus: plan.consensus,

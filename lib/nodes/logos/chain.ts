@@ -17,6 +17,7 @@ import { feeNotes, INPUTS_PER_TRANSFER, namedKey, walletKeys } from "./transacti
 /** The chain of `logos-blockchain-node`. */
 export const logosChain: NodeChain = {
   predictableMessageIds: false,
+  sharesStake: true,
   slotStepMs: 1_000,
   unheardMs: 60_000,
   protocol: logosProtocol,

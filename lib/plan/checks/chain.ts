@@ -38,7 +38,15 @@ const WITHOUT_BLEND: Fit = {
 
 /** Refuses the settings of `chainWith` that the nodes can't take. */
 export function checkChain(context: CheckContext): ValidationError[] {
-  return [...checkFeatures(context), ...checkSettings(context), ...checkGenesis(context)];
+  return [...checkFeatures(context), ...checkSettings(context), ...checkGenesis(context), ...checkSharedStake(context)];
+}
+
+function checkSharedStake({ plan, nodeKind, wrong }: CheckContext): ValidationError[] {
+  if (!plan.topology.sharedStake || !wrong.sound("nodeKind")) return [];
+  if (nodeKind.chain?.sharesStake && plan.nodeFiles === undefined) return [];
+  const message = `nomos-run can't give these ${kindName(nodeKind.name)} nodes a shared stake`;
+  const hint = "Use embedded nodes, or logos nodes whose files the run writes.";
+  return [{ code: "NR-PLAN-NODE-KIND", path: "topology.sharedStake", message, hint }];
 }
 
 function checkSettings({ plan, nodeKind, wrong }: CheckContext): ValidationError[] {

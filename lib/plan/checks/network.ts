@@ -1,3 +1,4 @@
+import { TWIN } from "../../model/twins.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
 import { MAX_LINKS, MAX_NODES } from "../bounds.ts";
@@ -52,7 +53,20 @@ export function checkNodeIndices(topology: Topology): ValidationError[] {
   return [
     ...outOfRange("configPatch", "nodeConfigPatch", topology.configPatches),
     ...outOfRange("stake", "stake", topology.stakes),
+    ...checkTwin(topology),
   ];
+}
+
+function checkTwin({ sharedStake, stakes, validators, executors }: Topology): ValidationError[] {
+  if (!sharedStake) return [];
+  const path = "topology.sharedStake";
+  if (validators + executors <= TWIN.index) {
+    const message = "sharedStake() needs two nodes, but the network has only one";
+    return [{ code: "NR-PLAN-NODE-INDEX", path, message, hint: "Add a validator." }];
+  }
+  if ((stakes[TWIN.index] ?? TWIN.stake) === TWIN.stake) return [];
+  const message = "with sharedStake(), node 1 leads with the stake of node 0, so it can't have one of its own";
+  return [{ code: "NR-PLAN-IMPOSSIBLE", path, message, hint: "Remove stake(1, ...)." }];
 }
 
 function countingHint({ validators }: Topology): string {

@@ -1,3 +1,4 @@
+import { TWIN } from "../../model/twins.ts";
 import { LAYOUTS, type PlannedNode, type Role } from "../../model/plan.ts";
 import type { RosterEntry } from "../../model/workload.ts";
 import { DEFAULT_STAKE, MAX_LINKS } from "../bounds.ts";
@@ -10,7 +11,7 @@ export function roster(topology: WrittenDocument["topology"]): RosterEntry[] {
     const role: Role = index < validators ? "validator" : "executor";
     const name = `${role}-${role === "validator" ? index : index - validators}`;
     const configPatch = configPatches[index];
-    const stake = stakes[index] ?? DEFAULT_STAKE;
+    const stake = topology.sharedStake && index === TWIN.index ? TWIN.stake : (stakes[index] ?? DEFAULT_STAKE);
     return { name, role, index, stake, ...(configPatch !== undefined && { configPatch }) };
   });
 }

@@ -93,6 +93,13 @@ export class TopologyBuilder {
     return this;
   }
 
+  /** Lets the second node lead with the key of the first, instead of a stake of its own. Both then win the same slots. */
+  sharedStake(): this {
+    this.#draft.part("topology.sharedStake", callSite(this.sharedStake)).wrote();
+    this.#draft.document.topology.sharedStake = true;
+    return this;
+  }
+
   /**
    * Limits the resources of each node. Only compose and k8s can enforce this; with the others, `plan` warns.
    * @param limits memory, CPUs or both; a second call replaces the first

@@ -63,7 +63,7 @@ export function documentOf(plan: Plan, original: WrittenDocument | undefined, re
   return { ...bare, expectations: customLast(written), without };
 }
 
-function topologyOf({ topology: { layout, nodes, limits = {}, startedBySteps } }: Plan): WrittenDocument["topology"] {
+function topologyOf({ topology: { layout, nodes, limits = {}, startedBySteps, sharedStake } }: Plan): WrittenDocument["topology"] {
   const validators = nodes.filter(({ role, writtenRole = role }) => writtenRole === "validator").length;
   return {
     layout,
@@ -73,6 +73,7 @@ function topologyOf({ topology: { layout, nodes, limits = {}, startedBySteps } }
     configPatches: byIndex(nodes.map(({ configPatch }) => configPatch)),
     limits,
     ...(startedBySteps && { startedBySteps }),
+    ...(sharedStake && { sharedStake }),
   };
 }
 

@@ -165,7 +165,7 @@ function withEpisodes(
 
 function drawNodes({ base, nodes, stakes, isSmallest }: Space, random: Random): WrittenDocument["topology"] {
   const topology = withSize(base.topology, random.int(...nodes));
-  if (!stakes || isSmallest) return topology;
+  if (!stakes || isSmallest || topology.sharedStake) return topology;
   const [least, most] = stakes;
   // Equal stakes make the most ties, so half of the trials have them.
   if (least <= DEFAULT_STAKE && DEFAULT_STAKE <= most && random.int(0, 1) === 0) return { ...topology, stakes: {} };

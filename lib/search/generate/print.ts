@@ -105,6 +105,7 @@ function topologyCalls({ topology, consensus: { slotMs, k, f, tieBreak } }: Writ
   return [
     call(startedBySteps ? "startedBySteps" : LAYOUT_METHODS[layout]),
     ...Object.entries(settings).flatMap(([method, value]) => (value ? [call(method, value)] : [])),
+    ...(topology.sharedStake ? [call("sharedStake")] : []),
     ...Object.entries(stakes).map(([index, stake]) => call("stake", Number(index), stake)),
     ...Object.entries(configPatches).map(([index, patch]) => call("nodeConfigPatch", Number(index), patch)),
   ];

@@ -257,6 +257,8 @@ export function* fewerNodes(document: WrittenDocument): Generator<Candidate> {
 
 export function* plainerNetwork(document: WrittenDocument): Generator<Candidate> {
   const { topology, workloads, expectations } = document;
+  const { sharedStake, ...unshared } = topology;
+  if (sharedStake) yield ["no shared stake", { ...document, topology: unshared }];
   yield ["equal stakes", { ...document, topology: { ...topology, stakes: {} } }];
   yield ["one down", withFaults(document, faultsOf(document), 1)];
   if (workloads.every(isChaos) && !expectations.some(({ custom }) => custom)) {

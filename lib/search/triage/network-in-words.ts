@@ -73,6 +73,7 @@ function ofNodes({ topology, nodeEnv = {}, programs = [] }: WrittenDocument): st
   const hasStakes = Object.keys(topology.stakes).length > 0;
   return [
     ...(hasStakes ? [`the stakes ${nodes.map(({ stake }) => stake).join(" : ")}`] : []),
+    ...(topology.sharedStake ? ["one stake for the first two nodes"] : []),
     ...Object.entries(nodeEnv).map(([name, value]) => `${name}=${valueText(value)}`),
     ...(memoryMiB ? [`${memoryMiB} MiB for each node`] : []),
     ...(cpus ? [`${counted(cpus, "CPU")} for each node`] : []),

@@ -15,6 +15,8 @@ export interface HealthyNetwork {
   readonly slots: number;
   /** Fraction of slots whose blocks arrive late; {@link LATE_SLOTS} by default. */
   readonly lateSlots?: number;
+  /** Probability that a slot is won by a stake that two nodes share. */
+  readonly twinSlots?: number;
 }
 
 /**
@@ -81,7 +83,12 @@ function unmergedByDepth(network: HealthyNetwork, most: number): number[] {
   const { nodes, occupancy, tieBreak, lateSlots = LATE_SLOTS } = network;
   if (nodes === 1 || occupancy === 0) return [0];
   if (tieBreak === "smaller-id") return Array.from({ length: most + 1 }, (_, j) => lateSlots ** j);
-  return unmergedBranches(nodes, 1 - (1 - occupancy) ** (1 / nodes), most);
+  const each = 1 - (1 - occupancy) ** (1 / nodes);
+  if (!network.twinSlots) return unmergedBranches(nodes, each, most);
+  // Each twin extends its own branch, so branches surely merge only in a slot with one winner that isn't a twin.
+  const others = 1 - (1 - occupancy) / (1 - network.twinSlots);
+  const alone = (1 - occupancy) * -Math.log1p(-Math.max(0, others));
+  return Array.from({ length: most + 1 }, (_, j) => (1 - alone / occupancy) ** j);
 }
 
 /**

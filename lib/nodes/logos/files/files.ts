@@ -1,3 +1,4 @@
+import { stakeOwnerOf } from "../../../model/twins.ts";
 import { must } from "../../../core/errors.ts";
 import type { Binding } from "../../../model/backend/binding.ts";
 import type { RenderedFile } from "../../../model/node/node-program.ts";
@@ -60,7 +61,9 @@ export function nodeFiles(
   );
   const others = nodes.filter((node) => node !== own);
   const sendsOperations = plan.workloads?.some(isWorkloadThat("sendsOperations")) ?? false;
-  const keys = keysConfig(own.keys, underRule(walletKeys(plan), dialect.keyRule), sendsOperations);
+  // A node leads with every note whose key its wallet knows.
+  const shared = others.filter(({ bound }) => bound.name === stakeOwnerOf(plan, name)).map((owner) => owner.keys.stake);
+  const keys = keysConfig(own.keys, [...underRule(walletKeys(plan), dialect.keyRule), ...shared], sendsOperations);
   const config = merge(merge(placeConfig(dialect, own, others), keys), patch) as object;
   return [
     { path: USER_FILE, content: toYaml(config) },
