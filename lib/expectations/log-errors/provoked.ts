@@ -5,7 +5,7 @@ const LINGERS_MS = 15_000;
 
 /** Returns a test for the errors with which nodes refuse the test peer's messages, while that peer is at work. */
 export function provokedErrors({ nodeKind, plan, recorded = [] }: RunContext): (message: string, t: number) => boolean {
-  const joins = recorded.filter((event) => event.type === "peer.joined");
+  const joins = recorded.filter((event) => event.type === "peer.joined" && event.source !== undefined);
   const pattern = joins.length > 0 ? nodeKind.peer?.(plan).provoked : undefined;
   if (!pattern) return () => false;
   const heals = recorded.filter((event) => event.type === "links.set" && event.conditions.length === 0);

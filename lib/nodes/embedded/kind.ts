@@ -1,4 +1,3 @@
-import { stakeOwnerOf } from "../../model/twins.ts";
 import { must } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { VERSION } from "../../host/runtime/build-stamp.ts";
@@ -25,6 +24,7 @@ import type {
 import type { StartSettings } from "../../model/node/start-settings.ts";
 import type { Json, Plan, PlannedNode } from "../../model/plan.ts";
 import { programOf } from "../../model/programs.ts";
+import { stakeOwnerOf } from "../../model/twins.ts";
 import { createNodeClient } from "../client/node-client.ts";
 import { walletTokens } from "../wallet-tokens.ts";
 import { embeddedOperations } from "./acts.ts";
@@ -138,7 +138,10 @@ const chain: NodeChain = {
 
   winners(plan) {
     const electorate = electorateOf(chain.genesis(plan));
-    const leaders = plan.topology.nodes.map(({ name }) => ({ name, key: leaderOf(leaderSecret(plan.seed, stakeOwnerOf(plan, name))) }));
+    const leaders = plan.topology.nodes.map(({ name }) => ({
+      name,
+      key: leaderOf(leaderSecret(plan.seed, stakeOwnerOf(plan, name))),
+    }));
     return (slot) => leaders.filter(({ key }) => leads(key, electorate, plan.consensus, slot)).map(({ name }) => name);
   },
 

@@ -1,4 +1,3 @@
-import { stakeOwnerOf } from "../../model/twins.ts";
 import { bytesToHex } from "../../core/bytes.ts";
 import { type Binding, type BoundNode, boundNode } from "../../model/backend/binding.ts";
 import { genesisToJson } from "../../model/chain/genesis-json.ts";
@@ -9,6 +8,7 @@ import { MOST_OFFERED } from "../../model/node/offered-wallets.ts";
 import type { StartSettings } from "../../model/node/start-settings.ts";
 import type { Json, Plan, PlannedNode } from "../../model/plan.ts";
 import { programOf } from "../../model/programs.ts";
+import { stakeOwnerOf } from "../../model/twins.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
 import { isObject, merge } from "../merge.ts";
 import { daLayout } from "./da-layout.ts";

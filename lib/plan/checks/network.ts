@@ -1,5 +1,5 @@
-import { TWIN } from "../../model/twins.ts";
 import type { Plan } from "../../model/plan.ts";
+import { TWIN } from "../../model/twins.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
 import { MAX_LINKS, MAX_NODES } from "../bounds.ts";
 import { linkCount } from "../topology/topology.ts";

@@ -119,7 +119,8 @@ function networkEntries(resolved: ResolvedPlan): Entry[] {
   const laidOut = plan.customNodeKind ? "connected as their node kind configures them" : linked;
   const entries: Entry[] = [["nodes", [`${namesOf(nodes, "validator")}${namesOf(nodes, "executor")}${laidOut}`]]];
   if (new Set(nodes.map((node) => node.stake)).size > 1) entries.push(["stake", [stakes(nodes)]]);
-  if (plan.topology.sharedStake) entries.push(["shared", [`${nodes[1]?.name} leads with the stake of ${nodes[0]?.name}`]]);
+  if (plan.topology.sharedStake)
+    entries.push(["shared", [`${nodes[1]?.name} leads with the stake of ${nodes[0]?.name}`]]);
   const patched = nodes.flatMap(({ name, configPatch }) =>
     configPatch === undefined ? [] : [`${name} (${Object.keys(configPatch ?? {}).join(", ")})`],
   );

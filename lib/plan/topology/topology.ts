@@ -1,5 +1,5 @@
-import { TWIN } from "../../model/twins.ts";
 import { LAYOUTS, type PlannedNode, type Role } from "../../model/plan.ts";
+import { TWIN } from "../../model/twins.ts";
 import type { RosterEntry } from "../../model/workload.ts";
 import { DEFAULT_STAKE, MAX_LINKS } from "../bounds.ts";
 import type { Layout, WrittenDocument } from "../written.ts";

@@ -63,7 +63,9 @@ export function documentOf(plan: Plan, original: WrittenDocument | undefined, re
   return { ...bare, expectations: customLast(written), without };
 }
 
-function topologyOf({ topology: { layout, nodes, limits = {}, startedBySteps, sharedStake } }: Plan): WrittenDocument["topology"] {
+function topologyOf({
+  topology: { layout, nodes, limits = {}, startedBySteps, sharedStake },
+}: Plan): WrittenDocument["topology"] {
   const validators = nodes.filter(({ role, writtenRole = role }) => writtenRole === "validator").length;
   return {
     layout,

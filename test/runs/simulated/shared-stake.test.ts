@@ -20,7 +20,10 @@ test("twins on both sides of a cut sign rival blocks with one key, and the run p
   const run = await simulate(written.build(), { seed: "twins" });
   assertPassed(run);
   const ofTwins = run.events.filter((event) => event.type === "block.seen").filter(({ leader }) => !leader);
-  assert.ok(new Set(ofTwins.map(({ slot }) => slot)).size < ofTwins.length, "some slot has two blocks of the shared key");
+  assert.ok(
+    new Set(ofTwins.map(({ slot }) => slot)).size < ofTwins.length,
+    "some slot has two blocks of the shared key",
+  );
 });
 
 test("the forecast counts a shared stake once, and knows that its rivals make longer forks", () => {
@@ -28,7 +31,10 @@ test("the forecast counts a shared stake once, and knows that its rivals make lo
     resolved(written.topologyWith((t) => t.tieBreak("first-seen").activeSlotCoeff(0.2)).withRunDuration("5m")).forecast;
   const [alone, twins] = [firstSeen(network(3)), firstSeen(shared(network(4)))];
   assert.ok(Math.abs(alone.p - twins.p) < 1e-9);
-  assert.ok(twins.naturalConflict > 1_000 * alone.naturalConflict, `${twins.naturalConflict}, ${alone.naturalConflict}`);
+  assert.ok(
+    twins.naturalConflict > 1_000 * alone.naturalConflict,
+    `${twins.naturalConflict}, ${alone.naturalConflict}`,
+  );
 });
 
 test("a shared stake is refused for one node, beside a stake of the twin, and with fair shares", () => {

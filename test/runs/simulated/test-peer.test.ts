@@ -125,7 +125,10 @@ test("a wrong transaction follows a valid one by gossip, and fails a node that i
   const healthy = await simulate(gossiping(pair()), { seed: "gossip" });
   assertPassed(healthy);
   assert.equal(gossipedIn(healthy).length, 2);
-  assert.match(healthy.report.expectations.find(({ kind }) => kind === "operations")?.summary ?? "", /1 wrong ones kept out/);
+  assert.match(
+    healthy.report.expectations.find(({ kind }) => kind === "operations")?.summary ?? "",
+    /1 wrong ones kept out/,
+  );
   const misbehave = { kind: "accept-double-spends" };
   const alone = scenario("peer").topologyWith((t) => t.validators(1).nodeConfigPatch(0, { misbehave }));
   const { report } = await simulate(gossiping(alone), { seed: "gossip" });

@@ -1,9 +1,9 @@
-import { stakeOwnerOf } from "../../../model/twins.ts";
 import { must } from "../../../core/errors.ts";
 import type { Binding } from "../../../model/backend/binding.ts";
 import type { RenderedFile } from "../../../model/node/node-program.ts";
 import type { Json } from "../../../model/plan.ts";
 import { isWorkloadThat } from "../../../model/traits.ts";
+import { stakeOwnerOf } from "../../../model/twins.ts";
 import { merge } from "../../merge.ts";
 import type { NetworkPlan } from "../../real/network.ts";
 import { toYaml } from "../../real/yaml.ts";

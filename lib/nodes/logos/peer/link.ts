@@ -11,8 +11,9 @@ import * as wire from "./wire.ts";
 const MULTISTREAM = "/multistream/1.0.0";
 const GOSSIP = "/meshsub/1.1.0";
 const TOPICS = { blocks: "cryptarchia", transactions: "mempool" } as const;
-/** A node drops a request that it can't read, but also one that comes at the same moment as another peer's. */
-const ATTEMPTS = 3;
+/** A node drops a request that it can't read, and for some tenths of a second it may drop all. */
+const ATTEMPTS = 4;
+const RETRY_MS = 200;
 const SUBSCRIBES_MS = 10_000;
 /** A node takes gossip and requests in one loop, but in random order. So one answer doesn't show that gossip is done. */
 const FLUSH = { afterMs: 100, requests: 4 } as const;
@@ -121,6 +122,7 @@ export class Libp2pLink implements PeerLink {
   /** Returns the first message of the answer, or null if the node drops the request each time. */
   async #ask(request: Uint8Array): Promise<{ readonly first: Uint8Array; readonly reader: wire.MessageReader } | null> {
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+      await this.#clock.sleep(attempt * RETRY_MS);
       const { stream, reader } = await this.dial(this.#named("chain_sync"));
       const answer = stream.write(request).then(() => reader.packed());
       const first = await answer.catch(() => null);

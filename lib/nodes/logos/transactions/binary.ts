@@ -5,8 +5,15 @@ import { Writer } from "../../../model/chain/encoding.ts";
 import type { EncodedAct } from "./act-encoding.ts";
 
 const bytes = v.union([
-  v.pipe(v.string(), v.regex(/^(?:[0-9a-f]{2})*$/), v.transform((hex): Uint8Array => hexToBytes(hex))),
-  v.pipe(v.array(v.number()), v.transform((list): Uint8Array => Uint8Array.from(list))),
+  v.pipe(
+    v.string(),
+    v.regex(/^(?:[0-9a-f]{2})*$/),
+    v.transform((hex): Uint8Array => hexToBytes(hex)),
+  ),
+  v.pipe(
+    v.array(v.number()),
+    v.transform((list): Uint8Array => Uint8Array.from(list)),
+  ),
 ]);
 const zk = v.pipe(
   v.object({ pi_a: bytes, pi_b: bytes, pi_c: bytes }),
@@ -17,17 +24,21 @@ const proofSchema = v.union([
   v.object({ Ed25519Sig: bytes }),
   v.object({ ZkAndEd25519Sigs: v.object({ zk_sig: zk, ed25519_sig: bytes }) }),
   v.object({
-    ChannelMultiSigProof: v.object({ signatures: v.array(v.object({ signature: bytes, channel_key_index: v.number() })) }),
+    ChannelMultiSigProof: v.object({
+      signatures: v.array(v.object({ signature: bytes, channel_key_index: v.number() })),
+    }),
   }),
 ]);
 
 function encodeProof(json: object): Uint8Array {
   const parsed = v.safeParse(proofSchema, json);
-  if (!parsed.success) throw new CodedError("NR-PEER-UNTESTED", "the node's proofs have a form that the test peer doesn't know");
+  if (!parsed.success)
+    throw new CodedError("NR-PEER-UNTESTED", "the node's proofs have a form that the test peer doesn't know");
   const proof = parsed.output;
   if ("ZkSig" in proof) return proof.ZkSig;
   if ("Ed25519Sig" in proof) return proof.Ed25519Sig;
-  if ("ZkAndEd25519Sigs" in proof) return concatBytes(proof.ZkAndEd25519Sigs.zk_sig, proof.ZkAndEd25519Sigs.ed25519_sig);
+  if ("ZkAndEd25519Sigs" in proof)
+    return concatBytes(proof.ZkAndEd25519Sigs.zk_sig, proof.ZkAndEd25519Sigs.ed25519_sig);
   const { signatures } = proof.ChannelMultiSigProof;
   const out = new Writer().u16(signatures.length);
   for (const { signature, channel_key_index: index } of signatures) out.bytes(signature).u16(index);

@@ -17,6 +17,7 @@ export async function withGossip(action: ActionRun, work: (gossip: Gossip) => Pr
   try {
     const open = await joinPeer(action.ctx, action.node.planned.name);
     link = open;
+    action.ctx.events.emit("peer.joined", { node: action.node.planned.name });
     await prove(action, open);
     await work(async (tx) => recorded(action, tx, await send(action, open, tx, REFUSED_MS)));
   } catch (thrown) {
@@ -37,7 +38,8 @@ async function prove(action: ActionRun, link: PeerLink): Promise<void> {
     // The wallet resends a tracked transaction by HTTP, which would prove nothing about gossip.
     action.track("a payment by gossip", tx, tx.noteOf(0, 0));
   }
-  if (!isTaken) throw new Abandoned(`${action.node.planned.name} didn't take a valid transaction by gossip`, "not-started");
+  if (!isTaken)
+    throw new Abandoned(`${action.node.planned.name} didn't take a valid transaction by gossip`, "not-started");
   recorded(action, tx, true);
 }
 

@@ -35,7 +35,8 @@ export const wrong: KindOfOperation = {
   sizes: {},
   words: (details) => {
     const { types, words, setUp } = flawOf(details);
-    const when = (details.by ? ", by gossip" : "") + (details.order === "after" ? ", just after a valid copy of it" : "");
+    const when =
+      (details.by ? ", by gossip" : "") + (details.order === "after" ? ", just after a valid copy of it" : "");
     if (types.length === 0) return `${setUp ? `${setUp}, and ` : ""}send a transaction that ${words}${when}`;
     const needsNote = types.some((type) => type === "withdraw" || type === "move");
     const first = setUp ?? (needsNote ? DEPOSITING : "open a channel");
@@ -46,40 +47,39 @@ export const wrong: KindOfOperation = {
 };
 
 async function sendWrong(action: ActionRun, details: Details, gossip?: Gossip): Promise<void> {
-    const { ctx } = action;
-    const { flaw, types, mustRefuse } = flawOf(details);
-    const built: Built[] = [];
-    for (const { acts, ...rest } of [await FORGES[flaw](action, types)].flat())
-      built.push({ tx: await action.build(acts), ...rest });
-    if (built.length === 0) throw new Abandoned(`this build takes no operation that can have the flaw ${flaw}`);
-    await action.included();
-    await action.aged();
-    const { node } = action;
-    const isAfter = details.order === "after";
-    if (isAfter) await sendTwins(action, flaw, built);
-    const answers = new Set<string>();
-    for (const { tx, twin, in: type } of built) {
-      action.record(tx.id, {
-        role: "wrong",
-        what: `the flaw ${flaw}${type ? ` in ${ACT_NAMES[type]}` : ""}`,
-        flaw,
-        ...(type && { in: type }),
-        ...(mustRefuse && { mustRefuse }),
-        ...(twin && { hasTwin: true }),
-      });
-      action.wallet.outbox.addWrong(tx.id);
-      if (gossip) answers.add(await gossip(tx));
-      for (const asked of gossip ? [] : [node, ...counterpartsOf(ctx, node)])
-        answers.add(await action.offer({ tx, node: asked.planned.name, takers: new Set() }, asked));
-    }
-    const until = ctx.feed.head().height + (answers.has("accepted") ? CHANCE_BLOCKS : 0);
-    // The end of the drive limits this wait.
-    while (ctx.feed.head().height < until) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
-    if (action.wallet.outbox.isSpoilt(ctx)) {
-      action.wallet.isSpoilt = true;
-      return;
-    }
-    if (!isAfter) await sendTwins(action, flaw, built);
-    if (answers.has("none") || answers.has("busy"))
-      throw new Abandoned("the node didn't decide on a wrong transaction");
+  const { ctx } = action;
+  const { flaw, types, mustRefuse } = flawOf(details);
+  const built: Built[] = [];
+  for (const { acts, ...rest } of [await FORGES[flaw](action, types)].flat())
+    built.push({ tx: await action.build(acts), ...rest });
+  if (built.length === 0) throw new Abandoned(`this build takes no operation that can have the flaw ${flaw}`);
+  await action.included();
+  await action.aged();
+  const { node } = action;
+  const isAfter = details.order === "after";
+  if (isAfter) await sendTwins(action, flaw, built);
+  const answers = new Set<string>();
+  for (const { tx, twin, in: type } of built) {
+    action.record(tx.id, {
+      role: "wrong",
+      what: `the flaw ${flaw}${type ? ` in ${ACT_NAMES[type]}` : ""}`,
+      flaw,
+      ...(type && { in: type }),
+      ...(mustRefuse && { mustRefuse }),
+      ...(twin && { hasTwin: true }),
+    });
+    action.wallet.outbox.addWrong(tx.id);
+    if (gossip) answers.add(await gossip(tx));
+    for (const asked of gossip ? [] : [node, ...counterpartsOf(ctx, node)])
+      answers.add(await action.offer({ tx, node: asked.planned.name, takers: new Set() }, asked));
+  }
+  const until = ctx.feed.head().height + (answers.has("accepted") ? CHANCE_BLOCKS : 0);
+  // The end of the drive limits this wait.
+  while (ctx.feed.head().height < until) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
+  if (action.wallet.outbox.isSpoilt(ctx)) {
+    action.wallet.isSpoilt = true;
+    return;
+  }
+  if (!isAfter) await sendTwins(action, flaw, built);
+  if (answers.has("none") || answers.has("busy")) throw new Abandoned("the node didn't decide on a wrong transaction");
 }
