@@ -11,6 +11,7 @@ export const FIRST_ROUND: Round = [
   ["wrong-transactions"],
   ["node-wallets", "messages", "long-absence"],
   ["odd-requests"],
+  ["invalid-blocks"],
   ["short-epochs", "idle-times"],
   ["large-messages"],
   ["bursts"],

@@ -13,6 +13,7 @@ import {
   providers,
   troubledDownload,
 } from "./outages.ts";
+import { invalidBlocks } from "./peer.ts";
 import { publicNetwork } from "./public-network.ts";
 import { blend, oddGenesis, otherSettings, shortEpochs } from "./settings.ts";
 import type { Theme } from "./theme.ts";
@@ -55,6 +56,7 @@ export const THEMES: readonly Theme[] = [
   idleTimes,
   wrongTransactions,
   oddRequests,
+  invalidBlocks,
 
   // Faults. Each kind of fault belongs to a theme.
   restarts,
