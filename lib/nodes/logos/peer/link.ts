@@ -11,8 +11,8 @@ import * as wire from "./wire.ts";
 const MULTISTREAM = "/multistream/1.0.0";
 const GOSSIP = "/meshsub/1.1.0";
 const TOPICS = { blocks: "cryptarchia", transactions: "mempool" } as const;
-/** A node drops a request that it can't read, and for some tenths of a second it may drop all. */
-const ATTEMPTS = 4;
+/** A node drops a request that it can't read, and for a second or so it may drop all. */
+const ATTEMPTS = 6;
 const RETRY_MS = 200;
 const SUBSCRIBES_MS = 10_000;
 /** A node takes gossip and requests in one loop, but in random order. So one answer doesn't show that gossip is done. */
