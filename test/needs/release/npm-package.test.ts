@@ -188,7 +188,10 @@ console.log(plan.document.name, typeof run);`,
     const shorten = (value: unknown) => JSON.parse(JSON.stringify(value).replaceAll("dist/npm/package/", ""));
     assert.deepEqual(shorten([outer.bin, outer.exports]), [inner.bin, inner.exports]);
     assert.deepEqual([outer.files, outer.scripts], [["dist/npm/package"], { prepare: "node build.mjs --npm" }]);
-    assert.deepEqual([outer.dependencies, outer.optionalDependencies], [inner.dependencies, undefined]);
+    assert.deepEqual(
+      [outer.dependencies, outer.optionalDependencies],
+      [inner.dependencies, inner.optionalDependencies],
+    );
   });
 
   test("init from the npm package creates a scenario folder and a pipeline, as the executable does", () => {
