@@ -48,6 +48,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     ...suspects.flatMap((suspect) => {
       const { state } = suspect;
       if (state === "in both" && isDecidedAlone(suspect, suspects)) return [];
+      if (state !== "in both" && comesWithFailure(suspect, suspects, accept)) return [];
       return state && !isSymptom(suspect, suspects, search) ? describe(suspect, state, comparison, search, given) : [];
     }),
     ...untriedCrashes(comparison, search),
@@ -147,6 +148,15 @@ function isSymptom(suspect: Suspect, all: readonly Suspect[], search: ExploreRes
   const isMain = (other: Suspect) =>
     findingOf(other, search) && other.state === "new" && runOf(other) === runOf(suspect);
   return suspect.observation.failure !== undefined && !findingOf(suspect, search) && all.some(isMain);
+}
+
+/** Returns true for a lead that only the runs of a new failure have shown. One split makes nodes log many errors. */
+function comesWithFailure({ observation, sightings }: Suspect, all: readonly Suspect[], accept: readonly string[]) {
+  if (!observation.lead) return false;
+  const failures = all
+    .filter((other) => other.observation.failure && other.state === "new")
+    .filter((other) => !isAccepted(nameOf(other.observation), accept));
+  return sightings.every(({ first }) => failures.some((failure) => shownIn(first).has(failure.observation)));
 }
 
 function describe(

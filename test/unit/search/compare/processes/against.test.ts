@@ -360,3 +360,17 @@ test("an upgrade that the run skipped is no lead, because the old build alone ca
   await search.search();
   assert.deepEqual(namesIn(outcomeOf(comparison, exploreResult(search), GIVEN)), {});
 });
+
+test("an error that comes with a new failure is no entry of its own, unless that failure is accepted", async (t) => {
+  const { workers } = shared.session;
+  const run = workers.run.bind(workers);
+  const lead = { id: "log-errors: sequel", kind: "error", expectation: "log-errors", text: "", count: 1 };
+  t.mock.method(workers, "run", async (...given: Parameters<typeof run>) => {
+    const trial = await run(...given);
+    return trial.failures.length > 0 ? ({ ...trial, leads: [lead] } as Trial) : trial;
+  });
+  const { names, search, comparison } = await comparing(t)(buggy("panic-in-task"), HEALTHY, SECOND_SHARD);
+  assert.deepEqual(names["new"], [PANIC]);
+  const accepting = outcomeOf(comparison, exploreResult(search), { ...GIVEN, accept: [PANIC] });
+  assert.deepEqual(namesIn(accepting)["new"], ["lead log-errors: sequel"]);
+});
