@@ -13,7 +13,7 @@ import type { Purpose, Side } from "../runs/entries.ts";
 import { resultsOf, times } from "../runs/measure.ts";
 import type { Queue } from "../runs/queue.ts";
 import type { EndedRun, Scenario } from "../runs/table.ts";
-import { bugOf, type Failure, mainFailures } from "../triage/failure.ts";
+import type { Failure } from "../triage/failure.ts";
 import {
   findingNamed,
   findingOf,
@@ -30,9 +30,10 @@ import { asError, hasEndedEarly, type StoppingRule, type Trial } from "../trial.
 import type { BothBuilds } from "../workers/protocol.ts";
 import { Disputes } from "./disputes.ts";
 import { compareMetrics, MIN_PAIRS, metricsOf, type Pair } from "./metrics.ts";
+import { runLine } from "./run-line.ts";
 import { type Builds, NO_TRIAL, Scenarios, swapOf } from "./scenarios.ts";
 import { Seen } from "./seen.ts";
-import { type Background, type FirstRun, isSaved, keyOf, type Round, Suspect } from "./suspect.ts";
+import { type Background, type FirstRun, isSaved, keyOf, provesNewBug, type Round, Suspect } from "./suspect.ts";
 import { Together, WAYS } from "./together.ts";
 
 export interface Against {
@@ -283,7 +284,7 @@ export class Comparison {
   #take({ purpose, scenario, side, trial, seconds }: EndedRun): void {
     if (purpose === "trial") this.#takeTrial(trial, side, scenario.trial, seconds);
     else if (["start", "confirm", "difference"].includes(purpose)) {
-      this.#log(scenario, side, trial);
+      this.#options.session.log(runLine(scenario, side, trial, this.together?.wayOf(scenario)));
       this.#observe({ scenario, first: trial, seconds }, side);
     }
     this.hasFailed = this.#hasFound;
@@ -338,18 +339,6 @@ export class Comparison {
     for (const suspect of this.#suspects.values()) this.#investigate(suspect);
   }
 
-  #log(scenario: Scenario, side: Side, trial: Trial): void {
-    const who = side === "mixed" ? "both builds together" : `the ${side} build`;
-    const way = this.together?.wayOf(scenario);
-    const origin = scenario.trial === NO_TRIAL ? "a calm network" : `trial ${scenario.trial}`;
-    const place = scenario.trial === undefined ? "" : ` in ${scenario.isShort ? "a part of " : ""}${origin}`;
-    const detail =
-      trial.verdict === "passed"
-        ? ""
-        : `, ${[...new Set(mainFailures(trial.failures).map(bugOf))].join("; ") || trial.why}`;
-    this.#options.session.log(`${who}${way ? ` (${way})` : place}: ${trial.verdict}${detail}`);
-  }
-
   get suspects(): readonly Suspect[] {
     return [...this.#suspects.values()];
   }
@@ -388,12 +377,7 @@ export class Comparison {
     if (WAYS.some((way) => this.together?.resultOf(way).is === "broken" && !isAccepted(way, this.#accept))) return true;
     if (this.disputes.entries.some(({ state, name }) => state === "new" && !isAccepted(name, this.#accept)))
       return true;
-    const bugs = this.suspects.filter(({ observation }) => isFault(observation));
-    const accepted = bugs.filter(({ observation }) => isAccepted(nameOf(observation), this.#accept));
-    const runOf = ({ observation, openTests }: Suspect) => observation.failure && openTests[0]?.sighting.first;
-    // Ignore the other failures of a run with an accepted failure, because they may be its symptoms.
-    const follows = (one: Suspect) => runOf(one) && accepted.some((other) => runOf(other) === runOf(one));
-    return bugs.some((one) => one.state === "new" && !accepted.includes(one) && !follows(one));
+    return provesNewBug(this.suspects, this.#accept);
   }
 
   /** Returns true if an incompatibility, or the new build alone, accounts for what a mixed network has shown. */
