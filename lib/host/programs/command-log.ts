@@ -6,8 +6,8 @@ import { OutputStore } from "./output-store.ts";
 
 export type OnLine = (line: string, from: "command" | "output") => void;
 
-/** Longer lines of output are passed on in pieces. */
-const LONGEST_LINE = 2 ** 20;
+/** Longer lines of output are passed on in pieces. V8 frees larger strings so late that they would fill the memory. */
+const LONGEST_LINE = 60_000;
 /** Number of lines shown from the output of a failed command. */
 const SHOWN_LINES = 20;
 
