@@ -3,6 +3,7 @@
 import * as v from "valibot";
 import { parseDuration } from "../core/duration.ts";
 import { CAPABILITIES } from "./backend/capability.ts";
+import type { LinkCondition } from "./conditions.ts";
 
 /** The largest body of a request, in bytes. */
 export const MAX_BODY_BYTES = 65_536;
@@ -139,6 +140,23 @@ export const CONTROL_CALLS = {
       "Passes conditions of links to the backend",
       v.strictObject({ conditions: v.array(condition) }),
     ),
+    isForAttach: true,
+  },
+  conditions: {
+    method: "GET",
+    path: "/backend/conditions",
+    summary: "Returns the states of all processes and links, so that an attached run learns of other callers' faults",
+    body: nothing,
+    answer: v.object({
+      nodes: v.array(
+        v.object({
+          name: v.string(),
+          state: node.entries.state,
+          lastEnd: v.optional(v.object({ start: v.number(), expected: v.boolean(), why: v.string() })),
+        }),
+      ),
+      links: v.array(v.custom<LinkCondition>(() => true)),
+    }),
     isForAttach: true,
   },
   observe: {

@@ -27,11 +27,14 @@ export async function executeRun(options: RunOptions): Promise<RunReport> {
 }
 
 async function execute(options: RunOptions): Promise<RunReport> {
+  let isUp = false;
   const run: Run = {
     ...beginRun(options),
     async reportSoFar(end) {
       const rest = { inventory: inventory.unaudited(), kept: true, errors: [], events: recorder.soFar() };
       await folder.writeJson("run.json", run.redact(reportOf(run, end, rest)));
+      run.signal.throwIfAborted();
+      isUp = true;
     },
   };
   const { clock, folder, interrupt, inventory, machine, recorder, stages } = run;
@@ -47,7 +50,8 @@ async function execute(options: RunOptions): Promise<RunReport> {
   const end = await conducted(run, report);
   machine?.stop();
   run.realTime?.resume();
-  const kept = await tearDown(run, end.verdict, report);
+  // The user relies on a network that is up, so no later trouble of its runner removes it.
+  const kept = await tearDown(run, isUp ? run.keep !== "never" : keeps(run, end.verdict), report);
   const audit = await inventory.audit();
   if (!kept) for (const leftover of leftovers(audit)) report(leftover);
   // Uncaught errors from judging surface one event-loop turn later, and no stage is left to check these signals.
@@ -175,9 +179,9 @@ function endUnjudged(thrown: unknown, run: Run, report: Report): Pick<Conducted,
  * @param report called with each error; none of them stops the teardown
  * @returns whether the nodes stay up
  */
-async function tearDown(run: Run, verdict: Verdict, report: Report): Promise<boolean> {
+async function tearDown(run: Run, isToStay: boolean, report: Report): Promise<boolean> {
   const { forecast, guardian, plan, stages, teardown } = run;
-  const kept = guardian !== null && keeps(run, verdict) && (await leaveToGuardian(guardian, teardown, report));
+  const kept = guardian !== null && isToStay && (await leaveToGuardian(guardian, teardown, report));
   const stepTimeoutMs = stageDeadlines(plan, forecast, run.nodeKind)["tear down"] / 2;
   const work = async () => {
     for (const error of await teardown.run(stepTimeoutMs)) report(error);

@@ -105,7 +105,7 @@ export const ctlCommand: CommandDetail = {
     const answer = await callControl(url, word as CallName, request);
     if (args.has("json")) output.write(`${printableJson(answer, 2)}\n`);
     else if ("transaction" in answer) output.write(`${printable(answer.transaction)}\n`);
-    else if (word === "status" && "nodes" in answer) output.write(statusText(answer));
+    else if (word === "status" && "run" in answer) output.write(statusText(answer));
   },
 };
 

@@ -96,7 +96,7 @@ function open(context: DeployContext, options: AttachOptions): Deployment {
       await watching;
       await Promise.all(nodes.map(({ client }) => client.close()));
       // The network outlives this run, so an interrupted fault must not stay in force.
-      await cluster?.control.release(signal);
+      await cluster?.releaseOwn(signal);
       return [];
     },
   };

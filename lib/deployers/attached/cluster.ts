@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "../../core/clock.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
@@ -16,6 +17,7 @@ import {
 } from "../../model/backend/cluster.ts";
 import { type DeployContext } from "../../model/backend/deployer.ts";
 import type { LinkCondition } from "../../model/conditions.ts";
+import type { AnswerOf } from "../../model/control-calls.ts";
 import type { EventSink, NodeProcess } from "../../model/events/events.ts";
 import { plainLines } from "../../model/logs/log-text.ts";
 import { BackendCluster, type NodeAct, observationOf } from "../cluster.ts";
@@ -44,13 +46,20 @@ export async function remoteControlOf(folder: string): Promise<RemoteControl | u
   const url = controlUrlOf(folder);
   if (url === null) return undefined;
   const signal = AbortSignal.timeout(SILENT_MS);
-  const { capabilities, nodes } = await callControl(url, "status", { signal });
-  const { packets } = await callControl(url, "observe", { name: nodes[0]?.name, signal });
   const isPassedOn = (capability: Capability) => !DISK_FAULTS.includes(capability) && capability !== "node.join";
-  return { url, capabilities: capabilities.filter(isPassedOn), countsPackets: packets !== undefined };
+  try {
+    const { capabilities, nodes } = await callControl(url, "status", { signal });
+    const { packets } = await callControl(url, "observe", { name: nodes[0]?.name, signal });
+    return { url, capabilities: capabilities.filter(isPassedOn), countsPackets: packets !== undefined };
+  } catch {
+    // A runner that is frozen or ending has nodes that can still be watched.
+    return undefined;
+  }
 }
 
 const POLL_MS = 1_000;
+/** The checks excuse a fault from the time at which this run learns of it. */
+const FOLLOW_MS = 200;
 const CALL_TIMEOUT_MS = 2_000;
 /** A node that isn't a local process counts as down if it hasn't responded for this long. */
 const SILENT_MS = 10_000;
@@ -61,8 +70,10 @@ interface Member extends AttachedNode {
   /** Cached, because scanning the process table takes milliseconds and `view` is called often. */
   handle: string;
   process?: NodeProcess;
-  /** True while this run changes the node, or keeps it stopped or paused. Polls then expect nothing of it. */
-  isHeld: boolean;
+  /** This run's own pauses are recorded by its node control. */
+  pausedBy: "run" | "call" | null;
+  /** The last start that has ended, as the network's runner counts them. Absent until that was asked. */
+  endedStart?: number;
   /** Number of starts. A node that responds again after an outage counts as restarted. */
   start: number;
   downReason: string | null;
@@ -80,19 +91,29 @@ export class AttachedCluster extends BackendCluster<Member> {
   readonly #events: EventSink;
   readonly #own: OwnRun | null;
   #hasLinks = false;
+  #recordedLinks: readonly LinkCondition[] = [];
+  #lastTurn: Promise<unknown> = Promise.resolve();
+  /** Ends this run's own faults. Those of other callers stay in force. */
+  readonly releaseOwn: NodeControl["release"];
 
   constructor({ clock, events }: DeployContext, nodes: readonly AttachedNode[], own: OwnRun | null) {
     super(events);
     this.#clock = clock;
     this.#events = events;
     this.#own = own;
+    const url = own?.control?.url;
     // A run that can inject no faults has nothing to release.
-    if (!own?.control) this.control = { ...this.control, release: async () => undefined };
+    this.releaseOwn = url ? this.control.release : async () => undefined;
+    const release = async (signal?: AbortSignal) => {
+      await this.releaseOwn(signal);
+      if (url) await this.#releaseOthers(url, signal);
+    };
+    this.control = { ...this.control, release };
     for (const { planned, bound, client } of nodes) {
       const pid = this.#process(bound.name)?.pid;
       const handle = pid === undefined ? (bound.apiUrl ?? `http://${bound.host}:${bound.apiPort}`) : `pid ${pid}`;
       const known = pid !== undefined && ({ process: { kind: "pid", id: String(pid) } } as const);
-      const state = { start: 1, isHeld: false, downReason: null, answeredAt: clock.now() };
+      const state = { start: 1, pausedBy: null, downReason: null, answeredAt: clock.now() };
       const node: Member = { planned, bound, client, handle, ...known, ...state, view: () => viewOf(node) };
       this.add(planned.name, node);
       events.emit("node.started", { node: planned.name, start: 1, handle, ...known, by: "foreign" });
@@ -123,34 +144,10 @@ export class AttachedCluster extends BackendCluster<Member> {
   async act(name: string, act: NodeAct, signal?: AbortSignal): Promise<void> {
     const url = this.#controlUrl();
     const node = this.member(name);
-    if (act === "restart") {
-      if (node.downReason === null) await this.act(name, "stop", signal);
-      return await this.act(name, "start", signal);
-    }
-    const { isHeld: wasHeld } = node;
-    node.isHeld = true;
-    const { nodes } = await callControl(url, "act", { name, body: { act }, signal }).catch((thrown: unknown) => {
-      node.isHeld = wasHeld;
-      throw thrown;
-    });
-    node.isHeld = nodes.some((told) => told.name === name && told.state !== "running");
-    node.answeredAt = this.#clock.now();
-    if ((act === "stop" || act === "kill") && node.downReason === null) {
-      node.downReason = act === "stop" ? "stopped" : "killed";
-      this.ended({ node: name, start: node.start, expected: true, why: node.downReason });
-    }
-    if (act !== "start") return;
-    const pid = this.#process(name)?.pid;
-    if (pid !== undefined) Object.assign(node, { handle: `pid ${pid}`, process: { kind: "pid", id: String(pid) } });
-    node.downReason = null;
-    const { handle, process } = node;
-    this.#events.emit("node.started", {
-      node: name,
-      start: ++node.start,
-      handle,
-      ...(process && { process }),
-      by: "fault",
-    });
+    if (act === "pause") node.pausedBy ??= "run";
+    await callControl(url, "act", { name, body: { act }, signal });
+    await this.#follow(url, signal);
+    if (act !== "pause" && typeof act === "string" && node.pausedBy === "run") node.pausedBy = null;
   }
 
   async setLinks(conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void> {
@@ -158,8 +155,54 @@ export class AttachedCluster extends BackendCluster<Member> {
     // Another attached run may have faults in force.
     if (conditions.length === 0 && !this.#hasLinks) return;
     this.#hasLinks = true;
-    await callControl(url, "setLinks", { body: { conditions }, signal });
+    await this.#inTurn(async () => {
+      this.#recordedLinks = conditions;
+      await callControl(url, "setLinks", { body: { conditions }, signal });
+    });
     this.#hasLinks = conditions.length > 0;
+  }
+
+  /** The nodes can't be judged at the end while one is paused or cut off, whoever did that. */
+  async #releaseOthers(url: string, signal?: AbortSignal): Promise<void> {
+    for (const { planned, pausedBy } of this.members()) {
+      if (pausedBy === "call") await this.act(planned.name, "resume", signal);
+    }
+    await this.#follow(url, signal);
+    if (this.#recordedLinks.length === 0) return;
+    await callControl(url, "heal", { signal });
+    await this.#follow(url, signal);
+  }
+
+  /** Keeps an older answer from being applied after a newer one. */
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    const done = this.#lastTurn.then(work);
+    this.#lastTurn = done.catch(() => undefined); // Its caller gets the error.
+    return done;
+  }
+
+  /** Records what the network's runner has seen or done since the last time, for this run or for any other caller. */
+  #follow(url: string, signal?: AbortSignal): Promise<void> {
+    return this.#inTurn(async () => {
+      const { nodes, links } = await callControl(url, "conditions", { signal });
+      for (const told of nodes) this.#followNode(told);
+      if (isDeepStrictEqual(links, this.#recordedLinks)) return;
+      this.#recordedLinks = links;
+      this.#events.emit("links.set", { conditions: links });
+    });
+  }
+
+  #followNode({ name, state, lastEnd }: AnswerOf<"conditions">["nodes"][number]): void {
+    const node = this.members().find(({ planned }) => planned.name === name);
+    if (!node) return;
+    const hasEnded = lastEnd && (state === "stopped" || lastEnd.start > (node.endedStart ?? lastEnd.start));
+    node.endedStart = lastEnd?.start ?? 0;
+    node.answeredAt = this.#clock.now();
+    if (hasEnded && node.downReason === null) this.#end(node, lastEnd.why, lastEnd.expected);
+    if (state !== "stopped" && node.downReason !== null) this.#start(node, "fault");
+    const paused = state === "paused";
+    if (node.pausedBy === "run" || paused === (node.pausedBy === "call")) return;
+    node.pausedBy = paused ? "call" : null;
+    this.#events.emit("node.paused", { node: name, paused });
   }
 
   #controlUrl(): string {
@@ -169,17 +212,19 @@ export class AttachedCluster extends BackendCluster<Member> {
     });
   }
 
-  /** Polls every node until the signal aborts, and reports nodes that go down or come back. */
+  /** Reports nodes that go down or come back, until the signal aborts. Without their runner, it polls each of them. */
   async watch(signal: AbortSignal): Promise<void> {
+    const url = this.#own?.control?.url;
     while (!signal.aborted) {
-      await Promise.all(this.members().map((node) => this.#poll(node, signal)));
-      await pause(this.#clock, POLL_MS, signal);
+      const isFollowed =
+        url !== undefined && (await Promise.allSettled([this.#follow(url, signal)]))[0].status === "fulfilled";
+      if (!isFollowed && !signal.aborted) await Promise.all(this.members().map((node) => this.#poll(node, signal)));
+      await pause(this.#clock, isFollowed ? FOLLOW_MS : POLL_MS, signal);
     }
   }
 
   async #poll(node: Member, signal: AbortSignal): Promise<void> {
     const { name } = node.planned;
-    if (node.isHeld) return;
     if (this.#own?.hasProcesses) {
       if (node.downReason === null && !this.#process(name)) this.#end(node, "its process ended unexpectedly");
       return;
@@ -187,21 +232,27 @@ export class AttachedCluster extends BackendCluster<Member> {
     try {
       await node.client.info({ signal, timeoutMs: CALL_TIMEOUT_MS });
     } catch (thrown) {
-      if (signal.aborted || node.isHeld || node.downReason !== null) return;
+      if (signal.aborted || node.downReason !== null) return;
       const silent = this.#clock.now() - node.answeredAt;
       if (silent >= SILENT_MS) this.#end(node, `no response for ${Math.round(silent / 1_000)}s: ${errorText(thrown)}`);
       return;
     }
     node.answeredAt = this.#clock.now();
-    if (node.downReason === null || node.isHeld) return;
-    node.downReason = null;
-    node.start++;
-    this.#events.emit("node.started", { node: name, start: node.start, handle: node.handle, by: "foreign" });
+    if (node.downReason !== null) this.#start(node, "foreign");
   }
 
-  #end(node: Member, why: string): void {
+  #start(node: Member, by: "fault" | "foreign"): void {
+    const { name } = node.planned;
+    const pid = this.#process(name)?.pid;
+    if (pid !== undefined) Object.assign(node, { handle: `pid ${pid}`, process: { kind: "pid", id: String(pid) } });
+    node.downReason = null;
+    const { handle, process } = node;
+    this.#events.emit("node.started", { node: name, start: ++node.start, handle, ...(process && { process }), by });
+  }
+
+  #end(node: Member, why: string, expected = false): void {
     node.downReason = why;
-    this.ended({ node: node.planned.name, start: node.start, expected: false, why });
+    this.ended({ node: node.planned.name, start: node.start, expected, why });
   }
 
   #process(name: string) {

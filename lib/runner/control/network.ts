@@ -19,11 +19,14 @@ import { serveControl } from "./server.ts";
 
 /** Gives a network the relays that `cut` and `slow` need, so that a scenario needs no switch for them. */
 export function withControl(resolved: ResolvedPlan, deployer: Deployer, kind: NodeKind): ResolvedPlan {
-  const { allowed = [], services } = resolved.plan;
+  const { allowed = [], chain, services } = resolved.plan;
   // In containers, relays need an engine on this machine. Without relays, a cluster must enforce NetworkPolicies.
   const isHarmless =
     runsIn(deployer.name, "processes") || (runsIn(deployer.name, "pods") && kind.program.worksWithRelays);
-  if (!isHarmless) return resolved;
+  // Behind relays, nodes don't search for peers. Where Blend goes around the relays, a cut would be none.
+  const searchesPeers = chain?.settings?.peerSearchMs !== undefined && !chain.publicNetwork;
+  const leaksBlend = chain?.blend !== undefined && (deployer.lacksProc || runsIn(deployer.name, "pods"));
+  if (!isHarmless || searchesPeers || leaksBlend) return resolved;
   const more = (["link.partition", "link.delay"] as const).filter((capability) => {
     const { backend, nodeKind } = supportOf(capability, deployer, kind);
     const hasGates = services !== undefined && deployer.hasGates;

@@ -24,12 +24,18 @@ export interface RecordedRun {
  */
 export function readRecordedRun(folder: string): RecordedRun {
   const documents = readRunDocuments(folder);
-  if (documents.report.kept && isRunning(folder) && !isSealed(join(folder, "events.ndjson"))) {
-    throw new CodedError("NR-EVIDENCE-CUT", "the run still records the calls that control its network", {
-      hint: `Take it down first: nomos-run down ${basename(folder)}.`,
-    });
-  }
-  return checked(folder, documents, readEventFile(join(folder, "events.ndjson")));
+  const path = join(folder, "events.ndjson");
+  if (!isHeld(folder, documents.report)) return checked(folder, documents, readEventFile(path));
+  // The stream gets its verdict only when the runner ends.
+  const { events } = readEventsSoFar(path);
+  const { verdict, why } = documents.report;
+  const { seq = 0, t = 0 } = events.at(-1) ?? {};
+  return { ...documents, events: [...events, { v: 1, seq: seq + 1, t, type: "run.verdict", verdict, why }] };
+}
+
+/** The runner of `up` writes its report once the network is up, and goes on recording calls. */
+function isHeld(folder: string, { kept }: RunReport): boolean {
+  return kept && !isSealed(join(folder, "events.ndjson")) && isRunning(folder);
 }
 
 const NOT_COPIED = "the events show that the run finished, so its folder was probably copied without this file";
@@ -50,11 +56,10 @@ export function readRunSoFar(folder: string): ViewedRun {
   if (report && ended) return { ...checked(folder, { lock, report }, { events, ended }), runId: report.runId };
   const started = events.find((event) => event.type === "run.started");
   if (started && started.plan !== lock.digest) throw otherPlanError(folder, lock, started.plan);
-  // The runner of `up` writes its report early, and goes on recording calls.
-  const isHeld = report?.kept === true && isRunning(folder);
-  const soFar = unfinished(isHeld || (!report && isRunning(folder)) ? "running" : "cut off", events);
   const runId = started?.runId ?? basename(folder);
-  if (!report || isHeld) {
+  if (report && isHeld(folder, report)) return { lock, events, runId, report };
+  const soFar = unfinished(!report && isRunning(folder) ? "running" : "cut off", events);
+  if (!report) {
     const why = ended && soFar.verdict !== "running" ? `run.json is missing: ${NOT_COPIED}` : soFar.why;
     return { lock, events, runId, report: { ...soFar, why } };
   }

@@ -2,6 +2,7 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { CodedError } from "../../core/errors.ts";
+import type { NodeEnd } from "../../model/backend/cluster.ts";
 import type { AnswerOf, BodyOf, CallName, NetworkStatus } from "../../model/control-calls.ts";
 import { countsAsFailure } from "../steps/failure.ts";
 import { type Steps, toolsOf } from "../steps/steps.ts";
@@ -45,6 +46,8 @@ export class Controller {
     const waiting = (hungUp: AbortSignal) => this.#toolsFor("asks", this.#closed.signal, hungUp);
     const change = (verb: Parameters<Processes["change"]>[0]) => (name: string) =>
       this.#inTurn(() => processes.change(verb, name));
+    const lastEnds = new Map<string, NodeEnd>();
+    cluster.onEnd((end) => lastEnds.set(end.node, end));
     this.#handlers = {
       status: async () => undefined,
       stop: change("stop"),
@@ -62,6 +65,10 @@ export class Controller {
       // A fault on several nodes must hit them together, so these calls don't take turns.
       act: (name, body) => processes.act(name, body),
       setLinks: (_, body) => this.#inTurn(() => links.set(body)),
+      conditions: async () => ({
+        nodes: members.nodes.map((name) => ({ name, state: members.stateOf(name), lastEnd: lastEnds.get(name) })),
+        links: [...(cluster.links?.() ?? [])],
+      }),
       async observe(name) {
         members.stateOf(name);
         return { process: await cluster.observe(name), packets: await cluster.filtered?.(name) };

@@ -57,7 +57,7 @@ export class Members {
     if (able.includes(capability)) return;
     const { deployer, nodeKind } = ctx.plan;
     const message = `this network of ${kindName(nodeKind)} nodes on the backend ${deployer} lacks ${capability}`;
-    throw refusal("STATE", message, "Use --backend local, or add the fault to the scenario's .allowFaults(...).");
+    throw refusal("STATE", message, "Add the fault to the scenario's .allowFaults(...), or use another backend.");
   }
 
   /** Returns the named nodes of the chain, by default those that can answer. */

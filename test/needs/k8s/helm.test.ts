@@ -31,7 +31,8 @@ test("nomos-run up creates a Helm release that works with attach, logs, down and
   try {
     assert.equal((await fetch(`${nodes[0]?.api}/cryptarchia/info`)).status, 200);
     assert.match((await run("ps")).stdout, new RegExp(`^${runId} +kept .*validator-0.*in the namespace ${name}`, "m"));
-    const before = (await run("logs", runId, "validator-0")).stdout;
+    const logged = async () => (await run("logs", runId, "validator-0")).stdout;
+    const before = await logged();
     await undisturbed(
       t,
       async () => {
@@ -42,10 +43,14 @@ test("nomos-run up creates a Helm release that works with attach, logs, down and
     );
     // From here on, a relay keeps the ports and the logs.
     assert.ok(await endHolder(runId, systemClock));
-    const after = (await run("logs", runId, "validator-0")).stdout;
-    assert.ok(
-      after.length > before.length && (await kubectl(`logs -n ${name} ${name}-validator-0-0`)).includes(after.trim()),
-    );
+    const handedOver = await logged();
+    assert.ok(handedOver.length > before.length);
+    await eventually("the relay's port and log", async () => {
+      assert.equal(await fetch(`${nodes[0]?.api}/cryptarchia/info`).then(({ status }) => status, String), 200);
+      assert.ok((await logged()).length > handedOver.length);
+    });
+    const after = await logged();
+    assert.ok((await kubectl(`logs -n ${name} ${name}-validator-0-0`)).includes(after.trim()));
 
     assert.match(await helm(`list -n ${name}`), new RegExp(`^${name}\\s.*deployed\\s+nomos-run-`, "m"));
     assert.match(await helm(`status ${name} -n ${name}`), /STATUS: deployed/);

@@ -31,6 +31,8 @@ export default scenario("net")
   .wallet("bob")${more}
   .build();
 `;
+/** An attached run waits until its blocks are final. */
+const quicklyFinal = (more = "") => network(more, 3).replace("securityParam(100)", "securityParam(12)");
 const SLOW_CHAIN = network().replace('"500ms"', '"5s"').replace("0.5", "0.2").replace("100)", "10)");
 
 /** Leaves a network up, and returns the means to call it. */
@@ -68,7 +70,7 @@ function filesWith(folder: string, text: string): string[] {
 }
 
 test("a network that is up takes calls, and only from its owner", async (t) => {
-  const { cwd, run, folder, up, url, ctl, post, status } = await held(t, network("", 3));
+  const { cwd, run, folder, up, url, ctl, post, status } = await held(t, quicklyFinal());
   const secret = new URL(url).pathname.slice(1);
   const calls = () => foldSteps(readEvents(folder));
 
@@ -163,25 +165,52 @@ test("a network that is up takes calls, and only from its owner", async (t) => {
     assert.equal((await post("/wait", { height: 1e6, within: "100ms" })).status, 504);
   });
 
-  await t.test("attach --run injects faults, and takes the network's own profile", async () => {
-    const steps = `.allowFaults("partition").steps(async ({ nodes: [, b, c], faults, expect }) => {
+  await t.test("the run can be read while it takes calls", async () => {
+    const rechecked = await nomosRun(t, ["recheck", run], { cwd });
+    assert.equal(rechecked.code, 0, rechecked.stderr);
+    assert.equal(JSON.parse((await nomosRun(t, ["why", run, "--json"], { cwd })).stdout).verdict, "passed");
+  });
+
+  await t.test("attach --run injects faults, excuses those of calls, and takes the network's own profile", async () => {
+    const steps = `.allowFaults("partition").steps(async ({ nodes: [, b, c], faults, expect, sleep }) => {
+      const call = (path, body) => fetch(process.env.CONTROL + path, { method: "POST", body });
       await b.restart();
       await faults.partition({ targets: [c], for: "1s" });
+      await call("/nodes/validator-0/restart");
+      await call("/links/slow", '{"nodes": ["validator-0"], "delay": "21ms"}');
+      await call("/nodes/validator-2/pause");
+      await sleep("2s");
+      await call("/nodes/validator-2/resume");
+      await call("/links/heal");
       await expect(b).toAdvance(1);
       await b.stop();
     })`;
-    writeFileSync(join(cwd, "faults.scenario.ts"), network(steps, 3));
+    writeFileSync(join(cwd, "faults.scenario.ts"), quicklyFinal(steps));
     const attach = ["attach", "faults.scenario.ts", "--run", run, "--profile"];
-    assert.match((await ask([...attach, "fast"], { cwd })).stderr, /--profile differs from the network's/);
+    assert.match((await nomosRun(t, [...attach, "fast"], { cwd })).stderr, /--profile differs from the network's/);
     await undisturbed(
       t,
       async () => {
         await ctl("start validator-1");
-        const { code, stdout, stderr } = await nomosRun(t, [...attach, readReport(folder).profile], { cwd });
+        const line = [...attach, readReport(folder).profile];
+        const { code, stdout, stderr } = await nomosRun(t, line, { cwd, env: { CONTROL: url } });
         assert.equal(code, 0, stdout + stderr);
       },
       cwd,
     );
+    const changes = readEvents(latestRun(cwd)).flatMap((event) => {
+      if (event.type === "node.ended") return `${event.node} ${event.expected ? "stopped" : "died"}`;
+      if (event.type === "node.paused") return `${event.node} ${event.paused ? "paused" : "resumed"}`;
+      return event.type === "links.set" && event.conditions[0]?.delayMs === 21 ? "slowed" : [];
+    });
+    assert.deepEqual(changes.sort(), [
+      "slowed",
+      "validator-0 stopped",
+      "validator-1 stopped",
+      "validator-1 stopped",
+      "validator-2 paused",
+      "validator-2 resumed",
+    ]);
     const { nodes, links } = await status();
     assert.deepEqual([nodes.map(({ state }) => state), links], [["running", "stopped", "running"], []]);
   });
@@ -190,7 +219,7 @@ test("a network that is up takes calls, and only from its owner", async (t) => {
   assert.deepEqual(filesWith(folder, secret), []);
   assert.ok(!(up.stdout + up.stderr).includes(secret));
   assert.match((await ask(["ctl", "status"], { cwd, env: { NOMOS_CONTROL: url } })).stderr, /NR-CONTROL-ENDED/);
-  assert.equal((await ask(["recheck", run], { cwd })).code, 0);
+  assert.equal((await nomosRun(t, ["recheck", run], { cwd })).code, 0);
 });
 
 test("ctl refuses a wrong command line before it looks for a network", async (t) => {
@@ -271,6 +300,18 @@ describe("under a command", { concurrency: 2 }, () => {
       assert.ok(!existsSync(join(folder, "control.url")));
     });
   }
+
+  it("a network stays up if its runner can't go on", { skip: process.platform !== "linux" }, async (t) => {
+    const service = '.service("app", { program: "sh", input: "echo hello\\n", ready: { log: "hello" } })';
+    const { run, folder, up } = await held(t, network(service, 1));
+    const now = () => listRuns().find(({ runId }) => runId === run);
+    process.kill(now()?.processes.find(({ node }) => node === "link relay")?.pid ?? assert.fail(), "SIGKILL");
+    await eventually("the runner to end", () => assert.ok(!now()?.runner));
+    assert.equal(now()?.state, "kept");
+    assert.ok(process.kill(JSON.parse(up.stdout).nodes[0].pid, 0));
+    const { kept, errors } = readReport(folder);
+    assert.deepEqual([kept, errors.map(({ code }) => code)], [true, ["NR-HOST-RELAY"]]);
+  });
 
   it("nothing is left after SIGKILL of the runner that holds a network", async (t) => {
     const { run, folder } = await held(t, network("", 1));

@@ -6,7 +6,7 @@ import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { cleanRun, endHolder } from "../../../lib/host/processes/runs.ts";
 import { ask } from "../../support/ask.ts";
 import { markedProcesses } from "../../support/chain-fixture.ts";
-import { latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
+import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
 
 /** The document that `up --json` prints. */
 interface Up {
@@ -152,10 +152,14 @@ describe("up and down", { concurrency: 2 }, () => {
     assert.ok(shown.stdout.endsWith(`take it down with  nomos-run down ${runId}\n`));
     await nomosRun(t, ["down", runId], { cwd });
 
-    const other = folder(t);
-    // Without a block, the network isn't up before the signal arrives.
-    const booting = start(t, ["up", "net.scenario.ts"], { cwd: other, env: { CONSENSUS_SLOT_TIME: "20" } });
-    booting.child.stderr?.on("data", (text: string) => text.includes("deploy:") && booting.child.kill("SIGINT"));
+    const other = scratch(t);
+    // The first block must not come before the signal, however long this process is kept from sending that.
+    const slow = `import { scenario } from "nomos-run";
+export default scenario("slow").topologyWith((t) => t.validators(2).slotDuration("10m")).withRunDuration("10h").build();`;
+    writeFileSync(join(other, "net.scenario.ts"), slow);
+    const booting = start(t, ["up", "net.scenario.ts"], { cwd: other });
+    await awaitEvent(other, "the nodes' start", (event) => event.type === "stage.ended" && event.stage === "deploy");
+    booting.child.kill("SIGINT");
     const { code, stdout } = await booting.finished;
     assert.deepEqual([code, stdout], [130, ""]);
     const folderOfIt = latestRun(other);
