@@ -15,7 +15,7 @@ const names = v.pipe(v.array(name), v.minLength(1));
 const hash = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/, "expected 64 hex digits in lower case"));
 const duration = v.pipe(
   v.string(),
-  v.check((text) => (parseDuration(text) ?? 0) > 0, 'expected a duration such as "500ms", "90s" or "1h"'),
+  v.check((text) => (parseDuration(text) ?? 0) > 0, 'expected a duration above 0, such as "500ms", "90s" or "1h"'),
 );
 const within = v.optional(described(duration, "The deadline; by default what the lottery all but surely allows"));
 const nothing = v.strictObject({});

@@ -86,6 +86,7 @@ export class Narrator {
     const took = event.ms < 1_000 ? duration(event.ms) : seconds(event.ms);
     if (event.outcome === "passed") return plain(`${name}: ${text} (${took})`);
     if (event.outcome === "failed") return bad(`${name} failed after ${took}: ${text}`);
+    if (event.failure) return plain(`${name} gave up after ${took}: ${text}; ${shortIds(event.failure.seen)}`);
     return plain(`${name} was cancelled: ${text}`);
   }
 

@@ -1,4 +1,4 @@
-import { basename } from "node:path";
+import { basename, join } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { argumentError, optionError } from "../../core/refusals.ts";
 import { type CallRequest, callControl, controlUrlOf } from "../../host/control-client.ts";
@@ -124,7 +124,7 @@ function readVerb(word: string, words: readonly string[], args: Arguments): Call
   return verb.request?.(words, args) ?? {};
 }
 
-function urlOf(written: string | undefined, { env }: CliContext): string {
+function urlOf(written: string | undefined, { env, folder: here }: CliContext): string {
   const given = env["NOMOS_CONTROL"];
   if (written === undefined && given) {
     if (/^http:\/\/(127\.0\.0\.1|localhost):\d+\/\w+$/.test(given)) return given;
@@ -136,10 +136,15 @@ function urlOf(written: string | undefined, { env }: CliContext): string {
   const up = listRuns().flatMap((run) => {
     const folder = run.runner && folderOfRun(run);
     const url = folder && controlUrlOf(folder);
-    return url ? [{ runId: run.runId, url }] : [];
+    return folder && url ? [{ runId: run.runId, url, isHere: folder.startsWith(join(here, "/")) }] : [];
   });
+  const near = up.some(({ isHere }) => isHere) ? up.filter(({ isHere }) => isHere) : up;
   const meant =
-    written === "latest" ? up.slice(-1) : up.filter(({ runId }) => runId.startsWith(basename(written ?? "")));
+    written === undefined
+      ? near
+      : written === "latest"
+        ? near.slice(-1)
+        : up.filter(({ runId }) => runId.startsWith(basename(written)));
   const [first, second] = meant;
   if (first && !second) return first.url;
   const choose = `Choose one with --run: ${(first ? meant : up).map(({ runId }) => runId).join(", ")}.`;

@@ -142,6 +142,8 @@ function bodyOf(call: CallName, text: string): unknown {
   const read = v.safeParse(schema, value);
   if (read.success) return read.output;
   const [issue] = read.issues;
-  const wrong = issue.input === undefined ? "is missing" : `is wrong: ${issue.message.slice(0, 200)}`;
-  throw refusal("REQUEST", `the field ${v.getDotPath(issue)} ${wrong}`, hint);
+  const field = `the field ${v.getDotPath(issue)}`;
+  if (issue.input === undefined) throw refusal("REQUEST", `${field} is missing`, hint);
+  // Users of ctl get this too, and they wrote no JSON.
+  throw refusal("REQUEST", `${field} is wrong: ${issue.message.slice(0, 200)}`);
 }

@@ -7,6 +7,7 @@ import type { AnswerOf, BodyOf, CallName, NetworkStatus } from "../../model/cont
 import { countsAsFailure } from "../steps/failure.ts";
 import { type Steps, toolsOf } from "../steps/steps.ts";
 import type { StepTitle, StepTools } from "../steps/tools.ts";
+import { Refused } from "../steps/wallets/transaction.ts";
 import { ChainCalls } from "./chain.ts";
 import { Links } from "./links.ts";
 import { Members, refusal } from "./members.ts";
@@ -59,7 +60,7 @@ export class Controller {
       cut: (_, body) => this.#inTurn(() => links.cut(body)),
       slow: (_, body) => this.#inTurn(() => links.slow(body)),
       heal: () => this.#inTurn(() => links.heal()),
-      pay: (_, body) => chain.pay(body),
+      pay: (_, body, hungUp) => chain.pay(waiting(hungUp), body),
       wait: (_, body, hungUp) => chain.wait(waiting(hungUp), body),
       skip: (_, body, hungUp) => chain.skip(waiting(hungUp), body),
       // A fault on several nodes must hit them together, so these calls don't take turns.
@@ -78,7 +79,7 @@ export class Controller {
 
   /**
    * Makes a call whose body fits its schema.
-   * @param hungUp ends a wait or a skip. Any other call is completed, so that its effect never depends on the client
+   * @param hungUp ends a wait, a skip or an unsent payment. Any other call is completed, so that its effect never depends on the client
    * @throws CodedError NR-CONTROL-*, or the error of a backend
    */
   async call(call: CallName, name: string, body: unknown, hungUp: AbortSignal): Promise<unknown> {
@@ -146,6 +147,6 @@ function forClient(thrown: unknown): unknown {
   if (!(thrown instanceof CodedError)) return thrown;
   const { code, message, hint } = thrown;
   if (code === "NR-STEP-USE") return refusal("REQUEST", message, hint);
-  if (code === "NR-NODE-STATE") return refusal("STATE", message, hint);
+  if (code === "NR-NODE-STATE" || thrown instanceof Refused) return refusal("STATE", message, hint);
   return countsAsFailure(thrown) ? refusal("FAILED", message, hint) : thrown;
 }

@@ -37,7 +37,9 @@ export class Links {
   async cut({ nodes }: BodyOf<"cut">): Promise<void> {
     this.#members.requireAble("link.partition");
     const targets = this.#targets("cut off", nodes);
-    await this.#hold(`cut off ${names(targets)}`, (meanwhile) => this.#faults.partition({ targets }, meanwhile));
+    const title = `cut off ${targets.toSorted().join(", ")}`;
+    if (this.inForce.includes(title)) throw refusal("STATE", `can't ${title}, because that cut is in force`);
+    await this.#hold(title, (meanwhile) => this.#faults.partition({ targets }, meanwhile));
   }
 
   async slow({ nodes, ...times }: BodyOf<"slow">): Promise<void> {

@@ -149,7 +149,7 @@ export class Journal {
   #forgives(open: OpenStep, thrown: unknown): boolean {
     if (open.call) {
       const hasFailed = open.call === "changes" && thrown instanceof CodedError && countsAsFailure(thrown);
-      this.#end(open, hasFailed ? { outcome: "failed", failure: failureOf(thrown, open) } : { outcome: "cancelled" });
+      this.#end(open, { outcome: hasFailed ? "failed" : "cancelled", failure: failureOf(thrown, open) });
       return true;
     }
     const isTyped = (step: OpenStep | undefined): boolean => !!step && (step.forgivesMistakes ?? isTyped(step.parent));

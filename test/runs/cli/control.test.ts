@@ -165,6 +165,34 @@ test("a network that is up takes calls, and only from its owner", async (t) => {
     assert.equal((await post("/wait", { height: 1e6, within: "100ms" })).status, 504);
   });
 
+  await t.test("a wait follows the nodes that run", async () => {
+    const height = ((await status()).nodes[0]?.height ?? 0) + 4;
+    const begun = calls().length + 2;
+    const waits = [{ height }, { height: 1e6, on: ["validator-1"] }].map((body) =>
+      post("/wait", { ...body, within: "1m" }),
+    );
+    await eventually("both waits to begin", () => assert.equal(calls().length, begun));
+    await post("/nodes/validator-1/stop");
+    const answers = await Promise.all(waits);
+    await post("/nodes/validator-1/start");
+    assert.deepEqual(
+      answers.map(({ status }) => status),
+      [200, 409],
+    );
+    const reasons = calls().map(({ ended }) => ended?.failure?.seen);
+    assert.ok(reasons.includes("can't wait for validator-1, because it is stopped"));
+  });
+
+  await t.test("a payment that can't be made is refused at once", async () => {
+    const pay = { from: "alice", to: "bob", amount: 7 };
+    const cut = async () => (await post("/links/cut", { nodes: ["validator-2"] })).status;
+    assert.deepEqual([await cut(), await cut()], [200, 409]);
+    const transaction = (await ctl("pay alice bob 7 --via validator-2")).stdout.trim();
+    const [second, same] = [await post("/pay", pay), await post("/pay", { ...pay, replaces: transaction })];
+    assert.equal((await post("/links/heal")).status, 200);
+    assert.deepEqual([second.status, same.status], [409, 400]);
+  });
+
   await t.test("the run can be read while it takes calls", async () => {
     const rechecked = await nomosRun(t, ["recheck", run], { cwd });
     assert.equal(rechecked.code, 0, rechecked.stderr);
@@ -265,8 +293,10 @@ describe("under a command", { concurrency: 2 }, () => {
 
   it("skip moves the nodes' time, while the command keeps real time", { skip: process.platform !== "linux" }, (t) =>
     undisturbed(t, async (cwd) => {
-      const line = `ctl status --json > before; sleep 1; ctl status --json > calm; ctl skip 6m
-        ctl skip $(ctl pay alice bob 10); ctl status --json > after; date +%s > date`;
+      const line = `ctl status --json > before; sleep 1; ctl status --json > calm
+        ctl skip 3m & ctl skip 3m; wait; ctl status --json > skipped
+        paid=$(ctl pay alice bob 10); ctl skip $paid; ctl status --json > after; date +%s > date
+        ctl pay alice bob 11 --replaces $paid 2> final || ctl skip epoch 2> epoch || true`;
       const { code, stderr } = await withCommand(t, cwd, line, SLOW_CHAIN, "--clock", "fast", "--timeout", "5m")
         .finished;
       assert.equal(code, 0, stderr);
@@ -279,7 +309,9 @@ describe("under a command", { concurrency: 2 }, () => {
       const ms = ({ time }: NetworkStatus) => Date.parse(time);
       const realMs = statSync(join(cwd, "calm")).mtimeMs - statSync(join(cwd, "net.scenario.ts")).mtimeMs;
       assert.ok(ms(calm) - ms(before) >= 1_000 && ms(calm) - ms(before) < realMs);
-      assert.ok(ms(after) - ms(calm) >= 360_000);
+      assert.ok(ms(read("skipped")) - ms(calm) >= 360_000, "skips at the same time add up");
+      assert.match(readFileSync(join(cwd, "final"), "utf8"), /NR-CONTROL-STATE.* is final/);
+      assert.match(readFileSync(join(cwd, "epoch"), "utf8"), /NR-CONTROL-STATE.*no epochs.*duration/s);
       assert.ok(after.nodes.every(({ finalHeight }) => (finalHeight ?? 0) > (calm.nodes[0]?.height ?? 0)));
       assert.ok(read("date") * 1_000 <= Date.now());
     }),
@@ -313,8 +345,9 @@ describe("under a command", { concurrency: 2 }, () => {
     assert.deepEqual([kept, errors.map(({ code }) => code)], [true, ["NR-HOST-RELAY"]]);
   });
 
-  it("nothing is left after SIGKILL of the runner that holds a network", async (t) => {
-    const { run, folder } = await held(t, network("", 1));
+  it("ctl takes its folder's network, and nothing is left after SIGKILL of the runner that holds it", async (t) => {
+    const [{ cwd, run, folder, url }] = await Promise.all([held(t, network("", 1)), held(t, network("", 1))]);
+    assert.equal((await ask(["ctl", "url"], { cwd })).stdout, `${url}\n`);
     process.kill(listRuns().find(({ runId }) => runId === run)?.runner?.pid ?? assert.fail(), "SIGKILL");
     await eventually("all to end", () => assert.deepEqual(markedProcesses(run), []));
     assert.ok(!existsSync(join(folder, "control.url")));

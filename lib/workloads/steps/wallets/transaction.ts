@@ -173,9 +173,12 @@ export async function offer(tools: StepTools, tx: Issued, node: string, isBlende
   return reason;
 }
 
-/** @throws StepFailure if the node refuses the transaction */
+/** A node has refused a transaction. */
+export class Refused extends StepFailure {}
+
+/** @throws Refused */
 export async function submit(tools: StepTools, tx: Issued, node: string, isBlended = false): Promise<void> {
   const reason = await offer(tools, tx, node, isBlended);
   if (reason === null) return;
-  throw new StepFailure({ nodes: [node], expected: `${node} to accept ${tx.label}`, seen: `it refused: ${reason}` });
+  throw new Refused({ nodes: [node], expected: `${node} to accept ${tx.label}`, seen: `it refused: ${reason}` });
 }
