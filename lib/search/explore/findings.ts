@@ -9,7 +9,16 @@ import { failedToStart } from "../triage/start-failure.ts";
 import { type Bundle, beginsWith, bundlesOf, distanceOf, isSymptomOf } from "../triage/symptoms.ts";
 import { hasEndedEarly, type Trial } from "../trial.ts";
 import { EarlierFindings } from "./earlier-findings.ts";
-import { companionsIn, type Group, headOf, isBetterStart, pageFacts, type Sighting, worthKeeping } from "./group.ts";
+import {
+  companionsIn,
+  type Group,
+  headOf,
+  isBetterStart,
+  pageFacts,
+  type Sighting,
+  takeStrangers,
+  worthKeeping,
+} from "./group.ts";
 import { IndexFile } from "./index-file.ts";
 import type { FindingsOptions, SavedRun } from "./saved-scenarios.ts";
 import { type ShrinkMeans, shrinkInto } from "./shrinking.ts";
@@ -158,6 +167,7 @@ export class Findings {
     this.#separate(trial);
     const bundles = this.bundlesOf(trial);
     for (const bundle of bundles) this.#add(bundle, trial, { number });
+    for (const group of bundles.flatMap(({ main }) => this.#groupOf(main) ?? [])) this.#openStrangers(group);
     // The pages of findings that one run has opened link to each other, so all must exist first.
     if (bundles.length > 1 && this.#openedBy.has(trial)) this.#writePages(bundles.map(({ main }) => bugOf(main)));
     const before = this.#seen.size;
@@ -181,17 +191,24 @@ export class Findings {
     this.#writeIndex();
   }
 
-  #add({ main: failure, symptoms }: Bundle, trial: Trial, origin: Origin): void {
-    const { run: ran, failures } = trial;
+  #openStrangers(group: Group): void {
+    for (const { bundle, trial, number } of takeStrangers(group, this.#options))
+      this.#add(bundle, trial, { number }, null);
+  }
+
+  /** @param old the finding that it belongs to; null for a new one */
+  #add(bundle: Bundle, trial: Trial, origin: Origin, old = this.#groupOf(bundle.main) ?? null): void {
+    const [{ main: failure, symptoms }, { run: ran, failures }] = [bundle, trial];
     if (!ran) return;
     const run = { ...ran, folder: ran.folder && this.#options.session.shown(ran.folder) };
-    const old = this.#groupOf(failure);
     const isFirst = old && "number" in origin && isBetterStart(trial, origin.number, old, this.#options);
     const group = isFirst ? this.#replace(old, failure, run, origin.number) : (old ?? this.#open(failure, run, origin));
     if (!old && !group.mayShrink && this.#earlier.records.get(bugOf(failure)))
       group.companions = companionsIn(run.document, failures);
     if (group !== old) group.file.evidence = evidenceIn(failures, failure, run.folder);
     if (!old && !this.#openedBy.has(trial)) this.#openedBy.set(trial, bugOf(failure));
+    if ("number" in origin && failure.trace?.warning && !group.byError.has(bugOf(failure)))
+      group.byError.set(bugOf(failure), { bundle, trial, number: origin.number });
     const before = { kept: group.kept, symptoms: group.symptoms.size };
     // Two names of one key can come in the same run.
     if (group.lastRun !== trial) group.runs++;
@@ -245,7 +262,7 @@ export class Findings {
     const mayShrink = isUnshrunk && clock === session.workers.clock;
     const document = earlier === undefined ? withPlannedRestart(run.document, failure, setting.planner) : run.document;
     const { joined = {} } = (earlier !== undefined && this.#earlier.records.get(bug)) || {};
-    const empty = { runs: 0, symptoms: new Map(), joined, kept: [] };
+    const empty = { runs: 0, symptoms: new Map(), byError: new Map(), joined, kept: [] };
     const group = { ...run, ...empty, document, file, trial, seconds: session.seconds, mayShrink, isNew };
     this.#all.push(group);
     if (earlier === undefined) {
@@ -352,6 +369,7 @@ export class Findings {
       group.companions = companionsIn(file.written.document, failures);
     for (const symptom of symptoms) group.symptoms.set(bugOf(symptom), symptom);
     group.symptoms.delete(bugOf(file.failure));
+    this.#openStrangers(group);
     const linking = this.#all.filter((other) => other.file.evidence.otherBugs.includes(bugOf(file.failure)));
     for (const changed of new Set([group, this.#headOf(group), ...linking]))
       if (changed.file.written) this.#writePage(changed);

@@ -1,11 +1,12 @@
 /** The runs of a search that show one bug. */
 
 import type { WrittenDocument } from "../../plan/written.ts";
+import { type FixedFault, faultsOf } from "../generate/document.ts";
 import { resolvedIfValid } from "../generate/planner.ts";
-import type { FailureFile, PageFacts } from "../store/failure-file.ts";
+import { type FailureFile, isFinished, type PageFacts } from "../store/failure-file.ts";
 import { bugOf, type Failure, keyOf } from "../triage/failure.ts";
 import { type Harm, WORST_FIRST } from "../triage/harm.ts";
-import { distanceOf } from "../triage/symptoms.ts";
+import { type Bundle, distanceOf } from "../triage/symptoms.ts";
 import type { Trial } from "../trial.ts";
 import type { Means } from "./context.ts";
 import type { Shrunk } from "./shrinking.ts";
@@ -35,6 +36,8 @@ export interface Group {
   readonly symptoms: Map<string, Failure>;
   /** The findings that earlier versions merged into this one, each with the text of its scenario. */
   readonly joined: Readonly<Record<string, string>>;
+  /** The first trial for each name under which a node's error has come with this key. */
+  readonly byError: Map<string, { readonly bundle: Bundle; readonly trial: Trial; readonly number: number }>;
   /** The trials whose folders are kept. */
   kept: readonly Sighting[];
   runs: number;
@@ -68,6 +71,26 @@ export function isBetterStart({ run }: Trial, number: number, group: Group, { se
   if ((!isEarlier && !isCheaper) || file.isEdited) return false;
   const resolved = resolvedIfValid(run.document, setting.planner);
   return !resolved || setting.isSimulated(resolved.plan) ? isEarlier : isCheaper;
+}
+
+/**
+ * Removes and returns the trials that show another bug with this key: their node logs another error, and they lack a
+ * fault that the small scenario needs. A simulation keeps them, because its findings mustn't depend on timing.
+ */
+export function takeStrangers({ file, shrunk, byError, symptoms, kept }: Group, { setting }: Means) {
+  const small = isFinished(shrunk) && file.written?.document;
+  const resolved = small && resolvedIfValid(small, setting.planner);
+  if (!small || !resolved || setting.isSimulated(resolved.plan)) return [];
+  const shown = [file.failure, ...(file.evidence.failures ?? [])].map(bugOf);
+  return [...byError].flatMap(([bug, { bundle, trial, number }]) => {
+    const { run } = trial;
+    const lacks = ({ kind }: FixedFault) => run && !faultsOf(run.document).some((fault) => fault.kind === kind);
+    if (!run || shown.includes(bug) || !faultsOf(small).some(lacks)) return [];
+    byError.delete(bug);
+    symptoms.delete(bug);
+    const folder = kept.some((sighting) => sighting.trial === number) ? run.folder : null;
+    return { bundle, trial: { ...trial, run: { ...run, folder } }, number };
+  });
 }
 
 /** Returns the keys of a small scenario's run. A bug of a calm network comes with every other, so it has none. */

@@ -9,7 +9,7 @@ import type { WrittenDocument } from "../../../../../lib/plan/written.ts";
 import { Findings } from "../../../../../lib/search/explore/findings.ts";
 import { savedRun } from "../../../../../lib/search/explore/saved-scenarios.ts";
 import { coverageOf } from "../../../../../lib/search/generate/coverage.ts";
-import { faultsOf } from "../../../../../lib/search/generate/document.ts";
+import { faultsOf, withFaults } from "../../../../../lib/search/generate/document.ts";
 import { Memory } from "../../../../../lib/search/store/memory.ts";
 import type { Failure, Trace } from "../../../../../lib/search/triage/failure.ts";
 import type { Trial } from "../../../../../lib/search/trial.ts";
@@ -124,4 +124,17 @@ test("a finding gets only the rest of its search's budget", async (t) => {
   session.seconds += 600;
   await findings.shrink(must(findings.named("a"), "the finding"), { queue, jobs: 1, isRough: true });
   assert.deepEqual([queue.table.rows.length, findings.named("a")?.shrunk?.end], [0, "budget"]);
+});
+
+test("a symptom with another error gets its own finding if its trial lacks a fault that the small scenario needs", async (t) => {
+  const { findings, finish, names } = await search(t);
+  const astray = (warning: string) => failure(`astray after ${warning}`, { key: "astray", role: "symptom", warning, signs: [warning] });
+  const paused = withFaults(written.document, faultsOf(written.document).slice(1));
+  findings.add(ran([astray("a")]), 1);
+  findings.add(ran([astray("b")], paused), 2);
+  assert.equal(names().length, 1);
+  await finish((document) => (has(document, "kill") ? [astray("a")] : []));
+  assert.deepEqual(names(), ["astray after a", "astray after b"]);
+  findings.add(ran([astray("c")]), 3);
+  assert.equal(names().length, 2, "a trial that has the fault may show the same bug");
 });
