@@ -42,6 +42,8 @@ export class ManagedNode extends BackendNode<NodeLife> {
   #starts = 0;
   /** The settings that were last written to the node's files. */
   #rendered = { conditions: CLEAR_CONDITIONS, settings: this.settings };
+  /** A node stores the links that it was sent, and starts with them unless its files name others. */
+  #mayHaveStoredLinks = false;
   /** Aborts when the run is being removed. */
   readonly #removing = new AbortController();
   #clockOffsetMs = 0;
@@ -63,6 +65,7 @@ export class ManagedNode extends BackendNode<NodeLife> {
 
   /** Applies the current conditions. A paused or stopped node gets them when it resumes or restarts. */
   async impose(signal?: AbortSignal): Promise<void> {
+    this.#mayHaveStoredLinks ||= Object.keys(this.#conditions().links).length > 0;
     await this.inTurn(async () => this.life?.impose(this.#conditions(), signal), signal);
   }
 
@@ -133,7 +136,7 @@ export class ManagedNode extends BackendNode<NodeLife> {
   async #prepare(): Promise<void> {
     const wanted = { conditions: this.#conditions(), settings: this.settings };
     const revision = this.#options.revision();
-    if (isDeepStrictEqual(wanted, this.#rendered) && revision === this.#revision) return;
+    if (isDeepStrictEqual(wanted, this.#rendered) && revision === this.#revision && !this.#mayHaveStoredLinks) return;
     await this.driver.redeliver(wanted.conditions, wanted.settings);
     this.#rendered = wanted;
     this.#revision = revision;
