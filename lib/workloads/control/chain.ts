@@ -1,10 +1,12 @@
 /** The calls that pay, wait and skip time. */
 
 import { type Duration, durationMs } from "../../core/duration.ts";
+import { waitFor } from "../../core/wait.ts";
 import type { BodyOf } from "../../model/control-calls.ts";
 import { epochSlots } from "../../model/node/chain-definition.ts";
 import { kindName } from "../../model/traits.ts";
 import { MOST_SKIPPED_MS, pollUnitMs } from "../../plan/clock.ts";
+import { doneIf } from "../faults/run/processes.ts";
 import { type Check, checker } from "../steps/check.ts";
 import { chainWaits } from "../steps/nodes/chain-waits.ts";
 import { nodeTime, timeWaits } from "../steps/nodes/time.ts";
@@ -116,6 +118,7 @@ export class ChainCalls {
     };
     if (duration !== undefined) return await sleep(`skip ${duration}`, durationMs(duration));
     if (transaction !== undefined) {
+      if (!this.#payments.has(transaction)) await this.#requireSeen(tools, transaction);
       // Frequent looks would slow the clock down.
       return await skipping(() => this.wait({ ...tools, lookMs: pollUnitMs(plan) }, { transaction, final: true }));
     }
@@ -124,6 +127,23 @@ export class ChainCalls {
     const start = chainStart + epoch * epochSlots(plan) * plan.consensus.slotMs;
     await sleep(`skip to epoch ${epoch}`, Math.max(0, start - clock.now()));
     await timeWaits(tools, nodes, checker(tools, true)).toReachEpoch(epoch);
+  }
+
+  /** Skipped time can't be had back, so a mistyped hash must not start a skip. */
+  async #requireSeen(tools: StepTools, hash: string): Promise<void> {
+    const { clock, plan, signal } = tools.ctx;
+    requireChain(tools, "skip");
+    const name = `transaction ${hash.slice(0, 8)}`;
+    const known = new KnownTransaction(tools, hash, name);
+    const has = async (on: NodeRef) =>
+      (await known.isPending({ on })) || ("tip" in viewOf(tools, on.name) && known.block({ on }) !== undefined);
+    const look = async () => {
+      const answers = await Promise.all(this.#members.answering("ask").map(has));
+      return doneIf(answers.includes(true), "no mempool or chain has it");
+    };
+    // A block that has just taken it from the mempools is seen only with the next poll.
+    const limit = { timeoutMs: 2 * pollUnitMs(plan), intervalMs: tools.lookMs, code: "NR-CONTROL-UNKNOWN" } as const;
+    await waitFor({ clock, signal, what: `a node to know ${name}`, look, ...limit });
   }
 
   /** Runs work after all earlier work on its subject, unless its client has hung up by then. */

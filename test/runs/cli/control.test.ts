@@ -189,8 +189,28 @@ test("a network that is up takes calls, and only from its owner", async (t) => {
     assert.deepEqual([await cut(), await cut()], [200, 409]);
     const transaction = (await ctl("pay alice bob 7 --via validator-2")).stdout.trim();
     const [second, same] = [await post("/pay", pay), await post("/pay", { ...pay, replaces: transaction })];
+    await post("/nodes/validator-2/stop");
     assert.equal((await post("/links/heal")).status, 200);
     assert.deepEqual([second.status, same.status], [409, 400]);
+  });
+
+  await t.test("a payment that waits for change ends with its client", async () => {
+    const hangUp = new AbortController();
+    // Only the stopped node has the payment that holds the wallet's note.
+    const gone = post("/pay", { from: "alice", to: "bob", amount: 8 }, hangUp.signal);
+    const waiting = () => calls().find(({ title }) => title.includes("free notes"));
+    await eventually("the payment to wait", () => assert.ok(waiting()));
+    hangUp.abort();
+    await Promise.allSettled([gone]);
+    await eventually("it to end", () => assert.equal(waiting()?.ended?.failure?.seen, "the client hung up"));
+    assert.equal((await post("/nodes/validator-2/start")).status, 200);
+    assert.ok(!calls().some(({ title }) => title.includes("pay 8")));
+  });
+
+  await t.test("a node that was stopped during a cut comes back without it, if it was healed meanwhile", async () => {
+    const api = (await status()).nodes[2]?.api;
+    const peers = async () => ((await (await fetch(`${api}/network/info`)).json()) as { n_peers: number }).n_peers;
+    await eventually("its peers", async () => assert.equal(await peers(), 2));
   });
 
   await t.test("the run can be read while it takes calls", async () => {
@@ -296,7 +316,7 @@ describe("under a command", { concurrency: 2 }, () => {
       const line = `ctl status --json > before; sleep 1; ctl status --json > calm
         ctl skip 3m & ctl skip 3m; wait; ctl status --json > skipped
         paid=$(ctl pay alice bob 10); ctl skip $paid; ctl status --json > after; date +%s > date
-        ctl pay alice bob 11 --replaces $paid 2> final || ctl skip epoch 2> epoch || true`;
+        ctl skip ${"0".repeat(64)} 2> unknown || ctl pay alice bob 11 --replaces $paid 2> final || ctl skip epoch 2> epoch || true`;
       const { code, stderr } = await withCommand(t, cwd, line, SLOW_CHAIN, "--clock", "fast", "--timeout", "5m")
         .finished;
       assert.equal(code, 0, stderr);
@@ -310,6 +330,7 @@ describe("under a command", { concurrency: 2 }, () => {
       const realMs = statSync(join(cwd, "calm")).mtimeMs - statSync(join(cwd, "net.scenario.ts")).mtimeMs;
       assert.ok(ms(calm) - ms(before) >= 1_000 && ms(calm) - ms(before) < realMs);
       assert.ok(ms(read("skipped")) - ms(calm) >= 360_000, "skips at the same time add up");
+      assert.match(readFileSync(join(cwd, "unknown"), "utf8"), /NR-CONTROL-UNKNOWN/);
       assert.match(readFileSync(join(cwd, "final"), "utf8"), /NR-CONTROL-STATE.* is final/);
       assert.match(readFileSync(join(cwd, "epoch"), "utf8"), /NR-CONTROL-STATE.*no epochs.*duration/s);
       assert.ok(after.nodes.every(({ finalHeight }) => (finalHeight ?? 0) > (calm.nodes[0]?.height ?? 0)));
