@@ -125,7 +125,7 @@ test("faults on an attached network are refused with a hint to deploy a new netw
   const found = refusals((c) => c.kill({ at }), { deployer: "attached" });
   assert.match(
     found.join("\n"),
-    /^NR-PLAN-CAPABILITY .* needs node.kill, .* \| .* deploy a new network for the plan: nomos-run run\.$/m,
+    /^NR-PLAN-CAPABILITY .* needs node.kill, .* \| .* deploy a new network for the plan: nomos-run run\. With --run, .*$/m,
   );
 });
 

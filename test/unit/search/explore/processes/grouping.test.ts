@@ -128,7 +128,8 @@ test("a finding gets only the rest of its search's budget", async (t) => {
 
 test("a symptom with another error gets its own finding if its trial lacks a fault that the small scenario needs", async (t) => {
   const { findings, finish, names } = await search(t);
-  const astray = (warning: string) => failure(`astray after ${warning}`, { key: "astray", role: "symptom", warning, signs: [warning] });
+  const astray = (warning: string) =>
+    failure(`astray after ${warning}`, { key: "astray", role: "symptom", warning, signs: [warning] });
   const paused = withFaults(written.document, faultsOf(written.document).slice(1));
   findings.add(ran([astray("a")]), 1);
   findings.add(ran([astray("b")], paused), 2);
