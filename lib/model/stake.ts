@@ -1,5 +1,6 @@
 import type { Evidence } from "./expectation.ts";
 
+/** Returns the total stake of these nodes. */
 export function stakeOf(nodes: readonly { readonly stake: number }[]): number {
   return nodes.reduce((sum, { stake }) => sum + stake, 0);
 }

@@ -3,10 +3,10 @@ import { type HealthyNetwork, naturalConflict } from "../model/evidence/judgemen
 import { lotteryOf, type NodeKind } from "../model/node/node-kind.ts";
 import type { Plan, PlannedNode } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
+import { stakeOf } from "../model/stake.ts";
 import { hasLoad, hasSteps } from "../model/steps.ts";
 import type { Forecast } from "../model/workload.ts";
 import { knownExpectations } from "./components.ts";
-import { stakeOf } from "./topology/topology.ts";
 
 /** Besides k blocks for finality, the last message needs one to include it and a spare in case of a reorg. */
 const INCLUSION_BLOCKS = 2;

@@ -17,7 +17,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "core",
     content: "time, errors, random numbers, statistics, JSON",
-    packages: ["@noble/hashes", "canonicalize", "pure-rand"],
+    packages: ["@noble/hashes", "canonicalize", "pure-rand", "tinyqueue"],
     pure: [],
   },
   {
@@ -35,7 +35,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "host",
     content: "this machine: processes, files, run folders, relays, and the client of the Docker Engine",
-    packages: ["dockerode", "tar", "valibot", "zx"],
+    packages: ["dockerode", "tar", "valibot", "yauzl", "zx"],
   },
   {
     name: "workloads",

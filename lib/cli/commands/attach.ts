@@ -164,7 +164,7 @@ async function networkOf(
     optionError(message, "The run that deployed the network determines this setting. Omit the flag.");
   const fixed = ["testing", "keys", "node-kind"].find((flag) => args.has(flag));
   if (fixed !== undefined) throw refuse(`--${fixed} and --run can't be used together`);
-  const up = await readUpRun(findNetworkFolder(out, written, context.folder), context.env);
+  const up = await readUpRun(await findNetworkFolder(out, written, context.folder), context.env);
   if (up.lock.plan.clock) {
     const message = `the nodes of run ${up.runId} keep a fast clock, which an attached run can't follow`;
     throw attachError(message, "Start the network without --clock fast.");

@@ -28,7 +28,7 @@ export const diffCommand: CommandDetail = {
     const { output } = context;
     const tolerances = readTolerances(args);
     const [first = "", second = ""] = args.positionals;
-    const [before, after] = [findSide(first, args, context), findSide(second, args, context)];
+    const [before, after] = [await findSide(first, args, context), await findSide(second, args, context)];
     const details =
       before.isRun && after.isRun ? detailsOf(before.folders[0] ?? "", after.folders[0] ?? "") : undefined;
     const [old, judged] = [samplesOf(before, notes.warn), samplesOf(after, notes.warn)];

@@ -23,7 +23,7 @@ export const downCommand: CommandDetail = {
     ["down 20261123-143501-k3xq", "take down a run's network, from any folder"],
   ],
   async run(args, context) {
-    const { runId, folder, run } = find(args.positionals[0] ?? "", outFolder(args, context), context);
+    const { runId, folder, run } = await find(args.positionals[0] ?? "", outFolder(args, context), context);
     if (run?.state === "running") {
       throw runAliveError(
         `run ${runId} has not ended: its runner is pid ${run.runner?.pid}`,
@@ -62,14 +62,14 @@ interface Found {
 }
 
 /** Finds a run by its processes on this machine, wherever its folder is, or by its folder. */
-function find(written: string, out: string, context: CliContext): Found {
+async function find(written: string, out: string, context: CliContext): Promise<Found> {
   const runs = listRuns();
   const onMachine = runs.filter(({ runId }) => written.length >= SHORTEST_ID && runId.startsWith(written));
   const run = onMachine.length === 1 ? onMachine[0] : undefined;
   const guardianFolder = run && folderOfRun(run);
   if (run && guardianFolder !== undefined) return { runId: run.runId, folder: guardianFolder, run };
   try {
-    const folder = findNetworkFolder(out, run?.runId ?? written, context.folder);
+    const folder = await findNetworkFolder(out, run?.runId ?? written, context.folder);
     const runId = basename(folder);
     return { runId, folder, run: runs.find((each) => each.runId === runId) };
   } catch (thrown) {

@@ -66,7 +66,7 @@ export const exportCommand: CommandDetail = {
     if (wanted !== undefined && !Object.hasOwn(TABLES, wanted)) {
       throw argumentError(`there is no table ${JSON.stringify(wanted)}`, nearestOrAll(wanted, Object.keys(TABLES)));
     }
-    const folder = findRunFolder(run, args, context);
+    const folder = await findRunFolder(run, args, context);
     const { lock, report, events, runId } = readRunSoFar(folder);
     const state = isUnfinished(report) ? { verdict: report.verdict, why: report.why } : undefined;
     if (state) notesTo(context.errors).warn(printable(`the tables are incomplete: ${state.why}`));

@@ -89,7 +89,7 @@ async function findJob(
 /** Returns the run's folder. Creates one for a run that another machine has started. */
 async function folderOf(written: string, args: Arguments, context: CliContext): Promise<string> {
   try {
-    return findRunFolder(written, args, context);
+    return await findRunFolder(written, args, context);
   } catch (thrown) {
     if (systemCode(thrown) !== "NR-CLI-RUN-UNKNOWN" || !readRunId(written)) throw thrown;
   }

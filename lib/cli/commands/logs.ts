@@ -28,7 +28,7 @@ export const logsCommand: CommandDetail = {
   async run(args, context) {
     const { output } = context;
     const [written = "", node] = args.positionals;
-    const runFolder = findRunFolder(written, args, context);
+    const runFolder = await findRunFolder(written, args, context);
     const names = logNames(runFolder);
     if (names.length === 0) {
       throw new CodedError("NR-CLI-NODE-UNKNOWN", `no node has a log in ${runFolder}`, {

@@ -50,7 +50,7 @@ export const recheckCommand: CommandDetail = {
   ],
   async run(args, context) {
     const sets = args.values("set").map((written) => readSet(written));
-    const folder = findRunFolder(args.positionals[0] ?? "", args, context);
+    const folder = await findRunFolder(args.positionals[0] ?? "", args, context);
     keepYoungGenerationSmall();
     const { lock, report, events } = readRecordedRun(folder);
     const { registry } = builtIn();

@@ -35,7 +35,7 @@ export const replayCommand: CommandDetail = {
   async run(args, context) {
     forgetNamedReports(args, context);
     const settings = runSettings(args, context);
-    const folder = findRunFolder(args.positionals[0] ?? "", args, context);
+    const folder = await findRunFolder(args.positionals[0] ?? "", args, context);
     const { lock, report } = readPlannedRun(folder);
     const { environment } = lock;
     const parts = builtIn();

@@ -56,11 +56,12 @@ async function searchPageAt(to: string | undefined, page: string, { folder }: Cl
 async function writeReport(to: string | undefined, args: Arguments, context: CliContext): Promise<string> {
   keepYoungGenerationSmall();
   const { hide } = new Secrets(context.env);
-  const records = args.positionals.map((run): RunRecord => {
-    const folder = findRunFolder(run, args, context);
+  const records: RunRecord[] = [];
+  for (const run of args.positionals) {
+    const folder = await findRunFolder(run, args, context);
     const { lock, report, events } = readRunSoFar(folder);
-    return { folder, plan: lock.plan, command: lock.environment.command, events, report, hide };
-  });
+    records.push({ folder, plan: lock.plan, command: lock.environment.command, events, report, hide });
+  }
   if (to !== undefined) await orWriteError(makeFolder(dirname(resolve(context.folder, to))), to, "file");
   return await writePage(records, builtIn().registry, to && resolve(context.folder, to));
 }

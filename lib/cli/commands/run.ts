@@ -136,7 +136,7 @@ function comparingArguments(args: Arguments, calls: readonly Invocation[]): Argu
 }
 
 async function baselineOf(args: Arguments, context: CliContext): Promise<Baseline | undefined> {
-  if (args.has("baseline")) return (await import("../running/baseline-flags.ts")).readBaseline(args, context);
+  if (args.has("baseline")) return await (await import("../running/baseline-flags.ts")).readBaseline(args, context);
   if (!args.has("tolerance")) return undefined;
   throw optionError("--tolerance needs --baseline", "Name the runs to compare with: --baseline RUN.");
 }

@@ -56,7 +56,7 @@ export const shrinkCommand: CommandDetail = {
   ],
   async run(args, context) {
     const askedMs = readBudget(args, "budget");
-    const folder = findRunFolder(args.positionals[0] ?? "", args, context);
+    const folder = await findRunFolder(args.positionals[0] ?? "", args, context);
     const recorded = readRecordedRun(folder);
     const { lock, events } = recorded;
     const { registry } = builtIn();

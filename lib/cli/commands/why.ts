@@ -33,7 +33,7 @@ export const whyCommand: CommandDetail = {
   async run(args, context) {
     const { output } = context;
     const [run = "", ...words] = args.positionals;
-    const folder = findRunFolder(run, args, context);
+    const folder = await findRunFolder(run, args, context);
     const { lock, report, events, runId } = readRunSoFar(folder);
     const history = foldHistory(evidenceOf(lock.plan, events, builtIn().registry));
     const { verdict, why } = report;

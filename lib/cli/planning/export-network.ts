@@ -52,7 +52,7 @@ async function plannedNetwork(deployer: string, args: Arguments, context: CliCon
     const { plan, customs } = networkOnly(resolve(loaded.plan, settings, registry));
     return { plan, registry: withCustomNodeKind(registry, customs) };
   }
-  const { plan } = readPlannedRun(findRunFolder(written, args, context)).lock;
+  const { plan } = readPlannedRun(await findRunFolder(written, args, context)).lock;
   const flag = ["seed", "profile", "node-kind", "node-env", "set"].find(args.has);
   const hint = "Export the scenario file instead.";
   if (flag) throw optionError(`--${flag} can't change a recorded run`, hint);

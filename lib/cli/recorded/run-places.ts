@@ -71,11 +71,11 @@ export function namesScenario(written: string): boolean {
  * files, or of a folder or archive that has one run somewhere in it.
  * @throws CodedError NR-CLI-RUN-UNKNOWN when none or several match; NR-HOST-ARCHIVE
  */
-export function findRunFolder(written: string, args: Arguments, context: CliContext): string {
-  return findIn(outFolder(args, context), written, context.folder);
+export async function findRunFolder(written: string, args: Arguments, context: CliContext): Promise<string> {
+  return await findIn(outFolder(args, context), written, context.folder);
 }
 
-function findIn(root: string, written: string, folder: string): string {
+async function findIn(root: string, written: string, folder: string): Promise<string> {
   const runs = join(root, "runs");
   const stray = strayOut(root, folder);
   // Probably an unset shell variable; as a prefix it would match every run.
@@ -84,7 +84,7 @@ function findIn(root: string, written: string, folder: string): string {
     const latest = join(root, "latest");
     if (isFolder(latest)) return realpathSync(latest);
     if (isRunFolder(resolve(folder, written))) return resolve(folder, written);
-    if (stray) return findIn(stray, written, folder);
+    if (stray) return await findIn(stray, written, folder);
     throw unknownRunError(
       "there is no latest run",
       latestSearchPage(root)
@@ -99,7 +99,7 @@ function findIn(root: string, written: string, folder: string): string {
   const ids = isFolder(runs) ? readdirSync(runs) : [];
   const matches = ids.filter((id) => id.startsWith(written));
   // A project's own folder, such as `sim`, must not hide the runs whose ids begin with its name.
-  if (existsSync(asPath) && (matches.length === 0 || isRunFolder(asPath))) return runAt(root, written, folder);
+  if (existsSync(asPath) && (matches.length === 0 || isRunFolder(asPath))) return await runAt(root, written, folder);
   if (matches.length === 1) return join(runs, matches[0] as string);
   if (matches.length > 1) {
     throw unknownRunError(
@@ -108,7 +108,7 @@ function findIn(root: string, written: string, folder: string): string {
     );
   }
   if (stray && readdirSync(join(stray, "runs")).some((id) => id.startsWith(written)))
-    return findIn(stray, written, folder);
+    return await findIn(stray, written, folder);
   const hint = ids.length === 0 ? "That folder has no runs." : nearestOrAll(written, ids.toReversed());
   throw unknownRunError(
     `there is no run ${JSON.stringify(written)} in ${root}`,
@@ -120,7 +120,7 @@ function findIn(root: string, written: string, folder: string): string {
 const MOST_LISTED = 10;
 
 /** Returns the run at a path that exists. */
-function runAt(root: string, written: string, folder: string): string {
+async function runAt(root: string, written: string, folder: string): Promise<string> {
   const path = resolve(folder, written);
   const isArchive = archiveFormat(path) !== null;
   if (!isArchive && !isFolder(path)) {
@@ -132,7 +132,7 @@ function runAt(root: string, written: string, folder: string): string {
     throw unknownRunError(`${written} is neither an archive nor a file in the folder of a run`, hint);
   }
   if (isRunFolder(path)) return path;
-  const top = isArchive ? unpackedArchive(path, join(root, "unpacked")) : path;
+  const top = isArchive ? await unpackedArchive(path, join(root, "unpacked")) : path;
   // A folder above the current one is no copy of a run, whatever lies somewhere below it.
   const found = /^\.\.(\/\.\.)*$/.test(relative(folder, path)) ? [] : runsBelow(top);
   const [only] = found;
@@ -150,11 +150,11 @@ function runAt(root: string, written: string, folder: string): string {
  * Like {@link findRunFolder}, but `latest` is the newest run whose network is still up. Runs that attached to that
  * network are newer, but have no network themselves.
  */
-export function findNetworkFolder(root: string, written: string, folder: string): string {
+export async function findNetworkFolder(root: string, written: string, folder: string): Promise<string> {
   const folderOf = (runId: string) => join(root, "runs", runId);
   const kept = written === "latest" ? listRuns().filter(({ state }) => state === "kept") : [];
   const newest = kept.findLast(({ runId }) => isFolder(folderOf(runId)));
-  return newest ? realpathSync(folderOf(newest.runId)) : findIn(root, written, folder);
+  return newest ? realpathSync(folderOf(newest.runId)) : await findIn(root, written, folder);
 }
 
 function isFolder(path: string): boolean {

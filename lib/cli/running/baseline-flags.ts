@@ -42,20 +42,20 @@ export function readTolerances(args: Arguments): Tolerances | undefined {
  * Finds the run, or the folder of runs, that an argument names.
  * @throws CodedError NR-CLI-RUN-UNKNOWN
  */
-export function findSide(written: string, args: Arguments, context: CliContext): Side {
+export async function findSide(written: string, args: Arguments, context: CliContext): Promise<Side> {
   const path = resolve(context.folder, written);
   const isId = written === "" || written === "latest" || existsSync(join(outFolder(args, context), "runs", written));
   const runs = isId && !/[./]/.test(written) ? [] : storedIn(path).runs.filter((run) => run !== path);
-  if (runs.length === 0) return { folders: [findRunFolder(written, args, context)], isRun: true };
+  if (runs.length === 0) return { folders: [await findRunFolder(written, args, context)], isRun: true };
   return { folders: runs.toSorted((a, b) => madeAt(a) - madeAt(b)), isRun: false };
 }
 
 /** Reads the baseline before any run starts, so `latest` is the run before this command. @throws CodedError */
-export function readBaseline(args: Arguments, context: CliContext): Baseline {
+export async function readBaseline(args: Arguments, context: CliContext): Promise<Baseline> {
   const tolerances = readTolerances(args) ?? forAll(DEFAULT_TOLERANCE);
   const samples: StoredSample[] = [];
   for (const written of args.values("baseline")) {
-    const found = samplesOf(findSide(written, args, context), notes.warn);
+    const found = samplesOf(await findSide(written, args, context), notes.warn);
     if (found.length === 0) {
       throw valueError(
         `--baseline ${written} has no run that was judged`,

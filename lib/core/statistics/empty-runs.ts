@@ -9,14 +9,23 @@ import { probability } from "./binomial.ts";
  * up. This is the exact recurrence for success runs (Feller, "An Introduction to Probability Theory", vol. 1, XIII.7)
  * with unequal trials.
  */
-export function emptyRunLongerThan(success: readonly number[], longest: number): number {
-  return runLongerThan(failureLogs(success), success, longest);
+export function emptyRunLongerThan(success: readonly number[], longest: number, logs = failureLogs(success)): number {
+  const length = longest + 1;
+  /** endedBy[t]: P(a run that is too long has ended within the first t trials). */
+  const endedBy = new Float64Array(success.length + 1);
+  for (let t = length; t <= success.length; t++) {
+    const start = t - length;
+    const allFail = Math.exp((logs[t] as number) - (logs[start] as number));
+    const first = start === 0 ? 1 : (success[start - 1] as number) * (1 - (endedBy[start - 1] as number));
+    endedBy[t] = (endedBy[t - 1] as number) + allFail * first;
+  }
+  return Math.min(endedBy[success.length] as number, 1);
 }
 
 /** Returns the smallest `g` with P(more than `g` failures in a row) <= `alpha`, capped at the number of trials. */
 export function longestEmptyRun(success: readonly number[], alpha: number): number {
   const logs = failureLogs(success);
-  const allowed = (longest: number) => runLongerThan(logs, success, longest) <= alpha;
+  const allowed = (longest: number) => emptyRunLongerThan(success, longest, logs) <= alpha;
   let tooShort = -1;
   let enough = 0;
   while (!allowed(enough)) {
@@ -42,17 +51,4 @@ function failureLogs(success: readonly number[]): Float64Array {
     logs[i + 1] = (logs[i] as number) + Math.max(log, NEVER);
   }
   return logs;
-}
-
-function runLongerThan(logs: Float64Array, success: readonly number[], longest: number): number {
-  const length = longest + 1;
-  /** endedBy[t]: P(a run that is too long has ended within the first t trials). */
-  const endedBy = new Float64Array(success.length + 1);
-  for (let t = length; t <= success.length; t++) {
-    const start = t - length;
-    const allFail = Math.exp((logs[t] as number) - (logs[start] as number));
-    const first = start === 0 ? 1 : (success[start - 1] as number) * (1 - (endedBy[start - 1] as number));
-    endedBy[t] = (endedBy[t - 1] as number) + allFail * first;
-  }
-  return Math.min(endedBy[success.length] as number, 1);
 }

@@ -78,11 +78,10 @@ export function archiveFormat(path: string): "zip" | "tar" | null {
 }
 
 /**
- * Unpacks only the regular files of a zip or tar archive, and does so synchronously. The limits of {@link unpackTar}
- * apply.
+ * Unpacks only the regular files of a zip or tar archive. The limits of {@link unpackTar} apply.
  * @throws CodedError NR-HOST-ARCHIVE, NR-HOST-DISK-FULL, NR-HOST-WRITE
  */
-export function unpackFiles(path: string, folder: string): void {
+export async function unpackFiles(path: string, folder: string): Promise<void> {
   let entries = 0;
   let bytes = 0;
   const admit = (size: number) => {
@@ -94,7 +93,7 @@ export function unpackFiles(path: string, folder: string): void {
   };
   try {
     mkdirSync(folder, { recursive: true });
-    if (archiveFormat(path) === "zip") return extractZip(path, folder, admit);
+    if (archiveFormat(path) === "zip") return await extractZip(path, folder, admit);
     extract({
       file: path,
       cwd: folder,

@@ -44,14 +44,14 @@ export function runsBelow(folder: string): readonly string[] {
  * @param store the folder that keeps unpacked archives
  * @throws CodedError NR-HOST-ARCHIVE, NR-HOST-DISK-FULL, NR-HOST-WRITE
  */
-export function unpackedArchive(path: string, store: string): string {
+export async function unpackedArchive(path: string, store: string): Promise<string> {
   const folder = join(store, digestOf(path).slice(0, 12));
   if (existsSync(folder)) return folder;
   const draft = newFolderIn(store);
   try {
-    unpackFiles(path, draft);
+    await unpackFiles(path, draft);
     // A CI service zips whatever a job uploads, even an archive.
-    if (runsBelow(draft).length === 0) for (const inner of archivesBelow(draft)) unpackFiles(inner, `${inner}.d`);
+    if (runsBelow(draft).length === 0) for (const inner of archivesBelow(draft)) await unpackFiles(inner, `${inner}.d`);
     // Another command may have unpacked the same archive meanwhile.
     attempt(() => renameSync(draft, folder), ["ENOTEMPTY", "EEXIST"]);
     return folder;

@@ -13,7 +13,6 @@ import {
   type LeaderNote,
   type Note,
   type NoteId,
-  type NotePublicKey,
   type SignedTx,
   ZERO_ID,
 } from "./types.ts";
@@ -119,7 +118,7 @@ export function genesisId(tx: Hex32): HeaderId {
   return headerId({ parent: ZERO_ID, slot: 0, blockRoot: tx, leadership });
 }
 
-interface GenesisNote {
+export interface GenesisNote {
   readonly id: NoteId;
   readonly note: Note;
 }
@@ -132,11 +131,6 @@ export function genesisNotes(genesis: Genesis): readonly GenesisNote[] {
     const ledger = ledgerHashes.get(genesis) ?? genesisHashes(tx.tx, leaders.length).ledger;
     return tx.tx.ledger.outputs.map((note, index) => ({ id: noteId(ledger, index, note.value, note.pk), note }));
   });
-}
-
-/** Returns the genesis note of a wallet, if it has one. */
-export function genesisNoteOf(genesis: Genesis, pk: NotePublicKey): GenesisNote | undefined {
-  return genesisNotes(genesis).find(({ note }) => note.pk === pk);
 }
 
 /** Returns the ledger before the first block. */

@@ -5,6 +5,7 @@ import type { FoundProgram } from "../../model/node/node-program.ts";
 import type { Plan, PlannedComponent, PlannedNode } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { startsWithRun } from "../../model/service.ts";
+import { stakeOf } from "../../model/stake.ts";
 import { FALSE_ALARM, hasLoad, hasSteps, isSteps } from "../../model/steps.ts";
 import { kindName } from "../../model/traits.ts";
 import { type CapabilityRow, limitsText } from "../checks/capabilities.ts";
@@ -15,7 +16,6 @@ import { problemText } from "../problem.ts";
 import type { ResolvedPlan } from "../resolve.ts";
 import { bytesText, NOTABLE_BYTES, runnerBytes } from "../runner-memory.ts";
 import { chance, metric, wrapped } from "../shown.ts";
-import { stakeOf } from "../topology/topology.ts";
 import { chainEntries } from "./chain.ts";
 import { programEntries } from "./programs.ts";
 

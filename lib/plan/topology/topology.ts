@@ -16,11 +16,6 @@ export function roster(topology: WrittenDocument["topology"]): RosterEntry[] {
   });
 }
 
-/** Returns the total stake of these nodes. */
-export function stakeOf(nodes: readonly Pick<RosterEntry, "stake">[]): number {
-  return nodes.reduce((sum, { stake }) => sum + stake, 0);
-}
-
 /** Returns the number of links: one per pair in a full mesh, one fewer than the nodes in a star or chain. */
 export function linkCount(layout: Layout, nodes: number): number {
   return layout === "full" ? (nodes * (nodes - 1)) / 2 : Math.max(0, nodes - 1);

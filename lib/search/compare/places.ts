@@ -1,7 +1,8 @@
 /** Decides which nodes of a scenario run the old build, and which the new one. */
 
 import { compatibility } from "../../expectations/compatibility.ts";
-import { roster, stakeOf } from "../../plan/topology/topology.ts";
+import { stakeOf } from "../../model/stake.ts";
+import { roster } from "../../plan/topology/topology.ts";
 import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
 import { faultsOf } from "../generate/document.ts";
 import type { BothBuilds } from "../workers/protocol.ts";

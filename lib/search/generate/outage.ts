@@ -1,12 +1,12 @@
 /** Draws the targets and the duration of a fault, for both scripted and random faults. */
 import type { Random } from "../../core/random.ts";
+import { connectedGroups } from "../../model/evidence/folds/peering.ts";
 import { epochSlots } from "../../model/node/chain-definition.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
-import { stakeOf } from "../../plan/topology/topology.ts";
+import { stakeOf } from "../../model/stake.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { quorumLostBy } from "../../workloads/faults/checks/faults.ts";
 import { kindOf } from "../../workloads/faults/kinds.ts";
-import { connectedGroups } from "../../workloads/faults/links.ts";
 import { chooseTargets, keepsQuorum } from "../../workloads/faults/targets.ts";
 import { byWeight, type Weights } from "../../workloads/traffic/draws.ts";
 import { chaosOf, type FixedFault, withFaults } from "./document.ts";

@@ -1,6 +1,6 @@
 import type { PlannedNode } from "../../model/plan.ts";
 import type { NodePrograms } from "../../model/programs.ts";
-import { stakeOf } from "../../plan/topology/topology.ts";
+import { stakeOf } from "../../model/stake.ts";
 import { sidesLeft } from "./checks/cuts.ts";
 import { mayLoseQuorum, stopsAll } from "./checks/faults.ts";
 import { kindOf } from "./kinds.ts";

@@ -54,29 +54,3 @@ function both(a: LinkCondition, b: LinkCondition): LinkCondition {
     ...(bandwidthKbit !== Infinity && { bandwidthKbit }),
   };
 }
-
-/**
- * Returns the groups of nodes that are still connected through the layout's links, directly or through others. A link
- * that loses all messages in one direction counts as cut.
- */
-export function connectedGroups<N extends Pick<PlannedNode, "name" | "neighbours">>(
-  nodes: readonly N[],
-  conditions: readonly LinkCondition[] = [],
-): readonly (readonly N[])[] {
-  const cut = byPair(conditions.filter(({ loss }) => loss === 1));
-  const left = new Map(nodes.map((node) => [node.name, node]));
-  const groups: N[][] = [];
-  for (const first of nodes) {
-    const group: N[] = [];
-    const open = [first.name];
-    for (let name = open.pop(); name !== undefined; name = open.pop()) {
-      const node = left.get(name);
-      if (!node) continue;
-      left.delete(name);
-      group.push(node);
-      open.push(...node.neighbours.filter((peer) => !cut.has(`${name}>${peer}`) && !cut.has(`${peer}>${name}`)));
-    }
-    if (group.length > 0) groups.push(group);
-  }
-  return groups;
-}

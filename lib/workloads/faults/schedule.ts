@@ -1,7 +1,7 @@
 import { type Random, randomStream } from "../../core/random.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import type { NodePrograms } from "../../model/programs.ts";
-import { stakeOf } from "../../plan/topology/topology.ts";
+import { stakeOf } from "../../model/stake.ts";
 import { chaosTargets } from "./checks/restarts.ts";
 import { type FaultName, kindOf } from "./kinds.ts";
 import { hitsServices } from "./members.ts";

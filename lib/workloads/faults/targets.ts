@@ -1,9 +1,9 @@
 import * as v from "valibot";
 import type { Random } from "../../core/random.ts";
 import { fraction } from "../../model/plan.ts";
+import { stakeOf } from "../../model/stake.ts";
 import type { RosterEntry } from "../../model/workload.ts";
 import { metric } from "../../plan/shown.ts";
-import { stakeOf } from "../../plan/topology/topology.ts";
 
 /** The target selectors that take no node names or numbers. */
 export const PICKS = ["one", "minority", "majority", "all", "leaders"] as const;

@@ -28,6 +28,8 @@ export function foldUnconnected(events: readonly RunEvent[], nodes: readonly Pla
   return [...spans, { from, to: Number.POSITIVE_INFINITY, cut: [...cut] }].filter((span) => span.cut.length > 0);
 }
 
+type GraphNode = Pick<PlannedNode, "name" | "neighbours">;
+
 /** Splits these nodes into the groups that are connected after these events. Faults don't count. */
 export function groupsNow(events: readonly RunEvent[], plan: Plan, nodes: readonly PlannedNode[]) {
   const last = foldUnconnected(events, plan.topology.nodes).at(-1);
@@ -45,15 +47,17 @@ export function groupsEver(events: readonly RunEvent[], plan: Plan) {
   return connectedGroups(nodes, never);
 }
 
+type GraphNode = Pick<PlannedNode, "name" | "neighbours">;
+
 /** Splits these nodes into groups that can reach each other without the links in `cut`, written `from>to`. */
-export function connectedGroups(
-  up: readonly PlannedNode[],
-  cut: ReadonlySet<string>,
-): readonly (readonly PlannedNode[])[] {
+export function connectedGroups<N extends GraphNode>(
+  up: readonly N[],
+  cut: ReadonlySet<string> = new Set(),
+): readonly (readonly N[])[] {
   const left = new Map(up.map((node) => [node.name, node]));
-  const groups: PlannedNode[][] = [];
+  const groups: N[][] = [];
   for (const first of up) {
-    const group: PlannedNode[] = [];
+    const group: N[] = [];
     const open = [first.name];
     for (let name = open.pop(); name !== undefined; name = open.pop()) {
       const node = left.get(name);
@@ -67,6 +71,6 @@ export function connectedGroups(
 }
 
 /** Returns the neighbours of a node whose links work in both directions. */
-export function connectedPeers({ name, neighbours }: PlannedNode, cut: ReadonlySet<string>): readonly string[] {
+export function connectedPeers({ name, neighbours }: GraphNode, cut: ReadonlySet<string>): readonly string[] {
   return neighbours.filter((peer) => !cut.has(`${name}>${peer}`) && !cut.has(`${peer}>${name}`));
 }

@@ -1,5 +1,5 @@
 import { bootstrapMs } from "../../../model/node/chain-definition.ts";
-import { stakeOf } from "../../../plan/topology/topology.ts";
+import { stakeOf } from "../../../model/stake.ts";
 import type { WrittenDocument } from "../../../plan/written.ts";
 import { FAULT_KINDS, type FaultName } from "../../../workloads/faults/kinds.ts";
 import type { Moment } from "../../../workloads/faults/moments.ts";

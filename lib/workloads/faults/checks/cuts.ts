@@ -1,4 +1,5 @@
 import { formatDuration } from "../../../core/duration.ts";
+import { connectedGroups } from "../../../model/evidence/folds/peering.ts";
 import { longestSafePartition, partitionConflict } from "../../../model/evidence/judgement/partition.ts";
 import { hasOwnPace, type NodeKind } from "../../../model/node/node-kind.ts";
 import type { Plan, PlannedNode } from "../../../model/plan.ts";
@@ -8,7 +9,7 @@ import { occupancyOf } from "../../../plan/forecast.ts";
 import { chance } from "../../../plan/shown.ts";
 import type { Apart } from "../kind.ts";
 import { kindOf } from "../kinds.ts";
-import { connectedGroups, linkConditions } from "../links.ts";
+import { byPair, linkConditions } from "../links.ts";
 import { hitsServices } from "../members.ts";
 import type { PlannedFault } from "../schedule.ts";
 import { candidates } from "../targets.ts";
@@ -33,7 +34,8 @@ export function sidesLeft(fault: PlannedFault, nodes: readonly PlannedNode[]): S
   if (hitsServices(fault, nodes)) return null;
   if (takesDown) return sidesWithout(targets, nodes);
   if (links?.effect(options).loss === 1) {
-    const sides = connectedGroups(nodes, linkConditions(links, options, targets, nodes));
+    const cut = byPair(linkConditions(links, options, targets, nodes));
+    const sides = connectedGroups(nodes, new Set(cut.keys()));
     return sides.length === 1 && links.allowsDetours ? null : sides;
   }
   if (!isolates) return null;

@@ -1,10 +1,10 @@
 import { formatDuration } from "../../../core/duration.ts";
 import type { Plan } from "../../../model/plan.ts";
+import { stakeOf } from "../../../model/stake.ts";
 import type { ValidationError } from "../../../model/validation-error.ts";
 import type { RosterEntry } from "../../../model/workload.ts";
 import { available } from "../../../plan/nearest.ts";
 import { shown } from "../../../plan/shown.ts";
-import { stakeOf } from "../../../plan/topology/topology.ts";
 import { kindOf } from "../kinds.ts";
 import { withServices, writtenNames } from "../members.ts";
 import type { FaultOptions, OutageLimits } from "../options.ts";

@@ -1,11 +1,11 @@
 import { formatDuration } from "../../../core/duration.ts";
 import type { NodeKind } from "../../../model/node/node-kind.ts";
 import type { Plan } from "../../../model/plan.ts";
+import { stakeOf } from "../../../model/stake.ts";
 import { isExpectationThat, isWorkloadThat } from "../../../model/traits.ts";
 import type { ValidationError } from "../../../model/validation-error.ts";
 import { durationToWrite, longerDrive } from "../../../plan/fit.ts";
 import { within } from "../../../plan/problem.ts";
-import { stakeOf } from "../../../plan/topology/topology.ts";
 import type { PlannedChaos } from "../foresee.ts";
 import { kindOf } from "../kinds.ts";
 import { hitsServices, writtenNames } from "../members.ts";

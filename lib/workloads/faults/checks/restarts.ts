@@ -1,10 +1,10 @@
 import { formatDuration } from "../../../core/duration.ts";
 import type { Plan } from "../../../model/plan.ts";
+import { stakeOf } from "../../../model/stake.ts";
 import type { ValidationError } from "../../../model/validation-error.ts";
 import type { RosterEntry } from "../../../model/workload.ts";
 import { within } from "../../../plan/problem.ts";
 import { metric } from "../../../plan/shown.ts";
-import { stakeOf } from "../../../plan/topology/topology.ts";
 import type { ChaosOptions, RandomRestarts } from "../options.ts";
 import { keepsQuorum } from "../targets.ts";
 import { checkDelayOrder, checkFault } from "./faults.ts";

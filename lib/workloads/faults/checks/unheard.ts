@@ -2,11 +2,11 @@ import { formatDuration } from "../../../core/duration.ts";
 import { unheardFork } from "../../../model/evidence/judgement/partition.ts";
 import type { NodeKind } from "../../../model/node/node-kind.ts";
 import type { Plan } from "../../../model/plan.ts";
+import { stakeOf } from "../../../model/stake.ts";
 import type { ValidationError } from "../../../model/validation-error.ts";
 import { deeperFinality } from "../../../plan/fit.ts";
 import { occupancyOf } from "../../../plan/forecast.ts";
 import { chance } from "../../../plan/shown.ts";
-import { stakeOf } from "../../../plan/topology/topology.ts";
 import { type PlannedFault, stopsNodes } from "../schedule.ts";
 import { quorumLostBy } from "./faults.ts";
 

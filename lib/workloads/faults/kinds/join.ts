@@ -1,10 +1,10 @@
 import * as v from "valibot";
+import { connectedGroups } from "../../../model/evidence/folds/peering.ts";
+import { stakeOf } from "../../../model/stake.ts";
 import { metric } from "../../../plan/shown.ts";
-import { stakeOf } from "../../../plan/topology/topology.ts";
 import type { Act } from "../act.ts";
 import { readNames } from "../fields.ts";
 import type { FaultKind, FaultTimes, Fields, OptionsOf } from "../kind.ts";
-import { connectedGroups } from "../links.ts";
 import { everyLook, lookForNewProcess } from "../run/processes.ts";
 import { candidates, keepsQuorum, nodeName } from "../targets.ts";
 

@@ -3,7 +3,7 @@ import { CodedError, errorText } from "../../../core/errors.ts";
 import { waitFor } from "../../../core/wait.ts";
 import type { Recovery } from "../../../model/node/health.ts";
 import type { RunContext } from "../../../model/run-context.ts";
-import { stakeOf } from "../../../plan/topology/topology.ts";
+import { stakeOf } from "../../../model/stake.ts";
 import type { Act } from "../act.ts";
 import { heldMs } from "../checks/faults.ts";
 import type { PlannedFault } from "../schedule.ts";

@@ -1,9 +1,10 @@
 import { must } from "../../../../lib/core/errors.ts";
-import { buildGenesis, genesisLedger, genesisNoteOf } from "../../../../lib/model/chain/genesis.ts";
+import { buildGenesis, genesisLedger } from "../../../../lib/model/chain/genesis.ts";
 import { electorateOf, type Leader, leaderOf, leads, sealBlock } from "../../../../lib/model/chain/leadership.ts";
 import type { LedgerState } from "../../../../lib/model/chain/ledger.ts";
 import type { Block, Genesis, NoteId, SignedTx } from "../../../../lib/model/chain/types.ts";
 import { leaderSecret, type Wallet, walletOf, walletSecret } from "../../../../lib/model/chain/wallet.ts";
+import { genesisNoteOf } from "../../../support/genesis-note.ts";
 
 export const PARAMS = { f: 0.9 };
 export const WALLET_VALUE = 100n;

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { buildGenesis, genesisLedger, genesisNoteOf } from "../../../../lib/model/chain/genesis.ts";
+import { buildGenesis, genesisLedger } from "../../../../lib/model/chain/genesis.ts";
 import { genesisFromJson, genesisToJson } from "../../../../lib/model/chain/genesis-json.ts";
 import { totalValue } from "../../../../lib/model/chain/ledger.ts";
 import { messageId, notePk } from "../../../../lib/model/chain/suite.ts";
 import { ZERO_ID } from "../../../../lib/model/chain/types.ts";
+import { genesisNoteOf } from "../../../support/genesis-note.ts";
 import { network, WALLET_VALUE } from "./fixture.ts";
 
 const { genesis, leaders, wallets } = network("genesis", 3, 2);

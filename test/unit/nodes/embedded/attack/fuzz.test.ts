@@ -3,13 +3,13 @@ import test from "node:test";
 import { CodedError } from "../../../../../lib/core/errors.ts";
 import { randomStream } from "../../../../../lib/core/random.ts";
 import { encodeBlob } from "../../../../../lib/model/chain/blob.ts";
-import { genesisNoteOf } from "../../../../../lib/model/chain/genesis.ts";
 import { type DaParams, type Share, ZERO_ID } from "../../../../../lib/model/chain/types.ts";
 import { signBlobOp, signInscription, signSelfTransfer, type Wallet } from "../../../../../lib/model/chain/wallet.ts";
 import { readMessage, writeMessage } from "../../../../../lib/nodes/embedded/io/message-codec.ts";
 import type { Frame } from "../../../../../lib/nodes/embedded/io/transport/framing.ts";
 import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
 import type { Message } from "../../../../../lib/nodes/embedded/machine/types.ts";
+import { genesisNoteOf } from "../../../../support/genesis-note.ts";
 import { Forge } from "../machine/support/blocks.ts";
 import { createFixture, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { genesisNoteOf } from "../../../../../lib/model/chain/genesis.ts";
 import { outputNotes } from "../../../../../lib/model/chain/ledger.ts";
 import { txHash } from "../../../../../lib/model/chain/suite.ts";
 import { type SignedTx, ZERO_ID } from "../../../../../lib/model/chain/types.ts";
 import { signInscription, signSelfTransfer, signTransfer, type Wallet } from "../../../../../lib/model/chain/wallet.ts";
+import { genesisNoteOf } from "../../../../support/genesis-note.ts";
 import { createFixture, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
 import { Mesh } from "./support/mesh.ts";
 import { provedBy } from "./support/proofs.ts";

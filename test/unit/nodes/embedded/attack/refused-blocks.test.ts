@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { genesisNoteOf } from "../../../../../lib/model/chain/genesis.ts";
 import type { Block, SignedTx } from "../../../../../lib/model/chain/types.ts";
 import { signSelfTransfer, type Wallet } from "../../../../../lib/model/chain/wallet.ts";
+import { genesisNoteOf } from "../../../../support/genesis-note.ts";
 import { Forge } from "../machine/support/blocks.ts";
 import { createFixture, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
 import { Mesh } from "./support/mesh.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { genesisNoteOf } from "../../../../../lib/model/chain/genesis.ts";
 import { signSelfTransfer, signTransfer, type Wallet } from "../../../../../lib/model/chain/wallet.ts";
+import { genesisNoteOf } from "../../../../support/genesis-note.ts";
 import { Forge } from "../machine/support/blocks.ts";
 import { createFixture, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
 import { Mesh } from "./support/mesh.ts";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { genesisNoteOf } from "../../../../../lib/model/chain/genesis.ts";
 import type { Block, SignedTx } from "../../../../../lib/model/chain/types.ts";
 import { signSelfTransfer, type Wallet } from "../../../../../lib/model/chain/wallet.ts";
 import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
 import { createSharedMemo } from "../../../../../lib/nodes/embedded/machine/shared-memo.ts";
+import { genesisNoteOf } from "../../../../support/genesis-note.ts";
 import { Forge } from "../machine/support/blocks.ts";
 import { createFixture, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
 import { Mesh } from "./support/mesh.ts";

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { genesisNoteOf } from "../../../../../lib/model/chain/genesis.ts";
 import { outputNotes } from "../../../../../lib/model/chain/ledger.ts";
 import { messageId, txHash } from "../../../../../lib/model/chain/suite.ts";
 import { type Op, type SignedTx, ZERO_ID } from "../../../../../lib/model/chain/types.ts";
@@ -13,6 +12,7 @@ import {
 } from "../../../../../lib/model/chain/wallet.ts";
 import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
 import type { Machine, Refusal } from "../../../../../lib/nodes/embedded/machine/types.ts";
+import { genesisNoteOf } from "../../../../support/genesis-note.ts";
 import { createFixture, slotTime, WALLET_VALUE } from "./support/network.ts";
 
 const CHANNEL = "c1".repeat(32);

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { hexToBytes } from "../../../../../lib/core/bytes.ts";
-import { genesisNoteOf } from "../../../../../lib/model/chain/genesis.ts";
 import { electorateOf, proveLeadership } from "../../../../../lib/model/chain/leadership.ts";
 import { blockRoot, headerId, notePk } from "../../../../../lib/model/chain/suite.ts";
 import { type Block, type Header, type SignedTx, ZERO_ID } from "../../../../../lib/model/chain/types.ts";
@@ -10,6 +9,7 @@ import { LEDGER_RULES } from "../../../../../lib/nodes/embedded/machine/ledger-r
 import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
 import { createSharedMemo } from "../../../../../lib/nodes/embedded/machine/shared-memo.ts";
 import type { Machine } from "../../../../../lib/nodes/embedded/machine/types.ts";
+import { genesisNoteOf } from "../../../../support/genesis-note.ts";
 import { Forge } from "./support/blocks.ts";
 import { createFixture, slotTime, WALLET_VALUE } from "./support/network.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../../../../lib/core/errors.ts";
-import { genesisNoteOf } from "../../../../../lib/model/chain/genesis.ts";
 import { txHash } from "../../../../../lib/model/chain/suite.ts";
 import { signSelfTransfer, walletOf, walletSecret } from "../../../../../lib/model/chain/wallet.ts";
+import { genesisNoteOf } from "../../../../support/genesis-note.ts";
 import { takesLessThan } from "../../../../support/takes-less-than.ts";
 import { raw } from "./http/raw.ts";
 import { boot, hasPeers, layOut, reaches, type TestNetwork, type TestNode, until } from "./network.ts";

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../../../../lib/core/errors.ts";
 import { recoverBlob } from "../../../../../lib/model/chain/blob.ts";
-import { genesisNoteOf } from "../../../../../lib/model/chain/genesis.ts";
 import { messageId, txHash } from "../../../../../lib/model/chain/suite.ts";
 import type { Share } from "../../../../../lib/model/chain/types.ts";
 import { ZERO_ID } from "../../../../../lib/model/chain/types.ts";
@@ -13,6 +12,7 @@ import {
   walletOf,
   walletSecret,
 } from "../../../../../lib/model/chain/wallet.ts";
+import { genesisNoteOf } from "../../../../support/genesis-note.ts";
 import { boot, layOut, reaches, type TestNode, until } from "./network.ts";
 
 test("two node processes build one chain that includes a transaction and a blob", async (t) => {

@@ -7,7 +7,6 @@ import { createLocalDeployer } from "../../../../../lib/deployers/local/local.ts
 import { BUILT_IN_EXPECTATIONS } from "../../../../../lib/expectations/built-in.ts";
 import { systemClock } from "../../../../../lib/host/machine/system-clock.ts";
 import type { Cluster, RunningNode } from "../../../../../lib/model/backend/cluster.ts";
-import { genesisNoteOf } from "../../../../../lib/model/chain/genesis.ts";
 import { txHash } from "../../../../../lib/model/chain/suite.ts";
 import type { Genesis } from "../../../../../lib/model/chain/types.ts";
 import { signSelfTransfer, walletOf, walletSecret } from "../../../../../lib/model/chain/wallet.ts";
@@ -18,6 +17,7 @@ import { resolve } from "../../../../../lib/plan/resolve.ts";
 import { scenario } from "../../../../../lib/scenario/builder/scenario.ts";
 import { BUILT_IN_WORKLOADS } from "../../../../../lib/scenario/builder/workloads.ts";
 import { builtKind, startBuiltGuardian } from "../../../../support/built-program.ts";
+import { genesisNoteOf } from "../../../../support/genesis-note.ts";
 import { bindAlone } from "../../../../support/node-kinds.ts";
 
 /** Embedded nodes that run as local processes, outside of any run. */

@@ -5,7 +5,6 @@ import { sha512 } from "@noble/hashes/sha2.js";
 import { bytesToHex, concatBytes, hexToBytes } from "../../../../../../lib/core/bytes.ts";
 import { CodedError } from "../../../../../../lib/core/errors.ts";
 import { decodeBlock, encodeBlock } from "../../../../../../lib/model/chain/binary.ts";
-import { genesisNoteOf } from "../../../../../../lib/model/chain/genesis.ts";
 import { verifySignature } from "../../../../../../lib/model/chain/keys.ts";
 import { electorateOf, type Leader, verifyBlock } from "../../../../../../lib/model/chain/leadership.ts";
 import { lotteryInput } from "../../../../../../lib/model/chain/lottery.ts";
@@ -15,6 +14,7 @@ import { verifyTx } from "../../../../../../lib/model/chain/verify-tx.ts";
 import { vrfEvaluate, vrfVerify } from "../../../../../../lib/model/chain/vrf.ts";
 import { signSelfTransfer, type Wallet } from "../../../../../../lib/model/chain/wallet.ts";
 import { createMachine } from "../../../../../../lib/nodes/embedded/machine/machine.ts";
+import { genesisNoteOf } from "../../../../../support/genesis-note.ts";
 import { Forge } from "../../machine/support/blocks.ts";
 import { CONSENSUS, createFixture, slotTime, WALLET_VALUE } from "../../machine/support/network.ts";
 

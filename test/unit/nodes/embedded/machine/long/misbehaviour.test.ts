@@ -3,7 +3,6 @@ import test from "node:test";
 import * as v from "valibot";
 import type { VirtualNetwork } from "../../../../../../lib/deployers/simulation/virtual-network.ts";
 import { recoverBlob, verifyShare } from "../../../../../../lib/model/chain/blob.ts";
-import { genesisNoteOf } from "../../../../../../lib/model/chain/genesis.ts";
 import { signerOf } from "../../../../../../lib/model/chain/keys.ts";
 import { txHash } from "../../../../../../lib/model/chain/suite.ts";
 import { type Block, type DaParams, ZERO_ID } from "../../../../../../lib/model/chain/types.ts";
@@ -15,6 +14,7 @@ import {
   misbehaviourDefect,
   misbehaviourText,
 } from "../../../../../../lib/nodes/embedded/misbehaviour/misbehaviour.ts";
+import { genesisNoteOf } from "../../../../../support/genesis-note.ts";
 import { createFixture, createNetwork, type Fixture, slotTime, WALLET_VALUE } from "../support/network.ts";
 
 const BAD = "validator-2";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { VirtualNetwork } from "../../../../../../lib/deployers/simulation/virtual-network.ts";
-import { genesisNoteOf } from "../../../../../../lib/model/chain/genesis.ts";
 import { txHash } from "../../../../../../lib/model/chain/suite.ts";
 import { signSelfTransfer, type Wallet } from "../../../../../../lib/model/chain/wallet.ts";
+import { genesisNoteOf } from "../../../../../support/genesis-note.ts";
 import {
   createFixture,
   createNetwork,

@@ -1,8 +1,8 @@
 import { type Random } from "../../../../../../lib/core/random.ts";
-import { genesisNoteOf } from "../../../../../../lib/model/chain/genesis.ts";
 import { outputNotes } from "../../../../../../lib/model/chain/ledger.ts";
 import type { Note, NoteId, SignedTx } from "../../../../../../lib/model/chain/types.ts";
 import { signTransfer } from "../../../../../../lib/model/chain/wallet.ts";
+import { genesisNoteOf } from "../../../../../support/genesis-note.ts";
 import { type Fixture, WALLET_VALUE } from "./network.ts";
 
 interface Coin {

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../../../../../lib/core/errors.ts";
 import { systemClock } from "../../../../../../lib/host/machine/system-clock.ts";
-import { genesisNoteOf } from "../../../../../../lib/model/chain/genesis.ts";
 import { signedTxToJson } from "../../../../../../lib/model/chain/json.ts";
 import { ZERO_ID } from "../../../../../../lib/model/chain/types.ts";
 import { signInscription, signSelfTransfer, walletOf, walletSecret } from "../../../../../../lib/model/chain/wallet.ts";
+import { genesisNoteOf } from "../../../../../support/genesis-note.ts";
 import { layOut, type TestNode, until } from "../network.ts";
 import { type RawRequest, raw, rawBytes } from "./raw.ts";
 

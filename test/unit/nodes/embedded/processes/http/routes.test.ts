@@ -4,7 +4,6 @@ import test from "node:test";
 import { must } from "../../../../../../lib/core/errors.ts";
 import { systemClock } from "../../../../../../lib/host/machine/system-clock.ts";
 import { encodeBlob } from "../../../../../../lib/model/chain/blob.ts";
-import { genesisNoteOf } from "../../../../../../lib/model/chain/genesis.ts";
 import { NDJSON_TYPE, type Route } from "../../../../../../lib/model/chain/http/route.ts";
 import { ROUTES } from "../../../../../../lib/model/chain/http/routes.ts";
 import { blobIdToJson } from "../../../../../../lib/model/chain/json.ts";
@@ -19,6 +18,7 @@ import {
 } from "../../../../../../lib/model/chain/wallet.ts";
 import { Caller } from "../../../../../../lib/nodes/client/caller.ts";
 import { createUndiciTransport } from "../../../../../../lib/nodes/client/undici-transport.ts";
+import { genesisNoteOf } from "../../../../../support/genesis-note.ts";
 import { boot, layOut, patient, reaches, type TestNode, until } from "../network.ts";
 import { raw } from "./raw.ts";
 
