@@ -11,7 +11,7 @@ export function testPeerPage() {
   return pageWithTables("docs/reference/test-peer.md", {
     cases: () =>
       table(
-        ["Case", "Rule", "Embedded nodes", "`logos` nodes"],
+        ["Case", "Rule that the case tests", "Embedded nodes", "`logos` nodes"],
         Object.entries(CASE_KINDS).map(([name, kind]) => [
           `\`${name}\``,
           kind.rule,

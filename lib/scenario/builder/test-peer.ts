@@ -6,14 +6,14 @@ import { WorkloadBuilder } from "./workload-builder.ts";
 
 /** The options of one case of the test peer. */
 export interface PeerCaseOptions extends ActionOptions {
-  /** The way in which the node gets it; by default gossip, if the case has that way. */
+  /** How the block reaches the node. The default is gossip, if the case supports gossip. */
   readonly by?: "gossip" | "download";
 }
 
 /** Chooses the cases of the test peer. */
 export class TestPeerBuilder extends WorkloadBuilder {
   /**
-   * Adds one case to a list. The peer then runs only that list, in its order, instead of the whole table.
+   * Adds one case to run. If you call `send`, the peer runs only the cases that you add, in that order.
    * @example .send("false-leader-proof").send("false-signature", { by: "download", node: "validator-1" })
    */
   send(name: PeerCase, options: PeerCaseOptions = {}): this {

@@ -22,7 +22,7 @@ const forgery = (flaw: ForgedFlaw, that: string, rule: string): KindOfCase => ({
 
 const copy = (damage: Damage, that: string, rule: string): KindOfCase => ({
   words: `a copy of a new block ${that}`,
-  rule: `${rule}, and the true block still gets in`,
+  rule: `${rule}, and the node still accepts the valid block`,
   ways: ({ damages }) => (damages[damage] ? WAYS : []),
   run: damaged(damage),
 });
@@ -43,7 +43,7 @@ const request = (that: string, known: Parameters<typeof requested>[0]): KindOfCa
 
 const PROOF = "the proof shows that the block's signer has won the slot";
 const SIGNATURE = "the leader's key signs the header";
-const BODY = "the header's root covers the body";
+const BODY = "the root hash in the header matches the block's body";
 const ENCODING = "a message is exactly one block";
 
 const FORGERIES: Readonly<Record<ForgedFlaw, readonly [that: string, rule: string]>> = {
@@ -56,13 +56,13 @@ const FORGERIES: Readonly<Record<ForgedFlaw, readonly [that: string, rule: strin
   "slot-zero": ["in slot 0", "only the genesis has slot 0"],
   "wrong-body-root": ["whose root isn't that of its body", BODY],
   "forged-transaction": ["with a forged transaction", "each transaction of a block is valid"],
-  "oversized-body": ["whose transactions are too large", "a body keeps the limit of its size"],
+  "oversized-body": ["whose transactions are too large", "a block's body stays within the size limit"],
   "uncle-on-chain": ["whose uncle is its own parent", "an uncle isn't on the block's chain"],
   "uncle-not-older": ["with an uncle of its own slot", "an uncle is older than the block"],
   "uncle-of-other-chain": ["whose uncle extends another chain", "an uncle's parent is on the block's chain"],
   "uncle-with-false-signature": ["whose uncle has a false signature", "an uncle's leader signs its header"],
   "uncle-with-false-proof": ["whose uncle has a false proof", "an uncle's leader has won its slot"],
-  "too-many-uncles": ["with one uncle too many", "a block keeps the limit of its uncles"],
+  "too-many-uncles": ["with one uncle too many", "a block has no more uncles than the limit allows"],
 };
 
 const COPIES: Readonly<Record<Damage, readonly [that: string, rule: string]>> = {
@@ -128,7 +128,7 @@ const TABLE = {
   "download-empty": download("has no blocks", { count: 1, lasts: true, answer: () => ({ blocks: [], ending: "end" }) }),
   "copy-before-download": {
     words: "a damaged copy of a block that the node has yet to download",
-    rule: "a copy doesn't keep the true block out",
+    rule: "the node still accepts the valid block",
     ways: () => ["gossip"],
     run: damagedBeforeChild,
   },

@@ -15,16 +15,17 @@ import type { StepTools } from "./tools.ts";
 
 /** What the test peer has offered to a node. */
 export interface PeerOffer {
-  /** The name of its case. */
+  /** The name of the case that the peer ran. */
   readonly case: PeerCase;
-  /** The id of the invalid block. Absent for a case without one, such as a faulty download. */
+  /** The id of the invalid block. Absent if the case has no invalid block, such as a faulty download. */
   readonly id?: string;
 }
 
 /** A peer that offers invalid blocks to one node of the run. */
 export interface StepPeer {
   /**
-   * Runs one case between two true blocks. Another node is cut off meanwhile, so that its blocks are new to this one.
+   * Runs one case, and delivers a valid block before and after it. The valid blocks come from a second node, which is
+   * cut off from the network meanwhile.
    * @example const block = await peer.offer("false-leader-proof", { by: "download" });
    */
   offer(name: PeerCase, options?: { readonly by?: "gossip" | "download" }): Promise<PeerOffer>;
@@ -35,7 +36,7 @@ export type TestPeer = (options: { readonly to: { readonly name: string } }) => 
 
 /** The waits for what the test peer has offered. */
 export interface PeerWaits {
-  /** Checks that the node doesn't have an invalid block of the test peer. */
+  /** Checks that the node doesn't have the invalid block that the test peer offered. */
   toRefuse(offer: PeerOffer, options?: WaitOptions): Promise<void>;
 }
 
