@@ -160,9 +160,14 @@ function walletsText({ wallets: { count, totalFunds, named = [] } }: Manifest["n
   return [...numbered, ...named.map(({ name, notes }) => `${name} (${notesText(notes)})`)].join(", ") || "none";
 }
 
-/** Objects if another version of the program saved the plan's snapshot. */
+/** The embedded node reads the state of every earlier nomos-run. Other programs make no such promise. */
+function readsStateOf({ program, version }: FoundProgram, saved: string): boolean {
+  return version === saved || (program === "nomos-run" && saved.localeCompare(version, "en", { numeric: true }) < 0);
+}
+
+/** Refuses a snapshot whose state this version of the nodes may be unable to read. */
 export function checkSnapshotVersion({ snapshot }: Plan, found: FoundProgram | undefined): ValidationError[] {
-  if (!snapshot || !found || snapshot.version === found.version) return [];
+  if (!snapshot || !found || readsStateOf(found, snapshot.version)) return [];
   const message = `version ${snapshot.version} saved the snapshot, but the nodes have version ${found.version}`;
   const hint = `Use that version. To test whether this one reads its state, add --set snapshot.version=${found.version}.`;
   return [{ code: FIT, path: "snapshot", message, hint }];
