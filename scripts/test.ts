@@ -26,7 +26,7 @@ run few rounds, and slow files run only the tests of a feature's main path (scri
 ends with "(slow)" are left out
 
 usage: scripts/test [--quick] [--all] [--thorough] [--only TEXT] [--checks-only]
-                    [--require compose,k8s,browser,deno,chroot,machine,etcd,prometheus,vitest,pytest,release,pipelines,llvm,glibc]
+                    [--require compose,k8s,browser,site,deno,chroot,machine,etcd,prometheus,vitest,pytest,release,pipelines,llvm,glibc]
 
   --quick          run only the static checks and the short tests, which start no nodes
   --all            run the usual rounds, and all slow tests. --require, --thorough and --only imply it
@@ -45,6 +45,10 @@ const COMPONENTS = {
   compose: { there: engineAnswers, get: "apt-get install docker.io, and start dockerd" },
   k8s: { there: () => hasCluster(), get: "run scripts/ci-provision and the tests as root; see test/cluster/README.md" },
   browser: { there: () => existsSync("/usr/bin/chromium"), get: "apt-get install chromium" },
+  site: {
+    there: () => existsSync("site/node_modules/.bin/vitepress") && existsSync("/usr/bin/chromium"),
+    get: "npm ci --ignore-scripts --prefix site, and apt-get install chromium",
+  },
   etcd: { there: () => existsSync("/usr/bin/etcd"), get: "apt-get install etcd-server" },
   prometheus: { there: () => existsSync("/usr/bin/prometheus"), get: "apt-get install prometheus" },
   chroot: {

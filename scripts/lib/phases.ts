@@ -45,7 +45,7 @@ const LONG_SLOTS =
 /** Tests that end their runs in containers before any verdict, so that a busy machine doesn't disturb them. */
 const ENDS_EARLY = /^test\/needs\/compose\/run\/(interrupt|kill|ways-to-engine|whole-logs)\./;
 /** Chromium drops its pending requests when a network address changes, so these can't run beside Docker's tests. */
-const BROWSER = /^test\/needs\/browser\//;
+const BROWSER = /^test\/needs\/(browser|site)\//;
 const IN_CLUSTER = /^test\/needs\/k8s\//;
 /** Tests on Kubernetes that make one run at a time, and neither change the cluster nor measure time. */
 const SHARES_CLUSTER = /\/(chaos|node-kinds|port-forward|rights|steps)\.test\.ts$/;
@@ -57,7 +57,7 @@ const REFUSED_BY_CLUSTER = /\/(first-run|push|refused)\.test\.ts$/;
 const DISRUPTS_CLUSTER = /\/api-server\.test\.ts$/;
 /** Tests that take long. One that started last would leave processors idle. */
 const STARTS_FIRST =
-  /^test\/(needs\/(release\/|deno\/(equal|loading)\.|compose\/filter\.|k8s\/(node-kinds|rights)\.)|runs\/attach\/|unit\/(host\/processes\/guardian|stand-in|tasks)\/)/;
+  /^test\/(needs\/(release\/|site\/|deno\/(equal|loading)\.|compose\/filter\.|k8s\/(node-kinds|rights)\.)|runs\/attach\/|unit\/(host\/processes\/guardian|stand-in|tasks)\/)/;
 
 /** Splits files into those that match and the others. */
 export function split(files: readonly string[], pattern: RegExp): [matching: string[], others: string[]] {
