@@ -3,6 +3,9 @@ import { join } from "node:path";
 import { packedTexts } from "./declarations.mjs";
 import { filesBelow } from "./files.mjs";
 
+/** The pages for users that lie outside `docs/`. */
+export const TOP_PAGES = ["README.md", "CHANGELOG.md", "SECURITY.md"];
+
 /**
  * Returns the texts that `nomos-run docs` has, by path.
  * @param {string} root the checkout
@@ -11,7 +14,7 @@ export function manual(root) {
   const below = (/** @type {string} */ folder) =>
     filesBelow(join(root, folder), /\.(md|ts|mjs|sh)$/).map((path) => `${folder}/${path}`);
   // Hidden folders have the runs and declarations of someone who tried a scenario in place.
-  const paths = ["README.md", ...below("docs"), ...below("scenarios")].filter((path) => !path.includes("/."));
+  const paths = [...TOP_PAGES, ...below("docs"), ...below("scenarios")].filter((path) => !path.includes("/."));
   return new Map(
     paths.toSorted((a, b) => (a < b ? -1 : 1)).map((path) => [path, readFileSync(join(root, path), "utf8")]),
   );

@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { transform } from "esbuild";
 import { stampDefines } from "./bundle.mjs";
 import { filesBelow } from "./files.mjs";
-import { packManual } from "./manual.mjs";
+import { packManual, TOP_PAGES } from "./manual.mjs";
 import { lockOf } from "./packages.mjs";
 import { PAGE_SCRIPT, pageScript } from "./report-page.mjs";
 import { NODE_PACKAGES } from "./targets.mjs";
@@ -67,7 +67,7 @@ export async function makePackage({ root, folder, stamp, types, clock }) {
   packManual(root, join(out, "dist"));
   writeFileSync(join(out, "dist", PAGE_SCRIPT), (await pageScript(root)).text);
   writeFileSync(join(out, "dist/nodes.json"), `${JSON.stringify(pinnedNodes(root), null, 2)}\n`);
-  const texts = ["README.md", "LICENSE-APACHE", "LICENSE-MIT", "assets", "docs", "scenarios"];
+  const texts = [...TOP_PAGES, "LICENSE-APACHE", "LICENSE-MIT", "assets", "docs", "scenarios"];
   for (const path of texts) cpSync(join(root, path), join(out, path), { recursive: true });
   writeFileSync(join(out, "package.json"), `${JSON.stringify(manifest(root), null, 2)}\n`);
   return out;

@@ -50,9 +50,11 @@ describe("the npm package", () => {
     // esbuild compiles scenario files, and the declarations refer to Node's types.
     for (const name of ["esbuild", "@types"]) assert.ok(installed.includes(name), name);
     assert.deepEqual(readdirSync(join(folder, "node_modules/nomos-run")).toSorted(), [
+      "CHANGELOG.md",
       "LICENSE-APACHE",
       "LICENSE-MIT",
       "README.md",
+      "SECURITY.md",
       "assets",
       "cli.d.ts",
       "cli.js",

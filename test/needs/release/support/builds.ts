@@ -13,6 +13,8 @@ const SOURCES = [
   "scripts",
   "scenarios",
   "docs",
+  "CHANGELOG.md",
+  "SECURITY.md",
 ];
 
 /** Copies what a build needs. Links the packages to this checkout's, because installing them takes minutes. */
