@@ -34,12 +34,15 @@ test("links between README and docs lead to files and headings that exist", () =
   assert.deepEqual(broken, []);
 });
 
-test("README links to every page, or to the index of the reference, which does", () => {
+test("README links to every page, or to an index that does", () => {
   const isLinked = (page: string, index: string) =>
     page === index || readFileSync(join(ROOT, index), "utf8").includes(`](${relative(dirname(index), page)})`);
-  const isListed = (page: string) => page !== REFERENCE && page.startsWith(dirname(REFERENCE));
+  const indexOf = (page: string) => {
+    if (page.startsWith("docs/contributing/")) return "CONTRIBUTING.md";
+    return page !== REFERENCE && page.startsWith(dirname(REFERENCE)) ? REFERENCE : "README.md";
+  };
   assert.deepEqual(
-    pages().filter((page) => !isLinked(page, isListed(page) ? REFERENCE : "README.md")),
+    pages().filter((page) => !isLinked(page, indexOf(page))),
     [],
   );
 });
