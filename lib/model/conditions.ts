@@ -56,7 +56,7 @@ export interface LinkCondition {
   readonly to: string;
   /** Minimum delay added to each message, in ms. */
   readonly delayMs: number;
-  /** Maximum random delay on top of that, in ms, uniformly distributed. Messages stay in order. */
+  /** The maximum random delay on top of `delayMs`, in ms, uniformly distributed. Messages stay in order. */
   readonly jitterMs: number;
   /** Probability that a message is lost, 0 to 1. */
   readonly loss: number;

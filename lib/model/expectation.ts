@@ -20,26 +20,30 @@ export interface Evidence {
   /** Returns the probability that a slot extends the chain when nodes with these stakes are alive and connected. */
   occupancy(alive: readonly number[], total: number): number;
   /**
-   * Returns the judgement of another expectation on the same evidence. Undefined when the plan has none of that name,
-   * or when it is being judged right now: if two expectations ask for each other, the second gets no answer.
+   * Returns another expectation's judgement of the same run, or undefined if the plan has no expectation of that name.
+   * If two expectations ask for each other's judgement, the second call returns undefined.
    */
   judgementOf(expectation: string): Judgement | undefined;
 }
 
 /** A check of the run. It may record events while the run is live. Judging is pure, so it can be repeated offline. */
 export interface Expectation {
-  /** Its name in the plan and the verdict. */
+  /** The expectation's name in the plan and the verdict. */
   readonly name: string;
   /**
-   * Set to `false` if an overloaded or stalled machine can't make this expectation fail. Failures then always count.
-   * If a judgement has `violations`, these decide instead.
+   * Set this to `false` if an overloaded or stalled machine can't make the expectation fail, so that its failures count
+   * even on such a machine. If a judgement lists `violations`, each violation decides for itself whether a slow machine
+   * can explain it.
    */
   readonly dependsOnPace?: boolean;
-  /** Runs from the baseline to the end of the settle stage, until `ctx.signal` aborts. */
+  /** Watches the network from before the traffic starts until `ctx.signal` aborts, at the end of the `settle` stage. */
   observe?(ctx: RunContext): Promise<void>;
-  /** Runs at the end of the settle stage, while the nodes are still up, to record data that requires querying them. */
+  /** Runs once after the traffic has settled, while the nodes are still up, so that you can query them. */
   collect?(ctx: RunContext): Promise<void>;
-  /** Returns the judgement, of which only `outcome` and `summary` are required. It must use only the evidence, so that `recheck` can judge again. */
+  /**
+   * Returns the judgement, of which only `outcome` and `summary` are required. `judge` must use only its argument, so
+   * that the command `recheck` can judge a recorded run again.
+   */
   judge(evidence: Evidence): OwnJudgement;
 }
 

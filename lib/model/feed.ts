@@ -2,15 +2,15 @@ import type { BlobId, ChannelId, HeaderId, MessageId, TxHash } from "./chain/typ
 
 /** A block without the bodies of its transactions, as the feed keeps it for workloads and judgements. */
 export interface SeenBlock {
-  /** The id of its header. */
+  /** The id of the block's header. */
   readonly id: HeaderId;
-  /** The id of the block before it. */
+  /** The id of the previous block. */
   readonly parent: HeaderId;
-  /** The genesis has height 0. */
+  /** The block's height, where the genesis block has height 0. */
   readonly height: number;
-  /** The slot in which it was made. */
+  /** The slot in which the block was made. */
   readonly slot: number;
-  /** The hashes of its transactions. */
+  /** The hashes of the block's transactions. */
   readonly txs: readonly TxHash[];
   /** The messages that its transactions write to channels. */
   readonly messages: readonly { readonly channel: ChannelId; readonly id: MessageId; readonly blob: BlobId | null }[];
@@ -33,9 +33,9 @@ export interface HeadChange {
 }
 
 /**
- * Collects all blocks that any node shows, and knows which are canonical: those of the longest chain of a running node.
- * Between equally long chains, the smaller tip id decides. The feed follows every node, so it survives the restart of
- * any.
+ * Collects all blocks that any node reports. The canonical chain is the longest chain of a running node, and between
+ * equally long chains, the one whose tip has the smaller id. The feed follows every node, so it keeps working when a
+ * node restarts.
  */
 export interface BlockFeed {
   /** Returns the canonical tip, or genesis (height 0) before the first block. */

@@ -30,29 +30,29 @@ export interface RunContext {
   readonly nodeKind: RunningKind;
   /** The run's clock: 0 at the start of the run. */
   readonly clock: Clock;
-  /** The time at which the run's clock was 0, in ms since 1970. Nodes date their logs by that time. */
+  /** The wall-clock time at which the run's clock was 0, in ms since 1970, for matching the times in nodes' logs. */
   readonly wallAtStart: number;
   /** The time at which slot 0 starts, on the run's clock. */
   readonly chainStart: number;
-  /** End of the drive on the run's clock. */
+  /** The time on the run's clock at which workloads must stop sending traffic and injecting faults. */
   readonly driveEnds: number;
-  /** The nodes, their clients and their control. */
+  /** Lists the nodes with their HTTP clients, and lets you stop and start them. */
   readonly cluster: Cluster;
-  /** The blocks that the nodes show, and the canonical chain. */
+  /** All blocks that the nodes have reported, and the longest chain among them. */
   readonly feed: BlockFeed;
   /** Checks whether nodes are healthy, with or without a blockchain. */
   readonly health: Pick<Health, "answer" | "recovery">;
-  /** The unnamed wallets of the genesis. */
+  /** The numbered wallets that `.wallets(n)` has created. */
   readonly wallets: readonly Wallet[];
-  /** Records events for the judgement. */
+  /** Records events, which expectations can judge after the run. */
   readonly events: EventSink;
   /** The run's events so far. The list grows. Absent for custom code. */
   readonly recorded?: readonly RunEvent[];
-  /** Aborts when the drive ends or the run is interrupted. */
+  /** Aborts when your code must stop: for a workload, when the run's duration is over or the run is interrupted. */
   readonly signal: AbortSignal;
   /**
-   * Records a sample of a metric, for thresholds and for readers of the events. The workload or expectation must
-   * declare the metric in `metrics`. If its name ends in `Ms`, it is a time in milliseconds.
+   * Records one sample of a metric, on which the scenario can set thresholds. The workload or expectation must declare
+   * the metric in `metrics`. A metric whose name ends in `Ms` is a time in milliseconds.
    * @param node the node that the sample belongs to; judgements then name it
    * @throws TypeError when the metric isn't declared or the value is not a finite number
    */
@@ -67,7 +67,7 @@ export interface RunContext {
    * with the run at the latest. Absent in simulations.
    */
   readonly signAhead?: (rows: readonly SigningRow[]) => SignAhead;
-  /** `prometheus` is the server at the plan's query URL. It is null without one, and in simulations. */
+  /** `prometheus` queries the server of `withMetricsQueryUrl`, and is null without that URL or in a simulation. */
   readonly telemetry: { readonly prometheus: Prometheus | null };
   /** Returns a stream of random values, derived from the seed, the name of the workload or expectation, and `name`. */
   random(name: string): Random;

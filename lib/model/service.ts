@@ -22,13 +22,13 @@ export interface ServiceContext<Port extends string = string> {
   readonly host: string;
   /** The IP address to listen on. */
   readonly listen: string;
-  /** The number of each of its ports. */
+  /** The number of each of the service's ports, by the port's name. */
   readonly ports: Readonly<Record<Port, number>>;
   /** All nodes, validators first. */
   readonly nodes: readonly [NodeEndpoint, ...NodeEndpoint[]];
   /** Returns the addresses of one node. */
   readonly node: (name: string) => NodeEndpoint;
-  /** Returns a port of another service; its first by default. */
+  /** Returns the address of another service's port; by default its first port. */
   readonly service: (name: string, port?: string) => Endpoint;
   /** Returns the keys, in hex, of a wallet that `.wallet` named and funded. */
   readonly wallet: (name: string) => { readonly publicKey: string; readonly secretKey: string };
@@ -48,37 +48,40 @@ export type Readiness<Port extends string = string> =
   | { readonly log: string | RegExp }
   | ((service: Service) => boolean | Promise<boolean>);
 
-/** The parts of a service that only its scenario file has. */
+/** The options of a service that can be functions, and that a saved plan therefore doesn't contain. */
 export interface ServiceCode<Port extends string = string> {
-  /** Arguments. Relative paths start at the service's folder, the working directory. */
+  /** The command-line arguments. Relative paths start at the service's folder, which is its working directory. */
   readonly args?: FromContext<readonly (string | number)[], Port>;
-  /** Environment variables. None is inherited from this machine. */
+  /** The service's environment variables. A service inherits no variables from this machine. */
   readonly env?: FromContext<Readonly<Record<string, string | number>>, Port>;
-  /** Files for its folder, by path: their content, or the URL of a file to copy. */
+  /** Files to create in the service's folder. Each path maps to the file's content, or to the URL of a file to copy. */
   readonly files?: FromContext<Readonly<Record<string, string | Uint8Array | { readonly href: string }>>, Port>;
-  /** Keeps the standard input open for `write`. A text is written to it after each start. */
+  /** Keeps the standard input open for `service.write`. If you give a string, it is written after each start. */
   readonly input?: FromContext<string | boolean, Port>;
-  /** By default, its first port must accept connections. Without ports, it only has to run. */
+  /**
+   * How to tell that the service is ready. By default, a service is ready when its first port accepts connections, or
+   * as soon as it runs if it has no ports.
+   */
   readonly ready?: Readiness<Port>;
 }
 
 /** The declaration of a service. */
 export interface ServiceOptions<Port extends string = string> extends ServiceCode<NoInfer<Port>> {
-  /** A name on the PATH, a path, or the program that a node starts with: `{ of: "validator-0" }`. */
+  /** The program to run: a name on the PATH, a path, or `{ of: "validator-0" }` for the binary of that node. */
   readonly program: PlannedService["program"];
-  /** An image with the program, for containers and pods. By default, one is built from this machine's program. */
+  /** A container image with the program. By default, an image is built from the program on this machine. */
   readonly image?: string;
-  /** Names of up to three ports. The run chooses their numbers, and can itself reach the first two. */
+  /** The names of up to three ports, whose numbers the run chooses. Your test can reach only the first two ports. */
   readonly ports?: readonly Port[];
-  /** The files and folders that hold its state, relative to its folder. */
+  /** The files and folders that hold the service's state, relative to the service's folder. */
   readonly state?: readonly string[];
   /** Services and nodes that must be ready before the run starts this one. */
   readonly after?: readonly string[];
-  /** The time limit for becoming ready; `"60s"` by default. No profile scales it. */
+  /** How long the service may take to become ready; `"60s"` by default. Profiles don't shorten this time. */
   readonly readyWithin?: Duration;
-  /** Allows the service to exit by itself. By default, that fails the run. */
+  /** Allows the service to exit by itself. By default, a service that exits fails the run. */
   readonly mayExit?: boolean;
-  /** Leaves its first start to the steps. */
+  /** If true, the service stays stopped until a step starts it. */
   readonly startedBySteps?: boolean;
 }
 
@@ -91,19 +94,22 @@ export interface ServiceRequest extends CallOptions {
 
 /** A service of a deployed network, whether it runs or not. `control`, `observe` and `log` also take its name. */
 export interface Service {
-  /** Its name in the scenario. */
+  /** The service's name in the scenario. */
   readonly name: string;
-  /** True while its process runs. */
+  /** True while the service's process runs. */
   readonly isRunning: boolean;
-  /** True if it is down because the run stopped or killed it. */
+  /** True if the service is down because the run stopped or killed it. */
   readonly wasStopped: boolean;
-  /** Returns where this process reaches a port; the first by default. From outside a cluster, only HTTP gets through. */
+  /**
+   * Returns the address at which your test reaches a port of the service; by default the first port. From outside a
+   * Kubernetes cluster, the address carries only HTTP.
+   */
   address(port?: string): Endpoint;
   /** Sends an HTTP request, and returns the answer whatever its status. */
   request(path: string, options?: ServiceRequest): Promise<NodeResponse>;
-  /** Appends text to its standard input. */
+  /** Writes text to the service's standard input. */
   write(text: string): Promise<void>;
-  /** Returns why it isn't ready, or null if it is. */
+  /** Returns the reason why the service isn't ready, or null if it is ready. */
   lacks(signal?: AbortSignal): Promise<string | null>;
 }
 

@@ -2,13 +2,16 @@ import type { EncodedTx } from "./chain/encoded-tx.ts";
 import type { NoteId, NotePublicKey, TxHash } from "./chain/types.ts";
 import type { WalletKeys } from "./chain/wallet.ts";
 
-/** A genesis wallet. Its key is derived from the public seed, so it is only secret if it was passed to `attach`. */
+/**
+ * A wallet that is funded in the genesis block. Anybody can derive the wallet's key from the run's seed, unless you
+ * supplied the key yourself to `attach`.
+ */
 export interface Wallet extends WalletKeys {
-  /** Its position among the wallets, from 0. */
+  /** The wallet's position among the wallets, counted from 0. */
   readonly index: number;
   /** A display name, such as `wallet-user-0`. */
   readonly label: string;
-  /** Its public key. */
+  /** The wallet's public key. */
   readonly pk: NotePublicKey;
   /** The wallet's note in the genesis block. */
   readonly note: NoteId;

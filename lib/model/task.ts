@@ -7,15 +7,15 @@ export interface TaskOption {
   readonly summary: string;
   /** The value to use if the option isn't set. Without a default, an omitted option is undefined. */
   readonly default?: string;
-  /** Environment variable that sets it when the caller doesn't. */
+  /** The environment variable that sets the option if the caller leaves it out. */
   readonly variable?: string;
   /**
-   * Keeps the value out of every plan, record, report and message. With `true`, the value comes from the variable or
-   * from `.setup`, never from a command line, and the task doesn't start without it. By default, options with names
-   * such as token or password are kept out too.
+   * Keeps the option's value out of every plan, record, report and message. An option with `secret: true` is required,
+   * and must come from its environment variable or from `.setup`, never from a command line. By default, the values of
+   * options with names such as token or password are hidden too.
    */
   readonly secret?: boolean;
-  /** Returns what is wrong with a value, to complete "it ..." in a message; undefined when it is valid. */
+  /** Validates a value, and returns undefined if it is valid, or else a phrase such as "must be a number". */
   check?(value: string): string | undefined;
 }
 

@@ -20,28 +20,38 @@ export interface Judgement {
   readonly outcome: Outcome;
   /** One sentence with the results and their limits. */
   readonly summary: string;
-  /** The reason for an inconclusive outcome, if the summary says more. Searches group judgements by it. */
+  /**
+   * The bare reason for an inconclusive outcome, without the summary's details. A search for bugs groups inconclusive
+   * runs by this reason.
+   */
   readonly doubt?: string | undefined;
-  /** The numbers that were judged. Thresholds can limit them. */
+  /** The measured numbers, by name, on which a scenario can also set thresholds. */
   readonly figures: Readonly<Record<string, Metric>>;
-  /** What the metrics were compared with. */
+  /** The limits that the numbers in `figures` were compared with. */
   readonly limits: Readonly<Record<string, Metric>>;
-  /** Lines that name the violations, with their nodes, blocks and transactions, the worst first: the counted causes, and at most 20 more. */
+  /**
+   * Lines of text that describe what went wrong, worst first, and name the nodes, blocks and transactions. The list has
+   * at most 20 lines, besides the lines that count the causes of a failure.
+   */
   readonly findings: readonly string[];
-  /** Those of these lines that outputs treat in their own way, as values. */
+  /** Marks those lines of `findings` that reports format specially, such as causes and samples of a metric. */
   readonly details?: readonly Detail[] | undefined;
   /**
-   * Set if the check had nothing to examine, and the summary says why. The outcome is then `passed`, so that the verdict
-   * doesn't change, but no output counts the check as passed.
+   * Set this if the check had nothing to examine, and give the reason in `summary`. Such a check has the outcome
+   * `passed`, so that the verdict doesn't change, but reports show it as "not judged".
    */
   readonly notJudged?: true | undefined;
-  /** For a check with several rules: how many cases each has judged. */
+  /** The number of cases that each rule of the check has examined, by the rule's name. */
   readonly cases?: Readonly<Record<string, number>> | undefined;
-  /** The broken rules that made it fail, as values: at most 20, unless a built-in check has seen more bugs. Each needs a `kind`, a `text` and `fields`, which may be `{}`. */
+  /**
+   * The broken rules that made the check fail, as structured data. The list has at most 20 violations, unless a
+   * built-in check has found more distinct bugs. Each violation needs a `kind`, a `text` and `fields`, which may be
+   * `{}`.
+   */
   readonly violations?: readonly Violation[] | undefined;
-  /** Things that the reader should see although they fail nothing. */
+  /** Problems that the report should show, although they don't fail the check. */
   readonly warnings?: readonly Violation[] | undefined;
-  /** The known bugs that it found. They fail the check only if the plan says so. */
+  /** The known bugs that the check found, which fail it only with `failOnKnownBugs`. */
   readonly known?: readonly KnownOccurrence[] | undefined;
 }
 

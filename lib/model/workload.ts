@@ -28,20 +28,23 @@ export interface Forecast {
 
 /** The interface through which a run starts and settles a workload. */
 export interface Workload {
-  /** Its name in the plan. */
+  /** The workload's name in the plan. */
   readonly name: string;
   /** Tests what the nodes support, before any traffic or fault. Only built-in workloads have this. */
   probe?(ctx: RunContext): Promise<void>;
-  /** Runs until it is done or `ctx.signal` aborts. If it rejects, the run fails with that error as evidence. */
+  /**
+   * Does the workload's work, until it is done or `ctx.signal` aborts. If `start` throws, the run fails with that
+   * error.
+   */
   start(ctx: RunContext): Promise<void>;
   /** Sends again what gets lost between the end of `start` and the settle stage. Runs until `ctx.signal` aborts. */
   resend?(ctx: RunContext): Promise<void>;
   /**
-   * Called in the settle stage. Resolves when everything sent can be judged: it is final or never will be. Absent when
-   * there is nothing to wait for.
+   * Runs after the traffic has ended, and resolves when everything that the workload sent is final or never will be.
+   * Leave `settle` out if there is nothing to wait for.
    */
   settle?(ctx: RunContext): Promise<void>;
-  /** Records unfinished work if a run ends early. Only built-in workloads have this. */
+  /** Records unfinished work if a run ends early. Only built-in workloads have this method. */
   abandon?(ctx: RunContext): void;
 }
 

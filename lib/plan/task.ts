@@ -52,17 +52,23 @@ type Given<T, Option extends string = string> = T | ((given: TaskGiven<Option>) 
 
 /** The definition that is passed to `task()`. */
 export interface TaskDefinition<Option extends string = string, Output extends string = string> {
-  /** One line for `task --list`. */
+  /** A one-line description, which `task --list` shows. */
   readonly description?: string;
   /** Options that users set with `name=value`. */
   readonly options?: Readonly<Record<Option, TaskOption>>;
-  /** Requirements: programs on the PATH, and the names of tasks that must run first. Their outputs count as inputs. */
+  /**
+   * The programs that must be on the PATH, and the tasks that must run first. The outputs of the required tasks count
+   * as inputs of this task.
+   */
   readonly needs?: { readonly tools?: Given<readonly string[], Option>; readonly tasks?: readonly string[] };
   /** Files and folders whose content affects the result, relative to the working directory. */
   readonly inputs?: Given<readonly string[], Option>;
   /** Other values that affect the result, such as versions. Options are included automatically. */
   readonly values?: Given<Readonly<Record<string, string>>, Option>;
-  /** Files and folders that it creates: paths by name, relative to the working directory. Without any, it always runs. */
+  /**
+   * The paths of the files and folders that the task creates, by name and relative to the working directory. A task
+   * without outputs runs every time.
+   */
   readonly outputs?: Given<Readonly<Record<Output, string>>, Option>;
   /** The steps that `--dry-run` shows, one line each. */
   readonly steps?: Given<readonly string[], Option>;

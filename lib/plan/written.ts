@@ -17,11 +17,17 @@ export type JsonObject = { readonly [key: string]: Json };
 
 /** Settings of custom workloads and expectations. */
 interface CustomPart {
-  /** Plain JSON. The profile scales each number whose key ends in `Ms` as a duration, unless `unscaled` names it. */
+  /**
+   * Your own options, as plain JSON. `--profile fast` shortens each number whose key ends in `Ms`, unless `unscaled`
+   * lists the key.
+   */
   readonly options?: JsonObject;
   /** Options that profiles must not scale because they are wall-clock durations, such as a request's `timeoutMs`. */
   readonly unscaled?: readonly string[];
-  /** Names of the metrics that it records with `ctx.metric`: a letter, then letters, digits and underscores. */
+  /**
+   * The names of the metrics that your code records with `ctx.metric`. A metric's name starts with a letter, and
+   * consists of letters, digits and underscores.
+   */
   readonly metrics?: readonly string[];
 }
 
@@ -29,7 +35,7 @@ interface CustomPart {
 export interface CustomWorkload extends Omit<Workload, "resend">, CustomPart {
   /** Capabilities that the backend and the node kind must have; checked before the run starts. */
   readonly needs?: readonly Capability[];
-  /** Returns the expectations to add with it. */
+  /** Returns the expectations that are added to the scenario together with the workload. */
   expectations?(): readonly CustomExpectation[];
 }
 

@@ -20,7 +20,7 @@ const PAGES = [
     file: "api-builder.md",
     title: "The builder",
     about:
-      "The methods of a scenario. [Scenarios](scenarios.md) has their rules, and [Describe a network](../network.md) shows how to use them.",
+      "This page lists the methods with which you describe a scenario. [Scenarios](scenarios.md) has the rules for all scenarios, and [Describe a network](../network.md) shows how to use the methods.",
     first: ["scenario", "ScenarioBuilder", "SettingCalls", "ExpectationCalls"],
     from: /^lib\/(?:scenario\/builder|workloads\/faults)\//,
   },
@@ -28,7 +28,7 @@ const PAGES = [
     file: "api-library.md",
     title: "Shared types",
     about:
-      "The types that [steps](steps.md), [custom parts](own-pieces.md) and [the library](library.md) have in common.",
+      "This page lists the types that [steps](steps.md), [custom parts](own-pieces.md) and [the library](library.md) have in common.",
     first: [],
     from: /^/,
   },
@@ -97,7 +97,12 @@ function unexplained(one: Declaration, place: string | undefined, pages: Readonl
   const text = pages.get(place.replace(/#.*/, "")) ?? "";
   const left = without(one, (member) => new RegExp(`(?:[\`.]|[{,] )${member}\\b`).test(text));
   return left.members.length > 0
-    ? [{ ...left, comment: `${one.comment} [Most of them](${place}) have their own page.` }]
+    ? [
+        {
+          ...left,
+          comment: `${one.comment} This list has only the members that [the main page on the subject](${place}) leaves out.`,
+        },
+      ]
     : [];
 }
 
@@ -133,5 +138,5 @@ function linksOf({ file, signatures, members }: Declaration, page: string, place
     .flatMap((name) => lookUp(file, name)?.name ?? [])
     .filter((name) => places.get(name)?.startsWith(page) === false)
     .map((name) => `[${name}](${places.get(name)})`);
-  return links.length > 0 ? [`See ${links.join(", ")}.`] : [];
+  return links.length > 0 ? [`Other pages describe these types: ${links.join(", ")}.`] : [];
 }

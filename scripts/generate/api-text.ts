@@ -6,7 +6,7 @@ export function bodyOf({ signatures, comment, bases, members }: Declaration): st
   const lead = [
     signatures.length > 0 ? `${signatures.map((one) => code(brief(one))).join(", ")}:` : "",
     prose(comment),
-    bases.length > 0 ? `It extends ${bases.map(code).join(", ")}.` : "",
+    bases.length > 0 ? `This type also has all members of ${bases.map(code).join(", ")}.` : "",
   ];
   const text = lead.filter(Boolean).join(" ").replace(/:$/, "");
   return [text, listOf(members)].filter(Boolean);

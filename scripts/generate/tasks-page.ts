@@ -30,8 +30,8 @@ function optionList(name: string): string {
 
 function itemOf([name, { summary, variable, default: value }]: readonly [string, TaskOption]): string {
   // This default depends on the machine, but the generated page must be the same everywhere.
-  const usual = name === "platform" ? "this machine's" : value && code(value);
-  return `- ${code(name)}${variable ? ` or ${code(variable)}` : ""}: ${summary}${usual ? ` (${usual})` : ""}`;
+  const usual = name === "platform" ? "this machine's platform" : value && code(value);
+  return `- ${code(name)}${variable ? ` or ${code(variable)}` : ""}: ${summary}${usual ? ` (default: ${usual})` : ""}`;
 }
 
 function code(text: string): string {

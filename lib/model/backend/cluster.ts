@@ -11,17 +11,17 @@ import type { BoundNode } from "./binding.ts";
 export interface RunningNode {
   /** Tells a running node from a stopped one. */
   readonly state: "running";
-  /** Its name, role and stake in the plan. */
+  /** The node's name, role and stake in the plan. */
   readonly planned: PlannedNode;
-  /** Its addresses in this run. */
+  /** The node's addresses in this run. */
   readonly bound: BoundNode;
-  /** Calls its HTTP API. */
+  /** A client for the node's HTTP API. */
   readonly client: NodeClient;
   /** How many times the node has been started, including this time. */
   readonly start: number;
   /** The backend's name for the process: `pid 4711`, a container or a pod. */
   readonly handle: string;
-  /** Absent if the node is simulated or its process is unknown. */
+  /** The node's process, which is absent if the node is simulated or the process is unknown. */
   readonly process?: NodeProcess | undefined;
 }
 
@@ -29,14 +29,15 @@ export interface RunningNode {
 export interface StoppedNode {
   /** Tells a stopped node from a running one. */
   readonly state: "stopped";
-  /** Its name, role and stake in the plan. */
+  /** The node's name, role and stake in the plan. */
   readonly planned: PlannedNode;
-  /** Its addresses in this run. */
+  /** The node's addresses in this run. */
   readonly bound: BoundNode;
   /** Why the node stopped. Absent if it was never started. */
   readonly why?: string;
 }
 
+/** A node of the run, which is either running or stopped. */
 export type Node = RunningNode | StoppedNode;
 
 /** Reports that a node's process exited. `expected` is true if a control call caused the exit. */
@@ -59,8 +60,8 @@ export type DiskCondition = "sound" | "full" | "volatile";
  */
 export interface NodeControl {
   /**
-   * Stops the node, and starts it with the same files and addresses. It gets SIGTERM and 5 s, or SIGINT and 30 s if it is
-   * a `logos` node, and is then killed.
+   * Stops the node, and starts it with the same files and addresses. A node is killed if it still runs 5 s after
+   * SIGTERM, or in the case of a `logos` node, 30 s after SIGINT.
    */
   restart(name: string, signal?: AbortSignal): Promise<void>;
   /** Shuts a node down. It keeps its files and addresses. */
@@ -71,7 +72,7 @@ export interface NodeControl {
   kill(name: string, signal?: AbortSignal): Promise<void>;
   /** Freezes all threads, so the node still accepts connections but never answers. Does nothing to a paused node. */
   pause(name: string, signal?: AbortSignal): Promise<void>;
-  /** Resumes a paused node. Does nothing to any other. `stop`, `kill` and `restart` resume the node themselves. */
+  /** Resumes a node if it is paused. You don't need to resume a node before `stop`, `kill` or `restart`. */
   resume(name: string, signal?: AbortSignal): Promise<void>;
   /**
    * Deletes a stopped node's on-disk state, but keeps its configuration and addresses. Rejects if the node is running.
@@ -113,11 +114,17 @@ export interface Cluster {
    * `control.start` starts them for the first time.
    */
   nodes(): readonly Node[];
-  /** @throws CodedError NR-NODE-UNKNOWN for a name that the plan doesn't have. */
+  /**
+   * Returns the node with this name, in its current state.
+   * @throws CodedError NR-NODE-UNKNOWN for a name that the plan doesn't have.
+   */
   node(name: string): Node;
   /** Returns the nodes that run now. */
   running(): readonly RunningNode[];
-  /** Returns one of the plan's services. `nodes` and `running` don't list them. @throws CodedError NR-SERVICE-USE */
+  /**
+   * Returns one of the plan's services, which `nodes` and `running` don't list.
+   * @throws CodedError NR-SERVICE-USE
+   */
   service(name: string): Service;
   /** Stops and starts nodes, and sets the conditions of links. */
   readonly control: NodeControl;
@@ -146,7 +153,10 @@ export interface Cluster {
    * the node isn't running. Absent when nodes apply link conditions themselves.
    */
   filtered?(name: string): Promise<readonly FilteredPeer[] | null>;
-  /** Returns what faults have done to the packets that a member sent through gates. Absent if the run has none. */
+  /**
+   * Returns what faults have done to the packets that a service or custom node sent through the run's proxies. The
+   * method is absent if the run has no such proxies.
+   */
   gated?(name: string): Promise<readonly FilteredPeer[]>;
   /** Counts the messages that link conditions have delayed or dropped so far. Only a simulation knows that. */
   impaired?(from: string, to: string): { readonly delayed: number; readonly dropped: number };

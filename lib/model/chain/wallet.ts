@@ -52,7 +52,7 @@ export interface WalletKeys {
   readonly secret: Uint8Array;
   /** The seed's Ed25519 public key. */
   readonly key: Hex32;
-  /** True if the key must be protected. False for keys from {@link walletSecret}, which anyone can derive. */
+  /** True if the key must be protected, and false if anybody can derive it from the run's seed. */
   readonly isSecret: boolean;
 }
 

@@ -34,6 +34,7 @@ export interface NodeRequest {
   readonly watchMs?: number | undefined;
 }
 
+/** A node's answer to an HTTP request. */
 export interface NodeResponse {
   /** The HTTP status. */
   readonly status: number;
@@ -50,11 +51,14 @@ export interface OpenResponse {
 
 /** Carries requests to one node: through sockets to processes and containers, through function calls in simulations. */
 export interface Transport {
-  /** @throws CodedError NR-NODE-UNREACHABLE or NR-NODE-TIMEOUT when there is no answer. */
+  /**
+   * Sends an HTTP request to the node, and returns the answer.
+   * @throws CodedError NR-NODE-UNREACHABLE or NR-NODE-TIMEOUT when there is no answer.
+   */
   request(request: NodeRequest): Promise<NodeResponse>;
   /** Like `request`, but a node in this process may hand over its answer to `route` without encoding it. */
   requestValue?<Q, A>(request: NodeRequest, route: Route<Q, A>): Promise<NodeResponse | { readonly value: A }>;
-  /** Like `request`, but resolves once the response begins, and only that has a time limit. */
+  /** Sends a request, and resolves as soon as the response begins. Reading the body has no time limit. */
   open?(request: NodeRequest): Promise<OpenResponse>;
   /**
    * Resolves when a watched answer may have changed since it last resolved. Returns null while nothing is watched.
@@ -75,7 +79,7 @@ export type ReportedSlots = { readonly chainStartMs: number } & (
   | { readonly slotMs: null; readonly slot: number }
 );
 
-/** Options of one call. */
+/** The options of one request to a node. */
 export interface CallOptions {
   /** Time limit for the answer; 5 s by default. */
   readonly timeoutMs?: number;
@@ -160,14 +164,17 @@ export interface NodeClient {
   readonly transport: Transport;
   /** Returns the node's tip, height and last final block. */
   info(options?: CallOptions): Promise<ChainInfo>;
-  /** Returns up to 512 header ids, newest first, including both ends. The range defaults to tip through LIB. */
+  /**
+   * Returns up to 512 header ids, newest first, including both ends of the range. By default, the range reaches from
+   * the tip to the last final block.
+   */
   headers(range?: { from?: HeaderId; to?: HeaderId }, options?: CallOptions): Promise<readonly HeaderId[]>;
   /**
    * Returns a block of any branch, or null when the node doesn't have it. Genesis is not stored. Only embedded nodes
    * have blocks of this form; `outline` works with every kind.
    */
   block(id: HeaderId, options?: CallOptions): Promise<Block | null>;
-  /** Returns the outline of a block of any branch, or null when the node doesn't have it. */
+  /** Returns a summary of a block that works for every kind of node, or null if the node doesn't have the block. */
   outline(id: HeaderId, options?: CallOptions): Promise<BlockOutline | null>;
   /** Returns each event of a block as JSON, or null when the node lacks them. Absent when blocks have no events. */
   blockEvents?(id: HeaderId, options?: CallOptions): Promise<readonly string[] | null>;
@@ -179,7 +186,10 @@ export interface NodeClient {
   mempool(options?: CallOptions): Promise<{ readonly pendingItems: number; readonly lastItemTimestamp: number }>;
   /** Returns the status of each transaction, in the order of `hashes`. */
   txStatus(hashes: readonly TxHash[], options?: CallOptions): Promise<readonly TxStatus[]>;
-  /** Disperses a blob. Only executors can do this. They answer when each subnetwork holds its share, so allow 25 s. */
+  /**
+   * Asks an executor to disperse a blob. The executor answers only when each subnetwork holds its share of the blob, so
+   * set a timeout of 25 s.
+   */
   disperse(
     request: { channel: ChannelId; parent: MessageId; signer: string; data: Uint8Array },
     options?: CallOptions,
@@ -188,7 +198,7 @@ export interface NodeClient {
   share(blob: BlobId, index: number, options?: CallOptions): Promise<Share | null>;
   /** Returns which nodes hold which shares in a session. */
   daMembership(session: number, options?: CallOptions): Promise<DaMembership>;
-  /** Returns a balance, or null when the node doesn't watch that key. Only validators can do this. */
+  /** Asks a validator for the balance of a key, and returns null if the node doesn't track that key. */
   balance(pk: NotePublicKey, options?: CallOptions): Promise<bigint | null>;
   /** Returns the node's metrics as Prometheus exposition text. */
   metrics(options?: CallOptions): Promise<string>;

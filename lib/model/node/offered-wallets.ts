@@ -7,13 +7,13 @@ export const MOST_OFFERED = 100;
 
 /** A wallet that the scenario names with `.wallet`. Every node can pay from it. */
 export interface OfferedWallet {
-  /** Its name in the scenario. */
+  /** The wallet's name in the scenario. */
   readonly name: string;
-  /** The key that owns its notes, in hex. */
+  /** The key that owns the wallet's notes, in hex. */
   readonly publicKey: string;
-  /** Its secret key in hex; null if the node kind has none to tell. */
+  /** The wallet's secret key in hex, or null if this kind of node doesn't provide secret keys. */
   readonly secretKey: string | null;
-  /** The sum of its notes in the genesis. */
+  /** The wallet's balance in the genesis block. */
   readonly funds: number;
 }
 

@@ -59,19 +59,20 @@ export interface CustomRenderRequest {
  * @typeParam Client the client with which custom workloads and expectations query a node
  */
 export interface CustomNodeKind<Client = unknown> {
-  /** The name in `plan` and in reports. */
+  /** The name of this kind of node in `plan` and in reports. */
   readonly name: string;
-  /** Faults that such a cluster is expected to survive. */
+  /** The faults that a cluster of these nodes is expected to survive. */
   readonly capabilities: readonly CustomCapability[];
-  /** Checks that this machine can run it, before anything starts. If not, throws an error that says what to install. */
+  /** Runs before any node starts, and should throw an error that says what to install if the program can't run here. */
   check?(): Promise<void> | void;
   /** Returns the files and the command of a node. Called once all addresses are known; restarts don't change them. */
   render(request: CustomRenderRequest): CustomRendered;
-  /** Returns a client for a node. The transport carries HTTP to it on every backend. */
+  /** Returns your client for a node. The client can send HTTP requests through `transport` on every backend. */
   connect(node: BoundNode, transport: Transport): Client;
   /**
-   * Returns a short reason why the node is unhealthy, or null if it is healthy. Rejects if the node doesn't respond.
-   * The run uses this to tell when the network is ready, when a fault has healed and which nodes are reachable.
+   * The health check, which returns null for a healthy node, returns a short reason for an unhealthy node, and rejects
+   * if the node doesn't respond. The health check tells the run when the network is ready, when a fault has healed and
+   * which nodes are reachable.
    */
   lacks(client: Client, node: PlannedNode, options: CallOptions): Promise<string | null>;
   /** Returns the node's metrics as Prometheus exposition text, for `expectThreshold`. */

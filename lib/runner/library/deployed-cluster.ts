@@ -29,7 +29,7 @@ export interface Within {
 
 /** The address of a node, for your own clients. */
 export interface NodeUrl {
-  /** The URL of its HTTP API, without a slash at the end. */
+  /** The URL of the node's HTTP API, without a trailing slash. */
   readonly apiUrl: string;
 }
 
@@ -42,7 +42,7 @@ export interface DeployedCluster<Wallets extends object = object> extends AsyncD
   readonly runId: string;
   /** The plan as deployed, including its seed. */
   readonly plan: Plan;
-  /** Absolute path of the run folder, which holds the evidence. */
+  /** The absolute path of the run folder, which holds the logs, events and report. */
   readonly folder: string;
   /** The folder of the nodes' logs. */
   readonly logs: string;
@@ -52,7 +52,10 @@ export interface DeployedCluster<Wallets extends object = object> extends AsyncD
   readonly nodes: readonly (Node & NodeUrl)[];
   /** Nodes that are running. */
   readonly running: readonly (RunningNode & NodeUrl)[];
-  /** @throws CodedError NR-NODE-UNKNOWN */
+  /**
+   * Returns the node with this name, in its current state.
+   * @throws CodedError NR-NODE-UNKNOWN
+   */
   node(name: string): Node & NodeUrl;
   /** Returns one of the plan's services. @throws CodedError NR-SERVICE-USE */
   service(name: string): Service;
@@ -65,8 +68,8 @@ export interface DeployedCluster<Wallets extends object = object> extends AsyncD
   /** The keys of the wallets that `.wallet` named, by their names. */
   readonly namedWallets: Readonly<Record<string, OfferedWallet>>;
   /**
-   * Returns a wallet's balance, based on the genesis and the transfers made here, including those that are not in the
-   * chain yet.
+   * Returns a wallet's balance, computed from the genesis and from all calls of `cluster.transfer`, including transfers
+   * that aren't in the chain yet.
    */
   balance(wallet: Pick<Wallet, "pk">): bigint;
   /**

@@ -27,13 +27,13 @@ export interface LibraryOptions {
   readonly deployer?: string;
   /** Kind of node; by default `embedded`. */
   readonly nodeKind?: string;
-  /** True to refuse a plan that its nodes can't carry, instead of fitting it to them. */
+  /** If true, a plan that asks too much of its nodes is refused instead of adjusted automatically. */
   readonly strict?: boolean;
-  /** Time to drive the network; not scaled by the profile. Only `run` uses it. */
+  /** How long the workloads of `run` send traffic. The profile doesn't shorten this time, and `deploy` ignores it. */
   readonly duration?: Duration;
   /** Replaces fields of the plan by their dotted paths: `{ "wallets.count": 5 }`. */
   readonly set?: Readonly<Record<string, string | number | boolean>>;
-  /** Ends the run cleanly when it aborts: everything is taken down. */
+  /** Abort this signal to end the run cleanly and remove its network. */
   readonly signal?: AbortSignal;
   /** Called for every event, in order, when it is recorded. */
   readonly onEvent?: (event: RunEvent) => void;

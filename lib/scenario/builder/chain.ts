@@ -18,63 +18,75 @@ import type { Part, Site } from "./part.ts";
 
 /** Settings of Blend, the network that hides which node proposed a block. */
 export interface BlendOptions {
-  /** The number of nodes, from the first on, that the genesis declares; all by default. The others are edge nodes. */
+  /**
+   * How many nodes are providers from the genesis on, counted from the first node; all nodes by default. Nodes that
+   * aren't providers are called edge nodes.
+   */
   readonly providers?: number;
-  /** The number of providers that a message passes; 1 by default. */
+  /** The number of providers that a message passes through; 1 by default. */
   readonly layers?: number;
   /** The longest time for which a provider holds a message back, in slots; 1 by default. */
   readonly maxDelaySlots?: number;
-  /** With fewer providers than this, nodes fall back to plain gossip; 2 by default, which is also the least. */
+  /** With fewer providers than this number, nodes fall back to plain gossip. Both default and minimum are 2. */
   readonly minProviders?: number;
-  /** A provider that proves no activity for this many epochs is dropped; 2 by default, which is also the least. */
+  /** A provider that proves no activity for this many epochs is dropped. Both default and minimum are 2. */
   readonly inactivityEpochs?: number;
 }
 
 /** The lengths of an epoch's three phases, each in units of k / f slots. */
 export interface EpochOptions {
-  /** 3 by default. */
+  /** The length of the first phase, in which the distribution of stake stabilises; 3 by default. */
   readonly stakeStabilization?: number;
-  /** 3 by default. */
+  /** The length of the second phase, a buffer before the next epoch's nonce is taken; 3 by default. */
   readonly nonceBuffer?: number;
-  /** 4 by default. */
+  /** The length of the last phase, in which the next epoch's nonce stabilises; 4 by default. */
   readonly nonceStabilization?: number;
 }
 
 /** The rewards that nodes can mine by proofs of work. */
 export interface MiningOptions {
-  /** The units of one reward in the first epoch; 1,000,000 by default. */
+  /** The value of one reward in the first epoch; 1,000,000 units by default. */
   readonly reward?: number;
-  /** The number of such rewards that the pool holds at the genesis; 1,000 by default. */
+  /** The initial size of the reward pool, as a number of rewards; 1,000 by default. */
   readonly rewards?: number;
-  /** One of 2^difficulty attempts wins; 1 by default. */
+  /** On average, one of 2^difficulty mining attempts earns a reward; 1 by default. */
   readonly difficulty?: number;
 }
 
-/** Settings of `logos` nodes whose defaults here differ from an operator's. Times are whole seconds, and never scaled. */
+/** Timers and limits of `logos` nodes. Durations must be whole seconds, and profiles don't shorten them. */
 export interface SettingsOptions {
-  /** A node that joins or restarts first downloads the chain from its neighbours; false by default. */
+  /** If true, a node that joins or restarts first downloads the chain from its neighbours; false by default. */
   readonly initialDownload?: boolean;
-  /** A node that starts while it is cut off gives up that download and exits. The run then starts it again; false by default. */
+  /**
+   * If true, a node exits when it can't reach a peer for its initial download, and the run starts the node again; false
+   * by default.
+   */
   readonly downloadGivesUp?: boolean;
-  /** How long a new or long absent node follows the running network before it leads and finalises; `"1s"` by default. */
+  /**
+   * How long a new or long absent node only follows the chain, before it makes and finalises blocks; `"1s"` by default.
+   */
   readonly bootstrapPeriod?: Duration;
   /** A node that was down for longer than this bootstraps again; `"20m"` by default. */
   readonly offlineGrace?: Duration;
-  /** The time between a node's searches for peers; `"30s"` by default. Behind relays, nodes don't search. */
+  /**
+   * The time between a node's searches for peers; `"30s"` by default. Nodes don't search for peers if their traffic
+   * goes through the relays that inject faults of links.
+   */
   readonly peerSearch?: Duration;
-  /** The time between a node's requests for the time; `"1s"` by default. */
+  /** The interval at which a node asks its time server; `"1s"` by default. */
   readonly timeRequest?: Duration;
-  /** How many blocks back a block may name an uncle; 1 by default. */
+  /** The maximum age, in blocks, of an uncle block that a new block may refer to; 1 by default. */
   readonly uncleWindow?: number;
-  /** The most blocks in one answer to a download; 1,000 by default. */
+  /** The maximum number of blocks in one answer to a download request; 1,000 by default. */
   readonly downloadBatch?: number;
-  /** The most downloads that a node serves at once; 10 by default. */
+  /** The maximum number of downloads that a node serves at once; 10 by default. */
   readonly downloadsServed?: number;
-  /** The most blocks that wait for their parents; 1,000 by default. */
+  /** The maximum number of blocks that a node keeps while their parents are missing; 1,000 by default. */
   readonly orphanLimit?: number;
   /**
-   * The share of its error by which nodes correct their estimate of the stake in each epoch; 0.5 by default. With 0,
-   * empty epochs do no harm, so a later run can go on from a snapshot at any time.
+   * How strongly nodes correct their estimate of the total stake in each epoch, as a fraction of the estimate's error;
+   * 0.5 by default. With a learning rate of 0, epochs without blocks do no harm, so a run can continue from a snapshot
+   * of any age.
    */
   readonly learningRate?: number;
 }
@@ -82,23 +94,26 @@ export interface SettingsOptions {
 /** The settings that all nodes of a chain share, besides those of consensus. */
 export interface ChainOptions {
   /**
-   * Makes a public network's values the defaults: a block every 30 s, and an operator's timers. `true` means
-   * `"testnet-0.2"`, with k = 120 and epochs of 10 hours. `"testnet-0.3"` has k = 1,000 and epochs of 83 hours.
+   * Uses the settings of a public testnet as defaults, including a block every 30 s and the node's usual timers. `true`
+   * means `"testnet-0.2"`, with k = 120 and epochs of 10 hours. `"testnet-0.3"` has k = 1,000 and epochs of 83 hours.
    */
   readonly publicNetwork?: boolean | "testnet-0.2" | "testnet-0.3";
-  /** Sends blocks through Blend. With `{}`, every node is a provider. */
+  /** Sends blocks through the mix network Blend. With `blend: {}`, every node is a Blend provider. */
   readonly blend?: BlendOptions;
   /** Sets the lengths of an epoch's phases. */
   readonly epoch?: EpochOptions;
   /** Turns the rewards for mining on. */
   readonly mining?: MiningOptions;
-  /** The time from the start of the nodes to slot 0; about a second by default. No profile scales it. */
+  /** The time from the start of the nodes to slot 0, about a second by default. Profiles don't shorten this time. */
   readonly genesisIn?: Duration;
-  /** Puts slot 0 this long before the start of the nodes, so that the chain begins with empty slots. Never scaled. */
+  /**
+   * Puts slot 0 this long before the start of the nodes, so that the chain begins with empty slots. Profiles don't
+   * shorten this time.
+   */
   readonly genesisAgo?: Duration;
-  /** Runs the nodes more like an operator does. */
+  /** Changes timers and limits of real nodes, for example to match those of a public network. */
   readonly settings?: SettingsOptions;
-  /** Is merged into the nodes' deployment file. Their program checks the result before anything starts. */
+  /** A patch for the nodes' deployment file. The node's binary checks the patched file before any node starts. */
   readonly deploymentPatch?: JsonObject;
 }
 

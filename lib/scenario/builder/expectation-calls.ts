@@ -136,8 +136,8 @@ export class ExpectationCalls {
   }
 
   /**
-   * Lists a bug of your nodes that you already know. It becomes one line of the verdict, and doesn't fail the run. The
-   * verdict warns if it doesn't occur.
+   * Declares a known bug of your nodes, which the verdict then mentions without failing the run. The verdict warns you
+   * if the declared bug doesn't occur.
    * @example .knownBug("hangs", { title: "it hangs at SIGTERM", expectation: "clean-stop", kind: "no-stop", where: { node: "validator-0" } })
    */
   knownBug(name: string, options: KnownBugOptions): this {

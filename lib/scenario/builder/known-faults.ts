@@ -10,15 +10,18 @@ import type { Site } from "./part.ts";
 export interface KnownBugOptions {
   /** Says in one line what the node does wrong. */
   readonly title: string;
-  /** The expectation that finds it. */
+  /** The name of the expectation that detects the bug. */
   readonly expectation: ExpectationName;
-  /** The kind of its violation, such as `log-error`. */
+  /** The kind of violation that the bug causes, such as `log-error`. */
   readonly kind: string;
-  /** At least one condition on the violation's fields or its `node`: a value, a pattern or a range. All must hold. */
+  /**
+   * Conditions on the violation's fields or its `node`, each a value, a pattern or a range. You must give at least one
+   * condition, and a violation must meet all conditions to count as this bug.
+   */
   readonly where: Readonly<
     Record<string, string | number | boolean | null | RegExp | { readonly atLeast?: number; readonly atMost?: number }>
   >;
-  /** The issue in which it is tracked. */
+  /** The issue in which the bug is tracked. */
   readonly upstream?: string;
 }
 

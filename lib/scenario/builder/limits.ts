@@ -8,9 +8,9 @@ export type MemorySize = `${number}${"MiB" | "GiB"}`;
 
 /** Limits on the resources of each node. */
 export interface Limits {
-  /** Memory, at least `"6MiB"`. A node that uses more is killed. */
+  /** The memory limit of each node, at least `"6MiB"`. A node that exceeds the limit is killed. */
   readonly memory?: MemorySize;
-  /** CPUs, at least 0.01; 0.5 is half of one CPU's time. A node that needs more is slowed down. */
+  /** The CPU limit of each node, at least 0.01, where 0.5 means half a CPU. A node at its limit is slowed down. */
   readonly cpus?: number;
 }
 

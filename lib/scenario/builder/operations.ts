@@ -204,7 +204,7 @@ export class OperationsBuilder extends WorkloadBuilder {
 /** Configures odd requests to the nodes' routes. */
 export class OddRequestsBuilder extends WorkloadBuilder {
   /**
-   * Adds one request to a list. The workload then sends only that list, in its order, and draws nothing.
+   * Adds one request to a fixed list, which the workload sends in order instead of random requests.
    * @example .send("POST /mantle/status", { oddity: "256 times" })
    */
   send(route: string, options: OddRequestOptions = {}): this {

@@ -46,8 +46,9 @@ import { TransactionsBuilder } from "./transactions.ts";
 import { addBuiltIn } from "./workload-builder.ts";
 
 /**
- * Starts a scenario. End it with `.build()` and export what that returns.
- * @param name its title in reports, which may be any text. Files and labels get a name that is derived from it
+ * Begins the description of a scenario. End the description with `.build()`, and export the result.
+ * @param name the scenario's title in reports, which may be any text. The names of files and labels are derived from
+ * the title.
  */
 export function scenario(name: string): ScenarioBuilder {
   return new ScenarioBuilder(name, callStack(scenario));
@@ -59,9 +60,9 @@ export function scenarioOfFile(name: string): ScenarioBuilder {
 }
 
 /**
- * Describes a network, the load and faults on it, and the expected outcome. Every call returns the scenario; if a call is
- * repeated, the last one counts. `build()` checks everything and reports all problems together, each with the line of its
- * call.
+ * Describes a network, its traffic and faults, and the expected outcome. You can chain the calls, and a repeated call
+ * usually replaces the earlier one. `build()` checks everything and reports all problems together, each with the line
+ * of its call.
  */
 export class ScenarioBuilder<Wallets extends object = object> extends SettingCalls {
   readonly #topology: TopologyBuilder;
@@ -107,8 +108,8 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
   }
 
   /**
-   * Names a build or a configuration that nodes can start with, or be upgraded to. By default, they start with the
-   * first. A second program adds the expectation `compatibility`.
+   * Names a build or a configuration that nodes can start with, or be upgraded to. By default, nodes start with the
+   * first program that you name. Naming a second program adds the expectation `compatibility`.
    * @example .program("old", { release: "0.3.5" }).program("new", { file: "target/release/logos-blockchain-node" })
    */
   program(name: string, options: ProgramOptions = {}): this {
@@ -198,8 +199,8 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
   }
 
   /**
-   * Adds messages in channels, and the expectation `transaction-inclusion`. They work with every kind of node that makes a
-   * chain.
+   * Adds a workload that writes messages to channels, and the expectation `transaction-inclusion`. Inscriptions work
+   * with every kind of node that has a blockchain.
    * @example .inscriptionsWith((messages) => messages.rate(2).size(500))
    */
   inscriptionsWith(closure: (inscriptions: InscriptionsBuilder) => InscriptionsBuilder | ScenarioBuilder | void): this {
@@ -207,8 +208,8 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
   }
 
   /**
-   * Adds transactions of every kind and size that the chain has, wrong ones among them, and the expectation `operations`.
-   * They come from wallets of their own, and go only to nodes that the run starts.
+   * Adds valid and invalid transactions of every kind and size, and the expectation `operations`. This workload has its
+   * own wallets, and works only with nodes that the run starts.
    * @example .operationsWith((ops) => ops.rate(2).kinds(["split", "join", "rivals", "wrong"]))
    */
   operationsWith(closure: (operations: OperationsBuilder) => OperationsBuilder | ScenarioBuilder | void): this {
@@ -217,8 +218,8 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
   }
 
   /**
-   * Adds requests with odd values to every route, and the expectation `odd-requests`. They go only to nodes that the run
-   * starts.
+   * Adds HTTP requests with unusual values to every route, and the expectation `odd-requests`. This workload works only
+   * with nodes that the run starts.
    * @example .oddRequestsWith((requests) => requests.ratePerSecond(10))
    */
   oddRequestsWith(closure: (requests: OddRequestsBuilder) => OddRequestsBuilder | ScenarioBuilder | void): this {
@@ -240,7 +241,7 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
     return this;
   }
 
-  /** Allows workloads to restart, stop and kill nodes. Refused if the backend or node kind can't do that. */
+  /** Allows workloads to restart, stop and kill nodes, which the backend and the kind of node must support. */
   enableNodeControl(): this {
     this.draft.part("nodeControl", callSite(this.enableNodeControl)).wrote();
     this.draft.document.nodeControl = true;
@@ -261,8 +262,8 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
   }
 
   /**
-   * Runs custom nodes: any program that forms a cluster. Transactions, blobs and expectations about a blockchain are then
-   * refused. `--node-kind` overrides this.
+   * Runs a cluster of your own program instead of blockchain nodes, unless `--node-kind` is set. Custom nodes don't
+   * support transactions, blobs or expectations about a blockchain.
    * @param kind the result of `nodeKind()`
    */
   withNodeKind(kind: CustomNodeKind): this {
@@ -271,7 +272,7 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
   }
 
   /**
-   * Runs a program beside the nodes, such as an indexer or its database. It starts once the network is ready.
+   * Runs a program such as an indexer beside the nodes. The service starts once the network is ready.
    * @example .service("redis", { program: "redis-server", ports: ["db"], args: ({ ports }) => ["--port", ports.db] })
    */
   service<const Port extends string = never>(name: string, options: ServiceOptions<Port>): this {
@@ -286,7 +287,7 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
   }
 
   /**
-   * Drives the network step by step. The run ends when the steps do, and fails when one of them fails.
+   * Tests the network with a sequence of actions and waits. The run ends with the last step, or a failed one.
    * @example .steps(async ({ nodes, expect }) => await expect(nodes).toReachHeight(5))
    */
   steps(steps: StepsFunction<Wallets>): this {
@@ -305,8 +306,8 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
   }
 
   /**
-   * Prepares the network for faults that steps inject. Faults of links and clocks need this. `plan` refuses those that
-   * the backend or the nodes can't take.
+   * Prepares the network for the faults of links, clocks and disks that your steps inject. `plan` refuses a fault that
+   * the backend or the nodes don't support.
    * @example .allowFaults("partition", "delay")
    */
   allowFaults(...faults: readonly FaultMethod[]): this {
@@ -326,27 +327,30 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
     return this;
   }
 
-  /** Sets the bounds within which `nomos-run explore` varies the scenario. An ordinary run ignores them. */
+  /** Sets the bounds within which `nomos-run explore` varies the scenario. An ordinary run ignores these bounds. */
   exploreWith(bounds: ExploreOptions): this {
     takeBounds(this.draft, bounds, callSite(this.exploreWith));
     return this;
   }
 
-  /** Borrows what another plan has besides its network, traffic, faults and limits: steps, custom code, tasks and so on. */
+  /**
+   * Copies the steps, custom code, tasks and similar parts of another plan, but not its network, traffic, faults or
+   * limits.
+   */
   withPartsOf(other: WrittenPlan, options: PartOptions = {}): this {
     takePartsOf(this.draft, other, options, callSite(this.withPartsOf));
     return this;
   }
 
-  /** Returns this builder unchanged. Calling this is optional. */
+  /** Returns this builder unchanged, so that an extra `.apply()` in a chain of calls does no harm. */
   apply(): this {
     return this;
   }
 
   /**
    * Checks the scenario and returns its plan.
-   * @throws RefusedPlan, a CodedError NR-PLAN-REFUSED, with all problems that don't depend on the backend. When nomos-run
-   *   loads a scenario file, it reports them only if a user chooses the plan, so the file's other plans stay usable
+   * @throws the error NR-PLAN-REFUSED (a RefusedPlan), which lists all problems that don't depend on the backend. In a
+   * scenario file, an invalid plan is reported only when you select it, so the file's other plans stay usable.
    */
   build(): WrittenPlan<Wallets> {
     this.draft.marks.spans = spansOf(this.#begun, this.build);

@@ -10,16 +10,18 @@ import { addMark, addNeeds, addTags, type FailOptions, setTitle } from "./marks.
 import type { Site } from "./part.ts";
 import type { Capabilities } from "./shapes.ts";
 
-/** The builder methods that mark a test, and that set the length, the seed and the surroundings of its runs. */
+/** The builder methods that tag or skip a test, and that set the duration, seed and environment of its runs. */
 export class SettingCalls extends ExpectationCalls {
-  /** Gives the test another title. Its name stays, and with it the digest of its plan and its place in baselines. */
+  /**
+   * Changes the title that reports show. The test keeps its name, so its plan's digest and its baselines stay valid.
+   */
   title(text: string): this {
     setTitle(this.draft, text, callSite(this.title));
     return this;
   }
 
   /**
-   * Adds tags, by which `--tag` selects tests. The `@` is optional.
+   * Adds tags, by which `--tag` selects tests. You can write a tag with or without a leading `@`.
    * @example .tag("@smoke", "@wallets")
    */
   tag(...tags: readonly string[]): this {
@@ -28,7 +30,7 @@ export class SettingCalls extends ExpectationCalls {
   }
 
   /**
-   * Says what the test can't run without. Where that is missing, a suite skips the test and names the reason.
+   * Declares what the test requires. If a requirement isn't met, a suite skips the test and names the reason.
    * @example .needs("real-nodes", "blend", { version: ">=0.3.2" })
    */
   needs(...needs: readonly (TestNeed | RunCondition)[]): this {
@@ -37,7 +39,8 @@ export class SettingCalls extends ExpectationCalls {
   }
 
   /**
-   * Skips the test, always or under a condition. It still runs if you name it, by `FILE#name` or `FILE:LINE`.
+   * Skips the test, always or under a condition. A skipped test still runs if you select it with `FILE#name` or
+   * `FILE:LINE`.
    * @example .skip("it takes an hour in real time", { backend: ["local", "compose"] })
    */
   skip(reason: string, ...when: [condition?: RunCondition | boolean]): this {
@@ -46,8 +49,8 @@ export class SettingCalls extends ExpectationCalls {
   }
 
   /**
-   * Expects the test to fail, always or under a condition. The verdict `failed` then counts as a pass, unless the run also
-   * had an error. A pass counts as a failure, so that you remove the mark.
+   * Expects the test to fail, always or under a condition. An expected failure counts as a pass, unless the run also
+   * had an error. An unexpected pass counts as a failure, to remind you to remove `.fail`.
    * @example .fail("the node forgets its peers", { version: "<0.4", expectation: "steps" })
    */
   fail(reason: string, ...when: [condition?: FailOptions | boolean]): this {
@@ -56,8 +59,8 @@ export class SettingCalls extends ExpectationCalls {
   }
 
   /**
-   * Sets how long workloads drive the network. Afterwards the run waits for finality and judges. With steps, it
-   * is the limit on their time, `"1h"` by default.
+   * Sets how long the workloads send traffic and inject faults, before the run waits for finality and judges the
+   * result. In a scenario with steps, the duration is the time limit for all steps, and is `"1h"` by default.
    * @param length at least two slots; `"60s"` by default. `plan` shows the shortest length for judging liveness
    */
   withRunDuration(length: Duration): this {
@@ -76,8 +79,8 @@ export class SettingCalls extends ExpectationCalls {
   }
 
   /**
-   * Gives every node these environment variables. A later call adds to them, and `--node-env` overrides them.
-   * @param variables text or numbers; one that is undefined is left out
+   * Gives every node these environment variables. A later call adds more variables, and `--node-env` overrides them.
+   * @param variables the values as strings or numbers; a variable whose value is undefined is left out
    * @example .nodeEnv({ RUST_BACKTRACE: "full", ASAN_OPTIONS: "abort_on_error=1" })
    */
   nodeEnv(variables: Readonly<Record<string, string | number | undefined>>): this {
@@ -111,7 +114,7 @@ export class SettingCalls extends ExpectationCalls {
     return this;
   }
 
-  /** Sets node control and observability together. Replaces all earlier settings of them. */
+  /** Sets node control and the URLs for metrics in one call, and replaces all earlier values of these settings. */
   withCapabilities(capabilities: Capabilities): this {
     const at = callSite(this.withCapabilities);
     const known = ["nodeControl", ...OBSERVABILITY_URLS] as const;

@@ -26,7 +26,7 @@ export class TopologyBuilder {
     this.#scenario = scenario;
   }
 
-  /** Connects all nodes to the first one, and to no other. The default. */
+  /** Connects every node to the first node only, which is the default layout. */
   networkStar(): this {
     return this.#layout("star", callSite(this.networkStar));
   }
@@ -41,7 +41,10 @@ export class TopologyBuilder {
     return this.#layout("full", callSite(this.networkFull));
   }
 
-  /** Starts no node by itself: steps start each one, and choose its peers. The layout then has no effect. */
+  /**
+   * Leaves all nodes stopped, so that your steps start each node and choose its peers. A layout such as `networkStar()`
+   * then has no effect.
+   */
   startedBySteps(): this {
     this.#draft.part("topology.startedBySteps", callSite(this.startedBySteps)).wrote();
     this.#draft.document.topology.startedBySteps = true;
@@ -82,9 +85,9 @@ export class TopologyBuilder {
   }
 
   /**
-   * Sets a node's stake, which determines how often it wins the lottery relative to the others.
+   * Sets a node's stake, which determines how often the node makes a block compared with the other nodes.
    * @param index position among all nodes: validators first, then executors
-   * @param value the value of its leader note, at least 1; 1,000 by default
+   * @param value the value of the note that holds the stake, at least 1; 1,000 by default
    */
   stake(index: number, value: number): this {
     const read = readWhole(`stake(${shown(index)}, ${shown(value)})`, value, 1);
@@ -93,7 +96,7 @@ export class TopologyBuilder {
     return this;
   }
 
-  /** Lets the second node lead with the key of the first, instead of a stake of its own. Both then win the same slots. */
+  /** Gives the second node the stake key of the first node, so that both nodes make blocks in the same slots. */
   sharedStake(): this {
     this.#draft.part("topology.sharedStake", callSite(this.sharedStake)).wrote();
     this.#draft.document.topology.sharedStake = true;
@@ -101,7 +104,8 @@ export class TopologyBuilder {
   }
 
   /**
-   * Limits the resources of each node. Only compose and k8s can enforce this; with the others, `plan` warns.
+   * Limits the memory and CPU time of each node. Only the backends `compose` and `k8s` enforce resource limits, and
+   * `plan` warns you on other backends.
    * @param limits memory, CPUs or both; a second call replaces the first
    * @example .limits({ memory: "512MiB", cpus: 0.5 })
    */
@@ -112,8 +116,8 @@ export class TopologyBuilder {
   }
 
   /**
-   * Sets the slot length, `"2s"` by default. Real nodes need whole seconds. CONSENSUS_SLOT_TIME and `--profile fast`
-   * override it.
+   * Sets the length of a slot, which is `"2s"` by default. Real nodes need slots of whole seconds. CONSENSUS_SLOT_TIME
+   * and `--profile fast` override the slot length.
    */
   slotDuration(length: Duration): this {
     return this.#consensus("slotMs", callSite(this.slotDuration), readSlot(length));
@@ -128,7 +132,7 @@ export class TopologyBuilder {
   }
 
   /**
-   * Sets the active slot coefficient f: the probability that the whole stake wins a slot.
+   * Sets the active slot coefficient f: the probability that a slot gets a block when all nodes are running.
    * @param f above 0, at most 1; 0.9 by default. CONSENSUS_ACTIVE_SLOT_COEFF overrides it
    */
   activeSlotCoeff(f: number): this {
@@ -143,7 +147,7 @@ export class TopologyBuilder {
     return this.#consensus("tieBreak", callSite(this.tieBreak), readTieBreak(rule));
   }
 
-  /** Returns the scenario's builder. Calling this is optional. */
+  /** Returns the scenario's builder, so that a chain of calls can continue. */
   apply(): ScenarioBuilder {
     return this.#scenario;
   }

@@ -10,9 +10,9 @@ export interface FeatureWorld extends Steps {
   readonly node: (name: string) => StepNode;
   /** Returns the wallet that a sentence has named. */
   readonly wallet: (name: string) => StepWallet;
-  /** The transactions that sentences have named. A phrase with `{alias}` adds its own. */
+  /** The transactions that sentences have named. If your phrase has an `{alias}`, add its transaction to this map. */
   readonly transactions: Map<string, KnownTransaction>;
-  /** Values that your phrases keep for later sentences. Each run begins with none. */
+  /** A map in which your phrases can keep values for later sentences. The map is empty at the start of each run. */
   readonly memory: Map<string, unknown>;
 }
 
@@ -22,7 +22,7 @@ export interface FeatureTable {
   raw(): string[][];
   /** Returns the rows under the header. */
   rows(): string[][];
-  /** Returns the rows under the header, each with its cells by the names of their columns. */
+  /** Returns each row under the header as an object whose keys are the names of the columns. */
   hashes(): Record<string, string>[];
 }
 

@@ -17,7 +17,7 @@ export const buildBundle = task("build-bundle", {
     path: { summary: "path of the node's source checkout to build", variable: "NOMOS_NODE_PATH" },
     tar: { summary: "existing bundle to restore instead of building", variable: "NOMOS_BINARIES_TAR" },
     rev: {
-      summary: "required revision of the node",
+      summary: "git revision that the checkout or bundle must have",
       variable: "NOMOS_NODE_REV",
       check: matching(/^[0-9a-f]{7,40}$/, "is not 7 to 40 hexadecimal digits"),
     },
@@ -40,7 +40,7 @@ export const buildBundle = task("build-bundle", {
       variable: "BUNDLE_RUSTUP_TOOLCHAIN",
       check: matching(/^[\w.-]+$/, "is not the name of a toolchain"),
     },
-    offline: { summary: "yes: run cargo without network access", default: "no", check: yesOrNo },
+    offline: { summary: "whether to run cargo without network access, yes or no", default: "no", check: yesOrNo },
     circuits: { summary: "folder of circuits to include in a build" },
     platform: {
       summary: "platform that the binaries must be built for",

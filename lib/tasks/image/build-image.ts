@@ -14,11 +14,15 @@ export const buildImageTask = task<Option>("build-image", {
   description: "Build an image of the embedded node or of real nodes in the Docker Engine",
   options: {
     tag: {
-      summary: "image name; if it has no tag, a digest of the contents is used (nomos-run-node)",
+      summary: "image name; if it has no tag, a digest of the contents is used (default: nomos-run-node)",
       check: checkImageName,
     },
     archive: { summary: "a release's image, nomos-run-image-linux-*.tar, to load instead of building one" },
-    bundle: { summary: "yes: build an image of real nodes from a bundle", default: "no", check: yesOrNo },
+    bundle: {
+      summary: "whether to build an image of real nodes from a bundle, yes or no",
+      default: "no",
+      check: yesOrNo,
+    },
     tar: { summary: "path of the bundle", variable: "NOMOS_BINARIES_TAR" },
     packages: {
       summary: "programs to take from the bundle; the first is the image's entry point",

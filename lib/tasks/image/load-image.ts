@@ -20,17 +20,17 @@ export const loadImageTask = task<Option>("load-image", {
   description: "Load an image into kind, k3d, minikube or containerd",
   options: {
     image: {
-      summary: "an image in the Docker Engine (the embedded node's image, which needs no engine)",
+      summary: "image in the Docker Engine to load (default: the embedded node's image, which needs no engine)",
       check: checkImageName,
     },
     program: { summary: "path of a node binary to package as an image and load instead" },
     archive: { summary: "an image archive, such as nomos-run-image-linux-*.tar, instead of an image in the engine" },
     to: {
-      summary: `${TARGETS.join(", ")} (the one that is installed)`,
+      summary: `where to load the image: ${TARGETS.join(", ")} (default: whichever is installed)`,
       check: oneOf(TARGETS),
     },
     cluster: {
-      summary: "name of the cluster, or profile of minikube (the tool's default)",
+      summary: "name of the cluster, or profile of minikube (default: chosen by the cluster's tool)",
       check: matching(/^\w[\w.-]*$/, "is not a valid cluster name"),
     },
     namespace: {
@@ -38,7 +38,7 @@ export const loadImageTask = task<Option>("load-image", {
       default: "k8s.io",
       check: matching(/^\w[\w.-]*$/, "is not a valid namespace"),
     },
-    address: { summary: "socket of containerd (its default)" },
+    address: { summary: "socket of containerd (default: containerd's usual socket)" },
   },
   needs: { tools: ({ options: { to } }) => (to === undefined ? [] : [TOOLS[to as Target]]) },
   steps: ({ options }) => [

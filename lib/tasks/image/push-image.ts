@@ -8,7 +8,7 @@ import { task } from "../../plan/task.ts";
 export const pushImageTask = task<"registry" | "program">("push-image", {
   description: "Push the image for pods to a registry, without a Docker Engine",
   options: {
-    registry: { summary: "a registry with an optional path", variable: "NOMOS_RUN_REGISTRY" },
+    registry: { summary: "registry to push to, with an optional path", variable: "NOMOS_RUN_REGISTRY" },
     program: { summary: "path of a node binary to package as an image and push instead" },
   },
   steps: ({ options }) => [`push ${options.program ?? "the embedded node's image"}, unless the registry has it`],

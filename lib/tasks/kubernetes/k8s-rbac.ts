@@ -10,11 +10,15 @@ const definition = task<"namespace" | "in-cluster" | "user" | "account">("k8s-rb
   description: "Print the RBAC rules needed to run on Kubernetes, for kubectl apply",
   options: {
     namespace: {
-      summary: "the namespace that all runs use (each run creates its own)",
+      summary: "the namespace that all runs use (default: each run creates its own)",
       variable: "K8S_RUNNER_NAMESPACE",
       check: matching(new RegExp(`^${LABEL}$`), "is not a valid namespace"),
     },
-    "in-cluster": { summary: "yes: add the permissions for --in-cluster", default: "no", check: yesOrNo },
+    "in-cluster": {
+      summary: "whether to add the permissions for --in-cluster, yes or no",
+      default: "no",
+      check: yesOrNo,
+    },
     user: { summary: "a user to grant the permissions to" },
     account: {
       summary: "a service account to grant the permissions to, as NAMESPACE:NAME",

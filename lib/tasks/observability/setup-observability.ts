@@ -14,16 +14,20 @@ export const setupObservability = task<ObservabilityOption>("setup-observability
   description: "Start Prometheus and Grafana with dashboards of the nodes' metrics, or stop them",
   options: {
     action: {
-      summary: "up or down",
+      summary: "up to start the servers, or down to remove them",
       default: "up",
       check: matching(/^(up|down)$/, "must be up or down"),
     },
     prometheus: {
-      summary: "image in the engine, or an image archive",
+      summary: "image of Prometheus, as a name in the engine or the path of an archive",
       default: PROMETHEUS_IMAGE,
       check: checkImage,
     },
-    grafana: { summary: "image in the engine, an image archive, or none", default: GRAFANA_IMAGE, check: checkImage },
+    grafana: {
+      summary: "image of Grafana, as a name in the engine or the path of an archive; none leaves Grafana out",
+      default: GRAFANA_IMAGE,
+      check: checkImage,
+    },
     run: { summary: "folder of a run whose embedded nodes to scrape, such as .nomos-run/latest" },
     targets: {
       summary: "addresses to scrape at /metrics, such as 127.0.0.1:18080, separated by commas",
@@ -35,7 +39,7 @@ export const setupObservability = task<ObservabilityOption>("setup-observability
     "prometheus-port": { summary: "port of Prometheus", default: "9090", check: checkPort },
     "grafana-port": { summary: "port of Grafana", default: "3000", check: checkPort },
     "interval-ms": {
-      summary: "scrape interval",
+      summary: "time between two scrapes, in milliseconds",
       default: "5000",
       check: matching(/^[1-9]\d{1,6}$/, "must be a number of milliseconds from 10 to 9999999"),
     },

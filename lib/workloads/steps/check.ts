@@ -13,7 +13,10 @@ import type { StepTools } from "./tools.ts";
 
 /** Options that every wait has. */
 export interface WaitOptions {
-  /** The deadline. By default, it is what the lottery all but surely allows. No profile scales it. */
+  /**
+   * The time limit of the wait, which `--profile fast` doesn't shorten. The default is long enough for a healthy
+   * network to make the necessary blocks.
+   */
   readonly within?: Duration;
   /** Once the condition holds, it must keep holding for this time, or for this many more blocks. */
   readonly staysFor?: Duration | { readonly blocks: number };

@@ -13,6 +13,7 @@ import { type StateWaits, stateWaits } from "./nodes/state-waits.ts";
 import type { Sight } from "./sight.ts";
 import type { StepTools } from "./tools.ts";
 
+/** The options for starting or restarting a service. */
 export interface ServiceStart {
   /** Further arguments, for this start and later ones. */
   readonly args?: readonly (string | number)[];
@@ -30,7 +31,7 @@ export interface ServiceState {
 export interface StepService extends Pick<Service, "name" | "isRunning" | "address" | "write">, NodeRoutes {
   /** Starts the service, and waits until it is ready. */
   start(options?: ServiceStart): Promise<void>;
-  /** Stops the service and starts it again. It keeps its state. */
+  /** Stops the service and starts it again with its stored state. */
   restart(options?: ServiceStart): Promise<void>;
   /** Shuts the service down: SIGTERM, and SIGKILL after 5 s. */
   stop(): Promise<void>;
@@ -42,7 +43,7 @@ export interface StepService extends Pick<Service, "name" | "isRunning" | "addre
   save(): Promise<ServiceState>;
   /** Replaces the state of the stopped service. */
   restore(state: ServiceState): Promise<void>;
-  /** Returns the lines that it has logged so far, in all its starts. */
+  /** Returns all lines that the service has logged so far, including before its restarts. */
   log(): readonly string[];
 }
 
@@ -50,7 +51,7 @@ export interface StepService extends Pick<Service, "name" | "isRunning" | "addre
 export interface ServiceWaits extends Pick<StateWaits, "toLog"> {
   /** Waits until each service passes its check for readiness. */
   toBeReady(options?: WaitOptions): Promise<void>;
-  /** Waits until each service has ended. One that ends by itself needs `mayExit`. */
+  /** Waits until each service has exited. A service that exits by itself needs the option `mayExit`. */
   toExit(options?: WaitOptions): Promise<void>;
 }
 

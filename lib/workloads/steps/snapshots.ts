@@ -10,14 +10,15 @@ import type { StepTools } from "./tools.ts";
 
 /** The saved states of nodes, with all that a later run needs to go on with their chain. */
 export interface Snapshot {
-  /** The name under which it was saved. */
+  /** The name under which the snapshot was saved. */
   readonly name: string;
-  /** The absolute path of its folder, for `fromSnapshot` and `--snapshot`. */
+  /** The absolute path of the snapshot's folder, which you can pass to `fromSnapshot` or `--snapshot`. */
   readonly path: string;
-  /** Returns the state that was saved from a node. Any node can be restored to it. */
+  /** Returns the state that was saved from a node, which you can pass to `restore` of any node. */
   of(node: StepNode): SavedState;
 }
 
+/** The options of `snapshots.save`. */
 export interface SaveOptions {
   /** The nodes to save; by default all that have any state. */
   readonly nodes?: StepNode | readonly StepNode[];
@@ -28,11 +29,11 @@ export interface SaveOptions {
 /** Saves and finds snapshots. */
 export interface Snapshots {
   /**
-   * Saves the nodes' states. Running nodes are stopped for that, and then started again.
+   * Saves the nodes' states. Running nodes are stopped while their states are copied, and then started again.
    * @param name 1 to 63 letters, digits, dashes and underscores
    */
   save(name: string, options?: SaveOptions): Promise<Snapshot>;
-  /** Reads a snapshot of this chain. By default, it is the one that the run started from. */
+  /** Opens a saved snapshot of the current chain; by default the snapshot that the run started from. */
   open(path?: string): Promise<Snapshot>;
 }
 

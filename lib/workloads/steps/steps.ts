@@ -26,33 +26,33 @@ type Four = readonly [StepNode, StepNode, StepNode, StepNode];
 
 /** The options of `step`. */
 export interface GroupOptions {
-  /** The place that the group and all its steps are reported at, instead of the lines that call them. */
+  /** The source location to report for the group and its steps, instead of the lines that call them. */
   readonly source?: { readonly file: string; readonly line: number; readonly column: number };
   /** With true, a group without steps gets no warning. */
   readonly mayBeEmpty?: boolean;
 }
 
-/** The argument of a scenario's steps. */
+/** The object that your `.steps` function receives. */
 export interface Steps<Wallets extends object = object> {
-  /** All nodes, validators first. The type has sixteen, so that `nodes: [a, b, c]` needs no further checks. */
+  /** All nodes, validators first. The type lets you destructure up to 16 nodes without checking for `undefined`. */
   readonly nodes: readonly [...Four, ...Four, ...Four, ...Four, ...StepNode[]];
-  /** The wallets that `.wallet` named. */
+  /** The wallets that the scenario declares with `.wallet`, by their names. */
   readonly wallets: Wallets;
   /** Returns a service that `.service` declared. */
   readonly service: (name: string) => StepService;
   /** Waits for nodes, transactions and wallets, or checks a value. */
   readonly expect: Expect;
-  /** Injects the faults of `chaosWith`, one call at a time. */
+  /** Has a method for each fault of `chaosWith`, which injects that fault right away. */
   readonly faults: StepFaults;
   /** Returns a peer that offers invalid blocks to a node. The scenario needs `allowTestPeer()`. */
   readonly testPeer: TestPeer;
   /** Saves the nodes' states, for `node.restore` or a later run. */
   readonly snapshots: Snapshots;
-  /** Gives several steps one title in the evidence. */
+  /** Groups several steps under one title in the terminal and the report. */
   readonly step: <T>(title: string, steps: () => Promise<T>, options?: GroupOptions) => Promise<T>;
-  /** Waits for a condition in your own words. */
+  /** Waits for a custom condition, for which you write the title and the failure message. */
   readonly until: Until;
-  /** Lets time pass, also in a simulation. A wait for a condition is quicker and safer. */
+  /** Waits for a fixed time, which is virtual in a simulation. Waiting for a condition is usually more reliable. */
   readonly sleep: (time: Duration) => Promise<void>;
   /** Shows a value as a step in the terminal and the report, without judging it. */
   readonly record: (label: string, value: unknown) => void;

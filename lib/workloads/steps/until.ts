@@ -7,27 +7,27 @@ import { viewOf } from "./nodes/views.ts";
 import type { Sight } from "./sight.ts";
 import type { StepTools } from "./tools.ts";
 
-/** One look at a condition of your own. */
+/** The result of checking a custom condition once. */
 export interface Look {
-  /** Null if that can't be told yet. */
+  /** Whether the condition is met, or null if you can't tell yet. */
   readonly holds: boolean | null;
-  /** A sentence about what was found, for the progress and the failure. */
+  /** A sentence about the current state, which appears in the progress display and in the failure message. */
   readonly seen: string;
-  /** The names of the nodes to blame. */
+  /** The names of the nodes that the failure message should point to. */
   readonly nodes?: readonly string[];
-  /** With true, the condition can't come true any more, and the wait fails at once. */
+  /** Set this to true if the condition can never be met any more, so that the wait fails at once. */
   readonly isFinal?: boolean;
 }
 
-/** A condition in your own words. Its step is called "expect SUBJECT to VERB". */
+/** A custom condition for `until`. Reports show the wait under the title "expect SUBJECT to VERB". */
 export interface OwnCondition {
-  /** Such as `all nodes`. */
+  /** The subject in the step's title, such as `all nodes`. */
   readonly subject: string;
-  /** Such as `agree on the price`. */
+  /** What the subject is expected to do, such as `agree on the price`. */
   readonly verb: string;
-  /** The nodes that it is about. It can't hold while one of them is stopped or doesn't answer. */
+  /** The nodes that the condition is about. The wait can't pass while one of them is stopped or doesn't answer. */
   readonly nodes?: readonly StepNode[];
-  /** Is called again and again. */
+  /** Checks the condition, and is called repeatedly until the wait ends. */
   look(): Look | Promise<Look>;
 }
 

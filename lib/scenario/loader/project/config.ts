@@ -15,7 +15,7 @@ export const FORMER_KEYS: ReadonlyMap<string, string> = new Map([
   ["defaultSetup", "defaultPreset"],
 ]);
 
-/** Former names of defaults, which still work. */
+/** Former names of settings in the project file, which still work. */
 export interface FormerDefaults {
   /** A former name of `failOnKnownBugs`. */
   readonly failOnKnownFaults?: boolean | undefined;
@@ -23,7 +23,10 @@ export interface FormerDefaults {
   readonly retireFault?: OneOrMore | undefined;
 }
 
-/** Default flags and variables. A flag beats the environment, which beats these. Paths start at the project file. */
+/**
+ * The defaults that a project file sets for flags and variables. Flags override environment variables, and both
+ * override the project file. Relative paths start at the project file's folder.
+ */
 export interface ProjectDefaults extends FormerDefaults {
   /** The files and folders that `run` takes if you name none; the project file's folder by default. */
   readonly tests?: OneOrMore | undefined;
@@ -65,7 +68,7 @@ export interface ProjectDefaults extends FormerDefaults {
   readonly failOnKnownBugs?: boolean | undefined;
   /** Like `--retire-bug`, which adds to it. Outside a preset, it holds for every command with that flag. */
   readonly retireBug?: OneOrMore | undefined;
-  /** Like `--accept` of `explore`, which adds to it. */
+  /** Default values for the flag `--accept` of `explore`. Values on the command line are added to these defaults. */
   readonly accept?: OneOrMore | undefined;
   /** Like `--jobs`. */
   readonly jobs?: number | "auto" | undefined;

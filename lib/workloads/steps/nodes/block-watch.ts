@@ -5,9 +5,9 @@ import { servicesFor } from "./service-calls.ts";
 
 /** The blocks that a node has accepted since `watchBlocks`, on any branch. It ends when the node stops. */
 export interface BlockWatch {
-  /** Returns them in the order of their arrival. */
+  /** Returns the blocks that have been collected so far, in the order in which they arrived. */
   blocks(): readonly AcceptedBlock[];
-  /** Returns each group of two or more blocks that were made from one win of the lottery. */
+  /** Returns each group of two or more blocks that were made in the same slot with the same stake. */
   siblings(): readonly (readonly AcceptedBlock[])[];
 }
 

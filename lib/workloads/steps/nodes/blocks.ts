@@ -11,7 +11,10 @@ export type BlockRef = string | { readonly id: string } | undefined;
 
 /** Reads facts about a block from a `logos` node. These calls are no steps, so `expect(() => ...)` can repeat them. */
 export interface BlockReads {
-  /** Returns the prices after a block, by default the tip. A node forgets them for blocks below its last final one. */
+  /**
+   * Returns the gas prices after a block, by default the tip. A node forgets the prices of blocks that are older than
+   * its last final block.
+   */
   gasPrices(block?: BlockRef): Promise<GasPrices>;
   /** Returns the operations of all transactions of a block, in order. */
   operations(block: BlockRef): Promise<readonly BlockOperation[]>;

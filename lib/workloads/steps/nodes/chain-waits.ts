@@ -10,7 +10,7 @@ import { allViews, eachView, finalHeight, nodesText, viewOf } from "./views.ts";
 
 /** Options of a wait that compares nodes. */
 export interface CompareOptions extends WaitOptions {
-  /** The height that must be reached as well; 1 by default, because all nodes share the genesis. */
+  /** The height that the nodes must also reach. The default of 1 keeps the genesis block from passing the wait. */
   readonly minHeight?: number;
 }
 
@@ -24,7 +24,7 @@ export interface ChainWaits {
   toFinalizeHeight(height: number, options?: WaitOptions): Promise<void>;
   /** Waits until all nodes have the same tip. */
   toShareTip(options?: CompareOptions): Promise<void>;
-  /** Waits until all nodes have the same last final block. `minHeight` is that block's. */
+  /** Waits until all nodes have the same last final block, whose height must be at least `minHeight`. */
   toShareFinalBlock(options?: CompareOptions): Promise<void>;
   /** Waits until all nodes are on one chain, except for at most this many blocks at the end of each. */
   toBeWithinBlocks(blocks: number, options?: CompareOptions): Promise<void>;

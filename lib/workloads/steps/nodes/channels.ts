@@ -29,16 +29,17 @@ export interface ChannelMessage {
 
 /** Reads channels from a node's own chain. These calls are no steps, so `expect(() => ...)` can repeat them. */
 export interface ChannelReads {
-  /** Returns the ids of the channels that have a message, in the order of their first ones. */
+  /** Returns the ids of all channels that have a message, oldest channel first. */
   channels(): Promise<readonly string[]>;
   /** Returns the inscriptions of a channel, oldest first. @param channel a name, or an id of 64 hex digits */
   messages(channel: string): Promise<readonly ChannelMessage[]>;
 }
 
+/** The options of `toHaveMessages`. */
 export interface MessageOptions extends WaitOptions {
-  /** With true, their blocks must be final. */
+  /** If true, the messages must be in final blocks. */
   readonly final?: boolean;
-  /** With true, their order doesn't count. */
+  /** If true, the messages may be in any order. */
   readonly anyOrder?: boolean;
 }
 

@@ -3,7 +3,7 @@ import type { StepTools } from "../tools.ts";
 
 /** The folder of a node's own files. */
 export interface NodeFolder {
-  /** The absolute path of the folder with its configuration and state. Only local processes have one. */
+  /** The absolute path of the folder with the node's configuration and state, on the backend `local` only. */
   readonly folder: string;
 }
 

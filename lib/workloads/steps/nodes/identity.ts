@@ -6,21 +6,21 @@ import type { StepTools } from "../tools.ts";
 
 /** A node's ids, addresses and public keys. They are known before it starts, and never change. */
 export interface Identity {
-  /** The id by which its peers know it. */
+  /** The id by which other nodes know this node. */
   readonly peerId: string;
-  /** The multiaddress at which other nodes dial it, with its peer id. */
+  /** The multiaddress at which other nodes connect to this node, including its peer id. */
   readonly address: string;
-  /** The multiaddress at which it listens for Blend, and that its declaration names. */
+  /** The multiaddress at which the node listens for Blend, and which it declares as a provider. */
   readonly blendAddress: string;
-  /** The base URL of its API, without a final slash. */
+  /** The base URL of the node's HTTP API, without a trailing slash. */
   readonly apiUrl: string;
-  /** The key with which it takes part in the lottery, in hex. */
+  /** The key that owns the node's stake, in hex. */
   readonly stakeKey: string;
-  /** The key whose notes pay its fees, in hex. */
+  /** The key that owns the notes from which the node pays fees, in hex. */
   readonly feeKey: string;
-  /** Its zero-knowledge key for Blend, in hex. */
+  /** The node's zero-knowledge key for Blend, in hex. */
   readonly blendKey: string;
-  /** Its Ed25519 key for Blend, in hex. It identifies a provider. */
+  /** The Ed25519 key that identifies the node as a Blend provider, in hex. */
   readonly blendSigningKey: string;
 }
 

@@ -17,9 +17,9 @@ export interface Miner {
   startMining(): Promise<void>;
   /** Stops mining. The node keeps the rewards that it has mined. */
   stopMining(): Promise<void>;
-  /** Returns the state of the node's miner. This call is no step, so `expect(() => ...)` can repeat it. */
+  /** Returns the state of the node's miner. You can poll the state inside `expect(() => ...)`. */
   mining(): Promise<MiningState>;
-  /** Claims as many mined rewards as fit into one transaction. It waits until the node has one. */
+  /** Waits until the node has mined a reward, and claims as many rewards as fit into one transaction. */
   claimMined(to: Recipient, options?: { readonly within?: Duration }): Promise<KnownTransaction>;
 }
 

@@ -20,26 +20,27 @@ import { whyNoClaim } from "./claim-time.ts";
 import { onceAble, readWithin, servicesFor } from "./service-calls.ts";
 import { viewOf } from "./views.ts";
 
+/** The options of `fundPayment` and `fundInscription`. */
 export interface FundingOptions {
-  /** The wallets or public keys whose notes the node takes; by default `node.wallet`. The first gets the change. */
+  /** The wallets or public keys to pay from; by default `node.wallet`. The first wallet or key gets the change. */
   readonly from?: Recipient | readonly Recipient[];
-  /** The percentage to pay beyond the least fee. The default of 100 covers the next epoch's prices. */
+  /** The percentage to pay on top of the minimum fee. The default of 100 covers a price rise in the next epoch. */
   readonly reservePercent?: number;
-  /** With false, the transaction is only prepared. */
+  /** If false, the transaction is prepared but not submitted. */
   readonly submit?: boolean;
-  /** The deadline for finding free notes. By default, it is what the lottery all but surely allows. */
+  /** How long to wait for notes that no pending transaction spends. The default suffices for a healthy network. */
   readonly within?: Duration;
 }
 
 /** Transactions that a node makes itself. */
 export interface OwnTransactions {
-  /** Returns the transaction with this hash, whoever made it, for `expect`. */
+  /** Returns a handle for the transaction with this hash, so that you can pass any transaction to `expect`. */
   transaction(hash: string): KnownTransaction;
-  /** Claims the reward for a block that the node made. It waits until the node has one to claim. */
+  /** Waits until the node has earned a reward for making a block, and claims the reward. */
   claimReward(options?: { readonly within?: Duration }): Promise<KnownTransaction>;
-  /** Lets the node choose the notes for a payment and prove it, and then submits it. */
+  /** Asks the node to choose the notes and make the proof for a payment, and then submits the payment. */
   fundPayment(to: Recipient, amount: number, options?: FundingOptions): Promise<StepTransaction>;
-  /** Lets the node add and prove the fee of a channel's next message, and then signs and submits it. */
+  /** Asks the node to fund the fee of a channel's next message, and then signs and submits the message. */
   fundInscription(content: Content, options?: FundingOptions & { readonly channel?: string }): Promise<StepTransaction>;
 }
 

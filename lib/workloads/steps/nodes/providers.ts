@@ -13,8 +13,9 @@ import { checkBlend, type NodeAction, onceAble, readWithin, servicesFor } from "
 import { askEach } from "./state-waits.ts";
 import { nodesText, runningNode } from "./views.ts";
 
+/** The options of `node.declare`. */
 export interface DeclareOptions {
-  /** Names no note to lock. Only newer nodes then choose one; the others refuse. */
+  /** If true, the node itself chooses the note to lock. Older builds of the node refuse to choose a note. */
   readonly nodeChoosesNote?: boolean;
   /** The deadline of the call. */
   readonly within?: Duration;
@@ -23,8 +24,8 @@ export interface DeclareOptions {
 /** Makes a `logos` node a Blend provider, and withdraws it. It pays the fees from `node.wallet`. */
 export interface Provider {
   /**
-   * Lets the node declare itself, and waits until its ledger has the declaration. It locks the largest note of its Blend
-   * key, or its stake if that key has none.
+   * Declares the node as a Blend provider, and waits until the node's ledger has the declaration. The declaration locks
+   * the largest note of the node's Blend key, or the node's stake if that key has no notes.
    */
   declare(options?: DeclareOptions): Promise<Declaration>;
   /** Lets the node withdraw its declaration, and waits until its ledger has set `withdrawnEpoch`. */
@@ -32,7 +33,7 @@ export interface Provider {
 }
 
 export interface ProviderWaits {
-  /** Waits until the ledgers have a declaration of each node. With `not`, it waits until a withdrawn one is gone. */
+  /** Waits until each node is declared as a provider in the ledgers, or with `not`, until its declaration is gone. */
   toBeDeclared(options?: OnOptions): Promise<void>;
 }
 

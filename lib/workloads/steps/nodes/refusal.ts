@@ -12,14 +12,15 @@ import { nodesText } from "./views.ts";
 /** Waits for a start to fail. */
 export interface StartWaits {
   /**
-   * Starts each node, and waits until it exits with an error. The exit counts as expected, and the node doesn't keep the
-   * options. The step fails as soon as a node goes online.
+   * Starts each node, and waits until it exits with an error. The exit doesn't count as a crash, and later starts don't
+   * reuse the options. The step fails as soon as a node goes online.
    */
   toRefuseToStart(options?: RefusedStartOptions): Promise<void>;
 }
 
+/** The options of `toRefuseToStart`. */
 export interface RefusedStartOptions extends StartOptions {
-  /** A text or pattern that a line of the node's log must have since this start. */
+  /** A text or pattern that the node must log before it exits. */
   readonly saying?: string | RegExp;
 }
 

@@ -11,14 +11,14 @@ const ANSWER_MS = 60_000;
 export interface SavedState {
   /** The name of the snapshot. */
   readonly snapshot: string;
-  /** The node that it was saved from. */
+  /** The name of the node that the state was saved from. */
   readonly node: string;
-  /** The last height that this node showed. Its state may have another block or two. */
+  /** The last height that the node reported. The saved state may contain one or two more blocks. */
   readonly height: number;
 }
 
 export interface Restorable {
-  /** Replaces the node's state. A running node is stopped for that, and then started again. */
+  /** Replaces the node's state with a saved state. A running node is stopped first, and started again afterwards. */
   restore(state: SavedState): Promise<void>;
 }
 

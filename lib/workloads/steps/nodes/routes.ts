@@ -15,14 +15,15 @@ import { runningNode } from "./views.ts";
 /** The parameters of a URL's query. Those that are undefined are left out. */
 export type Query = Readonly<Record<string, string | number | bigint | boolean | undefined>>;
 
+/** The options of `request`. */
 export interface RequestOptions {
-  /** By default POST if there is a body, and otherwise GET. */
+  /** The HTTP method; by default POST if there is a body, and otherwise GET. */
   readonly method?: "GET" | "POST";
   /** The parameters of the URL. */
   readonly query?: Query;
-  /** Is sent as JSON, with bigints as numbers. */
+  /** The request's body, which is sent as JSON with bigints written as numbers. */
   readonly body?: unknown;
-  /** Asks the node's testing API instead. */
+  /** If true, the request goes to the node's testing API instead of its main API. */
   readonly testing?: boolean;
   /** The time limit for the answer; `"30s"` by default. */
   readonly within?: Duration;
@@ -39,15 +40,15 @@ export interface RouteAnswer<Body = Loose> extends NodeResponse {
  * recorded as steps, so the others can be repeated by `expect(() => ...)`.
  */
 export interface NodeRoutes {
-  /** Returns the JSON or text of a route. Fails unless the status is 2xx. */
+  /** Sends a GET request, and returns the answer's JSON or text. The call fails unless the status is 2xx. */
   get<Body = Loose>(path: string, query?: Query): Promise<Body>;
   /** Sends JSON to a route, and returns its answer. Fails unless the status is 2xx. */
   post<Body = Loose>(path: string, body?: unknown): Promise<Body>;
-  /** Sends any request, and returns the status instead of failing on it. */
+  /** Sends a request, and returns the answer with its HTTP status, even if the status is an error. */
   request<Body = Loose>(path: string, options?: RequestOptions): Promise<RouteAnswer<Body>>;
   /** Returns all lines of a stream that ends by itself. Fails unless the status is 2xx. */
   getLines<Line = Loose>(path: string, query?: Query): Promise<Line[]>;
-  /** Opens a stream of lines, which may be endless. It is closed when the steps end. */
+  /** Opens a route that streams lines, possibly without end. The stream is closed when the steps end. */
   stream<Line = Loose>(path: string, query?: Query): Promise<NodeStream<Line>>;
 }
 

@@ -15,12 +15,13 @@ export interface StateWaits {
   toBeOnline(options?: WaitOptions): Promise<void>;
   /** Waits until each node has at least this many peers. */
   toHavePeers(count: number, options?: WaitOptions): Promise<void>;
-  /** Waits until each node's log has a line with this text or pattern. The log covers all its starts. */
+  /** Waits until each node has logged a line with this text or pattern, including before its restarts. */
   toLog(line: string | RegExp, options?: LogOptions): Promise<void>;
 }
 
+/** The options of `toLog`. */
 export interface LogOptions extends WaitOptions {
-  /** Counts only lines from now on. */
+  /** If true, the wait ignores the lines that were logged before it began. */
   readonly fromNow?: boolean;
 }
 

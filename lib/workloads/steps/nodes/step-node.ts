@@ -15,33 +15,39 @@ import type { NodeRoutes } from "./routes.ts";
 import type { ServiceReads } from "./services.ts";
 import type { NodeTime } from "./time.ts";
 
-/** The options of a node's start. It keeps each option for its later starts, until one of them replaces it. */
+/** The options for starting a node. A node keeps each option for later starts, until you pass a new value. */
 export interface StartOptions {
-  /** The nodes that it dials. By default it dials none after `startedBySteps()`, and else its neighbours. */
+  /**
+   * The nodes to connect to. By default, a node connects to its neighbours in the network's layout, or to no node if
+   * the scenario uses `startedBySteps()`.
+   */
   readonly peers?: StepNode | readonly StepNode[];
-  /** The nodes from which it downloads the chain before it goes online. It dials them too. */
+  /** The peers from which the node downloads the chain before it goes online. The node also connects to them. */
   readonly downloadFrom?: StepNode | readonly StepNode[];
-  /** Further arguments for its program. */
+  /** Extra command-line arguments for the node. */
   readonly args?: readonly string[];
-  /** Merged into the node's configuration, after `nodeConfigPatch`. */
+  /** A patch that is merged into the node's configuration, after the patch of `nodeConfigPatch`. */
   readonly patch?: Readonly<Record<string, unknown>>;
-  /** One of the programs that the scenario names. */
+  /** The build to start, by the name that the scenario gave it with `.program`. */
   readonly program?: string;
-  /** The deadline for its first answer; 60 s by default. Later starts don't keep it. */
+  /** The time limit for the node's first answer, which applies only to this start; 60 s by default. */
   readonly within?: Duration;
 }
 
 /** Starts, connects and stops a node. */
 export interface Lifecycle {
-  /** Starts the node, and waits until it answers and has shown its chain. */
+  /** Starts the node, and waits until it answers requests and has reported its chain. */
   start(options?: StartOptions): Promise<void>;
-  /** Shuts the node down: SIGTERM, and SIGKILL after 5 s. A `logos` node gets SIGINT and 30 s. */
+  /**
+   * Shuts the node down with SIGTERM, and kills it if it still runs after 5 s. A `logos` node gets SIGINT instead, and
+   * has 30 s to shut down.
+   */
   stop(): Promise<void>;
   /** Kills the node with SIGKILL. */
   kill(): Promise<void>;
-  /** Stops the node and starts it again. It keeps its state. */
+  /** Stops the node and starts it again with its stored state. */
   restart(options?: StartOptions): Promise<void>;
-  /** Stops the node if it runs, and starts it with another of the scenario's programs. It keeps its state. */
+  /** Stops the node if it runs, and starts it on its stored state with another of the scenario's programs. */
   upgrade(program: string, options?: Omit<StartOptions, "program">): Promise<void>;
   /** Adds a running node to this one's peers, and waits until the two are connected. */
   connect(other: StepNode, options?: { readonly within?: Duration }): Promise<void>;
@@ -49,11 +55,11 @@ export interface Lifecycle {
 
 /** A node's chain at one moment. */
 export interface NodeChainState {
-  /** The height of its newest block. */
+  /** The height of the node's newest block. */
   readonly height: number;
-  /** The id of its newest block. */
+  /** The id of the node's newest block. */
   readonly tip: string;
-  /** The height of its last final block. */
+  /** The height of the node's last final block. */
   readonly finalHeight: number;
   /** The id of the last final block. */
   readonly lib: string;
@@ -77,18 +83,18 @@ export interface StepNode
     Provider,
     Restorable,
     ServiceReads {
-  /** A name such as `validator-0`. */
+  /** The node's name, such as `validator-0`. */
   readonly name: string;
-  /** True while its process runs. */
+  /** True while the node's process runs. */
   readonly isRunning: boolean;
-  /** False while the steps leave it down: before its first start, and after `stop` or `kill`. A crash doesn't change it. */
+  /** False before the node's first start and after `stop` or `kill`, and true otherwise, even after a crash. */
   readonly shouldRun: boolean;
-  /** The wallet from which the node pays its own fees. Only `logos` nodes have one. */
+  /** The wallet from which a `logos` node pays its own fees. Other kinds of node have no such wallet. */
   readonly wallet: StepWallet;
-  /** The wallet with a `logos` node's stake. The node makes no blocks once that is spent. */
+  /** The wallet that holds a `logos` node's stake. If you spend the stake, the node stops making blocks. */
   readonly stakeWallet: StepWallet;
-  /** The wallet of a `logos` node's Blend key, which gets its rewards as a provider. It is empty at first. */
+  /** The wallet in which a `logos` node receives its rewards as a Blend provider. The wallet starts empty. */
   readonly blendWallet: StepWallet;
-  /** Returns the node's chain as it last showed it, even if it has stopped since. */
+  /** Returns the chain that the node last reported, even if the node has stopped since. */
   chain(): NodeChainState;
 }

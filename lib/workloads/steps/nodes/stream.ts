@@ -7,9 +7,9 @@ import { type Loose, readBody } from "./bodies.ts";
 
 /** The lines that a route sends, each parsed as JSON if it is JSON. `for await` yields those that `next` hasn't. */
 export interface NodeStream<Line = Loose> extends AsyncIterable<Line> {
-  /** All lines so far. */
+  /** All lines that have arrived so far. */
   readonly lines: readonly Line[];
-  /** Waits for the first line that it hasn't returned yet. The default deadline lets a new block become final. */
+  /** Waits for the next unread line. The default deadline is long enough for a new block to become final. */
   next(options?: Pick<WaitOptions, "within">): Promise<Line>;
   /** Closes the stream before the steps end. */
   close(): void;

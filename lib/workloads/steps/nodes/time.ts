@@ -14,7 +14,7 @@ import { nodesText, runningNode } from "./views.ts";
 export interface NodeTime {
   /** Returns the node's present slot, which is 0 until the genesis. */
   slot(): Promise<number>;
-  /** Returns the node's present epoch. The first is 0. */
+  /** Returns the node's current epoch, counted from 0. */
   epoch(): Promise<number>;
 }
 
@@ -24,7 +24,7 @@ export interface TimeWaits {
   toReachSlot(slot: number, options?: WaitOptions): Promise<void>;
   /** Waits until each node's clock is in this epoch or a later one. */
   toReachEpoch(epoch: number, options?: WaitOptions): Promise<void>;
-  /** Waits until each node answers and is waiting for the genesis. With `not`, until none is any more. */
+  /** Waits until each node reports that it is waiting for the genesis, or with `not`, until no node does. */
   toAwaitGenesis(options?: WaitOptions): Promise<void>;
 }
 

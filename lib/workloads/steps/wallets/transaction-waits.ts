@@ -28,20 +28,21 @@ export interface OnOptions extends WaitOptions {
   readonly on?: NodeRef | readonly NodeRef[];
 }
 
+/** The options of `toBeRefused`. */
 export interface RefusalOptions {
-  /** The nodes to submit it to; by default the one that it was built on. */
+  /** The nodes that receive the transaction; by default the node that it was prepared with. */
   readonly via?: NodeRef | readonly NodeRef[];
-  /** Text or a pattern that the node's answer must have. */
+  /** A text or pattern that the node's reason for refusing must contain. */
   readonly reason?: string | RegExp;
 }
 
 /** The waits for a transaction, or for each of several. Its hash is enough for them. */
 export interface InclusionWaits {
-  /** Waits until it is in each node's mempool. The next block may take it out again. */
+  /** Waits until the transaction is in each node's mempool, which it may leave again with the next block. */
   toBePending(options?: OnOptions): Promise<void>;
-  /** Waits until it is in a block of each node's chain. */
+  /** Waits until the transaction is in a block of each node's chain. */
   toBeIncluded(options?: OnOptions): Promise<void>;
-  /** Waits until it is in a final block of each node's chain. */
+  /** Waits until the transaction is in a final block of each node's chain. */
   toBeFinal(options?: OnOptions): Promise<void>;
 }
 

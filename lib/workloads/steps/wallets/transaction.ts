@@ -20,7 +20,7 @@ const issued = new WeakMap<KnownTransaction, Issued>();
 
 /** A transaction of which the steps know at least the hash. */
 export class KnownTransaction {
-  /** The hash by which nodes and blocks know it. */
+  /** The transaction's hash. */
   readonly id: string;
   readonly #tools: StepTools;
 
@@ -31,25 +31,25 @@ export class KnownTransaction {
     labels.set(this, label);
   }
 
-  /** Returns the block that has it in a node's chain, by default the first running node's. */
+  /** Returns the block that contains the transaction in a node's chain; by default the first running node's. */
   block(options: { readonly on?: NodeRef } = {}): SeenBlock | undefined {
     return this.#blockOn(this.#nodeOf("block", options));
   }
 
-  /** Returns true if it is in a node's mempool now, by default the first running node's. */
+  /** Returns true if the transaction is in a node's mempool now; by default the first running node's. */
   async isPending(options: { readonly on?: NodeRef } = {}): Promise<boolean> {
     const { client } = runningNode(this.#tools, this.#nodeOf("isPending", options));
     const [status] = await client.txStatus([this.id], { signal: this.#tools.ctx.signal });
     return status?.type === "pending";
   }
 
-  /** Returns its events in a `logos` node's chain, by default the first running node's. It must be included there. */
+  /** Returns the ledger events of an included transaction from a `logos` node; by default the first running node. */
   async events(options: { readonly on?: NodeRef } = {}): Promise<readonly LedgerEvent<Loose>[]> {
     const { node, block } = this.#placeFor("events", options);
     return (await blockReads(this.#tools, node).events(block)).filter(({ tx }) => tx === this.id);
   }
 
-  /** Returns the units that its transfers give to a wallet or key. It must be included in a `logos` node's chain. */
+  /** Returns the amount that the transaction pays to a wallet or key, once it is in a `logos` node's chain. */
   async paidTo(to: { readonly key: string } | string, options: { readonly on?: NodeRef } = {}): Promise<number> {
     const key = typeof to === "object" ? to?.key : to;
     if (!HEX_32.test(key)) throw wrongUse(`${shown(to)} is neither a wallet nor a key`, "Write tx.paidTo(bob).");
@@ -79,20 +79,21 @@ export class KnownTransaction {
   }
 }
 
+/** The options of `tx.submit`. */
 export interface SubmitOptions {
-  /** The nodes that get it; by default the one that it was built on. */
+  /** The nodes that receive the transaction; by default the node that it was prepared with. */
   readonly via?: NodeRef | readonly NodeRef[];
-  /** With true, `logos` nodes send it through Blend instead of adding it to their own mempools. */
+  /** If true, `logos` nodes send the transaction through Blend instead of adding it to their own mempools. */
   readonly blend?: boolean;
 }
 
 /** A signed transaction of a wallet. */
 export class StepTransaction extends KnownTransaction {
-  /** The units that it pays as its fee. */
+  /** The fee that the transaction pays. */
   readonly fee: number;
-  /** The least fee that the chain asked for when it was built. */
+  /** The minimum fee at the time when the transaction was built. */
   readonly minFee: number;
-  /** The id of the channel that it writes to or deposits in. */
+  /** The id of the channel that the transaction writes to or deposits into. */
   readonly channel: string | undefined;
   readonly #tools: StepTools;
 
@@ -106,7 +107,7 @@ export class StepTransaction extends KnownTransaction {
     issued.set(this, tx);
   }
 
-  /** Sends it to a node, or to each of several; by default to the one that it was built on. It can be sent again. */
+  /** Sends the transaction to one or more nodes. You can submit the same transaction again. */
   submit(options: SubmitOptions = {}): Promise<void> {
     const tools = this.#tools;
     const tx = issued.get(this) as Issued;
@@ -120,7 +121,7 @@ export class StepTransaction extends KnownTransaction {
     });
   }
 
-  /** Sends it to one node, which may refuse it. Returns the node's reason, or null if it was accepted. */
+  /** Sends the transaction to one node, and returns the node's reason for refusing it, or null if it is accepted. */
   trySubmit(options: { readonly via?: NodeRef } = {}): Promise<string | null> {
     const tools = this.#tools;
     const tx = issued.get(this) as Issued;
@@ -129,7 +130,10 @@ export class StepTransaction extends KnownTransaction {
     return tools.step({ title: `try to submit ${tx.label} to ${node}`, nodes: [node] }, () => offer(tools, tx, node));
   }
 
-  /** Returns the least fee for it at a node's present prices, by default those of the node that it was built on. */
+  /**
+   * Returns the transaction's minimum fee at the current prices of a node, by default the node that the transaction was
+   * prepared with.
+   */
   async minFeeNow(options: { readonly on?: NodeRef } = {}): Promise<number> {
     const tools = this.#tools;
     const { draft, via } = issued.get(this) as Issued;

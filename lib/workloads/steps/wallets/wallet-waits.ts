@@ -16,11 +16,11 @@ import { accountOf, checkKnownOn, type StepWallet } from "./wallet.ts";
 
 /** The waits for a wallet, or for each of several. */
 export interface WalletWaits {
-  /** Waits until its notes add up to this many units. */
+  /** Waits until the wallet's notes add up to this many units. */
   toHaveBalance(units: Quantity, options?: OnOptions): Promise<void>;
-  /** Waits until it has this many notes, or notes of exactly these values in any order. */
+  /** Waits until the wallet has this many notes, or notes of exactly these values in any order. */
   toHaveNotes(notes: Quantity | readonly number[], options?: OnOptions): Promise<void>;
-  /** Waits until none of its notes is promised to a transaction of the steps that the chain lacks. */
+  /** Waits until no pending transaction of your steps spends a note of the wallet. */
   toBeSettled(options?: OnOptions): Promise<void>;
 }
 

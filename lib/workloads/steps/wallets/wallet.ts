@@ -26,18 +26,19 @@ export interface WalletNote {
 /** A wallet, or any public key as 64 hex digits. */
 export type Recipient = StepWallet | string;
 
+/** The options of every transaction that a wallet makes. */
 export interface TransactionOptions {
-  /** The node whose chain it is built on, and that gets it; by default the first one that runs. */
+  /** The node that receives the transaction, and whose chain supplies its notes; by default the first running node. */
   readonly via?: NodeRef;
-  /** Pays the fee instead of the sender. */
+  /** The wallet that pays the fee instead of the sender. */
   readonly feePayer?: StepWallet;
-  /** By default, the fee is enough even after the next epoch has raised the prices. */
+  /** The fee to pay. The default fee is still enough if the next epoch raises the prices. */
   readonly fee?: Fee;
   /** Spends exactly these notes of the sender, even if another transaction spends them too. */
   readonly spend?: readonly WalletNote[];
   /** Spends the largest free notes first, instead of the smallest one that is enough. */
   readonly largestFirst?: boolean;
-  /** The deadline for finding free notes. By default, it is what the lottery all but surely allows. */
+  /** How long to wait for notes that no pending transaction spends. The default suffices for a healthy network. */
   readonly within?: Duration;
 }
 
@@ -51,15 +52,17 @@ export interface ManyOptions extends Pick<TransactionOptions, "via" | "fee" | "w
   readonly chained?: boolean;
 }
 
+/** The options of `inscribe` and `deposit`. */
 export interface ChannelOptions extends TransactionOptions {
-  /** Any name, or an id of 64 hex digits. By default, it is the wallet's name. */
+  /** The channel, as a name of your choice or an id of 64 hex digits; by default the wallet's name. */
   readonly channel?: string;
 }
 
+/** The options of `notes` and `balance`. */
 export interface NotesOptions {
   /** The node to ask; by default the first one that runs. */
   readonly on?: NodeRef;
-  /** With true, only the notes that a transaction of the steps spends count. With false, only the others do. */
+  /** Selects only the notes that a pending transaction of your steps spends (true), or only the others (false). */
   readonly promised?: boolean;
 }
 
@@ -104,8 +107,9 @@ export class Spender {
   }
 
   /**
-   * Pays the wallet itself `count` notes of this value. More than 254 notes take several chained transactions. The
-   * result is then the last one, with the `fee` of all, and its `submit` sends all.
+   * Splits the wallet's money into `count` notes of the given value. A split into more than 254 notes takes several
+   * chained transactions. Such a split returns its last transaction, whose `fee` and `submit` cover all transactions of
+   * the split.
    */
   split(count: number, value: number, options?: TransactionOptions): Promise<StepTransaction> {
     const request = this.#request("split", split(this.#account(), count, value), options);
@@ -115,23 +119,23 @@ export class Spender {
     throw wrongUse("a split that takes several transactions can't have a feePayer", "Split at most 254 notes at once.");
   }
 
-  /** Turns all notes, or those of `spend`, into one. */
+  /** Merges all notes of the wallet, or the notes in the option `spend`, into one note. */
   join(options?: TransactionOptions): Promise<StepTransaction> {
     return this.#issue("join", join(this.#account()), options);
   }
 
-  /** Pays all notes, or those of `spend`, as one note. */
+  /** Pays all notes of the wallet, or the notes in the option `spend`, to the recipient as one note. */
   sweep(to: Recipient, options?: TransactionOptions): Promise<StepTransaction> {
     return this.#issue("sweep", sweep(recipientOf(to)), options);
   }
 
-  /** Writes the next message of a channel. The first one opens the channel. */
+  /** Writes a message to a channel. The first message opens the channel. */
   inscribe(content: Content, options?: ChannelOptions): Promise<StepTransaction> {
     const purpose = inscription(this.#tools, content, options?.channel ?? this.#account().name);
     return this.#issue("inscribe", purpose, options, ["channel"]);
   }
 
-  /** Moves a note of exactly this value into an open channel. Only `logos` nodes can do this. */
+  /** Moves a note of exactly this value into an open channel. Only `logos` nodes support deposits. */
   deposit(value: number, options?: ChannelOptions): Promise<StepTransaction> {
     const purpose = deposit(this.#tools, value, options?.channel ?? this.#account().name);
     return this.#issue("deposit", purpose, options, ["channel"]);
@@ -170,9 +174,9 @@ const accounts = new WeakMap<object, () => Account>();
 
 /** A wallet of the steps. Its transactions are submitted at once, and its notes are read from a node's chain. */
 export class StepWallet extends Spender {
-  /** Its name in messages and reports. */
+  /** The wallet's name in messages and reports. */
   readonly name: string;
-  /** Makes the same transactions, but doesn't submit them. */
+  /** Has the wallet's methods such as `pay`, in versions that build a transaction without submitting it. */
   readonly prepare: Spender;
   readonly #tools: StepTools;
 
@@ -188,12 +192,12 @@ export class StepWallet extends Spender {
     accounts.set(this, account);
   }
 
-  /** The public key that owns its notes. */
+  /** The public key that owns the wallet's notes. */
   get key(): string {
     return accountOf(this).key;
   }
 
-  /** Returns its notes at a node's tip, smallest first. By default, the first running node is asked. */
+  /** Returns the wallet's notes at a node's tip, smallest first. */
   async notes(options: NotesOptions = {}): Promise<readonly WalletNote[]> {
     const tools = this.#tools;
     checkKeys("reading a wallet", options, ["on", "promised"]);
@@ -208,7 +212,7 @@ export class StepWallet extends Spender {
     return notes.filter(counts).map(({ id, value }) => ({ id, value }));
   }
 
-  /** Returns the sum of its notes at a node's tip. */
+  /** Returns the sum of the wallet's notes at a node's tip. */
   async balance(options: NotesOptions = {}): Promise<number> {
     return total(await this.notes(options));
   }
