@@ -32,8 +32,8 @@ export interface Expectation {
   readonly name: string;
   /**
    * Set this to `false` if an overloaded or stalled machine can't make the expectation fail, so that its failures count
-   * even on such a machine. If a judgement lists `violations`, each violation decides for itself whether a slow machine
-   * can explain it.
+   * even on such a machine. If a judgement lists `violations`, the run ignores `dependsOnPace`, and checks for each
+   * violation whether a slow machine explains it.
    */
   readonly dependsOnPace?: boolean;
   /** Watches the network from before the traffic starts until `ctx.signal` aborts, at the end of the `settle` stage. */

@@ -138,7 +138,7 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
    */
   wallet<Name extends string>(name: Name, options?: WalletOptions): ScenarioBuilder<Wallets & Record<Name, StepWallet>>;
   /**
-   * Creates several wallets with the same notes. Steps find them as a list under this name.
+   * With `copies`, creates several wallets with the same notes, which steps receive as a list.
    * @example .wallet("users", { copies: 10, notes: [100_000] })
    */
   wallet<Name extends string>(
@@ -287,7 +287,7 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
   }
 
   /**
-   * Tests the network with a sequence of actions and waits. The run ends with the last step, or a failed one.
+   * Tests the network with a sequence of actions and waits. The run ends when the steps end, and fails if one fails.
    * @example .steps(async ({ nodes, expect }) => await expect(nodes).toReachHeight(5))
    */
   steps(steps: StepsFunction<Wallets>): this {
@@ -296,7 +296,7 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
   }
 
   /**
-   * Starts the network from a snapshot, with its chain, keys and wallets. `--snapshot` overrides it.
+   * Starts the network from a snapshot, with its chain, keys and wallets. `--snapshot` overrides the path.
    * @param path the snapshot's folder, relative to the working directory
    */
   fromSnapshot(path: string): this {
@@ -316,10 +316,11 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
   }
 
   /**
-   * Runs a task before the network is deployed, unless its outputs are up to date. Tasks run in the order of these calls.
-   * @param task the task itself, or the name of a built-in one or of one that this file or `nomos.tasks.ts` next to it
-   *   exports
-   * @param options the same as on the command line; omitted ones come from the environment or the task's defaults
+   * Runs a task before the network is deployed, unless its outputs are up to date. Tasks run in the order of the
+   * `setup` calls.
+   * @param task a task, or the name of a task that is built in or that the scenario file or `nomos.tasks.ts` beside it
+   * exports
+   * @param options the task's options; an omitted option comes from the environment or the task's default
    * @example .setup("setup-circuits", { version: "v0.3.1" })
    */
   setup(task: string | Task, options: SetupOptions = {}): this {

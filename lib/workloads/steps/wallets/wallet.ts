@@ -83,7 +83,7 @@ export class Spender {
 
   /** Pays an amount, which arrives as one note. */
   pay(to: Recipient, amount: number, options?: PaymentOptions): Promise<StepTransaction>;
-  /** Pays several amounts in one transaction. */
+  /** With a list of payments, pays several amounts in one transaction. */
   pay(payments: Payments, options?: PaymentOptions): Promise<StepTransaction>;
   pay(to: Recipient | Payments, second?: number | PaymentOptions, third?: PaymentOptions): Promise<StepTransaction> {
     const [list, options] = Array.isArray(to) ? [to as Payments, second] : [[{ to, amount: second }], third];
