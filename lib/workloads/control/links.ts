@@ -46,6 +46,11 @@ export class Links {
     this.#members.requireAble("link.delay");
     const options = { targets: this.#targets("slow", nodes), ...(times as { delay: Duration }) };
     const title = `slow ${names(options.targets)} by ${times.delay}`;
+    // Such a delay could never be measured, which would leave the whole run inconclusive.
+    if (options.targets.every((name) => this.#isCutOff(name))) {
+      const hint = "Heal the links first, or slow them before the cut.";
+      throw refusal("STATE", `can't ${title}, because all those links are cut`, hint);
+    }
     await this.#hold(title, (meanwhile) => this.#faults.delay(options, meanwhile));
   }
 
@@ -70,6 +75,16 @@ export class Links {
     this.#isSetByAttach = conditions.length > 0;
     const title = `${conditions.length > 0 ? "impair" : "heal"} links for an attached run`;
     await this.#tools.step({ title, nodes: [] }, () => linkFaultsOf(ctx.cluster).impose(ctx, this, conditions));
+  }
+
+  /** Returns true if cuts separate a node or service from all its running peers. */
+  #isCutOff(name: string): boolean {
+    const { cluster } = this.#tools.ctx;
+    const members = this.#members;
+    const peers = members.nodes.includes(name) ? cluster.node(name).planned.neighbours : members.all;
+    const running = peers.filter((peer) => peer !== name && members.stateOf(peer) === "running");
+    const cuts = cluster.links?.().filter(({ from, loss }) => from === name && loss === 1) ?? [];
+    return cuts.length > 0 && running.every((peer) => cuts.some(({ to }) => to === peer));
   }
 
   #targets(verb: string, nodes: readonly string[]): string[] {

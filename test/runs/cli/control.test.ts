@@ -3,66 +3,21 @@ import { once } from "node:events";
 import { existsSync, globSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
 import { join } from "node:path";
-import test, { describe, it, type TestContext } from "node:test";
-import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import { cleanRun, listRuns } from "../../../lib/host/processes/runs.ts";
+import test, { describe, it } from "node:test";
+import { listRuns } from "../../../lib/host/processes/runs.ts";
 import { MAX_BODY_BYTES, type NetworkStatus } from "../../../lib/model/control-calls.ts";
 import { foldFaults } from "../../../lib/model/evidence/folds/faults.ts";
 import { foldSteps } from "../../../lib/model/evidence/folds/steps.ts";
 import { ask } from "../../support/ask.ts";
 import { markedProcesses, processesWith } from "../../support/chain-fixture.ts";
+import { held, network, withCommand } from "../../support/controlled-network.ts";
 import { eventually } from "../../support/eventually.ts";
-import {
-  awaitEvent,
-  EXECUTABLE,
-  latestRun,
-  nomosRun,
-  readEvents,
-  readReport,
-  scratch,
-  start,
-} from "../../support/program.ts";
+import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 
-const network = (more = "", nodes = 2) => `import { scenario } from "nomos-run";
-export default scenario("net")
-  .topologyWith((t) => t.networkFull().validators(${nodes}).slotDuration("500ms").activeSlotCoeff(0.5).securityParam(100))
-  .wallet("alice", { notes: [100_000] })
-  .wallet("bob")${more}
-  .build();
-`;
 /** An attached run waits until its blocks are final. */
 const quicklyFinal = (more = "") => network(more, 3).replace("securityParam(100)", "securityParam(12)");
 const SLOW_CHAIN = network().replace('"500ms"', '"5s"').replace("0.5", "0.2").replace("100)", "10)");
-
-/** Leaves a network up, and returns the means to call it. */
-async function held(t: TestContext, scenario = network(), ...flags: string[]) {
-  let run = "";
-  t.after(() => cleanRun({ runId: run, clock: systemClock, graceMs: 0 }));
-  const cwd = scratch(t);
-  writeFileSync(join(cwd, "net.scenario.ts"), scenario);
-  const up = await nomosRun(t, ["up", "net.scenario.ts", "--json", ...flags], { cwd });
-  assert.equal(up.code, 0, up.stderr);
-  run = JSON.parse(up.stdout).run;
-  const ctl = (line: string) => ask(["ctl", ...line.split(" "), "--run", run], { cwd });
-  const url = (await ctl("url")).stdout.trim();
-  const post = async (path: string, body: string | object = "", signal: AbortSignal | null = null) => {
-    const answer = await fetch(url + path, {
-      method: "POST",
-      body: typeof body === "string" ? body : JSON.stringify(body),
-      signal,
-    });
-    return { status: answer.status, ...((await answer.json()) as NetworkStatus & { error?: { code: string } }) };
-  };
-  const status = async () => JSON.parse((await ctl("status --json")).stdout) as NetworkStatus;
-  return { cwd, run, folder: latestRun(cwd), up, url, ctl, post, status };
-}
-
-function withCommand(t: TestContext, cwd: string, line: string, scenario = network(), ...flags: string[]) {
-  writeFileSync(join(cwd, "net.scenario.ts"), scenario);
-  const script = `set -e; ctl() { "${EXECUTABLE}" ctl "$@"; }; ${line}`;
-  return start(t, ["up", "net.scenario.ts", ...flags, "--", "sh", "-c", script], { cwd, env: { MARK: cwd } });
-}
 
 function filesWith(folder: string, text: string): string[] {
   const files = globSync("**", { cwd: folder }).filter((name) => statSync(join(folder, name)).isFile());
