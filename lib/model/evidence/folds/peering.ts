@@ -28,7 +28,7 @@ export function foldUnconnected(events: readonly RunEvent[], nodes: readonly Pla
   return [...spans, { from, to: Number.POSITIVE_INFINITY, cut: [...cut] }].filter((span) => span.cut.length > 0);
 }
 
-type GraphNode = Pick<PlannedNode, "name" | "neighbours">;
+type Linked = Pick<PlannedNode, "name" | "neighbours">;
 
 /** Splits these nodes into the groups that are connected after these events. Faults don't count. */
 export function groupsNow(events: readonly RunEvent[], plan: Plan, nodes: readonly PlannedNode[]) {
@@ -47,10 +47,8 @@ export function groupsEver(events: readonly RunEvent[], plan: Plan) {
   return connectedGroups(nodes, never);
 }
 
-type GraphNode = Pick<PlannedNode, "name" | "neighbours">;
-
 /** Splits these nodes into groups that can reach each other without the links in `cut`, written `from>to`. */
-export function connectedGroups<N extends GraphNode>(
+export function connectedGroups<N extends Linked>(
   up: readonly N[],
   cut: ReadonlySet<string> = new Set(),
 ): readonly (readonly N[])[] {
@@ -71,6 +69,6 @@ export function connectedGroups<N extends GraphNode>(
 }
 
 /** Returns the neighbours of a node whose links work in both directions. */
-export function connectedPeers({ name, neighbours }: GraphNode, cut: ReadonlySet<string>): readonly string[] {
+export function connectedPeers({ name, neighbours }: Linked, cut: ReadonlySet<string>): readonly string[] {
   return neighbours.filter((peer) => !cut.has(`${name}>${peer}`) && !cut.has(`${peer}>${name}`));
 }
