@@ -31,7 +31,9 @@ export const testPeer: BuiltInExpectation<typeof noOptions> = {
     hasKnownFaults: true,
     figures: () => ["offers", "tested", "untested"],
     kindsOfViolation: kindsBy("case"),
-    testedLess: ({ figures }) => Number(figures["untested"]) > 0,
+    // Another trial would test no more if the build's log hides the rules. Any other gap leaves a trial undecided.
+    testedLess: ({ figures, warnings = [] }) =>
+      Number(figures["tested"]) > 0 && warnings.length > 0 && warnings.every(({ fields }) => fields["isFromLog"]),
   },
 };
 
@@ -54,12 +56,14 @@ function judge(evidence: Evidence): Judgement {
     ...foreignBlocks(evidence, all),
     ...events.flatMap(afterCases),
   ];
-  const warnings = untested.map(({ case: name, by, said, node }) => ({
+  const ofCases = untested.map(({ case: name, by, said, node, isFromLog }) => ({
     kind: "untested-case",
     text: `${name} by ${by} was not tested: ${said}`,
     node,
-    fields: { case: name, by, said },
+    fields: { case: name, by, said, ...(isFromLog && { isFromLog }) },
   }));
+  const gaps = cut.length > 0 ? [`the run ended before ${counted(cut.length, "offer")}`] : unconcluded(events);
+  const warnings = [...ofCases, ...gaps.map((said) => ({ kind: "untested-case", text: said, fields: { said } }))];
   const facts = `${figures.tested} of ${counted(figures.offers, "offer")} tested`;
   const judgement = judgeViolations(evidence, {
     facts,
@@ -67,9 +71,20 @@ function judge(evidence: Evidence): Judgement {
     violations: merged(evidence, violations, ({ kind, fields }) => `${kind} ${fields["case"]}`),
     warnings: merged(evidence, warnings, ({ fields }) => String(fields["said"])),
   });
-  if (judgement.outcome !== "passed" || figures.untested === 0) return judgement;
-  const doubt = warnings[0]?.text ?? `the run ended before ${counted(cut.length, "offer")}`;
+  const doubt = warnings[0]?.text;
+  if (judgement.outcome !== "passed" || doubt === undefined) return judgement;
   return { ...judgement, outcome: "inconclusive", doubt, summary: `${doubt}; ${facts}` };
+}
+
+/** Describes each visit of the peer that didn't end with true blocks. One visit ends before the next begins. */
+function unconcluded(events: readonly RunEvent[]): string[] {
+  const joins = events.filter((event) => event.type === "peer.joined").filter(({ source }) => source !== undefined);
+  const ends = events.filter((event) => event.type === "peer.left");
+  return joins.flatMap(({ node, seq }, i) => {
+    const end = ends.find((left) => seq < left.seq && left.seq < (joins[i + 1]?.seq ?? Infinity));
+    const why = end ? end.doubt : "the run ended first";
+    return why === undefined ? [] : `it wasn't tested whether ${node} still takes true blocks: ${why}`;
+  });
 }
 
 /** A node that names no flaw before the leader's proof may simply check that proof first, which hides every rule. */
@@ -101,12 +116,13 @@ function violationOf({ node, case: name, by, outcome, said, block, n, since, t }
 function takenLater(events: readonly RunEvent[], all: readonly Tried[]): Violation[] {
   const refused = all.filter(({ isCopy, outcome }) => !isCopy && outcome !== "invalid-block-taken");
   const forged = new Map(refused.map((tried) => [tried.block, tried]));
-  return events
-    .filter((event) => event.type === "block.seen")
-    .flatMap(({ block, node, t }) => {
-      const tried = forged.get(block);
-      return tried ? violationOf({ ...tried, node, t, outcome: "invalid-block-taken", said: "took it" }) : [];
-    });
+  const kept = events.flatMap((event) =>
+    event.type === "peer.left" ? event.taken.map((at) => ({ ...at, t: event.t })) : [],
+  );
+  return [...events.filter((event) => event.type === "block.seen"), ...kept].flatMap(({ block, node, t }) => {
+    const tried = forged.get(block);
+    return tried ? violationOf({ ...tried, node, t, outcome: "invalid-block-taken", said: "took it" }) : [];
+  });
 }
 
 /** Finds other blocks without a maker, if the run knows all makers: a node that ends may not have logged its last block. */

@@ -7,6 +7,9 @@ import type { HeaderId } from "./chain/types.ts";
 /** The kind and name of the workload, and of the expectation that judges it. Embedded nodes admit peers of this name. */
 export const TEST_PEER = "test-peer";
 
+/** Ends the reason of each case that is untested because the peer can't read the build's blocks. */
+export const UNKNOWN_FORMAT = "a format that the test peer doesn't know";
+
 /** The ways in which a block reaches a node. */
 export const WAYS = ["gossip", "download"] as const;
 export type Way = (typeof WAYS)[number];

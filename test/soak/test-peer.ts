@@ -36,6 +36,10 @@ test(`a real node gets the whole table within two minutes, ${RUNS} times with th
       others.filter(({ outcome }) => outcome === "untested"),
       [],
     );
+    assert.ok(
+      events.some((event) => event.type === "peer.left" && !event.doubt),
+      "the peer got to the table's end",
+    );
     assert.ok(ms <= MOST_MS, `the table took ${ms} ms`);
     results.push(tried.map(({ case: name, by, outcome }) => `${name} ${by} ${outcome}`));
   }

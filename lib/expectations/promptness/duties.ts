@@ -117,12 +117,12 @@ export function* bootstrapsWithoutLeading({ events, window }: Scene): Iterable<V
 /** A node notices that a neighbour has come or gone. */
 export function* peersCounted({ events, calms }: Scene): Iterable<Violation> {
   // A node counts the links of the test peer too, which come and go.
-  if (events.some(({ type }) => type === "peer.joined")) return;
+  const joined = new Set(events.flatMap((event) => (event.type === "peer.joined" ? [event.node, event.source] : [])));
   for (const said of events.filter((event) => event.type === "peers.counted")) {
     const { node, peers, t } = said;
     // A node that starts has its peers a moment before the run hears from it.
     const due = calms.find(({ from, to }) => from + FETCH_MS <= t && t + FETCH_MS <= to)?.peers.get(node)?.length;
-    if (due === undefined || due === peers) continue;
+    if (due === undefined || due === peers || (peers > due && joined.has(node))) continue;
     const did = `counted ${counted(peers, "peer")} ${atTime(t)}, but it could reach ${counted(due, "neighbour")}`;
     yield breach("peers-miscounted", said, did, { peers, due });
   }

@@ -41,4 +41,11 @@ export const PEER_EVENTS = {
   }),
   /** The resident memory of a node grew by this many bytes during the test peer's cases. */
   "peer.measured": v.object({ node: id, grownBytes: v.number() }),
+  /** The test peer has ended its cases for `node`. `taken` lists the invalid blocks that nodes have now. */
+  "peer.left": v.object({
+    node: id,
+    taken: v.array(v.object({ node: id, block: id })),
+    /** Why the peer couldn't test whether the node still takes true blocks. */
+    doubt: v.optional(v.string()),
+  }),
 } as const;

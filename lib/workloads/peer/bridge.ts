@@ -3,8 +3,10 @@ import { CodedError, must } from "../../core/errors.ts";
 import type { HeaderId } from "../../model/chain/types.ts";
 import type { BlockOutline } from "../../model/feed.ts";
 import type { DownloadAnswer, Offer, PeerLink, PeerRules, TrueBlock, Way } from "../../model/peer.ts";
+import { UNKNOWN_FORMAT } from "../../model/peer.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import { TWIN } from "../../model/twins.ts";
 import { occupancyOf } from "../../plan/forecast.ts";
 
 /** A node asks for a block, or takes one, within this time. A real node gives up a silent download after 5 s. */
@@ -26,17 +28,25 @@ export async function within({ clock, signal }: RunContext, ms: number, holds: (
   return true;
 }
 
-/** Returns the node whose blocks the peer holds back. The cut of a node with the fewest neighbours separates no others. */
-export function sourceFor({ topology }: Plan, target: string): PlannedNode | undefined {
+/**
+ * Returns the nodes whose blocks the peer can hold back, the best first. The cut of a node with the fewest neighbours
+ * separates no others. A node with a shared stake is unfit, because the other one makes the same blocks, or rivals of them.
+ */
+export function sourcesFor({ topology }: Plan, target: string): PlannedNode[] {
   return topology.nodes
+    .slice(topology.sharedStake ? TWIN.index + 1 : 0)
     .filter(({ name }) => name !== target)
-    .toSorted((a, b) => a.neighbours.length - b.neighbours.length || b.stake - a.stake)[0];
+    .toSorted((a, b) => a.neighbours.length - b.neighbours.length || b.stake - a.stake);
 }
 
-export async function hasBlock({ cluster, signal }: RunContext, name: string, id: HeaderId): Promise<boolean> {
+function clientOf({ cluster }: RunContext, name: string) {
   const node = cluster.node(name);
   if (node.state !== "running") throw untested(`${name} isn't running`);
-  return (await node.client.outline(id, { signal })) !== null;
+  return node.client;
+}
+
+export async function hasBlock(ctx: RunContext, name: string, id: HeaderId): Promise<boolean> {
+  return (await clientOf(ctx, name).outline(id, { signal: ctx.signal })) !== null;
 }
 
 /** One node as the test peer reaches it: through a link, and through its API to see what it has. */
@@ -61,15 +71,22 @@ export class PeerEnd {
 
   /** Yields the node's chain from its tip down, without the genesis. */
   async *chain(): AsyncGenerator<BlockOutline> {
-    const { cluster, signal } = this.#ctx;
-    const node = cluster.node(this.name);
-    if (node.state !== "running") throw untested(`${this.name} isn't running`);
-    let block = await node.client.outline((await node.client.info({ signal })).tip, { signal });
+    const { signal } = this.#ctx;
+    const client = clientOf(this.#ctx, this.name);
+    let block = await client.outline((await client.info({ signal })).tip, { signal });
     while (block && block.slot > 0) {
       yield block;
-      const parent = await node.client.outline(block.parent, { signal });
+      const parent = await client.outline(block.parent, { signal });
       block = parent && parent.slot < block.slot ? parent : null;
     }
+  }
+
+  /** Returns true if the node's last final block is in this slot or a later one. */
+  async isFinal(slot: number): Promise<boolean> {
+    const { signal } = this.#ctx;
+    const client = clientOf(this.#ctx, this.name);
+    const last = await client.outline((await client.info({ signal })).lib, { signal });
+    return last !== null && last.slot >= slot;
   }
 
   /** Returns the blocks of this node's chain that the other node lacks, oldest first. */
@@ -82,12 +99,12 @@ export class PeerEnd {
     return blocks;
   }
 
-  async fetch({ id, parent, slot }: BlockOutline): Promise<TrueBlock> {
+  async fetch({ id, parent, slot }: Omit<TrueBlock, "bytes">): Promise<TrueBlock> {
     const bytes = (await this.link.download(id, [parent]))?.at(-1);
     if (bytes === undefined) throw untested(`${this.name} didn't serve its block ${id}`);
     const block = { id, parent, slot, bytes };
     if (this.#rules.canRead(block)) return block;
-    throw untested(`the blocks of ${this.name} have a format that the test peer doesn't know`);
+    throw untested(`the blocks of ${this.name} have ${UNKNOWN_FORMAT}`);
   }
 
   /** Fetches one block at a time, because a node serves only a few requests at once. */

@@ -1,9 +1,10 @@
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import type { Random } from "../../core/random.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
 import type { EventData } from "../../model/events/events.ts";
 import type { PeerLink, Way } from "../../model/peer.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import { Bridge, PeerEnd, sourceFor, untested } from "./bridge.ts";
+import { Bridge, hasBlock, PeerEnd, sourcesFor, untested } from "./bridge.ts";
 import { CASE_KINDS, type PeerCase } from "./cases.ts";
 import type { Bench } from "./trials.ts";
 
@@ -28,6 +29,7 @@ export class Session {
   readonly #random: Random;
   readonly #links: PeerLink[] = [];
   readonly #proofs = new Map<Way, Promise<void>>();
+  readonly #forged: HeaderId[] = [];
   #bench: Promise<Bench> | undefined;
   #isCut = false;
   #bytesBefore: number | undefined;
@@ -55,28 +57,32 @@ export class Session {
       if (!isUntested(thrown)) throw thrown;
       tried = { ...common, outcome: "untested", said: errorText(thrown) };
     }
+    if (tried.block !== undefined && !tried.isCopy) this.#forged.push(tried.block);
     events.emit("peer.tried", tried);
     return tried;
   }
 
-  /** Shows that the node still takes a true block, and measures its memory. */
+  /** Shows that the node still takes true blocks, measures its memory, and looks once more for the invalid blocks. */
   async conclude(): Promise<void> {
-    const { events, signal } = this.#ctx;
-    const [first] = this.#proofs;
-    try {
-      if (!first || !this.#bench) return;
-      const bench = await this.#bench;
-      await first[1];
-      const bytes = await this.#residentBytes();
-      if (bytes !== undefined && this.#bytesBefore !== undefined) {
-        events.emit("peer.measured", { node: this.#node, grownBytes: bytes - this.#bytesBefore });
-      }
-      await this.#prove(bench, first[0], true);
-      await bench.bridge.level(0);
-    } catch (thrown) {
+    const { cluster, events, signal } = this.#ctx;
+    if (!this.#bench || this.#proofs.size === 0) return;
+    const bench = await this.#bench;
+    let doubt: string | undefined;
+    const note = (thrown: unknown) => {
       signal.throwIfAborted();
       if (!isUntested(thrown)) throw thrown;
-    }
+      doubt ??= errorText(thrown);
+    };
+    await this.#measure().catch(note);
+    for (const [by, proof] of this.#proofs) await proof.then(() => this.#prove(bench, by, true)).catch(note);
+    // A node may verify a block only after the look of its case, and the run's own looks can miss a side branch.
+    const taken: { node: string; block: HeaderId }[] = [];
+    const look = async (node: string) => {
+      for (const block of this.#forged) if (await hasBlock(this.#ctx, node, block)) taken.push({ node, block });
+    };
+    for (const { planned } of cluster.running()) await look(planned.name).catch(note);
+    events.emit("peer.left", { node: this.#node, taken, ...(doubt !== undefined && { doubt }) });
+    await bench.bridge.level(0).catch(note);
   }
 
   /** Heals the cut, and closes the links. */
@@ -90,7 +96,8 @@ export class Session {
     const ctx = this.#ctx;
     const { clock, cluster, events, nodeKind, plan, signal } = ctx;
     const random = this.#random;
-    const from = must(sourceFor(plan, this.#node), "a second node").name;
+    const from = sourcesFor(plan, this.#node).find(({ name }) => cluster.node(name).state === "running")?.name;
+    if (from === undefined) throw untested("no other node with a stake of its own is running");
     const endAt = async (name: string) => {
       const link = await joinPeer(ctx, name);
       this.#links.push(link);
@@ -129,6 +136,12 @@ export class Session {
     const isTaken = await target.takes(by, block);
     events.emit("peer.proved", { node: this.#node, by, block: block.id, isTaken, isLast, since });
     if (!isTaken) throw untested(`${this.#node} didn't take a true block by ${by}, so a refusal would prove nothing`);
+  }
+
+  async #measure(): Promise<void> {
+    const bytes = await this.#residentBytes();
+    if (bytes === undefined || this.#bytesBefore === undefined) return;
+    this.#ctx.events.emit("peer.measured", { node: this.#node, grownBytes: bytes - this.#bytesBefore });
   }
 
   async #residentBytes(): Promise<number | undefined> {

@@ -8,6 +8,7 @@ import type { ValidationError } from "../../model/validation-error.ts";
 import type { WorkloadKind } from "../../model/workload.ts";
 import { checkList, checkTimes, describeList, inOrder, nodeOf, Outcomes } from "../traffic/actions.ts";
 import { onlyOwnNodes } from "../traffic/own-wallets.ts";
+import { sourcesFor } from "./bridge.ts";
 import { CASE_KINDS } from "./cases.ts";
 import {
   actionsOf,
@@ -40,6 +41,15 @@ export const testPeer: WorkloadKind<TestPeerOptions> = {
     if (plan.workloads.some(isWorkloadThat("injectsFaults"))) {
       const message = "the test peer cuts links itself, and can't tell a refusal from a fault of chaosWith";
       return [{ code: "NR-PLAN-IMPOSSIBLE", path: "", message, hint: "Put the faults into a scenario of their own." }];
+    }
+    if (
+      [{}, ...actions].some(
+        (action) => plan.topology.sharedStake && sourcesFor(plan, nodeOf(action, plan)).length === 0,
+      )
+    ) {
+      const message =
+        "the test peer takes its true blocks from another node with a stake of its own, but there is none";
+      return [{ code: "NR-PLAN-IMPOSSIBLE", path: "", message, hint: "Add a validator, or remove sharedStake()." }];
     }
     const rules = must(nodeKind.chain?.peer?.(plan), "the rules of the test peer");
     return [

@@ -68,10 +68,21 @@ export const forged =
     const isLogged = (pattern: RegExp | undefined) => lines().some((line) => pattern?.test(line));
     if (reason) await within(ctx, LOGGED_MS, async () => isLogged(reason) || isLogged(rules.proofReason));
     if (await target.has(block)) return { outcome: "invalid-block-taken", said: "took it", block };
+    if (!reason && (await target.isFinal(material.block.slot))) {
+      const said = `${target.name} refuses any rival of a final block, so the test needs a larger securityParam`;
+      return { outcome: "untested", said, block };
+    }
     if (!reason) return { outcome: "passed", said: "refused it", block };
     const isFromLog = true;
     if (isLogged(reason)) return { outcome: "passed", said: "refused it for that flaw", block, isFromLog };
-    if (!isLogged(rules.proofReason)) throw untested(`the log of ${target.name} doesn't say why it refused the block`);
+    if (!isLogged(rules.proofReason)) {
+      return {
+        outcome: "untested",
+        said: `the log of ${target.name} doesn't say why it refused the block`,
+        block,
+        isFromLog,
+      };
+    }
     return { outcome: "rule-skipped", said: "refused it only for its leader's proof", block, isFromLog };
   };
 
@@ -90,9 +101,14 @@ export const damaged =
     const { rules, target, bridge } = bench;
     const block = must((await bridge.withheld(1, travels(bench, by)))[0], "a true block");
     const copy = { block: block.id, isCopy: true } as const;
-    await target.send(by, [must(rules.damages[damage], `the damage ${damage}`)(block)], block);
+    const offer = must(rules.damages[damage], `the damage ${damage}`)(block);
+    await target.send(by, [offer], block);
     if (await target.has(block.id)) return { outcome: "invalid-block-taken", said: "took it", ...copy };
     if (!(await target.takes(by, block))) return { ...refusedTrue("the true block after it"), ...copy };
+    // A slow node may have taken the copy after that look. Both have one id, so only the bytes can tell.
+    const served = await target.link.download(block.id, [block.parent]);
+    if (served?.some((bytes) => bytes === offer.download))
+      return { outcome: "invalid-block-taken", said: "took it", ...copy };
     return { outcome: "passed", said: "refused it, and took the true block", ...copy };
   };
 
@@ -157,5 +173,8 @@ export const requested =
     const { block } = await materialOf(bench);
     const others = known(() => Buffer.from(bench.random.bytes(32)).toString("hex"));
     const served = await bench.target.link.download(block.id, [block.parent, ...others]);
-    return served ? { outcome: "limit-ignored", said: "served it" } : { outcome: "passed", said: "refused it" };
+    if (served) return { outcome: "limit-ignored", said: "served it" };
+    // A node that drops every request has refused nothing.
+    await bench.target.fetch(block);
+    return { outcome: "passed", said: "refused it" };
   };

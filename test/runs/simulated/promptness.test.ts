@@ -75,6 +75,12 @@ test("a node is named if it shows its own new block before it is online, or misc
     one.type === "peers.counted" && one.node === "validator-1" ? { ...one, peers: 4 } : one,
   );
   assert.deepEqual(found({ plan, events: miscounted }), ["peers-miscounted validator-1"]);
+  const joined = (node: string): RunEvent[] => [
+    ...miscounted,
+    { v: 1, seq: events.length, t: 0, type: "peer.joined", node },
+  ];
+  assert.deepEqual(found({ plan, events: joined("validator-0") }), ["peers-miscounted validator-1"]);
+  assert.equal(found({ plan, events: joined("validator-1") }), undefined, "a node counts the test peer too");
 });
 
 test("a neighbour that returns may lack a transaction only if a burst can have filled its mempool", async () => {

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { hexToBytes } from "../../../lib/core/bytes.ts";
 import type { SimulatedCluster } from "../../../lib/deployers/simulation/cluster.ts";
+import { verifySignature } from "../../../lib/model/chain/keys.ts";
 import { TEST_PEER } from "../../../lib/model/peer.ts";
 import type { Message } from "../../../lib/nodes/embedded/machine/types.ts";
 import { type ScenarioBuilder, scenario } from "../../../lib/scenario/builder/scenario.ts";
+import type { PeerCase } from "../../../lib/workloads/peer/cases.ts";
 import { type SimulatedRun, simulate } from "../../support/simulate.ts";
 import { assertPassed, failureIn, simulateSteps, wrongUseIn } from "../../support/steps.ts";
 
@@ -38,6 +41,7 @@ test("healthy nodes pass the whole table, and keep one chain while the source is
       ["gossip", true, false],
       ["download", true, false],
       ["gossip", true, true],
+      ["download", true, true],
     ],
   );
   assert.deepEqual(run.events.findLast((event) => event.type === "links.set")?.conditions, []);
@@ -81,6 +85,83 @@ test("cases that the drive has no time for make the run inconclusive", async () 
   const run = await simulate(table(pair()).withRunDuration("8s").build(), { seed: "short" });
   assert.equal(run.report.verdict, "inconclusive");
   assert.match(judged(run)?.summary ?? "", /^the run ended before \d+ offers/);
+});
+
+const offering = (network: ScenarioBuilder, name: PeerCase) =>
+  network
+    .testPeerWith((peer) => peer.send(name))
+    .withRunDuration("60s")
+    .build();
+
+test("a node whose link falls silent after the last case doesn't pass", async () => {
+  let isOver = false;
+  const run = await simulate(offering(pair(), "false-leader-proof"), {
+    ...dropping(() => isOver),
+    listener: ({ type }) => void (isOver ||= type === "peer.tried"),
+  });
+  assert.equal(judged(run)?.outcome, "inconclusive");
+  assert.match(judged(run)?.summary ?? "", /^it wasn't tested whether validator-0 still takes true blocks: /);
+});
+
+/** Returns the options of a run in which validator-0 works on an invalid block only after the peer has looked for it. */
+function slowToVerify() {
+  const begin = ({ network }: SimulatedCluster) => {
+    const deliver = network.deliver.bind(network);
+    const held: Parameters<typeof deliver>[1][] = [];
+    network.deliver = (name, input) => {
+      if (name !== "validator-0" || input.type !== "message" || input.message.type !== "block")
+        return deliver(name, input);
+      const { id, header, signature } = input.message.block;
+      for (const earlier of held.splice(0)) deliver(name, earlier);
+      if (verifySignature(header.leadership.leaderKey, hexToBytes(id), signature)) return deliver(name, input);
+      held.push(input);
+      return [];
+    };
+  };
+  return { seed: "slow", begin };
+}
+
+for (const name of ["false-signature", "damaged-signature"] as const) {
+  test(`a node fails if it takes ${name} only after the peer's first look`, async () => {
+    const run = await simulate(offering(trusting(pair()), name), slowToVerify());
+    const left = run.events.find((event) => event.type === "peer.left");
+    assert.deepEqual(
+      left?.taken.map(({ node }) => node),
+      name === "false-signature" ? ["validator-0"] : [],
+    );
+    assert.deepEqual(
+      judged(run)?.violations?.map(({ kind, fields }) => [kind, fields["case"]]),
+      [["invalid-block-taken", name]],
+    );
+  });
+}
+
+test("the refusal of a final block's rival proves nothing", async () => {
+  const hasty = pair().topologyWith((t) => t.securityParam(1).stake(0, 1).activeSlotCoeff(0.9));
+  const plan = trusting(hasty).testPeerWith((peer) => peer.send("false-leader-proof", { at: "10s" }));
+  const [tried] = triedIn(await simulate(plan.withRunDuration("30s").build(), { seed: "final" }));
+  assert.equal(tried?.outcome, "untested");
+  assert.match(tried.said, /final/);
+});
+
+test("a node with a shared stake is no source, because the other node may make the same blocks", async () => {
+  const shared = (size: number) => scenario("peer").topologyWith((t) => t.validators(size).networkFull().sharedStake());
+  await assert.rejects(
+    async () => await simulate(offering(shared(2), "cut-off"), { seed: "shared" }),
+    /a stake of its own/,
+  );
+  const plan = shared(3).testPeerWith((peer) => peer.send("cut-off", { node: "validator-1" }));
+  assertPassed(await simulate(plan.withRunDuration("60s").build(), { seed: "shared" }));
+});
+
+test("steps take the true blocks from a node that runs", async () => {
+  const network = scenario("peer").topologyWith((t) => t.validators(3).startedBySteps());
+  const run = await simulateSteps(async ({ nodes: [a, , c], testPeer, expect }) => {
+    await a.start();
+    await c.start({ peers: [a] });
+    await expect([a, c]).toRefuse(await (await testPeer({ to: a })).offer("false-leader-proof"));
+  }, network.allowTestPeer());
+  assertPassed(run);
 });
 
 for (const name of ["false-leader-proof", "changed-body"] as const) {

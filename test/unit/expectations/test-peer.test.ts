@@ -40,6 +40,16 @@ test("an invalid block that a node shows later fails the run, but the true block
   assert.equal(judge(tried({ block: "a", isCopy: true }), seen("a", node)), "passed");
 });
 
+test("a visit passes only if it ends with true blocks, and with no invalid one on a side branch", () => {
+  const visit = [{ type: "peer.joined", node, source: "validator-1" }, tried({ block: "a" })];
+  assert.equal(judge(...visit), "inconclusive");
+  assert.equal(judge(...visit, { type: "peer.left", node, taken: [] }), "passed");
+  assert.equal(
+    judge(...visit, { type: "peer.left", node, taken: [{ node, block: "a" }] }),
+    "failed invalid-block-taken",
+  );
+});
+
 test("a block without a maker fails the run, unless a node that ended may have made it", () => {
   assert.equal(judge(tried({}), seen("a", node), seen("b")), "failed foreign-block");
   assert.equal(judge(tried({}), seen("a", node), seen("b"), { type: "node.ended", node }), "passed");
