@@ -10,6 +10,7 @@ const EXPECTATIONS = {
   coverage: ["countsSkippedFaults"],
   "data-availability": ["judgesBlobs"],
   compatibility: ["judgesVersions"],
+  "test-peer": ["judgesOffers"],
 } as const;
 
 const WORKLOADS = {

@@ -1,7 +1,9 @@
 /** Decides which nodes of a scenario run the old build, and which the new one. */
 
 import { compatibility } from "../../expectations/compatibility.ts";
+import { listedActions } from "../../model/actions.ts";
 import { stakeOf } from "../../model/stake.ts";
+import { isWorkloadThat } from "../../model/traits.ts";
 import { roster } from "../../plan/topology/topology.ts";
 import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
 import { faultsOf } from "../generate/document.ts";
@@ -13,7 +15,7 @@ const LEADING_SHARE = 1 / 4;
 /**
  * Returns the programs of a network with both builds. Old nodes can hide a bug, such as by making the blocks that new
  * ones can't. So the old build gets a minority: the validators with the fewest faults, and then those with the least
- * stake that still make blocks.
+ * stake that still make blocks. The test peer tests only the nodes that it joins, so those get the new build.
  */
 export function programsFor(document: WrittenDocument, { builds, isSwapped = false }: BothBuilds): WrittenProgram[] {
   const nodes = roster(document.topology);
@@ -23,7 +25,12 @@ export function programsFor(document: WrittenDocument, { builds, isSwapped = fal
   // Requests without a node go to the first one.
   const isFirst = (name: string) => Number(name === nodes[0]?.name);
   const isIdle = (stake: number) => Number(stake < (LEADING_SHARE * total) / nodes.length);
-  const calmFirst = nodes.toSorted(
+  const offered = document.workloads
+    .filter(isWorkloadThat("offersBlocks"))
+    .flatMap(({ options }) => listedActions(options)?.map(({ node }) => node) ?? [undefined])
+    .map((node) => node ?? nodes[0]?.name);
+  const spared = nodes.filter(({ name }) => !offered.includes(name));
+  const calmFirst = (spared.length > 0 ? spared : nodes).toSorted(
     (a, b) =>
       Number(a.role === "executor") - Number(b.role === "executor") ||
       hitsOf(a.name) - hitsOf(b.name) ||
@@ -38,6 +45,7 @@ export function programsFor(document: WrittenDocument, { builds, isSwapped = fal
     old.push(name);
     oldStake += stake;
   }
+  if (old.length === 0 && offered.length > 0) old.push(...calmFirst.slice(0, 1).map(({ name }) => name));
   const mine = nodes.map(({ name }) => name).filter((name) => old.includes(name) === isSwapped);
   return [builds.old, { ...builds.new, nodes: mine, mayBeTwin: true }];
 }

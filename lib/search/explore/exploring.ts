@@ -322,7 +322,8 @@ export class Exploration {
     // A finding's file runs one build, so it waits until the new one has shown the failure alone.
     if (!trial.run?.observed?.isMixed) this.findings.add(trial, number);
     const isWhole = isDecided(trial) && !(this.comparison && hasEndedEarly(trial));
-    if (this.guide.firstRound.end(number, (isWhole && trial.run?.coverage.themes) || []))
+    const judged = (isWhole && trial.run?.coverage.themes) || [];
+    if (this.guide.firstRound.end(number, [...judged, ...Object.keys(this.coverage.leftOut)]))
       session.log(`the first round ended after ${duration(1_000 * session.seconds)}`);
     this.#endIfFound();
     const ahead = jobs * (trial.run?.coverage.falseAlarm ?? 0);

@@ -75,15 +75,19 @@ function bugsOnlyOfShrinking({ queue, findings }: Exploration): string[] {
     .sort();
 }
 
+function themesOf({ options, coverage }: Exploration): string[] {
+  return options.carried?.themes.map(({ name }) => name).filter((name) => !(name in coverage.leftOut)) ?? [];
+}
+
 function untriedBy(search: Exploration, verdict: Verdict): Untried | undefined {
-  const { carried, memory, session } = search.options;
+  const { memory, session } = search.options;
   // The user has chosen how much to try.
   if (search.hasAllTrials || session.interrupted.aborted) return undefined;
   const ofFirstRound = search.guide.firstRound.untried(session.seconds);
   // A comparison needs only the first round. The simulation has none, and the long themes come after it.
   if (ofFirstRound || search.comparison || verdict !== "passed") return ofFirstRound;
   const isTried = (name: string) => search.coverage.themes.get(name) || memory?.earlier.themes[name];
-  const themes = carried?.themes.map(({ name }) => name).filter((name) => !isTried(name)) ?? [];
+  const themes = themesOf(search).filter((name) => !isTried(name));
   return themes.length > 0 ? { themes } : undefined;
 }
 
@@ -93,7 +97,7 @@ export type ExploreResult = ReturnType<typeof exploreResult>;
 export function exploreResult(search: Exploration) {
   const { coverage, options } = search;
   const { space, seed, shard, session, carried, memory } = options;
-  const themes = carried?.themes.map(({ name }) => name) ?? [];
+  const themes = themesOf(search);
   const verdict = verdictOf(search);
   const leads = search.leads.results;
   const metByShrinking = session.hide(bugsOnlyOfShrinking(search));
@@ -118,7 +122,7 @@ export function exploreResult(search: Exploration) {
     ...(search.savedDoubts.size > 0 && { savedDoubts: Object.fromEntries(search.savedDoubts) }),
     themes: all(themes, coverage.themes),
     mixed: all(pairsOf(themes), coverage.mixed),
-    leftOut: carried?.leftOut ?? {},
+    leftOut: { ...carried?.leftOut, ...coverage.leftOut },
     differences: options.differences ?? {},
     untested: Object.fromEntries(coverage.untested),
     earlier: { trials: memory?.earlier.trials ?? 0, themes: themes.filter((name) => memory?.earlier.themes[name]) },

@@ -16,6 +16,8 @@ import { THEMES } from "./themes/themes.ts";
 export interface Coverage {
   /** The themes that it had. One that is about faults counts only if one took effect. */
   readonly themes: readonly string[];
+  /** The themes that the build turned out not to carry, each with the reason. */
+  readonly leftOut?: Readonly<Record<string, string>>;
   /** The known bugs that it met. */
   readonly known: readonly string[];
   /** The trial's warnings, without numbers and names. */
@@ -91,8 +93,14 @@ export function coverageOf(
   const kinds: readonly string[] = faults.map(({ fault, kind }) => written.get(fault) ?? kind);
   const tookEffect = ({ add, needs, faults: drawn }: Theme) =>
     add || !drawn ? !needs || kinds.length > 0 : drawn.some((kind) => kinds.includes(kind));
+  const had = THEMES.filter(({ name }) => themes.includes(name));
+  const lacked = had.flatMap((theme) => {
+    const why = theme.lackedIn?.(events);
+    return why ? [[theme.name, why] as const] : [];
+  });
   return {
-    themes: THEMES.filter((theme) => themes.includes(theme.name) && tookEffect(theme)).map(({ name }) => name),
+    themes: had.filter((theme) => theme.tookEffect?.(events) ?? tookEffect(theme)).map(({ name }) => name),
+    ...(lacked.length > 0 && { leftOut: Object.fromEntries(lacked) }),
     known: [...new Set(judged.flatMap(({ known = [] }) => known.map(({ id }) => id)))],
     warnings: [...new Set(judged.flatMap(warningsOf))],
     untested: Object.fromEntries(judged.flatMap(untestedIn)),
@@ -190,10 +198,12 @@ export class CoverageTotals {
   readonly refused = new Map<string, number>();
   /** The types of operation that no trial could test. */
   readonly untested = new Map<string, string>();
+  readonly leftOut: Record<string, string> = {};
   readonly #tested = new Set<string>();
   falseAlarm = 0;
 
   add(coverage: Coverage): void {
+    Object.assign(this.leftOut, coverage.leftOut);
     for (const list of ["themes", "known", "faults", "states", "undecided", "reasons", "refused"] as const) {
       for (const name of coverage[list]) count(this[list], name);
     }

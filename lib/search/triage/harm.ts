@@ -9,6 +9,7 @@ import type { Failure } from "./failure.ts";
 export const HARMS = {
   money: "a stranger could make money",
   attack: "a stranger could stop nodes",
+  peer: "a peer could mislead or hinder nodes",
   fork: "nodes disagree about final blocks",
   crash: "a node crashes",
   standstill: "the chain stops",
@@ -61,6 +62,7 @@ export function harmOf(symptoms: readonly Failure[], needs: readonly Need[], has
     const stops = role === "crash" || STANDSTILL.includes(rule);
     if (MONEY.includes(rule) && !FLAWS_OF_FORM.includes(flaw)) return "money";
     if (FATAL_REQUEST.includes(rule) || (stops && (isSent || story?.isAfterRequest))) return "attack";
+    if (isExpectationThat("judgesOffers")({ kind })) return "peer";
     if (stops) return role === "crash" ? "crash" : "standstill";
     if (isExpectationThat("forbidsForks")({ kind })) return isSent ? "attack" : "fork";
     return role === "proof" ? "rule" : "lateness";
@@ -69,7 +71,7 @@ export function harmOf(symptoms: readonly Failure[], needs: readonly Need[], has
 }
 
 export function isPrivate(harm: Harm): boolean {
-  return harm === "money" || harm === "attack";
+  return harm === "money" || harm === "attack" || harm === "peer";
 }
 
 /** Returns true for a harm that counts as an attack if shrinking shows that traffic alone causes it. */

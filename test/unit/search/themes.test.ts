@@ -142,6 +142,8 @@ test("the first round has each short theme, flaw and fault, and each operation b
     assert.deepEqual(themes.toSorted(), mix.toSorted(), `${mix}: ${lastProblem}`);
     return document;
   });
+  const offering = documents.find(({ workloads }) => workloads.some(({ kind }) => kind === "test-peer"));
+  assert.equal(offering?.chain?.settings?.uncleWindow, 12);
   const sent = documents.flatMap(actionsOf).flatMap(({ action }) => [action["kind"], action["flaw"]]);
   const had = new Set([...sent, ...documents.flatMap(faultsOf).map(({ kind }) => kind)]);
   const all = [...OPERATION_KINDS, ...FLAWS, ...possibleFaults(first), "declare", "withdraw"];

@@ -60,6 +60,10 @@ const TUNED = ["peerSearchMs", "timeRequestMs", "uncleWindow", "learningRate"] a
 /** From release 0.4 on, nodes refuse an uncle window above this share of k. */
 const MAX_UNCLE_SHARE = 0.6;
 
+export function widestUncleWindow({ consensus }: Plan): number {
+  return Math.max(1, Math.floor(MAX_UNCLE_SHARE * consensus.k));
+}
+
 export const otherSettings: Theme = {
   name: "other-settings",
   about: "timers and parameters take other safe values, while nodes restart and lose their links",
@@ -70,7 +74,7 @@ export const otherSettings: Theme = {
     const names = TUNED.filter((name) => name !== "learningRate" || !document.chain?.epoch);
     const tuned = withSettings(document, draw, draw.random.shuffle(names).slice(0, draw.random.int(1, names.length)));
     const settings = tuned.chain?.settings;
-    const widest = Math.max(1, Math.floor(MAX_UNCLE_SHARE * draw.resolved.plan.consensus.k));
+    const widest = widestUncleWindow(draw.resolved.plan);
     return (settings?.uncleWindow ?? 0) > widest
       ? withChain(tuned, { settings: { ...settings, uncleWindow: widest } })
       : tuned;

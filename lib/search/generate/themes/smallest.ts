@@ -22,7 +22,6 @@ import type { Space } from "../space.ts";
 import { possibleFaults } from "../space.ts";
 import { FaultSequence } from "./fault-sequence.ts";
 import * as outages from "./outages.ts";
-import { invalidBlocks, offering } from "./peer.ts";
 import {
   blend,
   epochMs,
@@ -179,7 +178,6 @@ const SMALLEST = new Map<Theme, Add>([
       sending(8, () => FLAWS.map((flaw) => ({ kind: "wrong", flaw }))),
     ),
   ],
-  [invalidBlocks, offering(0)],
   [traffic.oddRequests, inTurn(quick, usual(traffic.oddRequests))],
   [
     traffic.rivalsAcrossCuts,

@@ -9,6 +9,7 @@
  */
 import type { Random } from "../../../core/random.ts";
 import type { Capability } from "../../../model/backend/capability.ts";
+import type { RunEvent } from "../../../model/events/events.ts";
 import type { NodeKind } from "../../../model/node/node-kind.ts";
 import type { Plan } from "../../../model/plan.ts";
 import { DEFAULT_FUNDS_PER_WALLET } from "../../../plan/bounds.ts";
@@ -45,6 +46,10 @@ export interface Theme {
   readonly needs?: readonly Capability[];
   /** Returns why these nodes can't carry it, such as "these nodes have no Blend", or null if they can. */
   lacks?(subject: Subject): string | null;
+  /** Like `lacks`, for a reason that only the events of a trial can show. */
+  lackedIn?(events: readonly RunEvent[]): string | null;
+  /** Returns true if a trial has tested it. By default, a theme with `needs` or only `faults` needs a fault that took effect. */
+  tookEffect?(events: readonly RunEvent[]): boolean;
   /** The themes that a trial must have too. They stand before it in `THEMES`. */
   readonly buildsOn?: readonly string[];
   /** The themes that can't share a trial with it. One of the two has to say so. */

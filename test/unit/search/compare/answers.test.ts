@@ -132,3 +132,14 @@ test("the old build gets a validator that makes blocks, if one leaves the new bu
   assert.deepEqual(newNodes(1, 1_000, 1_000, 900), ["validator-0", "executor-0"]);
   assert.deepEqual(newNodes(0, 1_000, 1, 1), ["validator-0", "validator-2"]);
 });
+
+test("the test peer offers its blocks to the new build, whatever the stakes are", () => {
+  const builds = { old: { name: "old", nodes: [] }, new: { name: "new", nodes: [] } };
+  const pair = () => scenario("a").topologyWith((t) => t.validators(2).stake(1, 19_000));
+  const whole = pair().testPeerWith((peer) => peer);
+  assert.deepEqual(programsFor(whole.build().document, { builds })[1]?.nodes, ["validator-0"]);
+  const toSecond = scenario("a")
+    .topologyWith((t) => t.validators(3))
+    .testPeerWith((peer) => peer.send("cut-off", { node: "validator-1" }));
+  assert.deepEqual(programsFor(toSecond.build().document, { builds })[1]?.nodes, ["validator-0", "validator-1"]);
+});

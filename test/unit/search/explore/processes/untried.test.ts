@@ -34,3 +34,9 @@ test("a search that the user interrupts asks for no larger budget", async (t) =>
   Object.defineProperty(search.options.session, "interrupted", { value: AbortSignal.abort() });
   assert.equal(line(), "no failure in 1 trial");
 });
+
+test("a theme that the build turns out not to carry is left out, and needs no larger budget", async (t) => {
+  const { search, line } = await lineOf(t, {});
+  search.coverage.leftOut[badTime.name] = "no clock";
+  assert.deepEqual([line(), exploreResult(search).leftOut], ["no failure in 1 trial", { "bad-time": "no clock" }]);
+});
