@@ -5,7 +5,9 @@
  *   node bench/judgement-tables.ts --check    exits with 1 when they are stale
  */
 import { readFileSync, writeFileSync } from "node:fs";
+import { formatDuration } from "../lib/core/duration.ts";
 import { CountDistribution } from "../lib/core/statistics/count-distribution.ts";
+import { GRACES } from "../lib/model/evidence/graces.ts";
 import { LIVENESS_PROMISE, livenessLimits, shortestWindow } from "../lib/model/evidence/judgement/liveness-limits.ts";
 import { naturalConflict, sufficientSecurityParam } from "../lib/model/evidence/judgement/natural-conflict.ts";
 import { longestSafePartition } from "../lib/model/evidence/judgement/partition.ts";
@@ -42,7 +44,17 @@ function windowTable(): string {
       chance(limits.powerAtHalfSpeed),
     ];
   });
-  return table(["slots", "at 2 s", "expected blocks", "minimum", "longest gap", "half speed is caught in"], rows);
+  return table(
+    [
+      "slots",
+      "time with slots of 2 s",
+      "expected blocks",
+      "blocks needed",
+      "longest allowed gap, in slots",
+      "chance to catch a chain at half speed",
+    ],
+    rows,
+  );
 }
 
 function shortestTable(): string {
@@ -50,18 +62,18 @@ function shortestTable(): string {
     const slots = shortestWindow(p);
     return [`${p}`, `${slots}`, `${slots * 2} s`];
   });
-  return table(["p", "slots", "at 2 s"], rows);
+  return table(["probability that a slot has a block", "slots needed", "time with slots of 2 s"], rows);
 }
 
 function slownessTable(): string {
   const rows = [0.5, 0.7, 0.8, 0.9, 0.842 / 0.9].map((speed) => [
-    speed === 0.842 / 0.9 ? "one of five makes no blocks" : `${speed * 100} % speed`,
+    speed === 0.842 / 0.9 ? "one of five nodes makes no blocks" : `${speed * 100} % speed`,
     ...[45, 150, 300, 600, 1_200].map((slots) => {
       const { minimumBlocks } = livenessLimits(constant(F, slots));
       return chance(new CountDistribution(constant(F * speed, slots)).below(minimumBlocks));
     }),
   ]);
-  return table(["chain", "45 slots", "150", "300", "600", "1,200"], rows);
+  return table(["chain", "45 slots", "150 slots", "300 slots", "600 slots", "1,200 slots"], rows);
 }
 
 function conflictTable(): string {
@@ -73,7 +85,17 @@ function conflictTable(): string {
       ...[45, 300, 1_800].map((slots) => `${sufficientSecurityParam({ ...network, slots })}`),
     ];
   });
-  return table(["nodes", "k 10, 45 slots", "k 10, 300", "k for 45 slots", "for 300", "for 1,800"], rows);
+  return table(
+    [
+      "nodes",
+      "risk in 45 slots, k = 10",
+      "risk in 300 slots, k = 10",
+      "safe k for 45 slots",
+      "safe k for 300 slots",
+      "safe k for 1,800 slots",
+    ],
+    rows,
+  );
 }
 
 /** Returns the share of simulated runs with a conflict. */
@@ -101,7 +123,10 @@ function simulatedConflict(): string {
       ),
     ),
   ]);
-  return table(["blocks arrive", "smaller id, k 5", "k 10", "first seen, k 5", "k 10"], rows);
+  return table(
+    ["blocks arrive", "smaller id, k = 5", "smaller id, k = 10", "first seen, k = 5", "first seen, k = 10"],
+    rows,
+  );
 }
 
 const SPLITS: readonly { readonly name: string; readonly sides: readonly number[] }[] = [
@@ -119,7 +144,21 @@ function partitionTable(): string {
     name,
     ...[10, 20, 40, 80].map((k) => `${longestSafePartition({ sides: sides.map(occupancy), k })}`),
   ]);
-  return table(["cut off", "k 10", "k 20", "k 40", "k 80"], rows);
+  return table(["nodes cut off", "k = 10", "k = 20", "k = 40", "k = 80"], rows);
+}
+
+function graceTable(): string {
+  const graces = [
+    ["A node fails requests or refuses transactions", GRACES.answers],
+    ["An embedded node doesn't receive transactions", GRACES.embeddedGossip],
+    ["Nodes lose connections, and log errors about them", GRACES.deadConnection],
+    ["A `logos` node doesn't receive transactions", GRACES.realGossip],
+    ["A node's blocks get lost", GRACES.unheard],
+  ] as const;
+  return table(
+    ["Effect", "Tolerated after a fault for"],
+    graces.map(([effect, { ms }]) => [effect, formatDuration(ms)]),
+  );
 }
 
 const TABLES: Readonly<Record<string, () => string>> = {
@@ -130,6 +169,7 @@ const TABLES: Readonly<Record<string, () => string>> = {
   "natural-conflict": conflictTable,
   "simulated-conflict": simulatedConflict,
   "safe-partitions": partitionTable,
+  graces: graceTable,
 };
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {

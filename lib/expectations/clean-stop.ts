@@ -11,7 +11,10 @@ import type { BuiltInExpectation } from "./kind.ts";
 
 /** The limit on the time of a stop. */
 const schema = v.strictObject({
-  /** Longest time that a node may take to stop. By default, it only has to end before it is killed. No profile scales it. */
+  /**
+   * Longest time that a node may take to stop. By default, a node only has to exit before it is killed. `--profile`
+   * leaves this time unchanged.
+   */
   withinMs: v.optional(v.nullable(positive), null),
 });
 

@@ -36,11 +36,17 @@ const BUSY_MS = 30_000;
 
 /** Limits on the exchange of blocks between programs. */
 const schema = v.strictObject({
-  /** Number of blocks that each program must accept from each other that ran beside it. With steps, it is 0 by default. */
+  /**
+   * Number of blocks that each build must accept from every other build that ran at the same time. In a scenario with
+   * steps, the default is 0.
+   */
   minAccepted: v.optional(count, 1),
-  /** Number of a program's blocks in a row that all nodes of another may miss. */
+  /** Number of consecutive blocks from one build that all nodes of another build may miss. */
   maxMissed: v.optional(count, 7),
-  /** Time after a start or a fault in which missed blocks don't count. The default is longer for real nodes. No profile scales it. */
+  /**
+   * Time after a node's start or a fault during which missed blocks don't count. The default is longer for real nodes.
+   * `--profile` leaves this time unchanged.
+   */
   rejoinMs: v.optional(notNegative, GRACES.dial.ms),
 });
 type Options = v.InferOutput<typeof schema>;

@@ -20,13 +20,16 @@ const PARTS = 5;
 const FASTER = 1.2;
 
 const schema = v.strictObject({
-  /** A node is judged if one of its processes has followed this many blocks. */
+  /** A node is checked only if it has followed this many blocks without a restart. */
   minBlocks: v.optional(v.pipe(wholeFromOne, v.minValue(4 * PARTS)), 300),
   /** The memory that a node may go on gaining with each block. */
   maxMemoryKiBPerBlock: v.optional(notNegative, 64),
-  /** The disk space that it may go on gaining with each block; null means any, as long as the gain doesn't rise. */
+  /** The disk space that a node may go on gaining with each block; null means any, as long as the gain doesn't rise. */
   maxDiskKiBPerBlock: v.optional(v.nullable(notNegative), null),
-  /** Growth up to this much in all never fails, so a slow leak needs a long run. Caches and a database's buffers take that long to fill. */
+  /**
+   * Total growth that is always allowed, so that caches and database buffers can fill. A slow leak needs a long run to
+   * exceed this allowance.
+   */
   slackMiB: v.optional(notNegative, 128),
 });
 type Options = v.InferOutput<typeof schema>;

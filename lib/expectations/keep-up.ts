@@ -26,11 +26,13 @@ const RECOVERY_SLOTS = 20;
 
 /** Limits on how far a node may fall behind the others. */
 const schema = v.strictObject({
-  /** Number of blocks that a node may be behind for any time. */
+  /** Number of blocks by which a node may always lag behind the others. */
   blocks: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0)), 2),
-  /** Longest time for which it may be further behind without gaining. No profile scales it. */
+  /**
+   * Longest time that a node may lag by more than `blocks` without catching up. `--profile` leaves this time unchanged.
+   */
   withinMs: v.optional(positive, 40_000),
-  /** Time after a fault in which its nodes and links are still excused. No profile scales it. */
+  /** Time after a fault during which the affected nodes may still lag. `--profile` leaves this time unchanged. */
   afterFaultMs: v.optional(notNegative, 70_000),
 });
 type Options = v.InferOutput<typeof schema>;

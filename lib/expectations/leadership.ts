@@ -22,7 +22,10 @@ import { foldWipes } from "./judging/wipes.ts";
 import { standingCheck } from "./kind.ts";
 
 const schema = v.strictObject({
-  /** Highest probability that a healthy network fails each of the two tests; 1e-6 if it is left out. */
+  /**
+   * Highest probability that a healthy network fails by chance, for each of the check's two statistical tests; 1e-6 if
+   * it is left out.
+   */
   falseAlarm: v.optional(v.pipe(v.number(), v.gtValue(0), v.ltValue(1))),
 });
 

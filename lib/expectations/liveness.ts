@@ -18,9 +18,12 @@ import type { BuiltInExpectation } from "./kind.ts";
 
 /** The error probabilities of the liveness tests. */
 const schema = v.strictObject({
-  /** Highest probability that a healthy chain fails each of the two tests. */
+  /** Highest probability that a healthy chain has too few blocks by chance, and likewise that it has too long a gap. */
   falseAlarm: v.optional(v.pipe(v.number(), v.gtValue(0), v.ltValue(1)), LIVENESS_PROMISE.falseAlarm),
-  /** Lowest probability that a chain at half speed is caught. Shorter runs are `inconclusive`. */
+  /**
+   * Lowest probability that a chain at half speed is caught. Runs that are too short to reach this probability are
+   * `inconclusive`.
+   */
   power: v.optional(v.pipe(v.number(), v.gtValue(0), v.ltValue(1)), LIVENESS_PROMISE.power),
 });
 

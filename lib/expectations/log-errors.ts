@@ -21,9 +21,12 @@ import { readErrors } from "./log-errors/read.ts";
 
 /** What to do about errors. A panic always fails. */
 const schema = v.strictObject({
-  /** Fails on a group of errors that healthy nodes of this kind don't log. By default, such a group is a warning. */
+  /** Fails the run on any error that healthy nodes don't log. By default, unusual errors only give a warning. */
   failOnUnusual: v.optional(v.boolean(), false),
-  /** Fails on the unusual errors whose messages begin with one of these texts. Write `#` for each word with a digit. */
+  /**
+   * Fails on the unusual errors whose messages begin with one of these texts. In these texts, write `#` in place of
+   * each word that contains a digit.
+   */
   failOn: v.optional(v.array(v.pipe(v.string(), v.minLength(1)))),
 });
 

@@ -16,7 +16,10 @@ const HUNG_MS = 30_000;
 
 /** The limit on silence. */
 const schema = v.strictObject({
-  /** Longest time for which a node may not answer. `maxSilenceMs: null` means no limit. No profile scales it. */
+  /**
+   * Longest time that a node may go without answering. `maxSilenceMs: null` means no limit. `--profile` leaves this
+   * time unchanged.
+   */
   maxSilenceMs: v.optional(v.nullable(positive), HUNG_MS),
 });
 

@@ -19,7 +19,7 @@ import { untestedClaims, untestedIn } from "./operations/untested-operations.ts"
 /** Expects that valid transactions of every kind get into the chain, and that wrong ones never do. */
 export const operations: BuiltInExpectation<typeof noOptions> = {
   kind: "operations",
-  rule: "valid transactions are accepted and included, wrong ones never, and one of two rivals",
+  rule: "the chain includes valid transactions, no invalid ones, and only one of two that conflict",
   options: noOptions,
   comes: "with-workload",
   needsChain: true,

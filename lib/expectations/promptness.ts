@@ -27,7 +27,7 @@ export const createPromptness = (
   others: ReadonlyMap<string, ExpectationKind>,
 ): BuiltInExpectation<typeof noOptions> => ({
   kind: "promptness",
-  rule: "each node takes all its turns, and passes on each block and transaction at once",
+  rule: "each node makes a block in every slot that it wins, and passes on each block and transaction at once",
   options: noOptions,
   comes: "on-request",
   needsChain: true,

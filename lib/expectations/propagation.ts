@@ -27,11 +27,13 @@ const WATCHED_BLOCKS = 100;
 
 /** Options for checking that every node's blocks reach the chain. */
 const schema = v.strictObject({
-  /** Percentage of its blocks that a healthy node may lose, apart from ties and faults. */
+  /**
+   * Percentage of its blocks that a healthy node may lose, not counting those lost to competing blocks or to faults.
+   */
   maxLostPercent: v.optional(percent, 10),
-  /** Highest probability that a network of such nodes fails. */
+  /** Highest probability that a healthy network fails this check by chance. */
   falseAlarm: v.optional(v.pipe(v.number(), v.gtValue(0), v.ltValue(1)), 1e-6),
-  /** Time after a fault in which it still explains a lost block. No profile scales it. */
+  /** Time after a fault during which lost blocks are still tolerated. `--profile` leaves this time unchanged. */
   afterFaultMs: v.optional(notNegative, GRACES.unheard.ms),
 });
 type Options = v.InferOutput<typeof schema>;

@@ -13,7 +13,7 @@ import type { BuiltInExpectation } from "./kind.ts";
 const limit = v.optional(v.nullable(positive), null);
 /** Limits on each node's use of its machine; null means no limit. */
 const schema = v.strictObject({
-  /** CPU time over the window, in percent of one core. */
+  /** Average CPU use during the run, in percent of one core. */
   maxCpuPercent: limit,
   /** Peak resident memory. */
   maxResidentMiB: limit,

@@ -19,7 +19,7 @@ type Tried = EventOf<"peer.tried">;
 /** Expects that nodes refuse what the test peer offers, and still take true blocks. */
 export const testPeer: BuiltInExpectation<typeof noOptions> = {
   kind: TEST_PEER,
-  rule: "no node takes an invalid block or one that no node made, and each still takes true blocks",
+  rule: "no node takes an invalid block or one that no node made, and each node still takes valid blocks",
   options: noOptions,
   comes: "with-workload",
   needsChain: true,

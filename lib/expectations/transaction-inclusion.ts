@@ -35,11 +35,20 @@ const schema = v.strictObject({
   minIncludedPercent: v.optional(percent, 100),
   /** Maximum percentage of transactions that may be refused by every node. */
   maxRefusedPercent: v.optional(percent, 1),
-  /** Maximum percentage of its accepted transactions that a node may drop. A proven loss is allowed only if you raise it. */
+  /**
+   * Maximum percentage of its accepted transactions that a node may drop. Unless you raise this limit, a single
+   * transaction that a node provably lost fails the run.
+   */
   maxDroppedPercent: v.optional(percent, USUAL_DROPPED_PERCENT),
-  /** Highest probability that a node is blamed for drops although it keeps that limit; 1e-6 if it is left out. */
+  /**
+   * Highest probability that a node fails by chance although it stays within `maxDroppedPercent`; 1e-6 if it is left
+   * out.
+   */
   falseAlarm: v.optional(v.pipe(v.number(), v.gtValue(0), v.ltValue(1))),
-  /** Maximum percentage of starts that may be missed or over a slot late. Above it, the run is `inconclusive`. */
+  /**
+   * Maximum percentage of transactions that the traffic generator may skip, or send more than a slot late. Above this
+   * percentage, the run is `inconclusive`.
+   */
   maxMissedOrLatePercent: v.optional(percent, MAX_UNHEALTHY_PERCENT),
   /** Limits on the time until inclusion; null means none. */
   p50Ms: latencyLimit,

@@ -23,11 +23,11 @@ import type { BuiltInExpectation } from "./kind.ts";
 
 /** Options for judging the result of `findLimit`. They default to the search's settings. */
 const schema = v.strictObject({
-  /** Percentage of transactions that must be included in time; null means the search's. */
+  /** Percentage of transactions that must be included in time; null means as in `findLimit`. */
   percentile: v.optional(v.nullable(v.pipe(v.number(), v.minValue(1), v.maxValue(99.9))), null),
-  /** Time limit for inclusion; null means the search's. */
+  /** Time limit for inclusion; null means as in `findLimit`. */
   withinMs: v.optional(v.nullable(positive), null),
-  /** Lowest rate that the network must sustain, in the unit of the search; null means none. */
+  /** Lowest rate that the network must sustain, in the same unit as the rates of `findLimit`; null means none. */
   atLeast: v.optional(v.nullable(positive), null),
 });
 type Options = v.InferOutput<typeof schema>;

@@ -16,7 +16,7 @@ import type { BuiltInExpectation } from "./kind.ts";
 
 /** The minimum rate at which transactions must be included in the chain. */
 const schema = v.strictObject({
-  /** Minimum rate of included transactions, averaged over the drive. */
+  /** Minimum rate of included transactions, averaged over the time in which traffic is sent. */
   atLeast: positive,
   /** Unit of the rate: `"block"`, at the pace of a healthy chain, or `"second"`. */
   per: v.optional(RATE_UNIT.entries.per, "block"),

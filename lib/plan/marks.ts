@@ -4,7 +4,10 @@ import { CAPABILITIES } from "../model/backend/capability.ts";
 
 type OneOrMore<T> = T | readonly T[];
 
-/** Describes the runs that a mark applies to. All its parts must hold; of a list, one member is enough. */
+/**
+ * Describes when a test is run, skipped or expected to fail. A run must match every field, and one of the values if a
+ * field is an array.
+ */
 export interface RunCondition {
   /** `embedded`, `logos`, `nomos`, or the name of your own kind. */
   readonly nodeKind?: OneOrMore<string>;

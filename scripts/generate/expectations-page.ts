@@ -1,8 +1,4 @@
-import { readFileSync } from "node:fs";
-import { resolve } from "node:path";
-import { formatDuration } from "../../lib/core/duration.ts";
 import { BUILT_IN_EXPECTATIONS, type ExpectationName } from "../../lib/expectations/built-in.ts";
-import { GRACES } from "../../lib/model/evidence/graces.ts";
 import type { ExpectationKind } from "../../lib/model/expectation.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
 import { optionTable } from "./options.ts";
@@ -14,8 +10,8 @@ const WITH_METHODS = ["logs", "promql", "sometimes", "thresholds"];
 
 /** Says what adds a check to a plan. The table lists the checks in this order. */
 const ADDED_BY: Readonly<Record<ExpectationKind["comes"], string>> = {
-  always: "every plan",
-  "with-wallets": "every plan with wallets",
+  always: "every scenario",
+  "with-wallets": "every scenario with wallets",
   "with-control": "`chaosWith`, `enableNodeControl`, custom workloads",
   "with-programs": "a second `program`",
   "with-workload": "its workload",
@@ -45,23 +41,11 @@ const METHODS: Readonly<Record<string, string>> = {
   sometimes: "sometimes",
 } satisfies Partial<Record<ExpectationName, string>>;
 
-function graces(): string {
-  const rows = Object.values(GRACES).map(({ ms, excuses, why }) => [formatDuration(ms), excuses, why]);
-  return table(["Grace", "Excuses", "Because"], rows);
-}
-
-/** Lists all checks. One without a section links to its source. */
 function overview(): string {
-  const page = readFileSync(resolve(import.meta.dirname, "../..", PAGE), "utf8");
-  const linkTo = (kind: string) => (page.includes(`\n## ${kind}\n`) ? `#${kind}` : `../../lib/expectations/${kind}.ts`);
   const rows = Object.entries(ADDED_BY).flatMap(([when, addedBy]) =>
     [...BUILT_IN_EXPECTATIONS.values()]
       .filter(({ comes }) => comes === when)
-      .map(({ kind, rule }) => [
-        `[\`${kind}\`](${linkTo(kind)})`,
-        METHODS[kind] ? `\`${METHODS[kind]}\`` : addedBy,
-        rule,
-      ]),
+      .map(({ kind, rule }) => [`[\`${kind}\`](#${kind})`, METHODS[kind] ? `\`${METHODS[kind]}\`` : addedBy, rule]),
   );
   return table(["Expectation", "Added by", "Passes if"], rows);
 }
@@ -73,5 +57,5 @@ export function expectationsPage() {
       ? []
       : [[kind, () => optionTable(`lib/expectations/${kind}.ts`, options.entries)] as const],
   );
-  return pageWithTables(PAGE, { graces, overview, ...Object.fromEntries(tables) });
+  return pageWithTables(PAGE, { overview, ...Object.fromEntries(tables) });
 }

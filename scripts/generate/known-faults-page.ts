@@ -1,5 +1,5 @@
 import { builtIn } from "../../lib/cli/registry.ts";
-import type { BuildFault, FieldCondition } from "../../lib/model/node/known-fault.ts";
+import type { BuildFault } from "../../lib/model/node/known-fault.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
 
 /** Returns `docs/reference/known-faults.md` with the known bugs of each kind of node. */
@@ -8,7 +8,7 @@ export function knownFaultsPage() {
     knownFaults.map((fault) => [
       `\`${fault.id}\``,
       fault.title,
-      recognition(fault),
+      violation(fault),
       builds(name, fault),
       fault.upstream ?? "",
     ]),
@@ -18,24 +18,10 @@ export function knownFaultsPage() {
   });
 }
 
-function recognition({ expectation, kind, where, anyOf }: BuildFault): string {
-  const listed = (conditions: BuildFault["where"]) =>
-    Object.entries(conditions)
-      .map(([field, condition]) => `\`${field}\` ${conditionText(condition)}`)
-      .join(", ");
-  const cases = anyOf ? `, and one of these: ${anyOf.map(listed).join("; ")}` : "";
-  return `\`${kind}\` of [\`${expectation}\`](expectations.md#${expectation}): ${listed(where)}${cases}`;
-}
-
-function conditionText(condition: FieldCondition): string {
-  const code = (text: unknown) => `\`${String(text).replaceAll("|", "\\|")}\``;
-  if (condition === null || typeof condition !== "object") return `is ${code(condition)}`;
-  if ("pattern" in condition) return `matches ${code(condition.pattern)}`;
-  const { atLeast, atMost } = condition;
-  const bounds = [atLeast !== undefined && `at least ${atLeast}`, atMost !== undefined && `at most ${atMost}`];
-  return `is ${bounds.filter(Boolean).join(" and ")}`;
+function violation({ expectation, kind }: BuildFault): string {
+  return `\`${kind}\` of [\`${expectation}\`](expectations.md#${expectation})`;
 }
 
 function builds(nodeKind: string, { confirmedIn, fixedIn, onlyInReleases }: BuildFault): string {
-  return `\`${nodeKind}\` ${confirmedIn.join(", ")}${fixedIn === undefined ? "" : `; fixed in ${fixedIn}`}${onlyInReleases ? ", and new in any build from source" : ""}`;
+  return `\`${nodeKind}\` ${confirmedIn.join(", ")}${fixedIn === undefined ? "" : `; fixed in ${fixedIn}`}${onlyInReleases ? ". In a build from source, this bug fails the run" : ""}`;
 }

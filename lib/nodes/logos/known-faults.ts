@@ -92,7 +92,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
   },
   {
     id: "unheard-after-restart",
-    title: "a node that is mute after a quick restart stays so for minutes, and loses its blocks",
+    title: "after a quick restart, a node can publish nothing for minutes, so its blocks are lost",
     expectation: "propagation",
     kind: "unheard",
     where: { downMs: { atMost: 10_000 }, heardBefore: { atMost: 3 }, usualError: "no peers" },
@@ -162,7 +162,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
   {
     id: "block-range-overflow",
     title:
-      "a range of slots that is reversed or has all slots ends a build with overflow checks, such as a debug build",
+      "a request for a reversed range of slots, or for all slots, crashes a build with overflow checks, such as a debug build",
     expectation: "odd-requests",
     kind: "exit-on-request",
     where: { route: "GET /cryptarchia/blocks", said: { pattern: "attempt to (?:add|subtract) with overflow" } },

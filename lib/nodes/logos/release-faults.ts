@@ -7,7 +7,8 @@ const UNTIL_0_3 = { fixedIn: "0.3.0-rc.1", onlyInReleases: true } as const;
 export const RELEASE_FAULTS: readonly BuildFault[] = [
   {
     id: "refused-only-by-leaders",
-    title: "the node accepts and spreads a transaction that is wrong in every state, and only a leader drops it",
+    title:
+      "the node accepts and spreads a transaction that can never be valid, and drops it only when it makes a block",
     expectation: "operations",
     kind: "wrong-accepted",
     where: {
@@ -39,7 +40,7 @@ export const RELEASE_FAULTS: readonly BuildFault[] = [
   },
   {
     id: "unknown-channel-is-500",
-    title: "a question about a channel without messages gets status 500",
+    title: "a request for a channel without messages gets status 500",
     expectation: "odd-requests",
     kind: "status-5xx",
     where: { route: "GET /channel/{id}", said: { pattern: "channel not found" } },

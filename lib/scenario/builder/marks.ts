@@ -14,7 +14,10 @@ import type { Part, Site } from "./part.ts";
 
 /** When a test is expected to fail, and how. */
 export interface FailOptions extends RunCondition {
-  /** The expectations that fail, such as `steps`. The failure of another one then counts. By default, any may fail. */
+  /**
+   * The checks that are expected to fail, such as `steps`. If any other check fails, the test fails. By default, the
+   * failure of any check counts as expected.
+   */
   readonly expectation?: string | readonly string[];
 }
 

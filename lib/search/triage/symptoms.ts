@@ -14,6 +14,7 @@ export interface Bundle {
 
 /** Checks poll a node at this interval, so they can notice the same problem this far apart. */
 const LOOK_MS = 15_000;
+/** A node's failures within this time of its crash are symptoms of the crash. */
 const EXIT_MS = 5_000;
 /** Rules that break within this time were broken by the same answer of a node. */
 const ONE_ANSWER_MS = 1_000;

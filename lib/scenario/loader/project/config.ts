@@ -88,13 +88,19 @@ export interface ProjectDefaults extends FormerDefaults {
 
 /** The default export of `nomos.config.ts`. */
 export interface ProjectConfig extends ProjectDefaults {
-  /** Like `--out`, for all commands. */
+  /** The output folder of all commands, as with `--out`. */
   readonly out?: string | undefined;
-  /** Named groups of defaults, which `--preset` chooses. They beat the defaults above; `set`, `env` and `nodeEnv` merge. */
+  /**
+   * Named groups of defaults, which `--preset` chooses. A preset overrides the file's top-level settings, except that
+   * `set`, `env` and `nodeEnv` are merged.
+   */
   readonly presets?: Readonly<Record<string, ProjectDefaults>> | undefined;
   /** The preset to use without `--preset`. */
   readonly defaultPreset?: string | undefined;
-  /** Your own phrases for the feature files in this folder and below it. With `--config`, they are for all. */
+  /**
+   * Your own phrases for the feature files in this folder and below it. If you name the project file with `--config`,
+   * its phrases apply to all feature files.
+   */
   readonly phrases?: Phrases | undefined;
   /** A former name of `presets`. */
   readonly setups?: Readonly<Record<string, ProjectDefaults>> | undefined;
@@ -115,7 +121,7 @@ export function withCurrentKeys(config: ProjectConfig): ProjectConfig {
 }
 
 /**
- * Gives the content of `nomos.config.ts` its type. It is checked when a command loads the file.
+ * Lets your editor check and complete the settings in `nomos.config.ts`. Commands validate them too.
  * @example export default defineConfig({ tests: "scenarios", presets: { sim: { backend: "sim" } } });
  */
 export function defineConfig(config: ProjectConfig): ProjectConfig {

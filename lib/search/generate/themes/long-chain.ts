@@ -17,7 +17,7 @@ const LONG_BLOCKS = 380;
 
 export const longChain: Theme = {
   name: "long-chain",
-  about: "memory and disk use per block level off while the chain gets long, or a node downloads such a chain",
+  about: "a long chain grows while memory and disk use are watched for leaks, or a node downloads a long chain",
   lacks({ isSimulated, resolved }) {
     if (isSimulated) return "simulated nodes have no process to measure";
     return resolved.isUnmeasured ? "local processes are measured only on Linux" : null;

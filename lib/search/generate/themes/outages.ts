@@ -22,7 +22,8 @@ const BAD_LINKS = { delay: 1, loss: 1, bandwidth: 1 } as const;
 
 export const initialDownload: Theme = {
   name: "initial-download",
-  about: "nodes download the chain before they go online: with no blocks, with old ones, or with a branch of their own",
+  about:
+    "nodes download the chain before they go online, starting from no blocks, an outdated chain or their own branch",
   needs: ["node.stop", "link.partition", "disk.wipe", "node.join"],
   lacks: (subject) => lacksSetting(subject, "initialDownload"),
   add(document, draw) {
@@ -40,7 +41,7 @@ export const initialDownload: Theme = {
 
 export const bootstrap: Theme = {
   name: "bootstrap",
-  about: "new or long absent nodes have a real bootstrap period, and must lead after it",
+  about: "new or long absent nodes have a real bootstrap period, and must make blocks afterwards",
   needs: ["node.stop", "disk.wipe", "node.join"],
   lacks: (subject) => lacksSetting(subject, "bootstrapPeriodMs"),
   add(document, draw) {
@@ -56,7 +57,7 @@ export const bootstrap: Theme = {
 
 export const longAbsence: Theme = {
   name: "long-absence",
-  about: "nodes with final blocks are away for anything from a slot to several epochs, and must lead again",
+  about: "nodes with final blocks are away for anything from a slot to several epochs, and must then make blocks again",
   needs: ["node.stop", "node.kill"],
   add(document, draw) {
     const sequence = new FaultSequence(document, draw, ANY);
@@ -93,7 +94,8 @@ export const blackout: Theme = {
 
 export const loneStart: Theme = {
   name: "lone-start",
-  about: "a node starts while it is cut off, gives up its download, then waits for seconds or minutes, and must lead",
+  about:
+    "a node starts while it is cut off, gives up its download, then waits for seconds or minutes, and must make blocks afterwards",
   needs: ["node.stop", "link.partition"],
   lacks: (subject) => lacksSetting(subject, "initialDownload"),
   add(document, draw) {
@@ -142,7 +144,7 @@ export const troubledDownload: Theme = {
 export const badMoments: Theme = {
   name: "bad-moments",
   about:
-    "a node fails just after it proposed, at a change of epoch, while it stops, or between a write and its messages",
+    "a node fails just after it proposed a block, at a change of epoch, while it stops, or between writing to disk and telling its peers",
   needs: ["node.kill"],
   lacks: ({ nodeKind }) => (nodeKind.chain ? null : "these nodes have no chain"),
   add(document, draw) {

@@ -13,7 +13,8 @@ const FINAL_MS = 80 * MINUTE_MS;
 
 export const publicNetwork: Theme = {
   name: "public-network",
-  about: "the nodes have the values of the public testnet 0.2; one stays away for up to two hours, and epochs change",
+  about:
+    "the nodes have the settings of the public testnet 0.2; one node stays away for up to two hours, and epochs change",
   lacks: (subject) => lacksFeature(subject, "publicNetwork", "public network"),
   needsFastClock: true,
   // Other faults and settings are sized for a block every few seconds.

@@ -29,7 +29,7 @@ export const shortEpochs: Theme = {
 
 export const blend: Theme = {
   name: "blend",
-  about: "blocks travel through Blend, with providers and edge nodes",
+  about: "blocks travel through the Blend mix network, with providers and edge nodes",
   lacks: (subject) => lacksFeature(subject, "blend", "Blend"),
   add(document, { random, resolved: { plan } }) {
     const providers = random.int(2, plan.topology.nodes.length);

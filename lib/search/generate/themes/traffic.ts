@@ -89,7 +89,7 @@ export const PLAIN_KINDS = OPERATION_KINDS.filter((kind) => !OF_OTHER_THEMES.inc
 
 export const payments: Theme = {
   name: "payments",
-  about: "splits, joins, chains of payments, rivals for one note, and transactions that are sent twice",
+  about: "payments split and merge notes, depend on each other, compete for one note, or are sent twice",
   lacks: lacking(),
   add: (document, draw) => withKinds(document, draw, someOf(draw.random, PLAIN_KINDS)),
 };
@@ -104,7 +104,7 @@ export const rivalsAcrossCuts: Theme = {
 
 export const channels: Theme = {
   name: "channels",
-  about: "channels get messages, other keys, deposits and withdrawals",
+  about: "channels get messages, changes of their keys, deposits and withdrawals",
   lacks: lacking("channels", "configurations of channels"),
   add: (document, draw) => withKinds(document, draw, someOf(draw.random, CHANNEL_KINDS)),
 };
@@ -129,7 +129,7 @@ const CUTS = 3;
 
 export const fundingAcrossCuts: Theme = {
   name: "funding-across-cuts",
-  about: "a node funds payments without a pause, and loses the blocks that have them",
+  about: "a node keeps funding payments while a partition makes it lose the blocks that include them",
   needs: ["link.partition"],
   lacks: lacking("funding", "wallets that fund transactions"),
   add(document, draw) {
