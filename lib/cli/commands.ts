@@ -3,7 +3,7 @@ import type { ListedCommand } from "./command.ts";
 /** The commands by their usage, in the order that help lists them. To start fast, only the one that runs is loaded. */
 const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" | "formerName">>> = {
   "run [...files]": {
-    summary: "Boot, drive, judge and take down scenarios (the word `run` is optional)",
+    summary: "Run scenarios and judge the results (the word `run` is optional)",
     load: async () => (await import("./commands/run.ts")).runCommand,
   },
   "plan <file>": {
@@ -15,7 +15,7 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" |
     load: async () => (await import("./commands/demo.ts")).demoCommand,
   },
   "up <file>": {
-    summary: "Leave a scenario's network up, or run your tests on it: -- COMMAND",
+    summary: "Start a network and leave it up, or run a test command on it",
     load: async () => (await import("./commands/up.ts")).upCommand,
   },
   "ctl <call> [...arguments]": {
@@ -31,7 +31,7 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" |
     load: async () => (await import("./commands/attach.ts")).attachCommand,
   },
   "follow <run>": {
-    summary: "Follow an --in-cluster run or search again, and fetch its files",
+    summary: "Reconnect to an --in-cluster run or search, and download its files",
     load: async () => (await import("./commands/follow.ts")).followCommand,
   },
   ps: {
@@ -71,11 +71,11 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" |
     load: async () => (await import("./commands/replay.ts")).replayCommand,
   },
   "explore [file]": {
-    summary: "Search the nodes for bugs, or vary a scenario; saves each finding",
+    summary: "Search for bugs with random scenarios, or with variants of yours",
     load: async () => (await import("./commands/explore.ts")).exploreCommand,
   },
   "shrink <run>": {
-    summary: "Write the smallest scenario that fails as a run did",
+    summary: "Reduce a failed run to the smallest scenario that still fails",
     load: async () => (await import("./commands/shrink.ts")).shrinkCommand,
   },
   "bisect <file>": {
@@ -83,7 +83,7 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" |
     load: async () => (await import("./commands/bisect.ts")).bisectCommand,
   },
   "diff <run> <run>": {
-    summary: "Compare two runs, or two folders of runs, in per cent",
+    summary: "Compare the metrics of two runs, or of two folders of runs",
     load: async () => (await import("./commands/diff.ts")).diffCommand,
   },
   "summary [...folders]": {

@@ -63,7 +63,7 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
   ...all("dropped", "The runner reaches pods through the API server, not at node ports.", "K8S_RUNNER_NODE_HOST"),
   ...all(
     "replaced",
-    "Kubernetes sets it in pods; a runner without a kubeconfig then uses its pod's account.",
+    "Kubernetes sets this variable in pods, where nomos-run uses the pod's service account if it has no kubeconfig.",
     "KUBERNETES_SERVICE_HOST",
   ),
   ...all(
@@ -90,7 +90,7 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
     "NOMOS_IMAGE_SELECTION ECR_IMAGE ECR_REGISTRY ECR_REPO TAG AWS_ACCOUNT_ID AWS_REGION ECR_IMAGE_REPO LOCAL_IMAGE",
   ),
   ...all("replaced", "Use the task's option: nomos-run task setup-circuits version=v0.3.1.", "VERSION"),
-  ...all("replaced", "The task setup-circuits sends it only to GitHub.", "GITHUB_TOKEN"),
+  ...all("replaced", "The task setup-circuits sends the token only to GitHub.", "GITHUB_TOKEN"),
   ...all("replaced", "Tasks never prompt for input.", "NOMOS_CIRCUITS_NONINTERACTIVE"),
   ...all(
     "replaced",

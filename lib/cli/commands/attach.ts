@@ -42,7 +42,7 @@ export const attachCommand: CommandDetail = {
     {
       flags: "--no-finality",
       formerName: "watch",
-      summary: "End after the drive, without waiting until its blocks are final; for plans without workloads",
+      summary: "Don't wait at the end for the run's blocks to become final; only for scenarios without workloads",
     },
     { flags: "--allow-writes", summary: "Let workloads send transactions and blobs; otherwise the run only reads" },
     {

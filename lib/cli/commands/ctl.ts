@@ -70,18 +70,25 @@ export const ctlCommand: CommandDetail = {
   options: [
     {
       flags: "--run <run>",
-      summary: "The network's run; by default that of NOMOS_CONTROL, else the only one that is up",
+      summary:
+        "The run whose network to control; by default the network in NOMOS_CONTROL, or the only network that is up",
     },
-    { flags: "--jitter <time>", summary: "With slow: further random latency, from 0 to this" },
-    { flags: "--via <node>", summary: "With pay: the node that gets it; by default the first one that runs" },
+    { flags: "--jitter <time>", summary: "With slow: add a random extra delay of up to this time" },
+    {
+      flags: "--via <node>",
+      summary: "With pay: the node to send the payment through; by default the first running node",
+    },
     { flags: "--replaces <transaction>", summary: "With pay: spend the same notes as this earlier payment" },
     { flags: "--final", summary: "With wait: the height or transaction must be final" },
     {
       flags: "--on <node>",
-      summary: "With wait: a node whose chain counts; by default all that run",
+      summary: "With wait: a node to wait for; by default all running nodes",
       repeatable: true,
     },
-    { flags: "--within <time>", summary: "With wait: the deadline; by default what the lottery all but surely allows" },
+    {
+      flags: "--within <time>",
+      summary: "With wait: the timeout; by default long enough that a healthy network almost never misses it",
+    },
     JSON_OPTION,
   ],
   fromProject: () => [],

@@ -31,7 +31,7 @@ export const demoCommand: CommandDetail = {
       flags: "-t, --duration <time>",
       formerName: "run-seconds",
       summary:
-        "How long to drive the network: 90s, 2m, or a number of seconds; 60s by default, more if too short to judge",
+        "How long to send traffic: 90s, 2m, or a number of seconds; 60s by default, or longer if a verdict needs more time",
     },
     { flags: "-v, --validators <n>", summary: "Number of validators; 1 by default" },
     { flags: "-e, --executors <n>", summary: "Number of executors; 1 by default. With 0, no blobs are sent" },

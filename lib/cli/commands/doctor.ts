@@ -18,9 +18,9 @@ export const doctorCommand: CommandDetail = {
   options: [
     {
       flags: "--node-bin <file>",
-      summary: "Instead, check that this logos-blockchain-node is compatible with nomos-run",
+      summary: "Check that this logos-blockchain-node is compatible with nomos-run, instead of checking the backends",
     },
-    { ...CLOCK_OPTION, summary: "Clock of the nodes of --node-bin: real, or fast, which is the default" },
+    { ...CLOCK_OPTION, summary: "With --node-bin, the clock that the nodes run on: real or fast; fast by default" },
     OUT_OPTION,
     JSON_OPTION,
   ],

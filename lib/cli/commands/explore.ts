@@ -75,14 +75,15 @@ export const exploreCommand: CommandDetail = {
     { flags: "--until-failure", summary: "End the search at its first failure" },
     {
       flags: "--shrink-budget <time>",
-      summary: "How long to shrink each finding; 0s skips it. By default 5m or 1h; without a file, part of --budget",
+      summary:
+        "How long to shrink each finding; 0s skips it. The default is 5m in the simulation, else 1h. A search without a scenario file shrinks within --budget",
     },
     {
       flags: "--to <folder>",
       formerName: "save",
       summary: "Folder of the findings; by default nomos-findings, or NAME.failures beside the file",
     },
-    { flags: "--shard <i/n>", summary: "Make only part i of n of the trials" },
+    { flags: "--shard <i/n>", summary: "Split the trials into n parts, and run only part i" },
     JOBS_OPTION,
     { flags: "--in-cluster", summary: "Search in a Kubernetes cluster, with --jobs workers; by default 4" },
     {

@@ -19,7 +19,7 @@ export const planCommand: CommandDetail = {
   options: [
     ...PLAN_OPTIONS,
     ...PROJECT_OPTIONS,
-    { flags: "--json", summary: "Print one JSON document with the paths for --set" },
+    { flags: "--json", summary: "Print the plan as one JSON document, whose paths you can use with --set" },
   ],
   examples: [
     ["plan scenarios/chaos.scenario.ts", "show expected blocks, sustainable rates and expectations"],

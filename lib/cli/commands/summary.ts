@@ -35,7 +35,7 @@ export const summaryCommand: CommandDetail = {
   options: [
     {
       flags: "--reporter <name[=file]>",
-      summary: "Also report all runs as junit or github. To a file: junit=report.xml",
+      summary: "Also report all runs as junit or github. To write a file, add its name: junit=report.xml",
       repeatable: true,
     },
     { flags: "--no-report", summary: "Write neither summary.html nor search.html" },

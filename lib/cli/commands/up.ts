@@ -44,7 +44,7 @@ export const upCommand: CommandDetail = {
     },
     QUIET_OPTION,
     VERBOSE_OPTION,
-    { flags: "--timeout <time>", summary: "End the command after -- if it runs for longer; 1h by default" },
+    { flags: "--timeout <time>", summary: "Time limit for the test command that follows --; 1h by default" },
   ],
   takesTrailing: true,
   examples: [

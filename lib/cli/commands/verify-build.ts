@@ -17,10 +17,14 @@ const ANSWER_TIMEOUT_MS = 30_000;
 /** Verifies another build of this program before you switch to it. Doesn't download or replace anything. */
 export const verifyBuildCommand: CommandDetail = {
   options: [
-    { flags: "--check <file>", summary: "The same as the argument. The former name, upgrade --check, still works" },
+    {
+      flags: "--check <file>",
+      summary:
+        "The executable to verify, as an alternative to the argument. The command's former name, upgrade --check, still works",
+    },
     {
       flags: "--sha256 <hex>",
-      summary: "Its expected checksum; by default read from FILE.sha256 or SHA256SUMS next to it",
+      summary: "The executable's expected checksum; by default read from FILE.sha256 or SHA256SUMS next to it",
     },
   ],
   examples: [

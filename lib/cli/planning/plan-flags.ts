@@ -26,16 +26,19 @@ export const KNOWN_FAULT_OPTIONS: readonly OptionSpec[] = [
 
 export const CLOCK_OPTION: OptionSpec = {
   flags: "--clock <name>",
-  summary: "real, or fast: skip the time in which all nodes sleep; fast in searches of real nodes",
+  summary: "Either real or fast; the fast clock skips idle time, and is the default in searches of real nodes",
 };
 
 /** Flags that change the plan. */
 export const PLAN_OPTIONS: readonly OptionSpec[] = [
-  { flags: "--duration <time>", summary: "How long to drive the network: 90s, 2m; not scaled by the profile" },
+  {
+    flags: "--duration <time>",
+    summary: "How long traffic and faults last, such as 90s or 2m; --profile doesn't scale this time",
+  },
   { flags: "--seed <text>", summary: "Seed of all random choices; if omitted, a random one is used and printed" },
   {
     flags: "--profile <name>",
-    summary: "default, or fast: a quicker chain, with the scenario's durations scaled to match",
+    summary: "Either default or fast; fast runs a quicker chain, and shortens the scenario's durations to match",
   },
   CLOCK_OPTION,
   { flags: "--backend <name>", formerName: "deployer", summary: "Backend that the nodes run on; local by default" },
@@ -43,8 +46,12 @@ export const PLAN_OPTIONS: readonly OptionSpec[] = [
   ...PROGRAM_OPTIONS,
   NODE_ENV_OPTION,
   { flags: "--snapshot <folder>", summary: "Start the network from a snapshot, with its chain, keys and wallets" },
-  { flags: "--set <path=value>", summary: "Replace a field of the plan, by its path in plan --json", repeatable: true },
-  { flags: "--strict", summary: "Refuse a scenario that its nodes can't carry, instead of fitting it to them" },
+  {
+    flags: "--set <path=value>",
+    summary: "Override one setting of the scenario; plan --json shows the paths of all settings",
+    repeatable: true,
+  },
+  { flags: "--strict", summary: "Refuse a scenario that the nodes can't run as written, instead of adapting it" },
   ...KNOWN_FAULT_OPTIONS,
 ];
 

@@ -11,18 +11,34 @@ import type { CliContext } from "../context.ts";
 export const PROGRAM_OPTIONS: readonly OptionSpec[] = [
   {
     flags: "--node-bin <file>",
-    summary: "Node binary to run: logos-blockchain-node, nomos-node or nomos-run; name=file for a named program",
+    summary:
+      "Node binary to run: logos-blockchain-node, nomos-node or nomos-run; use name=file for a build that the scenario declares with program()",
     repeatable: true,
   },
-  { flags: "--node-image <name=image>", summary: "Image of a program that the scenario names", repeatable: true },
-  { flags: "--node-release <name=version>", summary: "Release to install for a named program", repeatable: true },
+  {
+    flags: "--node-image <name=image>",
+    summary: "Container image for a build that the scenario declares with program()",
+    repeatable: true,
+  },
+  {
+    flags: "--node-release <name=version>",
+    summary: "Release to install for a build that the scenario declares with program()",
+    repeatable: true,
+  },
   {
     flags: "--node-source <folder>",
-    summary: "Built checkout of the node, whose own tool makes the genesis; name=folder for a named program",
+    summary:
+      "Run the node and the genesis tool that are built in this checkout; use name=folder for a build that the scenario declares with program()",
     repeatable: true,
   },
-  { flags: "--node-template <file>", summary: "Template of the deployment file, instead of that of each checkout" },
-  { flags: "--node-files <folder>", summary: "Finished files for real nodes: deployment.yaml, node-1.yaml and so on" },
+  {
+    flags: "--node-template <file>",
+    summary: "With --node-source, generate the deployment file from this template instead of the checkout's own",
+  },
+  {
+    flags: "--node-files <folder>",
+    summary: "Folder with your own configuration files for real nodes: deployment.yaml, node-1.yaml and so on",
+  },
 ];
 
 const NAMED = /^([\w-]+)=(.*)$/s;

@@ -23,13 +23,18 @@ export const BATCH_OPTIONS: readonly OptionSpec[] = [
   },
   {
     flags: "--jobs <n|auto>",
-    summary: "Run up to n at once, at most one per CPU; auto: as many as the machine carries, longest first",
+    summary:
+      "Run up to n tests at once, at most one per CPU; auto chooses n for this machine, and starts the longest tests first",
   },
   { flags: "--last-failed", summary: "Repeat the previous command's runs that didn't pass or finish; takes no files" },
-  { flags: "--shard <i/n>", summary: "Make only part i of n of the runs; the command summary joins the parts" },
+  {
+    flags: "--shard <i/n>",
+    summary: "Split the runs into n parts, and run only part i; join the results with the command summary",
+  },
   {
     flags: "--times <path>",
-    summary: "Balance shards and order jobs by this times.json, or by those in a folder of earlier results",
+    summary:
+      "Use the durations of earlier runs to balance shards and order tests; takes a times.json or a folder of results",
     repeatable: true,
   },
   {

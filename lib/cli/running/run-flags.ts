@@ -18,14 +18,17 @@ export const RUN_OPTIONS: readonly OptionSpec[] = [
   {
     flags: "--reporter <name[=file]>",
     summary:
-      "list, tty, plain, json, junit or github; list for several runs, else tty or plain. To a file: junit=report.xml",
+      "Output format: list, tty, plain, json, junit or github. The default is list for several runs, and tty or plain for one. To write a file, add its name: junit=report.xml",
     repeatable: true,
   },
   QUIET_OPTION,
   VERBOSE_OPTION,
   { flags: "--no-report", summary: "Write neither report.html nor summary.html" },
   { flags: "--ui", summary: "Serve a live report during the run, and afterwards until Ctrl-C, except in CI" },
-  { flags: "--metrics-port <port>", summary: "Serve this program's metrics on 127.0.0.1; or give ADDRESS:PORT" },
+  {
+    flags: "--metrics-port <port>",
+    summary: "Serve nomos-run's Prometheus metrics on this port of 127.0.0.1, or on ADDRESS:PORT",
+  },
 ];
 
 export interface RunSettings {
@@ -126,10 +129,13 @@ function readReporter(text: string, { folder }: CliContext): ReporterRequest {
 
 /** Flags for the time in which a person writes a test. */
 export const LOOP_OPTIONS: readonly OptionSpec[] = [
-  { flags: "-w, --watch", summary: "Stay, and run again the files that a saved file or a rebuilt node affects" },
+  {
+    flags: "-w, --watch",
+    summary: "Keep watching, and rerun the affected tests when you save a file or rebuild the node",
+  },
   {
     flags: "--pause-on-failure",
-    summary: "Pause at a failed step with the network up: show addresses and logs, and take typed steps",
+    summary: "Pause at a failed step with the network up, so that you can inspect the nodes and type further steps",
   },
 ];
 

@@ -33,8 +33,15 @@ import { checkNodes } from "../running/in-cluster.ts";
 import { isUnnamed, type OpenSetting, withPrograms } from "./setting.ts";
 
 export const AGAINST_OPTIONS: readonly OptionSpec[] = [
-  { flags: "--against <build>", summary: "Fail only on bugs that are new since this file, checkout, release or image" },
-  { flags: "--accept <name>", summary: "Accept this difference from the old build", repeatable: true },
+  {
+    flags: "--against <build>",
+    summary: "Compare with an old build (a binary, checkout, release or image), and fail only on new bugs",
+  },
+  {
+    flags: "--accept <name>",
+    summary: "With --against, don't fail on the named difference from the old build",
+    repeatable: true,
+  },
 ];
 
 /** The new build has no source of its own, so it uses the program that the flags and variables name. */

@@ -6,7 +6,7 @@ import type { Draft } from "./draft.ts";
 import { type Limits, type MemorySize, memoryOf, takeLimits } from "./limits.ts";
 import type { Part, Site } from "./part.ts";
 
-/** Settings for the nodes' pods. Backends other than `k8s` ignore them. */
+/** Settings for the nodes' pods. Only the `k8s` backend uses these settings. */
 export interface KubernetesOptions {
   /** The image of nomos-run; by default the one that `nomos-run task load-image` loads. */
   readonly image?: string;
@@ -14,29 +14,29 @@ export interface KubernetesOptions {
   readonly registry?: string;
   /** Defaults to `"Never"` for images loaded by `load-image`, and to `"IfNotPresent"` for all others. */
   readonly pullPolicy?: "Always" | "IfNotPresent" | "Never";
-  /** Names of Secrets for private registries. A run's own namespace gets copies from the context's namespace. */
+  /** Names of Secrets for private registries. A run that creates a namespace copies them from your context's namespace. */
   readonly pullSecrets?: readonly string[];
   /** The resources that the scheduler reserves for each node; `"128MiB"` and 0.05 CPUs by default. */
   readonly requests?: Limits;
   /** The topology key that pods are spread across; `"kubernetes.io/hostname"` by default. Null disables spreading. */
   readonly spread?: string | null;
-  /** Labels that a machine must have. */
+  /** Labels that a machine must have to run the pods. */
   readonly nodeSelector?: Readonly<Record<string, string>>;
   /** Taints of machines that the pods tolerate, in the format of Kubernetes. */
   readonly tolerations?: Readonly<KubernetesSettings["tolerations"]>;
   /** Pod Security level: `"restricted"` for embedded nodes, `"baseline"` for others, whose images may run as root. */
   readonly security?: "restricted" | "baseline";
-  /** Read-only files and folders of the cluster's machines, by their paths in the pod. */
+  /** Files and folders of the cluster's machines to mount read-only. Each key is a path in the pod. */
   readonly hostPaths?: Readonly<Record<string, string>>;
   /** Whether stop, kill and restart terminate only the node's `"process"` (the default) or its whole `"pod"`. */
   readonly outages?: "process" | "pod";
   /**
-   * Size of each node's persistent volume. By default, nodes get one only with `outages: "pod"`, and it has `"1GiB"`.
+   * Size of each node's persistent volume. The default is `"1GiB"` with `outages: "pod"`, and otherwise no volume.
    */
   readonly storage?: MemorySize;
   /** Storage class of the nodes' volumes. If omitted, the cluster's default class is used. */
   readonly storageClass?: string;
-  /** How long a pod may be unschedulable, crash or lack its image; `"10s"` by default. */
+  /** How long a pod may be unschedulable, crash or lack its image before the run gives up; `"10s"` by default. */
   readonly grace?: Duration;
   /** How long a pod may take to start; `"3m"` by default. */
   readonly timeout?: Duration;
@@ -50,7 +50,7 @@ export interface KubernetesOptions {
   readonly namespaceLabels?: Readonly<Record<string, string>>;
   /** Annotations for the run's own namespace. */
   readonly namespaceAnnotations?: Readonly<Record<string, string>>;
-  /** The resources and times of the Job of `--in-cluster`. */
+  /** The CPU, memory and time limits of the Job that `--in-cluster` starts. */
   readonly runner?: Limits & {
     /** The Job interrupts the run after this time; by default an hour more than twice the run's duration. */
     readonly deadline?: Duration;

@@ -6,21 +6,21 @@ import { readNames } from "../../workloads/faults/fields.ts";
 import type { Draft } from "./draft.ts";
 import type { Site } from "./part.ts";
 
-/** A build or a configuration of the nodes. Without a source such as `file`, it is the run's usual program. */
+/** A build or a configuration of the nodes. By default, a program uses the run's own node binary. */
 export interface ProgramOptions {
-  /** Its executable, relative to the working directory. `--node-bin NAME=FILE` overrides it. */
+  /** The program's executable, relative to the working directory. `--node-bin NAME=FILE` overrides this option. */
   readonly file?: string;
-  /** Its image, for containers and pods. `--node-image NAME=IMAGE` overrides it. */
+  /** The program's image, for containers and pods. `--node-image NAME=IMAGE` overrides this option. */
   readonly image?: string;
-  /** The release that `setup-node` installs for it. `--node-release NAME=VERSION` overrides it. */
+  /** The release that `setup-node` installs. `--node-release NAME=VERSION` overrides this option. */
   readonly release?: string;
-  /** A built checkout of the node, whose own tool makes the genesis. `--node-source NAME=FOLDER` overrides it. */
+  /** A checkout in which the node and its genesis tool are built. `--node-source NAME=FOLDER` overrides this option. */
   readonly checkout?: string;
-  /** Merged into the configuration of the nodes that run it, after their `nodeConfigPatch`. */
+  /** Settings to merge into the configuration of the nodes that run this program, after their `nodeConfigPatch`. */
   readonly patch?: JsonObject;
-  /** Replaces `patch` if this executable's embedded node stands in for the program, so that no build is needed. */
+  /** The patch to use instead of `patch` when you try the scenario on embedded nodes, without a real build. */
   readonly embeddedPatch?: JsonObject;
-  /** The nodes that start with it. All others start with the scenario's first program. */
+  /** The nodes that start with this program. All other nodes start with the scenario's first program. */
   readonly nodes?: string | readonly string[];
 }
 

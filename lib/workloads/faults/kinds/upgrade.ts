@@ -17,11 +17,11 @@ import { everyLook, lookForNewProcess, onAll } from "../run/processes.ts";
 import { candidates, type FaultTargets, nodeName } from "../targets.ts";
 
 export interface Upgrade extends FaultTimes {
-  /** The program that the targets change to. The scenario's `program()` names it. */
+  /** The name of the program to upgrade to, as you declared it with `program()`. */
   readonly to: string;
-  /** The nodes to upgrade; `all()` by default. A choice leaves out the nodes that already run the program. */
+  /** The nodes to upgrade; `all()` by default. A selector such as `one()` skips nodes that already run the program. */
   readonly targets?: FaultTargets;
-  /** Stops all targets before it starts any. By default it upgrades them one by one. */
+  /** Stops all targets before it starts any. By default, the nodes are upgraded one by one. */
   readonly atOnce?: boolean;
   /** Time between one node's recovery and the next upgrade or rollback; `"10s"` by default. */
   readonly pause?: Duration;
