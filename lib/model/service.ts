@@ -16,7 +16,7 @@ export interface NodeEndpoint extends Endpoint {
   readonly name: string;
 }
 
-/** The addresses and keys that a service can be started with. They stay the same for the whole run. */
+/** The addresses and keys that a service can be started with, which stay the same for the whole run. */
 export interface ServiceContext<Port extends string = string> {
   /** The IP address at which nodes and other services reach this one. */
   readonly host: string;

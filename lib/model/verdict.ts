@@ -20,10 +20,7 @@ export interface Judgement {
   readonly outcome: Outcome;
   /** One sentence with the results and their limits. */
   readonly summary: string;
-  /**
-   * The bare reason for an inconclusive outcome, without the summary's details. A search for bugs groups inconclusive
-   * runs by this reason.
-   */
+  /** A short reason why the outcome is inconclusive. A search for bugs groups inconclusive runs by this reason. */
   readonly doubt?: string | undefined;
   /** The measured numbers, by name, on which a scenario can also set thresholds. */
   readonly figures: Readonly<Record<string, Metric>>;

@@ -33,7 +33,7 @@ export interface StoppedNode {
   readonly planned: PlannedNode;
   /** The node's addresses in this run. */
   readonly bound: BoundNode;
-  /** Why the node stopped. Absent if it was never started. */
+  /** The reason why the node stopped, which is absent if the node was never started. */
   readonly why?: string;
 }
 
@@ -64,7 +64,7 @@ export interface NodeControl {
    * SIGTERM, or in the case of a `logos` node, 30 s after SIGINT.
    */
   restart(name: string, signal?: AbortSignal): Promise<void>;
-  /** Shuts a node down. It keeps its files and addresses. */
+  /** Shuts a node down, and keeps its files and addresses. */
   stop(name: string, signal?: AbortSignal): Promise<void>;
   /** Starts a node that isn't running. */
   start(name: string, signal?: AbortSignal): Promise<void>;
@@ -132,7 +132,7 @@ export interface Cluster {
   write?(name: string, text: string): Promise<boolean>;
   /** Returns true if a service accepts TCP connections on a port. */
   listens?(name: string, port: number): Promise<boolean>;
-  /** Connects the test peer to a node of the run. Absent if the backend has no test peer. */
+  /** Connects the test peer to a node of the run. Only backends that support the test peer have this method. */
   readonly joinPeer?: ((name: string, signal: AbortSignal) => Promise<PeerLink>) | undefined;
   /** Absent if the run doesn't start the nodes. */
   readonly starts?: NodeStarts;
@@ -142,9 +142,11 @@ export interface Cluster {
   onEnd(listener: (end: NodeEnd) => void): () => void;
   /** Observes a node's process independently of the control calls, to verify that a fault took effect. */
   observe(name: string): Promise<ProcessObservation>;
-  /** Returns a node's log lines so far, across all restarts. Absent if the backend has no logs. */
+  /** Returns a node's log lines so far, across all restarts. Only backends that keep logs have this method. */
   log?(name: string): Iterable<string>;
-  /** Returns a function that yields a node's log lines since its last call. Absent if only `log` can read them. */
+  /**
+   * Returns a function that yields a node's log lines since its last call. If a backend lacks this method, use `log`.
+   */
   followLog?(name: string): () => Iterable<string>;
   /** Checks whether a node has any state on disk. Absent if the backend can't check this. */
   hasState?(name: string): Promise<boolean>;
@@ -169,7 +171,10 @@ export interface Cluster {
   readonly isRelayed?: true;
   /** Returns the conditions of the links that are in force. Absent if the run didn't start the nodes' processes. */
   links?(): readonly LinkCondition[];
-  /** Returns a node's CPU and memory usage, or null if it isn't running. Absent if the backend can't measure it. */
+  /**
+   * Returns a node's CPU and memory usage, or null if it isn't running. Only backends that can measure usage have this
+   * method.
+   */
   usage?(name: string): Promise<ProcessUsage | null>;
 }
 

@@ -176,7 +176,10 @@ export interface NodeClient {
   block(id: HeaderId, options?: CallOptions): Promise<Block | null>;
   /** Returns a summary of a block that works for every kind of node, or null if the node doesn't have the block. */
   outline(id: HeaderId, options?: CallOptions): Promise<BlockOutline | null>;
-  /** Returns each event of a block as JSON, or null when the node lacks them. Absent when blocks have no events. */
+  /**
+   * Returns each event of a block as JSON, or null if the node lacks them. The method exists only for kinds of node
+   * whose blocks have events.
+   */
   blockEvents?(id: HeaderId, options?: CallOptions): Promise<readonly string[] | null>;
   /** Returns what the node says about its peers. */
   networkInfo(options?: CallOptions): Promise<NetworkInfo>;
@@ -226,7 +229,7 @@ export interface NodeClient {
   dial?(address: string, options?: CallOptions): Promise<void>;
   /** Opens the stream of the blocks that become final from now on. Absent when the node kind or backend has none. */
   finalBlocks?(signal: AbortSignal): Promise<AsyncIterable<FinalLine>>;
-  /** Opens a stream that has a line for each block which the node applies. Absent when the node kind has none. */
+  /** Opens a stream with a line for each block that the node applies. Not every kind of node has this method. */
   blockNews?(signal: AbortSignal): Promise<AsyncIterable<string> | undefined>;
   /** Returns the ids of the final blocks in these slots, both included. Absent when the node kind can't tell. */
   finalIn?(fromSlot: number, toSlot: number, options?: CallOptions): Promise<readonly HeaderId[]>;

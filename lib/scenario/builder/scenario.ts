@@ -87,7 +87,7 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
     return this;
   }
 
-  /** Returns the network's builder, for chained calls without a closure. Its `.apply()` returns to the scenario. */
+  /** Returns the network's builder, on which you chain calls until `.apply()` returns to the scenario. */
   topology(): TopologyBuilder {
     return this.#topology;
   }
@@ -172,7 +172,7 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
     return this.#wallets("withWalletConfig", given.users, () => given.totalFunds, at);
   }
 
-  /** Adds transfers between wallets and returns their builder. Its `.apply()` returns to the scenario. */
+  /** Adds transfers between wallets, and returns their builder, whose `.apply()` returns to the scenario. */
   transactions(): TransactionsBuilder {
     return new TransactionsBuilder(this.draft, addBuiltIn(this.draft, transactions, callSite(this.transactions)), this);
   }
@@ -185,7 +185,7 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
     return this.#workloadWith(this.transactionsWith, transactions, TransactionsBuilder, closure);
   }
 
-  /** Adds inscriptions and blobs and returns their builder. Its `.apply()` returns to the scenario. */
+  /** Adds inscriptions and blobs, and returns their builder, whose `.apply()` returns to the scenario. */
   da(): DataAvailabilityBuilder {
     return new DataAvailabilityBuilder(this.draft, addBuiltIn(this.draft, dataAvailability, callSite(this.da)), this);
   }
@@ -248,7 +248,7 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
     return this;
   }
 
-  /** Adds faults and returns their builder. Its `.apply()` returns to the scenario. */
+  /** Adds faults, and returns their builder, whose `.apply()` returns to the scenario. */
   chaos(): ChaosBuilder {
     return new ChaosBuilder(this.draft, addBuiltIn(this.draft, chaos, callSite(this.chaos)), this);
   }

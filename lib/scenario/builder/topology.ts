@@ -125,7 +125,7 @@ export class TopologyBuilder {
 
   /**
    * Sets the security parameter k: the depth at which a block is final, and the longest possible fork.
-   * @param k at least 1; 10 by default. CONSENSUS_SECURITY_PARAM and `--profile fast` override it
+   * @param k at least 1; 10 by default. CONSENSUS_SECURITY_PARAM and `--profile fast` override the security parameter.
    */
   securityParam(k: number): this {
     return this.#consensus("k", callSite(this.securityParam), readWhole("securityParam", k, 1));
