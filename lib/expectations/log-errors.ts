@@ -5,7 +5,7 @@ import { counted, few } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Violation } from "../model/verdict.ts";
 import { cleanStop } from "./clean-stop.ts";
-import { listed, MAX_FINDINGS, notJudged } from "./judging/judgements.ts";
+import { conclude, listed, MAX_FINDINGS, notJudged, undecided } from "./judging/judgements.ts";
 import { judgeViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import {
@@ -58,7 +58,9 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
     const read = events.find((event) => event.type === "log.read");
     if (!read) return notJudged("the run read no logs");
     const unread = (read.unread ?? []).map(unreadWarning);
-    if (read.lines === 0) return notJudged(unread[0]?.text ?? "the nodes' logs are empty");
+    // The lines that weren't read may report a panic.
+    const doubt = unread[0]?.text;
+    if (read.lines === 0) return doubt ? undecided(doubt) : notJudged("the nodes' logs are empty");
     const active = faultsAt(events);
     const panics = events
       .filter((event) => event.type === "log.panicked")
@@ -91,6 +93,7 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
     const { outcome, findings, warnings } = judgement;
     return {
       ...judgement,
+      ...(outcome === "passed" && doubt !== undefined && conclude(false, doubt, judgement.summary)),
       // Beside a failure, usual errors would look like its cause.
       findings: outcome === "passed" ? listed(groups.map((group) => groupText(group, active))) : findings,
       ...(warnings && { warnings: fewWarnings(warnings) }),

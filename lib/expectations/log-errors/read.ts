@@ -1,4 +1,4 @@
-import { CodedError, errorText, systemCode } from "../../core/errors.ts";
+import { errorText } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { EventData } from "../../model/events/events.ts";
 import { faultsAt } from "../../model/evidence/folds/faults.ts";
@@ -42,7 +42,6 @@ export function readErrors(ctx: RunContext): void {
     try {
       errors.read(name, cluster.log(name));
     } catch (thrown) {
-      if (!(thrown instanceof CodedError) && systemCode(thrown) === undefined) throw thrown;
       unread.push({ node: name, why: errorText(thrown) });
     }
   }

@@ -314,6 +314,21 @@ test("a log that can't be read is named, and doesn't hide the panic in another",
   );
 });
 
+test("a log that can't be read to its end leaves the check inconclusive, whatever the error", () => {
+  for (const error of [Object.assign(new Error("broken"), { code: "EIO" }), new RangeError("broken")]) {
+    function* cut(lines: readonly string[]) {
+      yield* lines;
+      throw error;
+    }
+    const fine = [line(1, "fine", "INFO"), line(2, "fine", "INFO")];
+    for (const logs of [[cut([])], [cut(fine)], [cut([]), fine]]) {
+      const { outcome, summary } = judge(logs);
+      assert.equal(outcome, "inconclusive");
+      assert.match(summary, /^the log of validator-0 could not be read: .*broken/);
+    }
+  }
+});
+
 const ended = (second: number) =>
   line(second, "Error while waiting for Service's task to be completed: channel closed");
 
