@@ -57,6 +57,8 @@ export function openWindow(
   const observers = [...expectations.map(({ expectation }) => expectation), ...(run.observer ? [run.observer] : [])];
   const settled = new AbortController();
   const ownObservers = new Map<string, Promise<void>>();
+  // If the teardown waited for a hanging observer again, its error would replace the verdict.
+  const abandoned = Promise.withResolvers<void>();
   teardown.background("the observers", async (over) => {
     const ended = AbortSignal.any([over, run.signal]);
     await Promise.all(
@@ -65,7 +67,7 @@ export function openWindow(
         const signal = isOwn ? AbortSignal.any([ended, settled.signal]) : ended;
         const observing = observe(observer, context(observer.name, signal), ended);
         if (isOwn && observer.observe) ownObservers.set(observer.name, observing);
-        return observing;
+        return isOwn ? Promise.race([observing, abandoned.promise]) : observing;
       }),
     );
   });
@@ -76,10 +78,12 @@ export function openWindow(
       [...ownObservers].map(([name, observing]) =>
         withDeadline(limit, () => observing).catch(() => {
           run.signal.throwIfAborted();
-          recorder.emit("warning", { text: `expectation ${name} didn't return from observe in time`, observer: name });
+          const text = `expectation ${name} didn't return from observe in time`;
+          recorder.emit("warning", { text, gaveUp: true, observer: name });
         }),
       ),
     );
+    abandoned.resolve();
   };
   for (const { expectation, lookBeforeStop } of expectations) {
     if (lookBeforeStop)

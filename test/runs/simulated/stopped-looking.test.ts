@@ -69,8 +69,20 @@ async function outcomeOf(build: (base: ReturnType<typeof scenario>) => ReturnTyp
     .withRunDuration("16s");
   const { report, events } = await simulate(build(base).build(), { seed: "blind" });
   const of = (name: string) => report.expectations.find(({ expectation }) => expectation === name)?.outcome;
-  return { of, events, verdict: report.verdict };
+  return { of, events, verdict: report.verdict, why: report.why };
 }
+
+test("a check whose observe hangs makes the run inconclusive, and the verdict says why", async () => {
+  const { of, verdict, why } = await outcomeOf((base) =>
+    base.withExpectation({
+      name: "hanging",
+      observe: () => new Promise(() => undefined),
+      judge: () => ({ outcome: "passed", summary: "fine" }),
+    }),
+  );
+  assert.deepEqual([of("hanging"), verdict], ["inconclusive", "inconclusive"], why);
+  assert.match(why, /hanging didn't return from observe/);
+});
 
 test("a check judges what its observer records at its end, and the abort itself is no error", async () => {
   const { of } = await outcomeOf((base) =>
