@@ -8,7 +8,7 @@ import { getOrMake } from "../core/get-or-make.ts";
 import { attempt } from "../host/files/attempt.ts";
 import { isInside, physicalPath } from "../host/files/paths.ts";
 import { TreeReader } from "./digest.ts";
-import { isBookkeeping, isVersionOf } from "./outputs.ts";
+import { isBookkeeping, isCurrentVersion, isVersionOf } from "./outputs.ts";
 import type { PreparedTask } from "./prepare.ts";
 
 /** Folders that tools fill, each with files that prove it. A folder that only has such a name counts as a source. */
@@ -135,7 +135,7 @@ class InputWalk {
     this.#visited.set(path, name);
     for (const inner of readdirSync(path).sort()) {
       const below = join(path, inner);
-      if (isBookkeeping(below, inner) || this.#isOwnOutput(below)) continue;
+      if (isBookkeeping(below, inner) || isCurrentVersion(below) || this.#isOwnOutput(below)) continue;
       if (!isMade && GENERATED.get(inner)?.some((proof) => existsSync(join(below, proof))) && existsSync(`${below}/`)) {
         const { ino, birthtimeMs } = lstatSync(below);
         this.leftOut.set(below, `${ino} ${birthtimeMs}`);

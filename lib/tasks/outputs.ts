@@ -36,8 +36,11 @@ const VERSION = /^\.([^/]+)\.\d+-\d+-\d+$/;
 const TASK_FILE = /^\..+\.task\.(json|lock)$/;
 /** Matches a temporary folder and all that lies in it. */
 const IN_PART = /(^|\/)\.[^/]+\.\d+-[1-9]\d{2,}(-\d+)?\.part(\/|$)/;
-/** A user's copy with a date, such as `.out.2026-01-15`, has the form of a version. No process starts that early. */
-const DATED = /^\d+-(0\d*|\d{1,2})-/;
+/**
+ * A user's copy with a date, such as `.out.2026-01-15` or `.out.20260115-1430-1`, has the form of a version. No process
+ * starts that early, or has so long an id.
+ */
+const DATED = /^(\d+-(0\d*|\d{1,2})|\d{8,})-/;
 
 /**
  * Creates temporary folders for new outputs, and removes those of dead processes. The caller must hold the task's lock.
@@ -140,13 +143,17 @@ export function isVersionOf(output: string, name: string): boolean {
   return VERSION.exec(name)?.[1] === basename(output);
 }
 
+/** Returns true for the hidden folder that an output's link leads to now. */
+export function isCurrentVersion(path: string): boolean {
+  const [version, output] = VERSION.exec(basename(path)) ?? [];
+  return output !== undefined && attempt(() => readlinkSync(join(dirname(path), output))) === version;
+}
+
 /**
- * Returns true for the hidden files and folders that tasks keep beside their outputs.
+ * Returns true for the records, locks and temporary folders that tasks keep beside their outputs.
  * @param name the path from the project's folder, which may itself lie in the scratch folder of another task
  */
 export function isBookkeeping(path: string, name: string): boolean {
-  const [version, output] = VERSION.exec(basename(path)) ?? [];
-  if (output !== undefined) return attempt(() => readlinkSync(join(dirname(path), output))) === version;
   const kind = TASK_FILE.exec(basename(path))?.[1];
   if (kind === undefined) return IN_PART.test(name);
   // A lock is a link that leads nowhere.

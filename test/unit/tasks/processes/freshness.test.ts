@@ -252,6 +252,26 @@ test("an output that has resolved the path of another task's folder still works 
   assert.equal((await run(folder, tasks)).outcome, "skipped");
 });
 
+test("an input counts if it is listed by the resolved path of another task's folder", async (t) => {
+  const folder = project(t, "echo 1 > source");
+  const tasks = [
+    script("mkdir $made; cp source $made", { inputs: ["source"], outputs: { made: "first" } }, "first"),
+    script("cp first/source $made", { inputs: () => [fs.realpathSync(join(folder, "first"))] }),
+  ];
+  await run(folder, tasks);
+  assert.equal((await run(folder, tasks)).outcome, "skipped");
+  sh(folder, "echo 2 > source");
+  await run(folder, tasks);
+  assert.equal(sh(folder, "cat made"), "2\n");
+});
+
+test("a build keeps the user's hidden copies of its output, which are named by date and time", async (t) => {
+  const copies = ".made.2026-01-15 .made.20260115-143000-1 .made.20260115-1430-59";
+  const folder = project(t, `mkdir ${copies}`);
+  await run(folder, [script("mkdir $made")]);
+  sh(folder, `rmdir ${copies}`);
+});
+
 test("a copy of a project runs a task again only if its output mentions the project's folder", async (t) => {
   const root = project(t, "mkdir first; echo 1 > first/source");
   const [first, second] = [join(root, "first"), join(root, "second")];
