@@ -4,7 +4,7 @@ import { COMMON_OPTIONS, type Command, type ListedCommand, type OptionSpec } fro
 import type { Output } from "./output.ts";
 import { readFlag } from "./read-arguments.ts";
 
-const ABOUT = "A task runner that sets up, drives and judges test networks of Nomos (Logos blockchain) nodes.";
+const ABOUT = "A task runner that tests networks of Nomos (Logos blockchain) nodes under traffic and faults.";
 
 /** The commands that most people need, in the order in which they need them. */
 const FIRST_COMMANDS = ["init", "demo", "doctor", "run", "plan", "task", "up", "why", "explore", "docs"];
@@ -66,8 +66,9 @@ const FLAG_GROUPS: Groups = [
 
 /** Examples for new users; each command's own help has more. */
 const FIRST_EXAMPLES: Command["examples"] = [
-  ["demo", "boot two nodes, send traffic, judge them"],
+  ["demo", "start two nodes, send traffic, and check the result"],
   ["first.scenario.ts", "run a scenario; exits with 0 if it passes"],
+  ["first.scenario.ts --backend sim", "simulate the scenario in virtual time, within seconds"],
   ["why latest", "explain the verdict of the last run"],
   ["run --help", "show a command's flags and examples"],
 ];

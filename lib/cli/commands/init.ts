@@ -53,9 +53,17 @@ export const initCommand: CommandDetail = {
     const count = await writeDeclarations(target);
     output.write(`wrote ${shown(DECLARATIONS_FOLDER)}: ${count} files of type declarations\n`);
     if (pipeline) return output.write(await writePipeline(pipeline, target, folder));
-    output.write(`\nNext: nomos-run plan ${shown(STARTER_NAME)}\n      nomos-run ${shown(STARTER_NAME)}\n`);
+    output.write(nextSteps(shown(STARTER_NAME)));
   },
 };
+
+function nextSteps(file: string): string {
+  return `
+Next: nomos-run plan ${file}           # shows what a run would do
+      nomos-run ${file} --backend sim  # simulates the nodes, within seconds
+      nomos-run ${file}                # runs each node as a process, for about two minutes
+`;
+}
 
 const PIPELINE_ADVICE = `Next: give the pipeline a way to get nomos-run, and commit the files.
       Either add nomos-run to the root's package.json, or set the CI variable NOMOS_RUN_URL to the address of its executable.

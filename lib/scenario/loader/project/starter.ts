@@ -9,6 +9,8 @@ export const STARTER = `import { scenario } from "nomos-run";
 /**
  * Three validators make blocks while ten wallets together send one transaction per block and nodes are restarted. The
  * expectations are judged at the end; \`nomos-run plan ${STARTER_NAME}\` lists them.
+ *
+ * To simulate this scenario within seconds, run \`nomos-run ${STARTER_NAME} --backend sim\`.
  */
 export default scenario("first")
   .topologyWith((t) => t.networkStar().validators(3))
@@ -23,11 +25,12 @@ export default scenario("first")
 
 export const PROJECT = `import { defineConfig } from "nomos-run";
 
-/** Defaults for \`nomos-run run\`. A flag beats the environment, which beats this file. */
+/** Defaults for \`nomos-run run\`. Flags and environment variables override them. */
 export default defineConfig({
   tests: ".",
-  // Choose one with --preset, or name one as defaultPreset.
+  // Choose a preset with --preset, or name one as defaultPreset.
   presets: {
+    // The simulation runs embedded nodes in virtual time.
     sim: { backend: "sim" },
     // This finds logos-blockchain-node on the PATH. nodeBin names another file.
     real: { nodeKind: "logos", profile: "fast", jobs: "auto" },
