@@ -10,9 +10,11 @@ export interface Code {
   readonly text: string;
 }
 
-interface Block extends Code {
+export interface Block extends Code {
   /** The language that its fence names, or `indented`. */
   readonly language: string;
+  /** The paragraph before it, on one line. */
+  readonly introduction: string;
 }
 
 /** Every page of the documentation. */
@@ -21,19 +23,35 @@ export function pages(): string[] {
 }
 
 /** Fenced and indented blocks of a page. */
-function blocksOf(page: string): Block[] {
+export function blocksOf(page: string): Block[] {
   const lines = readFileSync(join(ROOT, page), "utf8").split("\n");
   const blocks: Block[] = [];
   for (let i = 0; i < lines.length; i++) {
     const fence = /^```(\w*)$/.exec(lines[i] ?? "");
     const from = i + 1;
     const taken: string[] = [];
+    const introduction = lines
+      .slice(lines.lastIndexOf("", i - 2) + 1, i)
+      .join(" ")
+      .trim();
     if (fence) {
       for (i++; i < lines.length && lines[i] !== "```"; i++) taken.push(lines[i] ?? "");
-      blocks.push({ at: `${page}:${from + 1}`, text: `${taken.join("\n")}\n`, language: fence[1] || "text" });
+      blocks.push({
+        at: `${page}:${from + 1}`,
+        text: `${taken.join("\n")}\n`,
+        language: fence[1] || "text",
+        introduction,
+      });
     } else if (/^ {4}\S/.test(lines[i] ?? "") && (lines[i - 1] ?? "") === "") {
       for (; /^( {4}|$)/.test(lines[i] ?? "?") && i < lines.length; i++) taken.push((lines[i] ?? "").slice(4));
-      blocks.push({ at: `${page}:${from}`, text: `${taken.join("\n").trimEnd()}\n`, language: "indented" });
+      blocks.push({
+        at: `${page}:${from}`,
+        text: `${taken.join("\n").trimEnd()}\n`,
+        language: "indented",
+        introduction,
+      });
+      // The line that ended this block may open the next.
+      i--;
     }
   }
   return blocks;
@@ -49,38 +67,6 @@ export function wholeScenarios(): Code[] {
 /** The pages by task, without the reference and the background. */
 export function taskPages(): string[] {
   return globSync("docs/*.md", { cwd: ROOT }).toSorted();
-}
-
-/** Commands of a page that need no network in real time, with the files that they read and the output that it shows. */
-export interface Example {
-  /** The scenario or feature file that the page shows before the commands, if any. */
-  readonly file: Code | undefined;
-  readonly commands: readonly string[];
-  readonly output: Code;
-}
-
-/** Returns the examples of a page in their order. A later one may rely on the runs of an earlier one. */
-export function examplesOf(page: string): Example[] {
-  const examples: Example[] = [];
-  let file: Code | undefined;
-  let commands: string[] = [];
-  for (const block of blocksOf(page)) {
-    const { language, text } = block;
-    if (language === "gherkin" || (language === "ts" && /^export .*\bscenario\(/m.test(text))) {
-      [file, commands] = [block, []];
-    } else if (language === "indented") {
-      commands.push(...text.split("\n").filter((line) => /^nomos-run (plan |why |.*\bsim\b)/.test(line)));
-    } else if (language === "console" && commands.length > 0) {
-      examples.push({ file, commands, output: block });
-      [file, commands] = [undefined, []];
-    }
-  }
-  return examples;
-}
-
-/** The outputs of commands that a page shows. */
-export function outputsOf(page: string): Code[] {
-  return blocksOf(page).filter(({ language }) => language === "console");
 }
 
 /** Builder calls that the docs show outside a scenario: `.wallets(10)`. */
@@ -104,7 +90,9 @@ export function commandLines(): Code[] {
   const shown = pages()
     .flatMap(blocksOf)
     .filter(({ language }) => ["indented", "sh", "text"].includes(language))
-    .flatMap(({ at, text }) => text.split("\n").map((line) => ({ at, text: line.replace(/\s+[#|].*$| {2,}.*$/, "") })));
+    .flatMap(({ at, text }) =>
+      text.split("\n").map((line) => ({ at, text: line.replace(/\s+[#|>].*$| {2,}.*$/, "") })),
+    );
   const inline = pages().flatMap((page) =>
     [...readFileSync(join(ROOT, page), "utf8").matchAll(/`(nomos-run [^`]+)`/g)].map(([, text = ""]) => ({
       at: page,

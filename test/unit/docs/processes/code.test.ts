@@ -8,10 +8,11 @@ import { readArguments } from "../../../../lib/cli/read-arguments.ts";
 import { CodedError } from "../../../../lib/core/errors.ts";
 import type { Plan } from "../../../../lib/model/plan.ts";
 import { ask } from "../../../support/ask.ts";
+import { actionsOf, GUIDES } from "../../../support/guides/read.ts";
 import { nomosRun, readReport, scratch } from "../../../support/program.ts";
 import { repeats } from "../../../support/repeats.ts";
 import { typeCheck } from "../../../support/type-check.ts";
-import { commandLines, examplesOf, fragments, modules, taskPages, wholeScenarios } from "../extract.ts";
+import { commandLines, fragments, modules, wholeScenarios } from "../extract.ts";
 
 /** Wraps a fragment in a scenario that defines everything a fragment may refer to. */
 const around = (fragment: string) => `import { scenario } from "nomos-run";
@@ -49,9 +50,9 @@ test("all TypeScript in README and docs compiles", async (t) => {
 
 test("complete scenarios in README and docs can be planned, and simulated where possible", async (t) => {
   const seen = new Set<string>();
-  // examples.test.ts runs these, with the commands of their pages.
-  const examples = taskPages().flatMap((page) =>
-    examplesOf(page).filter(({ commands }) => /\bsim\b/.test(`${commands}`)),
+  // The tests of the guides simulate these, with the commands of their pages.
+  const examples = GUIDES.flatMap(actionsOf).filter(
+    ({ kind }, i, actions) => kind === "save" && actions[i + 1]?.text.includes("--backend sim"),
   );
   for (const { at, text } of wholeScenarios()) {
     await t.test(at, async (t) => {
@@ -63,7 +64,7 @@ test("complete scenarios in README and docs can be planned, and simulated where 
       // Several pages show one scenario, and a user's own programs can't be simulated.
       if (seen.has(digest) || /withNodeKind|\.service\(/.test(text)) return;
       seen.add(digest);
-      if (examples.some(({ file }) => file?.at === at)) return;
+      if (examples.some((example) => example.at === at)) return;
       // With the public network's k, a run waits nine virtual hours for finality.
       const { k } = planned.consensus;
       const sets = k < 1_000 ? [] : ["--set", `consensus.k=${repeats({ usual: 10, thorough: k })}`];

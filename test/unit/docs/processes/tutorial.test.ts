@@ -1,14 +1,11 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import test from "node:test";
-import { nomosRun, scratch } from "../../../support/program.ts";
-
-const PAGE = readFileSync(join(import.meta.dirname, "../../../../docs/tutorial.md"), "utf8");
+import { followGuide } from "../../../support/guides/follow.ts";
+import { scratch } from "../../../support/program.ts";
 
 /** What the page says that each of its commands prints, in their order. */
 const PRINTED = [
-  [/wrote first\.scenario\.ts/],
+  [/wrote first\.scenario\.ts/, /nomos-run first\.scenario\.ts --backend sim .*simulat/],
   [/3 validators/, /star/],
   [/^PASSED/m],
   [/^FAILED/m, /p95 [^\n]*\b(9|10)\.\d+s[^\n]*\b8s/],
@@ -20,23 +17,9 @@ const PRINTED = [
 ];
 
 test("a reader who follows the tutorial sees what it describes", async (t) => {
-  const cwd = scratch(t);
-  const file = join(cwd, "first.scenario.ts");
-  const expected = [...PRINTED];
-  for (const [, patch, line] of PAGE.matchAll(/^```diff\n([^`]*)```$|^ {4}nomos-run (.*)$/gm)) {
-    if (patch !== undefined) {
-      const side = (sign: string) => patch.replace(/^(.)(.*\n)/gm, (_, first, rest) => (first === sign ? rest : ""));
-      const text = readFileSync(file, "utf8");
-      assert.ok(text.includes(side("-")), `the scenario has no line ${side("-")}`);
-      writeFileSync(file, text.replace(side("-"), side("+")));
-      continue;
-    }
-    const [command = "", code = "0"] = (line ?? "").split(/ +# exits with /);
-    const { stdout, stderr, ...ended } = await nomosRun(t, command.split(" "), { cwd });
-    assert.equal(ended.code, Number(code), `${command}\n${stdout}${stderr}`);
-    for (const phrase of expected.shift() ?? assert.fail(`nothing is expected of ${command}`)) {
-      assert.match(stdout, phrase);
-    }
+  const outputs = await followGuide(t, "docs/tutorial.md", { cwd: scratch(t) });
+  assert.equal(outputs.length, PRINTED.length);
+  for (const [i, phrases] of PRINTED.entries()) {
+    for (const phrase of phrases) assert.match(outputs[i]?.stdout ?? "", phrase);
   }
-  assert.deepEqual(expected, []);
 });

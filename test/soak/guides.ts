@@ -1,0 +1,73 @@
+/** Follows the guides with the commands that the gate has to leave out. `scripts/soak real-guides` runs this. */
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { copyFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import test, { type TestContext } from "node:test";
+import { quote } from "zx";
+import { CLUSTER_ENV, hasCluster, IS_TEST_CLUSTER, TEST_CLUSTER, withCluster } from "../cluster/cluster.ts";
+import { engineAnswers } from "../support/docker-engine.ts";
+import { followGuide } from "../support/guides/follow.ts";
+import { actionsOf, GUIDES, type Need, needsOf } from "../support/guides/read.ts";
+import { nomosRun, scenario, scratch } from "../support/program.ts";
+
+const NODE = process.env["NOMOS_RUN_TEST_NODE"] ?? "";
+const CHECKOUT = process.env["LOGOS_BLOCKCHAIN_CHECKOUT"] ?? "";
+
+const IS_AVAILABLE: Readonly<Record<Need, () => boolean>> = {
+  docker: engineAnswers,
+  cluster: hasCluster,
+  node: () => NODE !== "",
+  checkout: () => CHECKOUT !== "",
+  minutes: () => true,
+};
+
+/** Puts the node and its checkout where the guides say that their reader has them. */
+function provideFiles(cwd: string, has: readonly Need[]): void {
+  if (has.includes("node")) {
+    symlinkSync(NODE, join(cwd, "logos-blockchain-node"));
+    // The comments give the scripts different checksums, so that they count as two builds.
+    for (const name of ["node-old", "node-new"]) {
+      writeFileSync(join(cwd, name), `#!/bin/bash\n# ${name}\nexec ${quote(NODE)} "$@"\n`, { mode: 0o755 });
+    }
+  }
+  if (has.includes("checkout")) {
+    // The guides build and bisect, which must not change the developer's own checkout.
+    execFileSync("git", ["clone", "--quiet", "--shared", CHECKOUT, "logos-blockchain"], { cwd });
+    copyFileSync(scenario("steps/late-joiner"), join(cwd, "bug.scenario.ts"));
+  }
+}
+
+type Variables = Readonly<Record<string, string>>;
+
+/** Starts a local node in place of the public network, if the page attaches to that. */
+async function withPublicNode(t: TestContext, page: string, work: (env: Variables) => Promise<unknown>): Promise<void> {
+  const file = "testnet.scenario.ts";
+  const testnet = actionsOf(page).find((action) => action.kind === "save" && action.file === file);
+  if (!testnet) return void (await work({}));
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, file), testnet.text);
+  const { code, stdout, stderr } = await nomosRun(t, ["up", file, "--node-bin", NODE, "--json"], { cwd });
+  assert.equal(code, 0, stderr);
+  const { nodes } = JSON.parse(stdout) as { nodes: [{ api: string }] };
+  try {
+    await work({ NODE_URL: nodes[0].api });
+  } finally {
+    await nomosRun(t, ["down", "latest"], { cwd });
+  }
+}
+
+for (const page of GUIDES.filter((page) => needsOf(page).length > 0)) {
+  test(`all commands of ${page} work as printed`, async (t) => {
+    const has = needsOf(page).filter((need) => IS_AVAILABLE[need]());
+    if (has.length === 0) return t.skip(`left out: it needs ${needsOf(page).join(", ")}`);
+    const cwd = scratch(t);
+    provideFiles(cwd, has);
+    const follow = (base: Variables) =>
+      withPublicNode(t, page, (env) => followGuide(t, page, { cwd, has, env: { ...base, ...env } }));
+    if (!has.includes("cluster")) return await follow({});
+    // The task load-image falls back to ctr, which takes its socket from this variable.
+    const socket = IS_TEST_CLUSTER && { CONTAINERD_ADDRESS: join(TEST_CLUSTER.state, "containerd.sock") };
+    await withCluster(() => follow({ ...CLUSTER_ENV, ...socket }));
+  });
+}
