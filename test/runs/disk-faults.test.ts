@@ -6,7 +6,9 @@ import { runLocally } from "../support/local-cluster.ts";
 
 const skip = findPrlimit() === null && "it needs prlimit";
 
-test("a process dies of its full disk, another loses writes in a power cut, and both return", { skip }, async () => {
+test("a node process that dies of a full disk and one that loses writes in a power cut both recover", {
+  skip,
+}, async () => {
   const written = scenario("disks")
     .topologyWith((t) => t.networkFull().validators(5).slotDuration("400ms").securityParam(20))
     .enableNodeControl()

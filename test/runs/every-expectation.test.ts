@@ -346,7 +346,7 @@ const again = ({ plan, events }: Recorded): Conducted =>
 /** Rechecks with the recorded limits, which all expectations of a run share. */
 const unchanged = new WeakMap<Recorded, Conducted>();
 
-test("each built-in expectation has a row here, or a test file of its own", () => {
+test("each built-in expectation has a row in this file's table, or a test file of its own", () => {
   const hasFile = (kind: string) => existsSync(join(import.meta.dirname, `../unit/expectations/${kind}.test.ts`));
   const untested = [...BUILT_IN_EXPECTATIONS.keys()].filter((kind) => !(kind in ROWS) && !hasFile(kind));
   assert.deepEqual(untested, []);
@@ -372,7 +372,7 @@ test("each built-in expectation is listed under its own kind", () => {
 });
 
 for (const [kind, { passes, fails, inconclusive, tighter }] of Object.entries(ROWS)) {
-  test(`${kind} passes`, () => shows(kind, "passed", passes));
+  test(`the expectation ${kind} passes`, () => shows(kind, "passed", passes));
   if (typeof fails !== "string") test(`${kind} fails and names the cause`, () => shows(kind, "failed", fails));
   if (typeof inconclusive !== "string") {
     test(`${kind} is inconclusive without enough evidence`, () => shows(kind, "inconclusive", inconclusive));

@@ -24,7 +24,7 @@ function hog(host: string, port: number): { end(): void } {
   return { end: () => sockets.forEach((socket) => void socket.destroy()) };
 }
 
-test("names only the node that uses too much memory, and searches the logs", async () => {
+test("a run names only the node that uses too much memory, and checks the logs for patterns", async () => {
   const resident = new Map<string, number>();
   const written = scenario("measured")
     .topologyWith((t) => t.networkStar().validators(2).securityParam(3))

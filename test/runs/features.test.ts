@@ -61,7 +61,7 @@ test("a folder runs its features by tag, skips with reasons, and leaves out anot
   assert.match(empty.stderr, /NR-CLI-NO-TESTS/);
 });
 
-test("a failure shows its sentence in a frame of the feature file, and in JUnit", async (t) => {
+test("a failed Gherkin step is shown in a code frame of the feature file, and in JUnit", async (t) => {
   const cwd = project(t);
   const args = ["run", "tests/growth.feature:11", ...SIM, "--reporter", "junit=junit.xml"];
   const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
@@ -70,7 +70,7 @@ test("a failure shows its sentence in a frame of the feature file, and in JUnit"
   assert.match(readFileSync(join(cwd, "junit.xml"), "utf8"), /Then node (&quot;|")A(&quot;|") is at height 99/);
 });
 
-test("a bundle and a run's saved sources keep the user's phrases", async (t) => {
+test("a bundle and a run's saved sources keep the user's Gherkin step definitions", async (t) => {
   const cwd = project(t);
   const target = "tests/growth.feature#the-chain-grows";
   assert.equal((await nomosRun(t, ["run", target, ...SIM], { cwd })).code, 0);
@@ -87,7 +87,7 @@ test("a bundle and a run's saved sources keep the user's phrases", async (t) => 
   assert.match(replayed.stderr, /its saved copy is used/);
 });
 
-test("the phrases of --config reach jobs, --last-failed and replay", async (t) => {
+test("the Gherkin step definitions from --config also apply to parallel jobs, --last-failed and replay", async (t) => {
   const cwd = project(t);
   renameSync(join(cwd, PROJECT_FILE), join(cwd, "ci.ts"));
   writeFileSync(
@@ -105,7 +105,7 @@ test("the phrases of --config reach jobs, --last-failed and replay", async (t) =
   await fails("replay", "latest");
 });
 
-test("shrink writes a file that borrows the steps of a feature", async (t) => {
+test("shrink writes a scenario file that reuses the steps of a feature file", async (t) => {
   const cwd = project(t);
   assert.equal((await nomosRun(t, ["run", "tests/growth.feature:10", ...SIM], { cwd })).code, 1);
   const shrunk = await nomosRun(t, ["shrink", latestRun(cwd), "--to", "small.scenario.ts", "--jobs", "1"], { cwd });
@@ -115,7 +115,7 @@ test("shrink writes a file that borrows the steps of a feature", async (t) => {
   assert.match(readReport(latestRun(cwd)).why, /growth\.feature:11/);
 });
 
-test("--phrases lists the user's phrases before the built-in ones", async (t) => {
+test("--phrases lists the user's step definitions before the built-in ones", async (t) => {
   const { stdout } = await nomosRun(t, ["run", "--list", "--phrases"], { cwd: project(t) });
   assert.match(stdout, /^Your own\n {2}node \{node\} grows by \{int\} blocks\n.*I stop all nodes/s);
 });

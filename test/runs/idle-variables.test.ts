@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { nomosRun, scenario, scratch } from "../support/program.ts";
 
-test("a command warns once of a variable without effect, however many runs and processes it has", async (t) => {
+test("a command warns once about an ineffective environment variable, however many runs and processes it has", async (t) => {
   const options = { cwd: scratch(t), env: { RUST_LOG: "debug" } };
   const file = [scenario("smoke"), "--deployer", "sim", "--seed", "1"];
   for (const args of [

@@ -55,7 +55,7 @@ test("a node gets the variables of its scenario, the project and the flags, and 
   assert.equal(logIn(cwd), "has kind scenario project a=b mood=good token=[secret:API_TOKEN]\n");
 });
 
-test("the scenario of a finding keeps the variables of its search", async (t) => {
+test("a finding's saved scenario keeps the node environment variables of the search that found it", async (t) => {
   const cwd = folderWithScenario(t);
   const flags = ["MOOD=bad", `API_TOKEN=${SECRET}`].flatMap((one) => ["--node-env", one]);
   const search = ["explore", "told.scenario.ts", "--trials", "1", "--jobs", "1", "--shrink-budget", "0s"];

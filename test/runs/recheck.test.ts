@@ -65,7 +65,7 @@ describe("recheck", () => {
 
   it("a run's documents match the published schemas", () => assertMatchesSchemas(latestRun(original)));
 
-  it("needs only the run's folder: no network, and no particular working folder", (t) => {
+  it("recheck needs only the run's folder: no network, and no particular working folder", (t) => {
     const folder = copy(t);
     const isolated = spawnSync("unshare", ["--net", EXECUTABLE, "recheck", folder], { cwd: "/", encoding: "utf8" });
     if (/Operation not permitted/.test(isolated.stderr)) return t.skip("needs the right to make a network namespace");
@@ -73,7 +73,7 @@ describe("recheck", () => {
     assert.match(isolated.stdout, /the verdict is unchanged: passed\n$/);
   });
 
-  it("judges a run when its folder and the home folder are read-only", (t) => {
+  it("recheck judges a run when its folder and the home folder are read-only", (t) => {
     const folder = copy(t);
     const readOnly =
       'for each in "$1" "$HOME"; do mount --bind "$each" "$each"; mount -o remount,ro,bind "$each"; done';
@@ -95,7 +95,7 @@ describe("recheck", () => {
     assert.match(stdout, /the verdict is unchanged: passed\n$/);
   });
 
-  it("fails with a limit that the run exceeds, and says what changed", async (t) => {
+  it("recheck fails with a limit that the run exceeds, and says what changed", async (t) => {
     const { code, stdout } = await recheck(t, copy(t), "--set", "expectations.own.most=10");
     assert.equal(code, 1);
     assert.match(stdout, /^ {2}own: counted events/m);
@@ -104,14 +104,14 @@ describe("recheck", () => {
     assert.match(stdout, /- own: limit most was 100000, now 10/);
   });
 
-  it("is inconclusive when the evidence is too weak for a limit", async (t) => {
+  it("recheck is inconclusive when the evidence is too weak for a limit", async (t) => {
     const set = "expectations.liveness.options.power=0.9999999999999999";
     const { code, stdout } = await recheck(t, copy(t), "--set", set);
     assert.equal(code, 2, stdout);
     assert.match(stdout, /- liveness: was passed, now inconclusive/);
   });
 
-  it("refuses an event stream that is incomplete or altered", async (t) => {
+  it("recheck refuses an event stream that is incomplete or altered", async (t) => {
     const folder = copy(t);
     const path = join(folder, "events.ndjson");
     const whole = readFileSync(path, "utf8");
@@ -135,7 +135,7 @@ describe("recheck", () => {
     );
   });
 
-  it("refuses documents that don't match the run", async (t) => {
+  it("recheck refuses documents that don't match the run", async (t) => {
     const folder = copy(t);
     const report = readReport(folder);
     writeFileSync(join(folder, "run.json"), JSON.stringify({ ...report, verdict: "failed" }));
@@ -189,7 +189,7 @@ describe("recheck", () => {
     assert.match((await refusal(folder)).stderr, /^error NR-PLAN-LOCK-ALTERED: /);
   });
 
-  it("refuses a pipe, folder, device or circular link in place of a document", async (t) => {
+  it("recheck refuses a pipe, folder, device or circular link in place of a document", async (t) => {
     const places: readonly (readonly [string, (path: string) => unknown])[] = [
       ["can't be read|is not a regular file", (path) => symlinkSync(path, path)],
       ["is not a regular file", (path) => execFileSync("mkfifo", [path])],
@@ -208,7 +208,7 @@ describe("recheck", () => {
     }
   });
 
-  it("says when custom expectations come from a changed file, which replay refuses", async (t) => {
+  it("recheck says when custom expectations come from a changed file, which replay refuses", async (t) => {
     const folder = copy(t);
     const elsewhere = join(scratch(t), "moved.scenario.ts");
     writeFileSync(elsewhere, SCENARIO);
@@ -232,7 +232,7 @@ describe("recheck", () => {
     assert.match(gone.stderr, /own is defined in the scenario file, but there is no file gone\.scenario\.ts\n/);
   });
 
-  it("judges with the saved copy of a scenario file that was edited after its run", async (t) => {
+  it("recheck judges with the saved copy of a scenario file that was edited after its run", async (t) => {
     const cwd = scratch(t);
     writeFileSync(join(cwd, "r.scenario.ts"), SCENARIO);
     assert.equal((await nomosRun(t, ["r.scenario.ts", "--deployer", "sim", "--seed", "r"], { cwd })).code, 0);
@@ -269,7 +269,7 @@ describe("recheck", () => {
     ],
   ];
   for (const [set, says] of REFUSALS) {
-    it(`refuses --set ${set}`, async () => {
+    it(`recheck refuses --set ${set}`, async () => {
       const { code, stderr, stdout } = await refusal(latestRun(original), "--set", set);
       assert.equal(stderr, `error NR-PLAN-REFUSED: the recheck was refused: 1 problem\n${says}\n`);
       assert.deepEqual([code, stdout], [64, ""]);

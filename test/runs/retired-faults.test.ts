@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { nomosRun, scratch } from "../support/program.ts";
 import { writeBuggy } from "../support/search.ts";
 
-test("a fault that the project has retired fails runs, shards, rechecks and searches", async (t) => {
+test("a known bug that the project has retired fails runs, shards, rechecks and searches", async (t) => {
   const cwd = scratch(t);
   const known = '{ title: "metrics", expectation: "log-errors", kind: "panic", where: { message: /queue of/ } }';
   const calls = `.knownBug("queue", ${known}).withRunDuration("30s").exploreWith({ nodes: 3, faultCount: 0 })`;

@@ -7,7 +7,7 @@ import { eventually } from "../support/eventually.ts";
 import { nomosRun, scratch, start } from "../support/program.ts";
 import { writeBuggy } from "../support/search.ts";
 
-test("a search without a file that is killed keeps its coverage, and the next goes on with other themes", async (t) => {
+test("a killed search without a scenario file keeps its coverage, and the next search tries other themes", async (t) => {
   const cwd = scratch(t);
   const memory = join(cwd, "nomos-findings/coverage.json");
   const { child, finished } = start(t, ["explore", "--seed", "1", "--jobs", "1"], { cwd });
@@ -26,7 +26,7 @@ test("a search without a file that is killed keeps its coverage, and the next go
   assert.equal(readFileSync(memory, "utf8"), '{ "mine": true }');
 });
 
-test("a finding gets a page beside the user's notes, and a saved finding doesn't absorb a new cause", async (t) => {
+test("a finding's page doesn't overwrite the user's notes, and a new cause isn't merged into a saved finding", async (t) => {
   const cwd = scratch(t);
   const folder = join(cwd, "bug.failures");
   mkdirSync(folder);
@@ -61,7 +61,7 @@ test("a finding gets a page beside the user's notes, and a saved finding doesn't
   assert.equal(readFileSync(join(folder, "agreement.md"), "utf8"), "my notes");
 });
 
-test("each of two bugs keeps its page in the next search, and a mark of fail makes only its own bug known", async (t) => {
+test("two bugs keep their pages in the next search, and a .fail mark covers only its own bug", async (t) => {
   const cwd = scratch(t);
   const source = `import { scenario } from "nomos-run";
 export default scenario("two").withRunDuration("30s").exploreWith({ nodes: 3, faultCount: 0 })
@@ -81,7 +81,7 @@ export default scenario("two").withRunDuration("30s").exploreWith({ nodes: 3, fa
   assert.deepEqual([failures.map(({ expectation }) => expectation), Object.values(known)], [["log-errors"], [1]]);
 });
 
-test("a search without a file passes once its only finding is marked to fail", async (t) => {
+test("a search without a scenario file passes once its only finding is marked to fail", async (t) => {
   const cwd = scratch(t);
   const flags = ["--trials", "1", "--seed", "1", "--shrink-budget", "0s", "--json"];
   const explore = async (...more: string[]) => {
@@ -101,7 +101,7 @@ test("a search without a file passes once its only finding is marked to fail", a
   assert.equal((await explore("--fail-on-known-faults")).verdict, "failed");
 });
 
-test("a folder for findings below a file is refused before any trial", async (t) => {
+test("a search refuses a findings folder whose parent is a file, before any trial starts", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "file"), "");
   const { code, stderr } = await nomosRun(t, ["explore", "--to", "file/found", "--trials", "1"], { cwd });

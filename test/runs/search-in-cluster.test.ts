@@ -8,7 +8,7 @@ import { jobFolder } from "../../lib/cli/search/cluster/job-folder.ts";
 import { LOGOS_NODE } from "../support/logos-node.ts";
 import { nomosRun, scratch } from "../support/program.ts";
 
-test("a search that needs this machine is refused before it looks for a cluster", async (t) => {
+test("--in-cluster refuses a search that depends on the local machine, before it looks for a cluster", async (t) => {
   const cwd = scratch(t);
   for (const [flags, says] of [
     [["--shard", "1/2"], /can't be used with --shard/],
@@ -33,7 +33,7 @@ test("a search whose workers run real nodes themselves needs no node on this mac
   assert.match(stderr, /NR-K8S-CONFIG/);
 });
 
-test("a Job gets the saved findings with their imports, in the places that they have here", (t) => {
+test("a search's Kubernetes Job gets the saved findings and their imports, in the same layout as locally", (t) => {
   const top = scratch(t);
   const files = {
     "found/a.scenario.ts": 'export { default } from "../project/plan.ts";',

@@ -31,7 +31,7 @@ test("an unknown error that repeats without a fault becomes a finding whose scen
   assert.match(again.stdout, /could not compact the store/);
 });
 
-test("a rare error stays an open lead with its scenario and logs, also in the next search and over shards", async (t) => {
+test("a rare logged error stays listed as unexplained with its scenario and logs, across searches and shards", async (t) => {
   const { cwd, explore } = searchOf(t, "14s", 18);
   const first = await explore("--seed", "1");
   const [lead] = first.leads;
@@ -50,7 +50,7 @@ test("a rare error stays an open lead with its scenario and logs, also in the ne
   assert.match(stdout, /Leads: 1 open\n.*could not compact.*\nPASSED {2}no failure in 1 trial; 1 open lead/s);
 });
 
-test("an open lead gets a new scenario if its file is gone", async (t) => {
+test("a search writes the scenario of an unexplained anomaly again if its file was deleted", async (t) => {
   const { cwd, explore } = searchOf(t, "14s", 18);
   const [lost] = (await explore("--seed", "1")).leads;
   rmSync(join(cwd, lost?.file ?? "no lead"));
@@ -58,7 +58,7 @@ test("an open lead gets a new scenario if its file is gone", async (t) => {
   assert.ok(lead && existsSync(join(cwd, lead.file)));
 });
 
-test("the repeat of an earlier lead gets the value of a secret, or names its missing variable", async (t) => {
+test("rerunning an earlier search's anomaly restores its secret, or names the missing variable", async (t) => {
   const noting = `.nodeEnv(process.env.API_TOKEN ? { API_TOKEN: process.env.API_TOKEN } : {}).withWorkload({ name: "note",
     start: async ({ plan }) => (await import("node:fs")).appendFileSync("tokens", plan.nodeEnv?.API_TOKEN + " ") })`;
   const { cwd, env, explore } = searchOf(t, "14s", 18, noting);

@@ -78,7 +78,7 @@ test("summary joins the pages of copied shards, and a terminal shows a search's 
   assert.match(readFileSync(join(cwd, "copied/search.html"), "utf8"), /<title>failed: .*shard 2\/2 left no result/s);
 });
 
-test("a trial that shows only a marked bug has the same outcome in the header and in the chart", async (t) => {
+test("a trial that shows only a bug marked .fail has the same outcome in the search page's header and chart", async (t) => {
   const cwd = scratch(t);
   const check = '.withExpectation({ name: "never", judge: () => ({ outcome: "failed", summary: "no" }) })';
   const source = `import { scenario } from "nomos-run";
@@ -101,7 +101,7 @@ test("the record of an earlier version gives a page without charts, which names 
   assert.match(page, /An earlier version stored this search without its trials/);
 });
 
-test("a search that can't start leaves no earlier pass in its place, and keeps that of another scenario", async (t) => {
+test("a search that can't start removes its own earlier passing result, but keeps another scenario's", async (t) => {
   const cwd = scratch(t);
   const say = (...words: string[]) => nomosRun(t, words, { cwd });
   const file = "calm.scenario.ts";

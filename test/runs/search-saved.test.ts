@@ -58,7 +58,7 @@ for (const [flags, state] of [
   ["--node-kind logos", "undecided"],
   ["--backend sim", "gone"],
 ] as const) {
-  test(`a finding of ${flags} is ${state} if the embedded node doesn't show it`, async (t) => {
+  test(`a finding saved with ${flags} is ${state} if the embedded node doesn't show it`, async (t) => {
     const { explore, index } = withFinding(t, flags, planWith('.fail("tracked")'));
     const { code, said } = await explore();
     assert.ok(index().includes(`\n| ${state} |`), said);
@@ -72,7 +72,7 @@ test("a search names the tests of a saved file that it doesn't run", async (t) =
   assert.match((await explore()).said, /1 skipped .*bug\.scenario\.ts#second didn't run/);
 });
 
-test("a search says once that it no longer updates an edited index", async (t) => {
+test("a search says once that it no longer updates an index of findings that the user has edited", async (t) => {
   const { cwd, explore, index } = withFinding(t, "", planWith(failsIf("true")));
   writeFileSync(join(cwd, "a.failures/index.md"), "tidied");
   const { said } = await explore();

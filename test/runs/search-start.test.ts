@@ -20,7 +20,7 @@ async function searched(t: TestContext, fromSlot: number) {
   return exploreResult(search);
 }
 
-test("a network that doesn't form is a finding if others of the search do", async (t) => {
+test("a network that fails to form is a finding if the search's other networks do form", async (t) => {
   const { failures, firstError } = await searched(t, 12);
   const start = failures.find(({ expectation }) => expectation === "start");
   assert.deepEqual([start?.page, firstError], ["found/start-no-common-block.md", null]);

@@ -12,7 +12,7 @@ export default scenario("two").topologyWith((t) => t.validators(2))
   } })
   .withRunDuration("10s").exploreWith({ nodes: 2, faultCount: 0 }).build();`;
 
-test("a search names another bug that only shrinking has met", async (t) => {
+test("a search reports a second bug that appeared only while it shrank the first", async (t) => {
   const options = { cwd: scratch(t), env: { KINDS: "alpha" } };
   writeFileSync(join(options.cwd, "two.scenario.ts"), SOURCE);
   const { stdout } = await nomosRun(

@@ -38,7 +38,7 @@ test("explore saves the smallest form of a planted bug, runs it first next time,
   assert.deepEqual([bad.code, bad.stdout.includes(`BAD  run 1 failed ${found?.expectation}`)], [1, true]);
 });
 
-test("sometimes is judged over the whole search, also across shards, and a pass keeps no folder", async (t) => {
+test("sometimes() is judged over the whole search, also across shards, and a pass keeps no folder", async (t) => {
   const cwd = scratch(t);
   const file = writeHealthy(
     cwd,
@@ -105,7 +105,7 @@ test("bisect repeats a good commit, and skips whatever neither passes nor fails"
   assert.equal(unbuilt.code, 125, unbuilt.stderr);
 });
 
-test("bisect stops git at a mistake that affects every commit", async (t) => {
+test("bisect aborts git bisect on an error that would affect every commit", async (t) => {
   const cwd = scratch(t);
   const file = writeHealthy(cwd, "");
   const rows: readonly [RegExp, ...string[]][] = [
@@ -122,7 +122,7 @@ test("bisect stops git at a mistake that affects every commit", async (t) => {
   assert.equal((await nomosRun(t, ["bisect", writeHealthy(cwd, ".wallets(-1)"), ...SIM], { cwd })).code, 128);
 });
 
-test("a known fault of the scenario is no finding of its search", async (t) => {
+test("a search doesn't report a bug that its scenario declares as known", async (t) => {
   const cwd = scratch(t);
   const known =
     '{ title: "metrics", expectation: "log-errors", kind: "panic", where: { message: /queue of metrics/ } }';

@@ -72,7 +72,7 @@ describe("steps that start processes", { concurrency: 2 }, () => {
       assert.equal(code, 0, stdout + stderr);
     }));
 
-  it("logos nodes get their sources, and a partition is verified on the chosen links alone", (t) =>
+  it("logos nodes get the download peers that steps chose, and a partition is verified only on the chosen links", (t) =>
     undisturbed(t, async (cwd) => {
       const { code, stdout, stderr } = await run(t, cwd, BEHIND_RELAYS, "--node-bin", LOGOS_NODE);
       assert.equal(code, 0, stdout + stderr);
@@ -87,7 +87,7 @@ describe("steps that start processes", { concurrency: 2 }, () => {
       });
     }));
 
-  it("custom nodes take arguments, and refuse peers by name", async (t) => {
+  it("a step can start a custom node with arguments, but the peers option is refused", async (t) => {
     const cwd = scratch(t);
     const { stdout, stderr } = await run(t, cwd, CUSTOM);
     assert.equal(readReport(latestRun(cwd)).why, "shell nodes can't start with peers", stdout + stderr);

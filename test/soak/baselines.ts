@@ -16,7 +16,7 @@ export default scenario("load")
   .build();
 `;
 
-test("a median that is 20 % slower exits with 1, and 20 comparisons of equal builds exit with 0", async (t) => {
+test("a baseline comparison exits with 1 for a 20 % slower median, and with 0 in 20 comparisons of equal builds", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "load.scenario.ts"), SCENARIO);
   const five = (out: string, seed: string, ...flags: string[]) => {

@@ -8,7 +8,7 @@ import { childSeconds } from "../support/search.ts";
 const TRIALS = Number(process.env["NOMOS_RUN_TEST_TRIALS"] ?? 5_000);
 const MOST_INCONCLUSIVE = 0.02;
 
-test(`${TRIALS} healthy trials report nothing, and few are inconclusive`, async (t) => {
+test(`${TRIALS} search trials of healthy nodes report nothing, and few are inconclusive`, async (t) => {
   const flags = ["--seed", "soak", "--trials", String(TRIALS), "--shrink-budget", "0s", "--json"];
   const { stdout } = await nomosRun(t, ["explore", ...flags], { cwd: scratch(t) });
   const { trials, verdicts, failures, reasons } = JSON.parse(stdout) as ExploreResult;

@@ -52,7 +52,7 @@ async function inCluster(t: TestContext, cwd: string, options: string, env: Reco
   return { ...client, runId: basename(latestRun(cwd)) };
 }
 
-test("registry: one variable leads from an empty private registry to a passed run", (t) =>
+test("registry: setting one variable is enough for a run to pass with an empty private registry", (t) =>
   undisturbed(t, async (cwd) => {
     const env = { ...(await registryForCluster(t)), ...NO_DOCKER };
     const { stdout, folder } = await passes(t, cwd, [scenario("smoke"), ...ON_WORKERS], env);
@@ -82,7 +82,7 @@ test("registry: one variable leads from an empty private registry to a passed ru
     assert.doesNotMatch(copied.stdout, /pushed|your Docker login/);
   }));
 
-test("rules: a run passes with open user ids on a machine that an autoscaler adds late", (t) =>
+test("rules: a run passes with cluster-assigned user ids on a machine that an autoscaler adds late", (t) =>
   undisturbed(t, async (cwd) => {
     const namespace = await givenNamespace(t);
     await assignIds(t, namespace);
@@ -99,7 +99,7 @@ test("rules: a run passes with open user ids on a machine that an autoscaler add
     await Promise.all([passes(t, cwd, [file, ...ON_K8S], { K8S_RUNNER_NAMESPACE: namespace }), scale()]);
   }));
 
-test("login: a plugin that fails once costs no transaction", (t) =>
+test("login: no transaction is lost if the credential plugin fails once", (t) =>
   undisturbed(t, async (cwd) => {
     const status = {
       token: await tokenWithRights(t, await givenNamespace(t)),

@@ -114,7 +114,7 @@ test("shrunk: a finding with custom code runs on this machine, and the next sear
   for (const { runId } of [first, next]) await assertGone(runId);
 });
 
-test("themes: Ctrl-C ends a search without a file, and its files leave the user's changes alone", async (t) => {
+test("themes: Ctrl-C ends an in-cluster search without a scenario file, and its results keep the user's edits", async (t) => {
   const cwd = scratch(t);
   const { child, prints, finished, runId } = await inCluster(t, cwd, ["--seed", "1", "--budget", "1h"], 2);
   const coverage = join(cwd, "nomos-findings/coverage.json");
@@ -131,7 +131,7 @@ test("themes: Ctrl-C ends a search without a file, and its files leave the user'
   await assertGone(runId);
 });
 
-test("pods: with the least rights, the network of a deleted worker goes too, and its trial is made again", async (t) => {
+test("pods: with minimal permissions, a deleted search worker's network is removed, and its trial runs again", async (t) => {
   const cwd = scratch(t);
   const namespace = await givenNamespace(t);
   const token = await tokenWithRights(t, namespace, `namespace=${namespace}`, "--in-cluster");

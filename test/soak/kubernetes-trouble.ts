@@ -226,7 +226,7 @@ const TRIALS: Record<string, (t: TestContext) => Promise<void>> = {
 // NOMOS_RUN_TEST_TRIALS selects trials by a pattern.
 const selected = Object.entries(TRIALS).filter(([name]) => name.match(process.env["NOMOS_RUN_TEST_TRIALS"] ?? ""));
 
-test("trouble of the cluster", (all) =>
+test("problems of the Kubernetes cluster aren't blamed on healthy nodes", (all) =>
   withCluster(async () => {
     // The taint must be there before the machine is ready, so that no other pods come to it.
     const node = {

@@ -30,18 +30,18 @@ const newest = lines.flatMap((line) => line.slice(-1));
 /** Odd lines live for six months, so only the newest of them runs in real time. */
 const supported = newest.filter((version) => lineOf(version) % 2 === 0 || version === newest.at(-1));
 
-test("the packed package passes smoke on every line of Node", async (t) => {
+test("the npm package passes the smoke scenario on every supported major version of Node", async (t) => {
   const folder = scratch(t);
   execFileSync(process.execPath, [join(REPOSITORY, "build.mjs"), "--npm"], { stdio: "pipe" });
   installPacked(folder);
   for (const version of [PINNED.oldestOwn, ...supported]) {
-    await t.test(`Node ${version}`, (own) =>
+    await t.test(`the npm package passes the smoke scenario on Node ${version}`, (own) =>
       undisturbed(own, () => assertSmokePasses(folder, nodeOf(version)), folder),
     );
   }
   const others = lines.flatMap((line) => [...line.slice(0, 1), ...line.slice(-1)]);
   for (const version of new Set(others.filter((each) => !supported.includes(each)))) {
-    await t.test(`Node ${version}, simulated`, () => {
+    await t.test(`the npm package passes a simulated run on Node ${version}`, () => {
       const { status, stdout, stderr } = command(folder, nodeOf(version), ["smoke.scenario.ts", "--deployer", "sim"]);
       assert.equal(status, 0, `${stdout}${stderr}`);
     });

@@ -45,13 +45,13 @@ const STEPS = [
 
 describe("doctor", { concurrency: 3 }, () => {
   for (const version of ["0.0.0", ...RELEASES]) {
-    it(`the stand-in as ${version} meets all assumptions`, async (t) => {
+    it(`doctor finds no differences when the stand-in node imitates ${version}`, async (t) => {
       const { code, differing } = await doctor(t, { STAND_IN_VERSION: version });
       assert.deepEqual([code, differing], [0, []]);
     });
   }
   for (const [change, name] of Object.entries(CHANGES)) {
-    it(`the change "${change}" is named, and nothing else`, async (t) => {
+    it(`doctor reports the change "${change}" as the only difference`, async (t) => {
       const { differing } = await doctor(t, { STAND_IN_CHANGE: change });
       assert.deepEqual(
         differing.map((one) => one.name),

@@ -20,7 +20,7 @@ for (const signal of ["SIGINT", "SIGKILL"] as const) {
   });
 }
 
-test("a saved scenario that is stuck ends soon after the budget", { timeout: 300_000 }, async (t) => {
+test("a search ends soon after its time budget even if a saved scenario hangs", { timeout: 300_000 }, async (t) => {
   const cwd = scratch(t);
   mkdirSync(join(cwd, "bug.failures"));
   writeStuck(join(cwd, "bug.failures"));

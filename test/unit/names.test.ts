@@ -52,13 +52,13 @@ function comparisonsIn(file: string, source: string): string[] {
   return found;
 }
 
-test("no code compares the name of a part outside the part's own file", () => {
+test("no code branches on a component's name outside that component's own file", () => {
   assert.ok(sources.size > 50, "found the sources");
   const found = [...sources].flatMap(([file, source]) => comparisonsIn(file, source));
   assert.deepEqual(found, [], `Ask lib/model/traits.ts or hasTrait for a property instead:\n${found.join("\n")}`);
 });
 
-test("the search for compared names finds each way to write one", () => {
+test("the source scan for comparisons with component names finds every way to write one", () => {
   const comparing = [
     'piece.kind === "chaos"',
     '"sim" !== deployer?.name',

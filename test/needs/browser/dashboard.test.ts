@@ -76,7 +76,7 @@ test("the report's first screen explains a run", async (t) => {
     return page;
   };
 
-  await t.test("a red run shows the broken limit, the fault and the node that was down", async (own) => {
+  await t.test("a failed run's report shows the broken limit, the fault and the node that was down", async (own) => {
     const folder = await simulated(own, OUTAGE);
     const page = await show(own, pageOf(folder));
     await assertFirstScreen(page, "failed");
@@ -112,7 +112,7 @@ test("the report's first screen explains a run", async (t) => {
     assert.ok((await boxOf(part(page, "Logs"))).y < 100);
   });
 
-  await t.test("a green run shows its limit, and a comparison shows changes in per cent", async (own) => {
+  await t.test("a passed run's report shows its limit, and a comparison shows changes in per cent", async (own) => {
     const [before, after] = [
       await simulated(own, HEALTHY),
       await simulated(own, HEALTHY, "--set", "consensus.slotMs=3000"),
@@ -143,14 +143,14 @@ test("the report's first screen explains a run", async (t) => {
     assert.ok(must(shorter, "a lane").width < must(longer, "a lane").width - 10);
   });
 
-  await t.test("an inconclusive run says what is missing", async (own) => {
+  await t.test("the report of an inconclusive run says what is missing", async (own) => {
     const page = await show(own, pageOf(await simulated(own, HEALTHY.replace("p50", "p99"))));
     await assertFirstScreen(page, "inconclusive");
     assert.match(await page.locator(".sentence").innerText(), /too few transactions/);
     assert.match(await page.locator(".causes").innerText(), /p99 .* of \d+ samples/);
   });
 
-  await t.test("a run of 100 nodes shows its failed step and the node that was behind", async (own) => {
+  await t.test("the report of a run of 100 nodes shows its failed step and the node that was behind", async (own) => {
     const folder = await simulated(own, STALLED);
     const page = await show(own, pageOf(folder));
     await assertFirstScreen(page, "failed");
@@ -185,7 +185,7 @@ test("the report's first screen explains a run", async (t) => {
     assert.ok(ms < 3_000, `drawing took ${ms} ms of CPU time`);
   });
 
-  await t.test("a failed assertion shows its diff and its line, and the logs open at its time", async (own) => {
+  await t.test("the report shows a failed assertion's diff and line, and opens the logs at its time", async (own) => {
     const folder = await simulated(own, ASSERTING);
     const page = await show(own, pageOf(folder));
     assert.match(
@@ -200,7 +200,7 @@ test("the report's first screen explains a run", async (t) => {
     assert.ok(Math.abs((await logMoment(page)) - ended.t) < 2_000);
   });
 
-  await t.test("a node with a wrong clock is named with its blocks, and with what its peers logged", async (own) => {
+  await t.test("the report names a node with a wrong clock, with its blocks and its peers' log lines", async (own) => {
     const calls = `.topologyWith((t) => t.networkFull().validators(3).nodeConfigPatch(1, { clockOffsetMs: 7000 }))
       .expectFairShare().withRunDuration("120s")`;
     const page = await show(own, pageOf(await simulated(own, calls)));
@@ -209,7 +209,7 @@ test("the report's first screen explains a run", async (t) => {
   });
 
   for (const run of ["5ceec8b/local-chaos", "5ceec8b/sim-fail", "d27e257/sim-additions"]) {
-    await t.test(`the run ${run} of an older release is shown whole`, async (own) => {
+    await t.test(`the report shows all of the run ${run}, which an older release recorded`, async (own) => {
       const [cwd, folder] = [scratch(own), join(import.meta.dirname, "../../runs/released", run)];
       await ask(["report", folder, "--to", "report.html"], { cwd });
       const page = await show(own, pageOf(cwd));

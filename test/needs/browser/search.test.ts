@@ -23,7 +23,7 @@ async function assertOnFirstScreen(page: Page, ...selectors: readonly string[]):
   }
 }
 
-test("a search's first screen has its finding, what to do and what wasn't tested, and leads to the smallest run", async (t) => {
+test("a search's page opens with its finding, advice and what wasn't tested, and links to the shrunk run", async (t) => {
   const cwd = scratch(t);
   const calls = '.exploreWith({ nodes: 3, faults: ["pause"], faultCount: 3 })';
   const file = writeBuggy(cwd, { kind: "ban-peers-after-pause" }, 3, calls);
@@ -44,7 +44,7 @@ test("a search's first screen has its finding, what to do and what wasn't tested
   assert.match(await page.locator("h1").innerText(), /^failed/);
 });
 
-test("the text of a user's check stays text on a search's page", async (t) => {
+test("a search's page escapes the text of a custom check", async (t) => {
   const cwd = scratch(t);
   const source = `import { scenario } from "nomos-run";
 export default scenario("rude").topologyWith((t) => t.validators(3))${SMALL}
@@ -59,7 +59,7 @@ export default scenario("rude").topologyWith((t) => t.validators(3))${SMALL}
   assert.deepEqual(troubles, []);
 });
 
-test("a search that passed shows each theme and fault that it never tried, also without scripts", async (t) => {
+test("the page of a passed search lists the themes and faults that it never tried, even without JavaScript", async (t) => {
   const cwd = scratch(t);
   const { code, stdout, stderr } = await nomosRun(t, ["explore", "--trials", "2", "--json", ...ALONE], { cwd });
   assert.equal(code, 0, stderr);
@@ -140,8 +140,8 @@ export default scenario("one").topologyWith((t) => t.validators(1).slotDuration(
 }
 
 // The second shard has no trial or upgrade. The first run of each build already shows its panics.
-test("a comparison has both builds side by side, with the new finding first and marked as private", (t) =>
+test("a comparison's page shows both builds side by side, with the new finding first and marked as private", (t) =>
   assertComparison(t, "--shard", "2/2", "--jobs", "1"));
 
-test("a comparison with a trial and upgrades has its new finding first too (thorough)", (t) =>
+test("the page of a comparison that ran a trial and upgrades shows the new finding first (thorough)", (t) =>
   assertComparison(t, "--jobs", "2"));

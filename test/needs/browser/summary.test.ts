@@ -27,7 +27,7 @@ export const rude = small("rude").tag("@quick")
 
 const titlesOn = (page: Page) => page.locator(".entry:visible b").allInnerTexts();
 
-test("a suite's page has its failures first, times and filters, and leads to the chart of a broken metric", async (t) => {
+test("a suite's page lists failures first, has durations and filters, and links to the chart of a failed metric", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "suite.scenario.ts"), SUITE);
   const { code, stderr } = await nomosRun(t, ["suite.scenario.ts", "--deployer", "sim", "--seed", "1"], { cwd });

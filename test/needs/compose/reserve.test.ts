@@ -56,7 +56,7 @@ test("an exported project uses no subnet or port that a run may hold", () => {
   );
 });
 
-test("reserves separate networks for each run and removes them", async () => {
+test("each run reserves its own Docker networks, and removes them afterwards", async () => {
   const engine = await connectEngine(engineAddress({}), systemClock);
   const [one, two] = [runOf(`reserve-a-${process.pid}`), runOf(`reserve-b-${process.pid}`)];
   try {
@@ -85,7 +85,7 @@ test("reserves separate networks for each run and removes them", async () => {
   assert.deepEqual(await thingsOf(engine, one.runId), []);
 });
 
-test("skips addresses whose ports or subnets are in use", async () => {
+test("reserving a Docker network skips addresses whose ports or subnets are in use", async () => {
   const engine = await connectEngine(engineAddress({}), systemClock);
   const run = runOf(`taken-${process.pid}`);
   const candidates = [...candidatesOf(run.runId, run.names, "127.0.0.1")];

@@ -8,7 +8,7 @@ import { RUN_LABEL } from "../../../lib/host/docker/runs/labels.ts";
 import { sweepEngine } from "../../../lib/host/docker/runs/sweep.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 
-test("waits for pending requests during a sweep and removes what they create", async (t) => {
+test("container cleanup waits for pending Docker requests, and removes what they create", async (t) => {
   const engine = await connectEngine(engineAddress(process.env), systemClock);
   const runId = `sweep-test-${process.pid}`;
   const make = async () => {

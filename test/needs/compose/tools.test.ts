@@ -52,7 +52,7 @@ test("runs the network tools with only CAP_NET_ADMIN, and removes their containe
   assert.deepEqual(await toolsLeft({ runId: options.runId }), []);
 });
 
-test("a sweep removes the network tools container of a killed runner", async (t) => {
+test("cleanup removes the network tools container of a killed runner", async (t) => {
   const runId = `tools-killed-${process.pid}`;
   const engine = await connectEngine(engineAddress({}), systemClock);
   t.after(() => sweepEngine(engine, { runId, clock: systemClock, graceMs: 0 }));

@@ -8,7 +8,7 @@ import { awaitEvent, latestRun, readEvents, readReport, scratch } from "../../su
 import { undisturbed } from "../../support/undisturbed.ts";
 import { assertGone, CALM, INSIDE, kubectl, ON_K8S, passes, threeNodes, withKubeconfig } from "./cluster-fixture.ts";
 
-test("doesn't blame the nodes for an API server that hangs", INSIDE, async (t) => {
+test("a run doesn't blame the nodes if the Kubernetes API server hangs", INSIDE, async (t) => {
   const cwd = scratch(t);
   const running = withKubeconfig(t, cwd, [threeNodes(cwd), ...CALM]);
   await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
@@ -43,7 +43,7 @@ test("a run ends with an error when the machine that hosts a pod becomes unreach
 });
 
 // This comes last, since the cluster takes up to two minutes to recover.
-test("survives a restart of the API server without a gap in the logs (thorough)", INSIDE, (t) =>
+test("a run survives a restart of the Kubernetes API server without a gap in the logs (thorough)", INSIDE, (t) =>
   undisturbed(t, async (cwd) => {
     const calls = `.enableNodeControl().withRunDuration("280s").chaosWith((chaos) => chaos.restart({ at: "200s", targets: "validator-1" }))`;
     const restarting = async () => {

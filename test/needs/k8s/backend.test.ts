@@ -87,11 +87,11 @@ async function holdClaimsPending(
 }
 
 describe("pods", { concurrency: 2 }, () => {
-  it("copies the state of one node to another, although each loses its pod", () =>
+  it("the k8s backend copies the state of one node to another, although each loses its pod", () =>
     copiesStates((plan) => startWith({ outages: "pod" }, plan)));
 
   for (const outages of ["process", "pod"] as const) {
-    it(`stops, kills and wipes the ${outages} of one node, and leaves the others' pods alone`, async () => {
+    it(`the k8s backend stops, kills and wipes the ${outages} of one node, and leaves the others' pods alone`, async () => {
       await using run = await startWith({ outages }, standInPlan(3));
       const { control } = run.cluster;
       const { namespace } = must(readPlace(run.folder), "the run's place");
@@ -126,7 +126,7 @@ describe("pods", { concurrency: 2 }, () => {
     });
   }
 
-  it("waits for the kubelet to try again if a pod's volume isn't ready at first", async (t) => {
+  it("the k8s backend waits for the kubelet to try again if a pod's volume isn't ready at first", async (t) => {
     const namespace = await givenNamespace(t);
     const allowBinding = await holdClaimsPending(t, namespace, "persistentvolumeclaims/status");
     const afterFirstAttempt = async () => {
@@ -144,7 +144,7 @@ describe("pods", { concurrency: 2 }, () => {
     await firstNode(run, 1);
   });
 
-  it("waits longer than the grace period for a volume that is still being made", async (t) => {
+  it("the k8s backend waits longer than the grace period for a volume that is still being made", async (t) => {
     const namespace = await givenNamespace(t);
     const allowBinding = await holdClaimsPending(t, namespace, "persistentvolumeclaims");
     const graceMs = 1_000;
@@ -182,7 +182,7 @@ describe("pods", { concurrency: 2 }, () => {
     }
   });
 
-  it("reports the memory limit when a node exceeds it, and can restart the node", async () => {
+  it("the k8s backend reports the memory limit when a node exceeds it, and can restart the node", async () => {
     const plan = standInPlan(1);
     await using run = await startWith({}, { ...plan, topology: { ...plan.topology, limits: { memoryMiB: 200 } } });
     const { bound } = await firstNode(run, 1);
@@ -193,7 +193,7 @@ describe("pods", { concurrency: 2 }, () => {
     await firstNode(run, 2);
   });
 
-  it("keeps a node stopped after the cluster restarts its container", async () => {
+  it("the k8s backend keeps a node stopped after the cluster restarts its container", async () => {
     await using run = await startWith({}, standInPlan(1));
     const node = await firstNode(run, 1);
     const ended = new Promise<NodeEnd>((resolve) => run.cluster.onEnd(resolve));

@@ -14,7 +14,7 @@ import {
 import { announceMachine, assignIds } from "./cluster-rules.ts";
 
 describe("the first run on a cluster", { concurrency: 2 }, () => {
-  it("waits beyond its grace period for a machine that an autoscaler has announced", async (t) => {
+  it("the k8s backend waits beyond its grace period for a machine that an autoscaler has announced", async (t) => {
     const namespace = await givenNamespace(t);
     const says = /the cluster is adding a machine.*NR-K8S-UNSCHEDULABLE.*still waits for the machine/s;
     const options = '{ nodeSelector: { pool: "later" }, timeout: "13s" }';
@@ -25,7 +25,7 @@ describe("the first run on a cluster", { concurrency: 2 }, () => {
     assert.ok(at > 13_000, `it gave up after ${at} ms`);
   });
 
-  it("uses the context's namespace, and names the option for a cluster that assigns user ids", async (t) => {
+  it("the k8s backend uses the context's namespace, and names the option for a cluster that assigns user ids", async (t) => {
     const namespace = await givenNamespace(t);
     await assignIds(t, namespace);
     const token = await tokenWithRights(t, namespace, `namespace=${namespace}`);
@@ -36,7 +36,7 @@ describe("the first run on a cluster", { concurrency: 2 }, () => {
     await refused(t, /NR-K8S-POLICY.*outside the range.*kubernetes.userIds=cluster/, { KUBECONFIG });
   });
 
-  it("refuses a pull Secret that doesn't exist before it creates a namespace", async (t) => {
+  it("the k8s backend refuses a pull Secret that doesn't exist before it creates a namespace", async (t) => {
     const cwd = scratch(t);
     const { stdout } = await withKubeconfig(t, cwd, [
       threeNodes(cwd, '.withKubernetes({ pullSecrets: ["absent"] })'),

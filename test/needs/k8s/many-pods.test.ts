@@ -81,7 +81,7 @@ async function simulateKubelet(t: TestContext, api: KubeApi): Promise<void> {
   );
 }
 
-test(`deploys, watches and removes ${NODES} nodes with little memory and few requests`, INSIDE, async (t) => {
+test(`a run deploys, watches and removes ${NODES} pods with little memory and few requests`, INSIDE, async (t) => {
   const { env, api } = await controlPlane(t);
   await simulateKubelet(t, api);
   const cwd = scratch(t);

@@ -25,7 +25,7 @@ test("the custom-node-kind scenario passes on Kubernetes", async (t) => {
   );
 });
 
-test("checks and runs real nodes from an image, and restarts one", async (t) => {
+test("the k8s backend checks and runs real nodes from an image, and restarts one", async (t) => {
   const image = await loaded(scratch(t), [await quickLogosProgram()]);
   const calls = `.inscriptionsWith((messages) => messages.rate(1)).enableNodeControl().withRunDuration("30s")
     .chaosWith((chaos) => chaos.restart({ at: "5s", targets: "validator-1" }))`;
@@ -37,7 +37,7 @@ test("checks and runs real nodes from an image, and restarts one", async (t) => 
   });
 });
 
-test("relays in the pods delay a star of real nodes, and shift a clock (thorough)", async (t) => {
+test("relays in pods delay the links of real nodes in a star topology, and shift a node's clock (thorough)", async (t) => {
   const image = await loaded(scratch(t), [await quickLogosProgram()]);
   const calls = `.enableNodeControl().withRunDuration("30s")
     .chaosWith((chaos) => chaos.delay({ at: "1s", for: "4s", delay: "300ms" })

@@ -27,7 +27,7 @@ async function enforce(t: TestContext, packets: "all" | "none"): Promise<void> {
   await clusterScript("policies", packets);
 }
 
-test("blocks all traffic across a partition while the runner still reaches every node", INSIDE, async (t) => {
+test("a partition of pods blocks all traffic while the runner still reaches every node", INSIDE, async (t) => {
   const { registry } = builtIn();
   const written = build("cut")
     .topologyWith((nodes) => nodes.networkFull().validators(3))
@@ -77,7 +77,7 @@ test("blocks all traffic across a partition while the runner still reaches every
   await havePeers([2, 2, 2]);
 });
 
-test("reports a NetworkPolicy in the namespace that isolates the pods", INSIDE, async (t) => {
+test("the k8s backend reports a NetworkPolicy in the namespace that isolates the pods", INSIDE, async (t) => {
   const namespace = await givenNamespace(t);
   const spec = { podSelector: {}, policyTypes: ["Egress"] };
   await kubectl(`create -n ${namespace} -f -`, JSON.stringify(kubeObject("NetworkPolicy", { name: "deny" }, { spec })));

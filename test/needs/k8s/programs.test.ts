@@ -39,7 +39,9 @@ const shells: NodeKind = {
   },
 };
 
-test("a node changes its image and back, and keeps its state and its log", { concurrency: 2 }, async (t) => {
+test("a node on Kubernetes keeps its state and log when it switches to another image and back", {
+  concurrency: 2,
+}, async (t) => {
   for (const name of SHELLS) await loadImage(`program=/usr/bin/${name}`);
   const changes = async (outages: "process" | "pod") => {
     const plan = { ...standInPlan(1), kubernetes: { ...KUBERNETES_DEFAULTS, outages } };

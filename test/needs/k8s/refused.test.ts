@@ -23,7 +23,7 @@ import {
 
 const quickly = (...args: Parameters<typeof refused>) => takesLessThan(5_000, () => refused(...args));
 
-test("reports an unusable cluster within 5 s", async (t) => {
+test("the k8s backend reports an unusable cluster within 5 s", async (t) => {
   const cwd = scratch(t);
   const silent = createServer((socket) => socket.on("error", () => undefined).resume());
   t.after(() => silent.close());
@@ -46,7 +46,7 @@ test("reports an unusable cluster within 5 s", async (t) => {
   await quickly(t, /NR-K8S-NAMESPACE.*not found/, { K8S_RUNNER_NAMESPACE: "no-such-namespace" });
 });
 
-test("reports a namespace that is being deleted", async (t) => {
+test("the k8s backend reports a namespace that is being deleted", async (t) => {
   const namespace = await givenNamespace(t);
   const hold = (finalizers: string[]) =>
     kubectl(
@@ -68,7 +68,7 @@ for (const quota of ["services=2", "requests.memory=200Mi"]) {
   });
 }
 
-test("explains why pods can't become ready", async (t) => {
+test("the k8s backend explains why pods can't become ready", async (t) => {
   const namespace = await givenNamespace(t);
   await kubectl(`label namespace ${namespace} pod-security.kubernetes.io/enforce=restricted`);
   const rows: readonly [RegExp, options: string][] = [
@@ -87,7 +87,7 @@ test("explains why pods can't become ready", async (t) => {
   }
 });
 
-test("reports an admission webhook that is down", async (t) => {
+test("the k8s backend reports an admission webhook that is down", async (t) => {
   const namespace = await givenNamespace(t);
   const webhook = {
     name: "down.example.test",
@@ -111,7 +111,7 @@ test("reports an admission webhook that is down", async (t) => {
   await quickly(t, /NR-K8S-REFUSED.*failed calling webhook "down.example.test"/, { K8S_RUNNER_NAMESPACE: namespace });
 });
 
-test("leaves an existing volume claim, Secret or Helm release with the same name untouched", async (t) => {
+test("the k8s backend leaves an existing volume claim, Secret or Helm release with the same name untouched", async (t) => {
   const namespace = await givenNamespace(t);
   const chart = scratch(t);
   writeFileSync(join(chart, "Chart.yaml"), "{apiVersion: v2, name: theirs, version: 1.0.0}");
@@ -137,7 +137,7 @@ test("leaves an existing volume claim, Secret or Helm release with the same name
   assert.equal(await objectsIn(namespace), before);
 });
 
-test("refuses a denied context and invalid flags before creating a run folder", async (t) => {
+test("the k8s backend refuses a denied context and invalid flags before creating a run folder", async (t) => {
   const cwd = scratch(t);
   const rows: readonly [RegExp, ...flags: string[]][] = [
     [/NR-K8S-DENIED/, ...ON_K8S],

@@ -99,7 +99,7 @@ test("a search keeps the trials that reach new code, and adds to the earlier lin
   assert.equal(countIn(lcov, "each start"), 2);
 });
 
-test("a search writes its counts before its end, counts nothing twice, and adds nothing from a file that is cut off", async (t) => {
+test("a search saves line coverage as it runs, counts nothing twice, and ignores a truncated coverage file", async (t) => {
   const cwd = folderWithNode(t);
   const lcov = join(cwd, "found/lines.lcov");
   const session = { seconds: 0, status: () => "", note: assert.fail, shown: (path: string) => path };
@@ -163,7 +163,7 @@ test("detecting the kind of an instrumented program leaves no coverage file in t
   assert.ok(!existsSync(join(cwd, "default.profraw")));
 });
 
-test("the node's own folders count although they are named like Cargo's", async (t) => {
+test("line coverage includes the node's source folders even if they are named like Cargo's cache folders", async (t) => {
   const cwd = folderWithNode(t);
   const own = ["registry/src", "git/checkouts"].map((folder, i) => {
     mkdirSync(join(cwd, folder), { recursive: true });
@@ -175,7 +175,7 @@ test("the node's own folders count although they are named like Cargo's", async 
   assert.deepEqual(new Set(lcovIn(join(cwd, ".nomos-run/lines.lcov"))?.files.keys()), new Set([SOURCE, ...own]));
 });
 
-test("if the tools fail, earlier counts stay only for a search of the same build", async (t) => {
+test("if the LLVM tools fail, earlier line coverage is kept only for a search of the same build", async (t) => {
   const cwd = folderWithNode(t);
   await passes(t, cwd, ["run", "a.scenario.ts"], { LLVM_PROFDATA: "/bin/false" });
   const stays = async (digest: string, resumes: boolean) => {

@@ -49,7 +49,7 @@ async function repository(t: TestContext, history = HISTORY) {
 
 const partsOf = (path: string) => readFileSync(path, "utf8").trim();
 
-test("the compared builds differ only in the proposed change, although its target has moved on", async (t) => {
+test("the builds that CI compares differ only in the proposed change, even if the target branch has moved on", async (t) => {
   const { start, tip, runJob } = await repository(t);
   const request = { CI_MERGE_REQUEST_DIFF_BASE_SHA: start, CI_MERGE_REQUEST_TARGET_BRANCH_SHA: "" };
   for (const [job, branch, env, base] of [
@@ -101,14 +101,14 @@ test("a build that fails ends the comparison with an error that names it", async
   }
 });
 
-test("a build that deletes .nomos is told so, even if it is quicker than the start of tee", async (t) => {
+test("the CI job reports a build command that deletes .nomos, even if tee hasn't started yet", async (t) => {
   const { runJob } = await repository(t);
   const late = { ...GITHUB, script: `tee() { local all=$(cat); command tee "$@" <<<"$all"; }\n${GITHUB.script}` };
   const { stderr } = await runJob(late, "merged", { NOMOS_NODE_BUILD: `git clean -fdxq; ${BUILD}` });
   assert.match(stderr, /must not delete \.nomos/);
 });
 
-test("a build without a genesis tool gets neither that of its base nor a cached one", async (t) => {
+test("in CI, a build without a genesis tool doesn't use the base build's tool or a cached one", async (t) => {
   const { runJob } = await repository(t);
   const cached = { ...GITHUB, script: `mkdir out; touch out/${TOOL}\n${GITHUB.script}` };
   for (const lacksTool of [`test -e ${INPUTS}/one`, `test ! -e ${INPUTS}/one`]) {
@@ -127,7 +127,7 @@ test("on GitHub, the key of Cargo's cache covers the build command", async (t) =
   }
 });
 
-test("the job copes with CRLF and a deleted file, keeps a full history, and names the edits that it drops", async (t) => {
+test("the CI comparison job copes with CRLF and a deleted file, keeps a full history, and names the edits that it drops", async (t) => {
   const { start, runJob } = await repository(t);
   const job = { script: `echo edit >${INPUTS}/one\n${GITLAB.script}`, depth: 0 };
   const { args, stderr } = await runJob(job, "change", {
@@ -138,7 +138,7 @@ test("the job copes with CRLF and a deleted file, keeps a full history, and name
   assert.match(stderr, /standalone\/one\n.*drops the edits/);
 });
 
-test("each build has only its own submodules, from their own addresses", async (t) => {
+test("each build that CI compares checks out only its own git submodules, from its own URLs", async (t) => {
   const { runJob } = await repository(
     t,
     `commit() { git add . && git -c user.name=a -c user.email=a@example.org commit -qm x; }

@@ -99,7 +99,7 @@ test("the GitHub workflow passes the linters, and its commands run the scenarios
   assert.ok(existsSync(join(artifacts, "nomos-results", report)));
 });
 
-test("the commands of the GitLab pipeline keep a red run, and report it as JUnit", async (t) => {
+test("the commands of the GitLab pipeline keep a failed run, and report it as JUnit", async (t) => {
   const root = await repository(t, "gitlab");
   writeFileSync(
     join(root, FOLDER, "red.scenario.ts"),

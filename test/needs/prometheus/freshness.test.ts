@@ -12,7 +12,7 @@ import { eventually } from "../../support/eventually.ts";
 import { freePort } from "../../support/free-port.ts";
 import { scratch, start } from "../../support/program.ts";
 
-test("an answer has no value that comes from a sample from before the run", async (t) => {
+test("a Prometheus query ignores samples from before the run", async (t) => {
   const cwd = scratch(t);
   // A sample with its own timestamp stays visible for five minutes, as a pushed one does.
   const before = Date.now() - 30_000;

@@ -15,7 +15,7 @@ const pytest = (t: TestContext, cwd: string, ...words: string[]) =>
   });
 
 describe("the indexer's example", { concurrency: 2 }, () => {
-  it("passes", (t) =>
+  it("the pytest example of an indexer passes", (t) =>
     undisturbed(t, async (cwd) => {
       copyTo(cwd);
       const { code, stdout, stderr } = await pytest(t, cwd);
@@ -23,7 +23,7 @@ describe("the indexer's example", { concurrency: 2 }, () => {
       assert.match(stdout, /^3 passed/m);
     }));
 
-  it("fails without its handling of reorganisations", async (t) => {
+  it("the pytest example fails if its indexer doesn't handle chain reorganisations", async (t) => {
     const cwd = scratch(t);
     copyTo(cwd);
     const file = join(cwd, "indexer.py");

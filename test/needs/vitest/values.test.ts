@@ -159,6 +159,6 @@ const DIFFERENCES: readonly (readonly [Row, ours: Answer, theirs: Answer])[] = [
   [[[new WeakSet([Point])], "toEqual", [new WeakSet()]], "neither", "yes"],
 ];
 
-it("the documented differences from Vitest are real", () => {
+it("the value matchers differ from Vitest's in the documented ways", () => {
   for (const [row, ...answers] of DIFFERENCES) assert.deepEqual([ours(row), theirs(row)], answers, inspect(row));
 });

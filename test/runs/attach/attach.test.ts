@@ -70,7 +70,7 @@ const outcomes = (path: string) =>
   readReport(path).expectations.map(({ expectation, outcome }) => `${expectation} ${outcome}`);
 
 describe("attach", { concurrency: 2 }, () => {
-  it("judges a network at given addresses without changing it", (t) =>
+  it("attach judges a network at given addresses without changing it", (t) =>
     undisturbed(t, async (cwd) => {
       folder(t, cwd);
       const network = await up(t, cwd);
@@ -172,7 +172,7 @@ describe("attach", { concurrency: 2 }, () => {
     assert.match(watch.stdout, /NR-ATTACH-NODE.*1 of 3 addresses doesn't respond like a node.*validator-1/s);
   });
 
-  it("keeps custom workloads from writing, controlling nodes or recording the user's keys", async (t) => {
+  it("attach keeps custom workloads from writing, controlling nodes or recording the user's keys", async (t) => {
     const cwd = folder(t);
     const network = await up(t, cwd);
     const secret = "5e".repeat(16) + "c3".repeat(16);
@@ -202,7 +202,7 @@ describe("attach", { concurrency: 2 }, () => {
     assert.deepEqual(event.data["hex"], ["[redacted]"]);
   });
 
-  it("refuses invalid options before it contacts a node", async (t) => {
+  it("attach refuses invalid options before it contacts a node", async (t) => {
     const cwd = folder(t);
     writeFileSync(join(cwd, "secret.json"), `[{ "secret": "s3cret", "note": "x", "value": 1 }]`);
     writeFileSync(join(cwd, "broken.json"), `{ s3cret`);

@@ -72,7 +72,7 @@ export const writing = far().inscriptionsWith((messages) => messages.rate(1)).bu
 
 for (const hasLists of [true, false]) {
   const how = hasLists ? "several at a time" : "one by one if it doesn't list their ids";
-  it(`--no-finality reads the recent blocks of a far node once, ${how}, and doesn't wait for finality`, (t) =>
+  it(`--no-finality reads the recent blocks of a distant node once, ${how}, and doesn't wait for finality`, (t) =>
     undisturbed(t, async (cwd) => {
       writeFileSync(join(cwd, "far.scenario.ts"), SCENARIO);
       const { url, seen } = await farNode(t, cwd, hasLists);

@@ -33,7 +33,7 @@ const raw = (handle: (socket: Socket) => void) =>
 
 const INFO = { lib: "00".repeat(32), tip: "11".repeat(32), slot: 5, height: 2, mode: "Online" };
 
-it("reports within 30 s why no node answers at an address, and records the run", async (t) => {
+it("attach reports within 30 s why no node answers at an address, and records the run", async (t) => {
   const cwd = scratch(t);
   writeFileSync(
     join(cwd, "watch.scenario.ts"),

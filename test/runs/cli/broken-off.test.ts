@@ -49,7 +49,7 @@ function project(t: TestContext) {
   return { cwd, call, read, suites, repeated, lastJson };
 }
 
-test("a killed command leaves nothing green, and --last-failed repeats its failed and unfinished runs", async (t) => {
+test("a killed command leaves no passing report, and --last-failed repeats its failed and unfinished runs", async (t) => {
   const { cwd, call, read, suites, repeated } = project(t);
   assert.equal((await call(["ok", "later"])).code, 0);
   const { signal } = await call(["ok", "bad", "stop", "later"], REPORTERS, { SIGNAL: "SIGKILL" });
@@ -69,7 +69,7 @@ test("a command that is killed in its first run has recorded that no run passed"
   assert.deepEqual([suites(), await repeated()], [["stop red"], ["stop s"]]);
 });
 
-test("an interrupted command owes the repeats that it didn't begin, with their seeds", async (t) => {
+test("an interrupted command records the repeats that it didn't start as unfinished, with their seeds", async (t) => {
   const { call, suites, repeated, lastJson } = project(t);
   const { code, stdout } = await call(["stop"], [...REPORTERS, "--repeat", "4"], { SIGNAL: "SIGTERM", AT: "-2" });
   assert.equal(code, 143);
@@ -92,14 +92,14 @@ test("a job that dies counts as unfinished, although another job passes after it
   assert.deepEqual(await repeated(), ["stop s"]);
 });
 
-test("--until-failure owes the plans that its last round didn't reach, but no later round", async (t) => {
+test("--until-failure records the plans that its last round didn't reach as unfinished, but no later round", async (t) => {
   const { call, suites, repeated } = project(t);
   assert.equal((await call(["bad", "ok"], [...REPORTERS, "--until-failure"])).code, 1);
   assert.deepEqual(suites(), ["bad [repeat=1] red", "ok [repeat=1] red"]);
   assert.deepEqual(await repeated(), ["bad s-1", "ok s-1"]);
 });
 
-test("a complete command leaves no notice, and a refused one takes back its success", async (t) => {
+test("a finished command reports no unfinished runs, and a refused command removes the earlier passing summary", async (t) => {
   const { cwd, call, read, lastJson } = project(t);
   const before = Date.now();
   assert.equal((await call(["ok"], [...REPORTERS, "--repeat", "2"])).code, 0);

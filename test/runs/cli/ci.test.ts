@@ -138,7 +138,7 @@ test("summary joins only the shards of one command, counts other jobs, and names
   }
 });
 
-test("a folder's run has the plans in lists and behind links, and names what it leaves out", async (t) => {
+test("running a folder includes plans in exported lists and behind symlinks, and names what it leaves out", async (t) => {
   const { cwd, run } = folderWith(t, {
     "all/a.scenario.ts": `export const list = [${tiny("a")}]; export const named = { again: list[0], b: ${tiny("b")} };
       export const unbuilt = scenario("u"); export const set = new Set([${tiny("s")}]);
@@ -282,7 +282,7 @@ test("--last-failed repeats the runs that regressed, and compares them with the 
   assert.match((await again()).stderr, /nothing to repeat/);
 });
 
-test("the pipeline of a folder names that folder's project file", async (t) => {
+test("the CI pipeline for a folder refers to that folder's project file", async (t) => {
   const { say, read } = folderWith(t, { ".git/HEAD": "" });
   for (const [service, file] of [
     ["github", ".github/workflows/nomos-run.yml"],

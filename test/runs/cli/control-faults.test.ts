@@ -12,7 +12,7 @@ import { latestRun, nomosRun, readEvents, scratch } from "../../support/program.
 const skip = !builtFile(`clock-keeper-linux-${process.arch}`) && "needs Linux and a C compiler";
 
 describe("calls of the control API", { concurrency: 2 }, () => {
-  it("slow is refused for a node whose links are all cut", async (t) => {
+  it("the control API refuses to slow a node whose links are all cut", async (t) => {
     const { folder, post } = await held(t, network("", 3));
     const slow = async (node: string) => (await post("/links/slow", { nodes: [node], delay: "50ms" })).status;
     assert.equal((await post("/links/cut", { nodes: ["validator-2"] })).status, 200);
@@ -21,7 +21,7 @@ describe("calls of the control API", { concurrency: 2 }, () => {
     assert.equal(await slow("validator-0"), 200);
   });
 
-  it("a service takes calls, and fails the run if it doesn't come back", async (t) => {
+  it("the control API can control a service, and the run fails if the service doesn't come back", async (t) => {
     const cwd = scratch(t);
     const args = JSON.stringify(["-c", 'test -e "$0" && exit 3; echo hello; exec sleep 999', join(cwd, "broken")]);
     const service = `.service("app", { program: "sh", args: ${args}, ready: { log: "hello" } })`;
@@ -35,7 +35,9 @@ describe("calls of the control API", { concurrency: 2 }, () => {
     );
   });
 
-  it("logos nodes skip to the next epoch, and are cut without a switch in the scenario", { skip }, async (t) => {
+  it("ctl skips logos nodes to the next epoch, and cuts their links even if the scenario enables no faults", {
+    skip,
+  }, async (t) => {
     const epochSlots = 30;
     const scenario = network(".chainWith({ epoch: { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 } })")
       .replace('"500ms"', '"5s"')

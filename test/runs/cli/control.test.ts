@@ -29,7 +29,7 @@ test("a network that is up takes calls, and only from its owner", async (t) => {
   const secret = new URL(url).pathname.slice(1);
   const calls = () => foldSteps(readEvents(folder));
 
-  await t.test("a wrong call gets a coded 4xx, and changes nothing", async () => {
+  await t.test("an invalid control API call gets a 4xx status with an error code, and changes nothing", async () => {
     const pay = { from: "alice", to: "bob", amount: 1 };
     for (const [path, body, expected] of [
       ["/nodes/validator-9/stop", "", "404 UNKNOWN"],
@@ -65,7 +65,7 @@ test("a network that is up takes calls, and only from its owner", async (t) => {
     assert.deepEqual(calls(), []);
   });
 
-  await t.test("a wrong secret and a web page are denied", async () => {
+  await t.test("the control API denies requests that have a wrong secret or come from a web page", async () => {
     const stop = "/nodes/validator-1/stop";
     for (const [base, headers] of [
       [new URL(url).origin, {}],
@@ -88,7 +88,7 @@ test("a network that is up takes calls, and only from its owner", async (t) => {
     for (const path of posts) assert.equal((await post(path.replace("{name}", "validator-0"), "?")).status, 400, path);
   });
 
-  await t.test("calls at the same time take turns", async () => {
+  await t.test("concurrent control API calls run one after another", async () => {
     const answers = await Promise.all([1, 2, 3].map(() => post("/nodes/validator-1/stop")));
     assert.deepEqual(
       answers.map(({ status }) => status).sort((a, b) => a - b),
@@ -96,7 +96,7 @@ test("a network that is up takes calls, and only from its owner", async (t) => {
     );
   });
 
-  await t.test("a client that hangs up ends its wait, but not its change", async () => {
+  await t.test("a control API client that disconnects cancels its wait, but not its change", async () => {
     const hangUp = new AbortController();
     const gone = [
       post("/wait", { height: 1e6, on: ["validator-0"] }, hangUp.signal),
@@ -120,7 +120,7 @@ test("a network that is up takes calls, and only from its owner", async (t) => {
     assert.equal((await post("/wait", { height: 1e6, within: "100ms" })).status, 504);
   });
 
-  await t.test("a wait follows the nodes that run", async () => {
+  await t.test("a wait in the control API applies to the nodes that are currently running", async () => {
     const height = ((await status()).nodes[0]?.height ?? 0) + 4;
     const begun = calls().length + 2;
     const waits = [{ height }, { height: 1e6, on: ["validator-1"] }].map((body) =>
@@ -138,7 +138,7 @@ test("a network that is up takes calls, and only from its owner", async (t) => {
     assert.ok(reasons.includes("can't wait for validator-1, because it is stopped"));
   });
 
-  await t.test("a payment that can't be made is refused at once", async () => {
+  await t.test("the control API immediately refuses a payment that can't be made", async () => {
     const pay = { from: "alice", to: "bob", amount: 7 };
     const cut = async () => (await post("/links/cut", { nodes: ["validator-2"] })).status;
     assert.deepEqual([await cut(), await cut()], [200, 409]);
@@ -149,7 +149,7 @@ test("a network that is up takes calls, and only from its owner", async (t) => {
     assert.deepEqual([second.status, same.status], [409, 400]);
   });
 
-  await t.test("a payment that waits for change ends with its client", async () => {
+  await t.test("a payment that waits for change is cancelled if its control API client disconnects", async () => {
     const hangUp = new AbortController();
     // Only the stopped node has the payment that holds the wallet's note.
     const gone = post("/pay", { from: "alice", to: "bob", amount: 8 }, hangUp.signal);
@@ -162,7 +162,7 @@ test("a network that is up takes calls, and only from its owner", async (t) => {
     assert.ok(!calls().some(({ title }) => title.includes("pay 8")));
   });
 
-  await t.test("a node that was stopped during a cut comes back without it, if it was healed meanwhile", async () => {
+  await t.test("a node stopped while cut off restarts with working links if they were healed meanwhile", async () => {
     const api = (await status()).nodes[2]?.api;
     const peers = async () => ((await (await fetch(`${api}/network/info`)).json()) as { n_peers: number }).n_peers;
     await eventually("its peers", async () => assert.equal(await peers(), 2));
@@ -174,7 +174,7 @@ test("a network that is up takes calls, and only from its owner", async (t) => {
     assert.equal(JSON.parse((await nomosRun(t, ["why", run, "--json"], { cwd })).stdout).verdict, "passed");
   });
 
-  await t.test("attach --run injects faults, excuses those of calls, and takes the network's own profile", async () => {
+  await t.test("attach --run injects faults, tolerates the control API's, and uses the network's profile", async () => {
     const steps = `.allowFaults("partition").steps(async ({ nodes: [, b, c], faults, expect, sleep }) => {
       const call = (path, body) => fetch(process.env.CONTROL + path, { method: "POST", body });
       await b.restart();
@@ -239,8 +239,8 @@ test("ctl refuses a wrong command line before it looks for a network", async (t)
   }
 });
 
-describe("under a command", { concurrency: 2 }, () => {
-  it("faults that the command leaves in force are healed and excused", (t) =>
+describe("a network that up starts for a command", { concurrency: 2 }, () => {
+  it("faults that up's command leaves active are healed, and don't fail the run", (t) =>
     undisturbed(t, async (cwd) => {
       const line = "ctl kill validator-2; ctl slow 20ms validator-0; ctl cut validator-1; ctl pause validator-1";
       const { code, stderr } = await withCommand(t, cwd, line, network("", 3)).finished;
@@ -266,7 +266,7 @@ describe("under a command", { concurrency: 2 }, () => {
     assert.deepEqual(filesWith(folder, "5 + 5"), [], "the command's arguments may have secrets");
   });
 
-  it("skip moves the nodes' time, while the command keeps real time", { skip: process.platform !== "linux" }, (t) =>
+  it("skip moves the nodes' clocks, but up's command keeps real time", { skip: process.platform !== "linux" }, (t) =>
     undisturbed(t, async (cwd) => {
       const line = `ctl status --json > before; sleep 1; ctl status --json > calm
         ctl skip 3m & ctl skip 3m; wait; ctl status --json > skipped
@@ -294,7 +294,7 @@ describe("under a command", { concurrency: 2 }, () => {
   );
 
   for (const victim of ["runner", "command"]) {
-    it(`nothing is left after SIGKILL of the ${victim} in the middle of a call`, async (t) => {
+    it(`nothing is left after SIGKILL of the ${victim} in the middle of a control API call`, async (t) => {
       const cwd = scratch(t);
       const run = withCommand(t, cwd, "echo $$ > pid; ctl pause validator-1; ctl wait 1000000");
       await awaitEvent(cwd, "the wait", (event) => event.type === "step.started" && event.title.includes("height"));
@@ -309,7 +309,9 @@ describe("under a command", { concurrency: 2 }, () => {
     });
   }
 
-  it("a network stays up if its runner can't go on", { skip: process.platform !== "linux" }, async (t) => {
+  it("a network started by up keeps running if its runner ends with an error", {
+    skip: process.platform !== "linux",
+  }, async (t) => {
     const service = '.service("app", { program: "sh", input: "echo hello\\n", ready: { log: "hello" } })';
     const { run, folder, up } = await held(t, network(service, 1));
     const now = () => listRuns().find(({ runId }) => runId === run);
@@ -321,7 +323,7 @@ describe("under a command", { concurrency: 2 }, () => {
     assert.deepEqual([kept, errors.map(({ code }) => code)], [true, ["NR-HOST-RELAY"]]);
   });
 
-  it("ctl takes its folder's network, and nothing is left after SIGKILL of the runner that holds it", async (t) => {
+  it("ctl defaults to the current folder's network, and SIGKILL of that network's runner leaves nothing behind", async (t) => {
     const [{ cwd, run, folder, url }] = await Promise.all([held(t, network("", 1)), held(t, network("", 1))]);
     assert.equal((await ask(["ctl", "url"], { cwd })).stdout, `${url}\n`);
     process.kill(listRuns().find(({ runId }) => runId === run)?.runner?.pid ?? assert.fail(), "SIGKILL");

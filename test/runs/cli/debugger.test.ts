@@ -18,7 +18,7 @@ export default scenario("typed").topologyWith((t) => t.validators(1))
   .build();
 `;
 
-test("stops at an editor's breakpoint in a step, and shows its variables", async (t) => {
+test("a debugger stops at a breakpoint in a scenario step, and shows the step's variables", async (t) => {
   const cwd = scratch(t);
   const file = join(cwd, "a.scenario.ts");
   writeFileSync(file, TYPED);

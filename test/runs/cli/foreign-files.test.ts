@@ -75,7 +75,7 @@ function contentOf(path: string): string {
   return found.isSymbolicLink() ? `link to ${readlinkSync(path)}` : readFileSync(path, "hex");
 }
 
-test("whatever foreign files lie in the folders that a command is given, they stay byte for byte", async (t) => {
+test("commands never change the user's own files in the folders that they are given", async (t) => {
   const { cwd: original, older, newer } = await recorded(t);
   const quick = [
     ...[`report ${newer}`, `report ${older} ${newer}`, `export ${newer} --csv`, `export ${newer} --helm chart`],
@@ -109,7 +109,7 @@ test("whatever foreign files lie in the folders that a command is given, they st
   }
 });
 
-test("prune goes by the recorded time, and edited tables and the user's own link stay", async (t) => {
+test("prune uses a run's recorded time, and keeps edited tables and the user's own symlink", async (t) => {
   const { cwd, older, newer } = await recorded(t);
   const say = (line: string) => ask(line.split(" "), { cwd });
   const folder = join(cwd, ".nomos-run/runs", newer);
@@ -208,7 +208,7 @@ test("prune keeps the files that were edited after a finished run, also in a cop
   }
 });
 
-test("diff isn't green if a run of the second side broke off", async (t) => {
+test("diff doesn't pass if a run in the second set of results is unfinished", async (t) => {
   const { cwd, older } = await recorded(t);
   cpSync(join(cwd, ".nomos-run/runs"), join(cwd, "branch/runs"), { recursive: true });
   const diff = () => ask(["diff", "./.nomos-run", "./branch", "--tolerance", "10%"], { cwd });
@@ -219,7 +219,7 @@ test("diff isn't green if a run of the second side broke off", async (t) => {
   assert.equal(code, EXIT.inconclusive);
 });
 
-test("diff isn't green if the second side lacks a shard, or runs that a shard has made", async (t) => {
+test("diff doesn't pass if the second set of results lacks a shard, or some of a shard's runs", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "a.scenario.ts"), SCENARIO);
   for (const i of [1, 2]) {

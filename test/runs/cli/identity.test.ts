@@ -27,7 +27,7 @@ test("--last-failed runs all scenarios of an edited feature that have the title 
   assert.match(await say("run --last-failed"), /^exit 1.*height 99/s);
 });
 
-test("--last-failed takes no passing test with the same title for a failed one that was renamed", async (t) => {
+test("--last-failed doesn't mistake a passing test with the same title for a failed test that was renamed", async (t) => {
   const twin = (name: string, value: number) =>
     `export const ${name} = stepped("same", ({ expect }) => expect(${value}).toBe(1));\n`;
   const { say, edit } = projectFolder(t, { [FILE]: HEAD + twin("a", 1) + twin("b", 2) });
@@ -122,7 +122,7 @@ test("a .fail mark covers a check whose label has another 0x id in each run", as
   assert.match(await explore(), /^exit [02].*failed as expected/s);
 });
 
-test("a finding keeps the steps of its test if that test moves in its list", async (t) => {
+test("a saved finding still uses the right test's steps after that test moves in its exported list", async (t) => {
   const list = 'export const all = ["bad"].map((word) => stepped(word, ({ expect }) => expect(word).not.toBe("bad")));';
   const { cwd, say, edit } = projectFolder(t, { [FILE]: HEAD + list });
   assert.match(await say(`explore ${FILE}#all[0] --trials 1 --jobs 1 --shrink-budget 0s --to found`), /^exit 1/);
@@ -133,7 +133,7 @@ test("a finding keeps the steps of its test if that test moves in its list", asy
   assert.match(await say(`run found/${saved}`), /^exit 64/);
 });
 
-test("each broken rule for the logs is a finding that names its own pattern", async (t) => {
+test("each violated log rule becomes a separate finding that names the rule's pattern", async (t) => {
   const rules = ".expectLog({ must: /height 99999/ }).expectLog({ must: /height 88888/ })";
   const plan = `scenario("a").topologyWith((t) => t.validators(1)).withRunDuration("20s")${rules}.build()`;
   const { say, read } = projectFolder(t, { [FILE]: `${HEAD}export default ${plan};` });

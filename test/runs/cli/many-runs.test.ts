@@ -37,7 +37,7 @@ const summary = (stdout: string, lines: number) =>
     .slice(-lines)
     .map((line) => line.replace(/ {2}sim-\w+$/, ""));
 
-test("repeats a matrix round by round, each round with its own seed", async (t) => {
+test("--repeat runs a matrix round by round, with a different seed in each round", async (t) => {
   const cwd = folderWith(t);
   const { code, stdout, stderr } = await nomosRun(
     t,

@@ -72,7 +72,7 @@ const RECEIVERS: Readonly<
 };
 
 for (const [protocol, [path, serve]] of Object.entries(RECEIVERS)) {
-  test(`sends a span for each stage by ${protocol}`, async (t) => {
+  test(`a run sends an OpenTelemetry span for each stage over ${protocol}`, async (t) => {
     const received = new Map<unknown, Buffer>();
     const port = await portOf(
       t,
@@ -92,7 +92,7 @@ for (const [protocol, [path, serve]] of Object.entries(RECEIVERS)) {
     );
   });
 
-  test(`warns about spans that the collector rejects by ${protocol}`, async (t) => {
+  test(`a run warns about spans that the OpenTelemetry collector rejects over ${protocol}`, async (t) => {
     const partialSuccess = Buffer.of(10, 11, 8, 3, 18, 7, ...Buffer.from("too old"));
     const port = await portOf(
       t,
@@ -126,7 +126,7 @@ test("sends no traces if OpenTelemetry is turned off, or its protocol is unknown
   }
 });
 
-test("takes an IPv6 address for the metrics", async (t) => {
+test("the metrics server accepts an IPv6 address", async (t) => {
   const hasIpv6 = Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === "::1"));
   const { code, stderr } = await run(t, {}, "--metrics-port", "[::1]:0");
   assert.equal(code, hasIpv6 ? 0 : 64);

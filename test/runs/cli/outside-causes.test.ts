@@ -29,7 +29,7 @@ test("fails a run, and names the node, if a node is killed by hand", async (t) =
   assert.equal(report.inventory.created, report.inventory.removed);
 });
 
-test("ends with an error, and removes everything, if the disk of the run folder is full", async (t) => {
+test("a run ends with an error, and removes everything, if the disk of the run folder is full", async (t) => {
   const cwd = scratch(t);
   const small = join(cwd, "small");
   mkdirSync(small);

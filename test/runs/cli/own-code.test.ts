@@ -145,7 +145,7 @@ describe("custom code", { concurrency: 2 }, () => {
 });
 
 describe("a run", { concurrency: 2 }, () => {
-  it("ends with an error if its event stream is truncated", async (t) => {
+  it("a run ends with an error if its event stream is truncated", async (t) => {
     // The run lasts until the test has truncated the stream.
     const waits = 'while (!existsSync("truncated")) await clock.sleep(20);';
     const cwd = folderWith(t, {
@@ -168,7 +168,7 @@ describe("a run", { concurrency: 2 }, () => {
     assert.equal((await nomosRun(t, ["recheck", "latest"], { cwd })).code, 3);
   });
 
-  it("reports that the working directory has been deleted", async (t) => {
+  it("a run reports that the working directory has been deleted", async (t) => {
     const cwd = join(scratch(t), "gone");
     mkdirSync(cwd);
     const line = `rmdir "$PWD" && exec "$0" --version`;

@@ -27,7 +27,7 @@ async function paused(t: TestContext, ...flags: string[]) {
   return { ...run, cwd, said, file: join(latestRun(cwd), "commands.txt") };
 }
 
-test("pauses at a failed step with the nodes up, and judges none of the commands", async (t) => {
+test("a run pauses at a failed step with its nodes up, and commands typed in the pause don't affect the verdict", async (t) => {
   const { cwd, said, file, finished } = await paused(t, "--profile", "fast");
   assert.match(said, /paused: a step failed at a\.scenario\.ts:4\n/);
   const [, url, log = ""] = must(/validator-0 +running +(http:\S+) +(\S+)/.exec(said), said);
@@ -40,7 +40,7 @@ test("pauses at a failed step with the nodes up, and judges none of the commands
   assert.match(readReport(latestRun(cwd)).why, /step 1 .*height 1000/);
 });
 
-test("ends a pause on Ctrl-C, also in the simulation, and refuses one in CI", async (t) => {
+test("Ctrl-C ends the pause at a failed step, also in a simulation, and pausing is refused in CI", async (t) => {
   const { cwd, child, finished } = await paused(t, "--backend", "sim");
   child.kill("SIGINT");
   assert.notEqual((await finished).code, 0);

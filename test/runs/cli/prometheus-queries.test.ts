@@ -63,7 +63,7 @@ async function ask(t: TestContext, queries: readonly string[], headers = "", fla
   return { cwd, env, ...(await nomosRun(t, ["asks.scenario.ts", ...flags], { cwd, env })) };
 }
 
-test("refuses all queries that the server can never answer, with its reasons, before anything starts", async (t) => {
+test("queries that Prometheus can never answer are refused with its reasons before anything starts", async (t) => {
   const { cwd, code, stderr } = await ask(t, ["max(up", "tenant", "proxy", "native", "fine"]);
   assert.equal(code, 64, stderr);
   assert.match(stderr, /4 problems/);
@@ -74,7 +74,7 @@ test("refuses all queries that the server can never answer, with its reasons, be
   assert.ok(!existsSync(join(cwd, ".nomos-run")));
 });
 
-test("the library refuses a query with a syntax error too", async (t) => {
+test("the library refuses a PromQL query with a syntax error", async (t) => {
   const plan = scenario("typo")
     .topologyWith((n) => n.validators(1))
     .withMetricsQueryUrl(await serve(t))
@@ -83,7 +83,7 @@ test("the library refuses a query with a syntax error too", async (t) => {
   await assert.rejects(run(plan, { out: scratch(t) }), { code: "NR-PLAN-REFUSED", message: /unclosed left/ });
 });
 
-test("the settings that a verdict names let incomplete answers and old samples count", async (t) => {
+test("maxBlindPercent and olderSamples let the promql check accept incomplete answers and old samples", async (t) => {
   const flags = ["maxBlindPercent=100", "olderSamples=true"].flatMap((set) => [
     "--set",
     `expectations.promql.options.${set}`,
@@ -93,14 +93,14 @@ test("the settings that a verdict names let incomplete answers and old samples c
   assert.equal(judged?.outcome, "passed", stdout + stderr);
 });
 
-test("refuses malformed headers without showing them", async (t) => {
+test("malformed HTTP headers for Prometheus are refused without being printed", async (t) => {
   const { code, stderr } = await ask(t, ["private"], "a=b,canary");
   assert.equal(code, 64);
   assert.match(stderr, /entry 2 of NOMOS_METRICS_QUERY_HEADERS is not a header/);
   assert.doesNotMatch(stderr, /canary/);
 });
 
-test("logs in, records what speaks against each answer, and writes the login nowhere", async (t) => {
+test("a run logs in to Prometheus, records the problems of each answer, and never stores the credentials", async (t) => {
   const queries = ["private", "echo", "warned", "marked", "remarked", "old", "dips[1m]"];
   const { cwd, env, stdout, stderr } = await ask(t, queries, `Authorization=${LOGIN}, X-Scope-OrgID=a%2Cb`);
   assert.match(stderr, /echo: .*status 500: no store knows \[redacted\]/);

@@ -145,7 +145,7 @@ describe("run", { concurrency: 2 }, () => {
     assert.equal(readReport(latestRun(cwd)).verdict, "error");
   });
 
-  it("exits immediately on a second Ctrl-C", async (t) => {
+  it("the run command exits immediately on a second Ctrl-C", async (t) => {
     const cwd = quick(t, "stubborn", workload("await new Promise(() => undefined);"));
     const run = start(t, ["quick.scenario.ts", ...FAST, "--duration", "60s"], { cwd });
     await awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive");
@@ -164,7 +164,7 @@ describe("run", { concurrency: 2 }, () => {
     assert.deepEqual(markedProcesses(runId), []);
   });
 
-  it("ends cleanly with an error after an uncaught exception", async (t) => {
+  it("the run command ends cleanly with an error after an uncaught exception", async (t) => {
     const cwd = quick(t, "careless", workload('queueMicrotask(() => { throw new Error("caught by nobody"); });'));
     const { code, stdout } = await nomosRun(t, ["quick.scenario.ts", ...FAST, "--duration", "60s"], { cwd });
     assert.equal(code, 3, stdout);
@@ -174,7 +174,7 @@ describe("run", { concurrency: 2 }, () => {
     assert.equal(report.inventory.created, report.inventory.removed);
   });
 
-  it("prints one JSON object per line, with the result last", (t) =>
+  it("the run command can print one JSON object per line, with the result last", (t) =>
     undisturbed(t, async (cwd) => {
       writeQuick(cwd);
       const { code, stdout } = await nomosRun(t, ["quick.scenario.ts", ...FAST, "--reporter", "json"], { cwd });
@@ -189,7 +189,7 @@ describe("run", { concurrency: 2 }, () => {
       assert.deepEqual(result, readReport(latestRun(cwd)));
     }));
 
-  it("runs several files in order, and exits with the worst verdict", (t) =>
+  it("the run command runs several files in order, and exits with the worst verdict", (t) =>
     undisturbed(t, async (cwd) => {
       writeQuick(cwd);
       const judgement = '{ outcome: "failed", summary: "never good", figures: {}, limits: {}, findings: [] }';

@@ -114,7 +114,7 @@ test("replay and recheck take a run's secrets from the environment, or name the 
   assert.deepEqual(leaksIn(cwd), []);
 });
 
-test("a node gets its secret, and its files and log lose it when the run ends", async (t) => {
+test("a node receives its secret, which is redacted from its files and log when the run ends", async (t) => {
   const cwd = folderWith(t, SERVICE);
   const { stdout, stderr } = await nomosRun(t, ["key.scenario.ts"], { cwd, env: { ...env, DRIVE: "4s" } });
   const log = readFileSync(join(latestRun(cwd), "logs/validator-0.log"), "utf8");
@@ -122,7 +122,7 @@ test("a node gets its secret, and its files and log lose it when the run ends", 
   assert.deepEqual(leaksIn(cwd), []);
 });
 
-test("the guardian hides the secrets of a run that was killed", async (t) => {
+test("the guardian process redacts the secrets of a run that was killed", async (t) => {
   const cwd = folderWith(t, SERVICE);
   const { child } = start(t, ["key.scenario.ts"], { cwd, env: { ...env, DRIVE: "10m" } });
   await awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive", 90_000);

@@ -138,7 +138,7 @@ export const b = judged("broken", inTurn("b", "inconclusive", "failed", "passed"
   assert.match((await ask(["summary"], { cwd })).stdout, /and was repeated\n.*\n1 failed, 1 passed\n$/s);
 });
 
-test("a preset reaches --jobs, the command that repeats a run, and --last-failed", async (t) => {
+test("a preset also applies to parallel jobs, to the printed command for repeating a run, and to --last-failed", async (t) => {
   const outcome = `() => (process.env.MOOD === "bad" ? "failed" : "passed")`;
   const { cwd, run } = project(
     t,

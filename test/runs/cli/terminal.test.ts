@@ -83,7 +83,7 @@ describe("a live panel on a terminal", { concurrency: 2 }, () => {
     ["one run", "it.scenario.ts#first", 1],
     ["a suite", "it.scenario.ts", 2],
   ] as const) {
-    it(`leaves the endpoints and the scenario's own output of ${what}, and nothing of itself`, async (t) => {
+    it(`the live panel erases itself, but keeps the endpoints and the scenario's own output of ${what}`, async (t) => {
       const cwd = scratch(t);
       writeFileSync(join(cwd, "it.scenario.ts"), TALKING);
       const env = { TERM: "xterm", CI: "", TESTNET_PRINT_ENDPOINTS: "1" };
@@ -109,7 +109,7 @@ describe("a live panel on a terminal", { concurrency: 2 }, () => {
 });
 
 describe("the verdict on a terminal of 100 x 35", { concurrency: 2 }, () => {
-  it("fills at most 20 lines after a chaos run that passed, and names each expectation", async (t) => {
+  it("the verdict fills at most 20 lines after a chaos run that passed, and names each expectation", async (t) => {
     const cwd = scratch(t);
     copyFileSync(scenario("chaos"), join(cwd, "it.scenario.ts"));
     const block = await finalBlock(t, cwd, "--seed", "glance");
@@ -122,7 +122,7 @@ describe("the verdict on a terminal of 100 x 35", { concurrency: 2 }, () => {
     assert.equal(block.lines.at(-1), `  next    nomos-run report ${runId} --open`);
   });
 
-  it("fills at most 32 lines after a run with two failures, each of which begins with its broken limit", async (t) => {
+  it("the verdict fills at most 32 lines after a run with two failures, each of which begins with its broken limit", async (t) => {
     const cwd = scratch(t);
     writeFileSync(join(cwd, "it.scenario.ts"), TWO_CAUSES);
     const block = await finalBlock(t, cwd, "--seed", "g");
@@ -135,7 +135,7 @@ describe("the verdict on a terminal of 100 x 35", { concurrency: 2 }, () => {
     assert.equal(block.lines.at(-1), `  next    nomos-run why ${readReport(latestRun(cwd)).runId}`);
   });
 
-  it("shows a failed assertion as a red row, a diff and a code frame, and so does a recheck", async (t) => {
+  it("the verdict shows a failed assertion as a red row, a diff and a code frame, and so does a recheck", async (t) => {
     const cwd = scratch(t);
     writeFileSync(join(cwd, "it.scenario.ts"), ASSERTION);
     const { code, text, lines } = await finalBlock(t, cwd, "--out", "elsewhere");

@@ -29,7 +29,7 @@ test("orders jobs and divides shards by recorded times, and refuses to join shar
   assert.match((await run("--times", "three.scenario.ts")).stderr, /is not a record of times/);
 });
 
-test("without recorded times, a long timed run begins before steps that only have a longer limit", async (t) => {
+test("without recorded durations, a long timed run starts before a step scenario with a longer time limit", async (t) => {
   const cwd = scratch(t);
   const tests = `import { scenario } from "nomos-run";
 const network = (name, nodes) => scenario(name).topologyWith((t) => t.validators(nodes));

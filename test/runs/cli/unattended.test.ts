@@ -51,7 +51,7 @@ test("the executable's heap may take three quarters of the machine's memory", as
   assert.ok(Math.abs(Number(stderr) - wanted) < 256 * 2 ** 20, `${stderr} instead of ${wanted}`);
 });
 
-test("a soak that can't fit into memory is refused before it has a folder", async (t) => {
+test("a soak test that can't fit into memory is refused before its run folder is created", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "soak.scenario.ts"), SHORT.replace("validators(2)", "validators(20)").replace("6s", "24h"));
   const { code, stderr } = await nomosRun(t, ["soak.scenario.ts"], { cwd, env: { NOMOS_RUN_MEMORY_MIB: "256" } });

@@ -52,7 +52,7 @@ test("the guide's script pays with curl", { skip: !findTool("curl", process.env)
   }),
 );
 
-test("payments at the same time spend different notes, and a wrong one is refused", (t) =>
+test("concurrent payments spend different notes, and an invalid payment is refused", (t) =>
   undisturbed(t, async (cwd) => {
     const script = `const { nodes: [{ api }], wallets } = require(process.env.NOMOS_NETWORK_FILE);
 const [alice, bob, numbered] = wallets.map((one) => one.publicKey);
@@ -123,14 +123,14 @@ test("up refuses a missing command and wrong flags before anything starts", asyn
   assert.ok(!existsSync(join(cwd, ".nomos-run")));
 });
 
-test("a variable that would stand for two wallets stays unset, with a warning", async (t) => {
+test("up warns and leaves an environment variable unset if two wallets would share its name", async (t) => {
   const twins = ONE_NODE.replace(".wallets(1)", '.wallet("a-b").wallet("a_b")');
   const { stdout, stderr } = await up(t, scratch(t), ["--", "sh", "-c", 'echo "[$NOMOS_WALLET_A_B]"'], twins).finished;
   assert.equal(stdout, "[]\n", stderr);
   assert.match(stderr, /^warning: NOMOS_WALLET_A_B isn't set, because it would stand for a-b and a_b$/m);
 });
 
-test("Ctrl-Z stops the command with up, and after Ctrl-C it gets one SIGINT and time to clean up", async (t) => {
+test("Ctrl-Z suspends both up and its command, and Ctrl-C gives the command one SIGINT and time to clean up", async (t) => {
   const cwd = scratch(t);
   const script = "trap 'sleep 0.5 && echo tidy; exit' INT; echo $$ > pid; sleep 600 & : > began; wait";
   const run = up(t, cwd, ["--", "sh", "-c", script]);
@@ -148,7 +148,7 @@ test("Ctrl-Z stops the command with up, and after Ctrl-C it gets one SIGINT and 
   assert.deepEqual([code, stdout], [130, "tidy\n"]);
 });
 
-test("the command gets the caller's variables and signals, and reaches the nodes while it cleans up", async (t) => {
+test("up's command gets the caller's variables and signals, and reaches the nodes while it cleans up", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "defaults.sh"), "export SUITE=smoke");
   const script = `const { SUITE, SHLVL, NOMOS_API, no_proxy, NO_PROXY } = process.env;
@@ -176,7 +176,7 @@ fs.writeFileSync("began", "");`;
   assert.deepEqual([code, stdout], [130, "full 7 localhost,NODE,127.0.0.1 localhost,NODE,127.0.0.1\n200\n"], stderr);
 });
 
-test("behind a proxy, the commands of steps are exempt from it, and up alone says what to set", async (t) => {
+test("commands in steps bypass an HTTP proxy for the nodes, and up without a command says which variable to set", async (t) => {
   const cwd = scratch(t);
   const env = { https_proxy: "http://127.0.0.1:1", no_proxy: "localhost" };
   const { stdout, stderr } = await up(t, cwd, ["--json"], ONE_NODE, env).finished;

@@ -120,7 +120,7 @@ describe("up and down", { concurrency: 2 }, () => {
     assert.equal(recheck.code, 0, recheck.stderr);
   });
 
-  it("removes one of two networks even without its guardian, its folder or a Docker Engine", async (t) => {
+  it("down removes one of two networks even without its guardian, its folder or a Docker Engine", async (t) => {
     const cwd = folder(t);
     const [one, two] = await Promise.all([up(t, cwd), up(t, cwd, "--out", join(cwd, "my runs"))]);
     const hosts = new Set([...one.nodes, ...two.nodes].map(({ api }) => api));
@@ -143,7 +143,7 @@ describe("up and down", { concurrency: 2 }, () => {
     assert.deepEqual(markedProcesses(two.run), []);
   });
 
-  it("prints a table of nodes, and removes everything if the boot is interrupted", async (t) => {
+  it("up prints a table of nodes, and removes everything if the boot is interrupted", async (t) => {
     const cwd = folder(t);
     const shown = await nomosRun(t, ["up", "net.scenario.ts", "--profile", "fast"], { cwd });
     const runId = latestRun(cwd).split("/").at(-1) ?? "";
@@ -168,7 +168,7 @@ export default scenario("slow").topologyWith((t) => t.validators(2).slotDuration
     assert.deepEqual(markedProcesses(report.runId), []);
   });
 
-  it("refuses impossible requests, and starts nothing", async (t) => {
+  it("up and down refuse impossible requests, and start nothing", async (t) => {
     const cwd = folder(t);
     mkdirSync(join(cwd, "empty"));
     const refusals: [string, RegExp][] = [

@@ -61,7 +61,7 @@ test("runs again what a change affects, and exits with the code of a file that s
   assert.equal(again.code, 1, again.stdout + again.stderr);
 });
 
-test("starts a round again for a rebuilt node, and leaves no process after Ctrl-C", async (t) => {
+test("--watch restarts its runs when the node is rebuilt, and leaves no process after Ctrl-C", async (t) => {
   const cwd = scratch(t);
   const node = join(cwd, "node");
   const build = (comment: string) =>
@@ -85,7 +85,7 @@ test("starts a round again for a rebuilt node, and leaves no process after Ctrl-
   );
 });
 
-test("ends at once if the command line is wrong", async (t) => {
+test("--watch ends at once if the command line is wrong", async (t) => {
   const cwd = scratch(t);
   for (const flag of ["--keep", "--repeat=0"]) {
     const { code, stderr } = await nomosRun(t, ["run", ".", "--watch", flag], { cwd });
@@ -95,7 +95,7 @@ test("ends at once if the command line is wrong", async (t) => {
 });
 
 for (const jobs of ["1", "2"]) {
-  test(`watches a file that the steps import, with --jobs ${jobs}`, async (t) => {
+  test(`--watch notices changes to a file that the steps import, with --jobs ${jobs}`, async (t) => {
     const files = {
       "a.scenario.ts": scenarioText("a", 'expect((await import("./" + "n.ts")).N).toBe(1);'),
       "b.scenario.ts": scenarioText("b", "expect(1).toBe(1);"),

@@ -37,14 +37,14 @@ test("a failed $.sync fails its task, and no form of $ leaves a command behind",
   assert.match(stderr, /NR-HOST-COMMAND: a command exited with code 7/);
 });
 
-test("a command whose folder is missing says so, and a very long line doesn't hold a task up", async (t) => {
+test("a zx command whose folder is missing says so, and a very long line doesn't hold a task up", async (t) => {
   const cwd = withTask(t, 'await $`head -c 40000000 /dev/zero | tr "\\\\0" x`; await $({ cwd: "nowhere" })`true`;');
   const { code, stderr } = await nomosRun(t, ["task", "own", "--quiet"], { cwd });
   assert.equal(code, 3, stderr);
   assert.match(stderr, /true couldn't start.*folder/s);
 });
 
-test("a command ends when it is aborted", async (t) => {
+test("a zx command ends when it is aborted", async (t) => {
   const cwd = withTask(t, "const sleeping = $`sleep 600`.nothrow(); sleeping.abort(); await sleeping;");
   const { code, stderr } = await nomosRun(t, ["task", "own"], { cwd });
   assert.equal(code, 0, stderr);
@@ -59,7 +59,7 @@ test("zx's helpers work, and its cd lasts until the task ends", async (t) => {
   assert.equal(readFileSync(join(cwd, "later"), "utf8"), "x");
 });
 
-test("the imported $ follows process.env and the file's own settings", async (t) => {
+test("the $ imported from zx follows process.env and the file's own settings", async (t) => {
   const cwd = withTask(t, 'process.env.A = "a"; await $`echo $A$B > got`;');
   appendFileSync(join(cwd, "nomos.tasks.ts"), '$.cwd = "sub"; $.prefix = "B=b;";');
   mkdirSync(join(cwd, "sub"));
@@ -68,7 +68,7 @@ test("the imported $ follows process.env and the file's own settings", async (t)
   assert.equal(readFileSync(join(cwd, "sub/got"), "utf8"), "ab\n");
 });
 
-test("the imported $ keeps the file's shell, postfix, nothrow and empty prefix", async (t) => {
+test("the $ imported from zx keeps the file's shell, postfix, nothrow and empty prefix", async (t) => {
   const cwd = withTask(t, "await $`false; echo $0 > got`;");
   const settings = '$.shell = "/bin/sh"; $.prefix = ""; $.postfix = "; echo end >> got; false"; $.nothrow = true;';
   appendFileSync(join(cwd, "nomos.tasks.ts"), settings);
@@ -77,12 +77,12 @@ test("the imported $ keeps the file's shell, postfix, nothrow and empty prefix",
   assert.equal(readFileSync(join(cwd, "got"), "utf8"), "/bin/sh\nend\n");
 });
 
-test("a command whose signal has already aborted doesn't start", async (t) => {
+test("a zx command whose signal has already aborted doesn't start", async (t) => {
   const cwd = withTask(t, "await $({ signal: AbortSignal.abort() })`true`;");
   assert.match((await nomosRun(t, ["task", "own"], { cwd })).stderr, /couldn't start: .*aborted/);
 });
 
-test("the imported $ keeps a secret out of the command's text", async (t) => {
+test("the $ imported from zx keeps a secret out of the command's text", async (t) => {
   const cwd = withTask(t, `await $\`echo \${options.token} > got\`;`, '{ token: { summary: "t", variable: "T" } }');
   const { stdout } = await nomosRun(t, ["task", "own", "--verbose"], { cwd, env: { T: "canary-1234" } });
   assert.match(stdout, /\$ echo "\$NOMOS_RUN_SECRET_1"/);

@@ -90,7 +90,7 @@ test("bundle produces identical archives from identical files", (t) => {
   assert.ok(one.equals(two));
 });
 
-test("refuses files that it can't pack or unpack", (t) => {
+test("bundle refuses files that it can't pack or unpack", (t) => {
   const folder = lab(t);
   writeFileSync(join(folder, "old.scenario.tgz"), "mine");
   writeFileSync(join(folder, "empty.scenario.ts"), "export const x = 1;");

@@ -64,13 +64,13 @@ test("plan loads only the packages that it uses", () => {
   ]);
 });
 
-test("ignores the user's Node options", () => {
+test("the executable ignores the user's Node options", () => {
   const { status, stdout, stderr } = run(["--version"], { NODE_OPTIONS: "--require /no/such/file --inspect" });
   assert.deepEqual([status, stderr], [0, ""]);
   assert.match(stdout, /^nomos-run /);
 });
 
-test("loads a scenario in any folder, with enums, packages and a package.json of type commonjs", () => {
+test("the executable loads a scenario in any folder, with enums, packages and a package.json of type commonjs", () => {
   const folder = join(lab, "elsewhere");
   mkdirSync(join(folder, "node_modules/names"), { recursive: true });
   writeFileSync(join(folder, "package.json"), '{"type":"commonjs"}');
@@ -103,7 +103,7 @@ export default plan;
   assert.match(stderr, /Did you mean away\.scenario\.ts in .*elsewhere\?/);
 });
 
-test("starts itself as a guardian, which starts and removes nodes", async () => {
+test("the executable starts itself as a guardian, which starts and removes nodes", async () => {
   const runId = `test-executable-${process.pid}`;
   const guardian = await startGuardian({
     runId,
@@ -143,7 +143,7 @@ test("a guardian uses less than 20 MiB of private memory", { skip: process.platf
   assert.ok(mebibytes < 20, `Private_Dirty ${mebibytes.toFixed(1)} MiB`);
 });
 
-test("runs as a renamed copy in any folder, without the checkout", () => {
+test("the executable runs as a renamed copy in any folder, without the checkout", () => {
   const copy = join(lab, "renamed");
   copyFileSync(executable, copy);
   const { status, stdout } = spawnSync(copy, ["--version"], { cwd: "/", env: {}, encoding: "utf8" });
@@ -158,7 +158,7 @@ test("the build does nothing when nothing has changed", () => {
   assert.equal(statSync(executable).mtimeMs, before);
 });
 
-test("exits cleanly when the reader closes the pipe early", async () => {
+test("the executable exits cleanly when the reader closes the pipe early", async () => {
   writeFileSync(join(lab, "long.scenario.ts"), planOf("validators(1500)"));
   for (const args of ["--help", "plan long.scenario.ts --json"]) {
     const line = `{ "${executable}" ${args}; echo "ended with $?" >&2; } | head -1`;

@@ -47,7 +47,7 @@ describe("a scenario and its imports plan the same network when saved as", { con
   }
 });
 
-test("refuses Windows-1252 in every file, and names it", (t) => {
+test("the scenario loader refuses Windows-1252 in every file, and names it", (t) => {
   const folder = scratch(t);
   writeFiles(folder, { ...FILES, "package.json": '{"type":"module"}' });
   for (const [name, text] of Object.entries({ ...FILES, "package.json": '{\n"type":"module","author":"Jürgen"}' })) {
@@ -63,7 +63,7 @@ test("refuses Windows-1252 in every file, and names it", (t) => {
   assert.equal(runAlone(folder, "plan", "a.scenario.ts").status, 0);
 });
 
-test("names a broken package.json when JavaScript beside it is imported, and ignores it otherwise", (t) => {
+test("the scenario loader names a broken package.json when JavaScript beside it is imported, and ignores it otherwise", (t) => {
   const folder = scratch(t);
   writeFiles(folder, {
     "package.json": '{"type":',
@@ -86,7 +86,7 @@ export default named("good");
 export const other = named("other");
 `;
 
-test("loads a scenario with any file name, and FILE#name chooses one of its plans", (t) => {
+test("the scenario loader loads a scenario with any file name, and FILE#name chooses one of its plans", (t) => {
   const root = scratch(t);
   for (const folder of ["a#b", "a b", "a%20b", "100%", "what?", "q\"u'o", "-dash", "back\\slash", "gro\u0308\u00dfe"]) {
     writeFiles(join(root, folder), { "c#1.scenario.ts": PLAIN, "three#1.ts": "export const three: number = 3;\n" });

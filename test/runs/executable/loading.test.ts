@@ -60,7 +60,7 @@ test("a stack trace shows the source's line numbers, even if compiling moved lin
   assert.match(stderr, /at .*\/a\.scenario\.ts:7:1/);
 });
 
-test("unpacks the esbuild that it contains, into a folder that only the user can write to", (t) => {
+test("the executable unpacks the esbuild that it contains, into a folder that only the user can write to", (t) => {
   const folder = scratch(t);
   writeFiles(folder, { "a.scenario.ts": UNPACKING });
   assertPlanned(plan(folder));
@@ -110,7 +110,7 @@ describe("ignores a cache that others can write to:", () => {
   }
 });
 
-test("uses a cache behind a link that the user made", (t) => {
+test("the scenario loader uses a cache folder behind the user's own symlink", (t) => {
   const folder = scratch(t);
   mkdirSync(join(folder, "disk"), { mode: 0o700 });
   symlinkSync(join(folder, "disk"), join(folder, "caches"));
@@ -119,7 +119,7 @@ test("uses a cache behind a link that the user made", (t) => {
   assert.deepEqual(readdirSync(join(folder, "disk/nomos-run")).toSorted(), ["esbuild", "scenarios"]);
 });
 
-test("doesn't write through a symlink in the cache", (t) => {
+test("the scenario loader doesn't write through a symlink in the cache", (t) => {
   const folder = scratch(t);
   const victim = join(folder, "victim");
   writeFileSync(victim, "precious");
@@ -132,7 +132,7 @@ test("doesn't write through a symlink in the cache", (t) => {
   assert.ok(lstatSync(join(cache, "esbuild")).isFile());
 });
 
-test("works without a home folder, and with one that it can't write to", (t) => {
+test("the executable works without a home folder, and with one that it can't write to", (t) => {
   const folder = scratch(t);
   writeFiles(folder, { "a.scenario.ts": UNPACKING });
   for (const env of [{ HOME: "/proc" }, { HOME: "/dev/null" }, { HOME: "" }, { HOME: "relative" }]) {
@@ -141,7 +141,7 @@ test("works without a home folder, and with one that it can't write to", (t) => 
   assert.deepEqual(readdirSync(folder), ["a.scenario.ts"]);
 });
 
-test("works for an unprivileged user with a read-only home folder", ROOT_ONLY, (t) => {
+test("the executable works for an unprivileged user with a read-only home folder", ROOT_ONLY, (t) => {
   const folder = scratch(t);
   chmodSync(folder, 0o755);
   writeFiles(folder, { "a.scenario.ts": UNPACKING });
@@ -168,7 +168,7 @@ describe("on file systems that forbid running programs", ROOT_ONLY, () => {
     return { folder, noexec: { TMPDIR: join(folder, "tmp") } };
   };
 
-  test("falls back from the cache to the temporary folder, and then to Node's own compiler", (t) => {
+  test("on noexec file systems, the loader tries the cache, then the temporary folder, then Node's own compiler", (t) => {
     const { folder, noexec } = lab(t);
     writeFiles(folder, { "a.scenario.ts": UNPACKING, "b.scenario.ts": UNPACKING });
     assertPlanned(plan(folder));
@@ -176,7 +176,7 @@ describe("on file systems that forbid running programs", ROOT_ONLY, () => {
     assert.deepEqual(readdirSync(join(folder, "tmp")), []);
   });
 
-  test("refuses decorators, and names the places that it tried", (t) => {
+  test("if esbuild can't run anywhere, the loader refuses decorators and names the folders that it tried", (t) => {
     const { folder, noexec } = lab(t);
     writeFiles(folder, FEATURES["a decorator"] ?? {});
     const { status, stderr } = plan(folder, "a.scenario.ts", { env: noexec });
@@ -187,7 +187,7 @@ describe("on file systems that forbid running programs", ROOT_ONLY, () => {
 });
 
 for (const count of variants({ usual: [5], thorough: [2, 20] })) {
-  test(`starts ${count} times concurrently with an empty cache`, async (t) => {
+  test(`the executable starts ${count} times concurrently with an empty cache`, async (t) => {
     const folder = scratch(t);
     writeFiles(folder, { "a.scenario.ts": UNPACKING });
     const start = () => {

@@ -67,7 +67,7 @@ test("concurrent scripts install packages only once, and all get the pinned Node
   assert.ok(!existsSync(join(root, ".install-lock")));
 });
 
-test("installs packages again only when the lock file has changed", async () => {
+test("the scripts reinstall packages only when the lock file has changed", async () => {
   const { root, installs, pinned } = checkout("changed");
   await pinned();
   await pinned();
@@ -77,14 +77,14 @@ test("installs packages again only when the lock file has changed", async () => 
   assert.equal(installs(), 2);
 });
 
-test("takes over a lock whose owner is gone", async () => {
+test("a script takes over a lock whose owning process is gone", async () => {
   const { root, installs, pinned } = checkout("stale");
   writeFileSync(join(root, ".install-lock"), NOBODY);
   assert.equal((await pinned())[0], 0);
   assert.equal(installs(), 1);
 });
 
-test("fails if npm fails, and tries again the next time", async () => {
+test("a script fails if npm fails, and tries again the next time", async () => {
   const { root, pinned } = checkout("failing");
   const npm = readFileSync(join(root, "bin/npm"), "utf8");
   writeFileSync(join(root, "bin/npm"), "#!/bin/sh\nexit 7\n");

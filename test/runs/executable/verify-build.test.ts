@@ -33,7 +33,7 @@ function nextBuild(t: TestContext): { folder: string; path: string } {
   return { folder, path };
 }
 
-test("shows what a verified build changes", (t) => {
+test("verify-build shows what a verified build would change", (t) => {
   const { folder, path } = nextBuild(t);
   const verified = `nomos-run-9.9.9: SHA-256 ${sha256(path)}, which matches`;
   const changes = `build: .* -> 9\\.9\\.9 \\(abc\\)
@@ -56,7 +56,7 @@ error code: \\+ NR-NEW
   assert.match(given.stdout, /which matches --sha256/);
 });
 
-test("the former name upgrade recognises the build that is already installed", (t) => {
+test("upgrade, the former name of verify-build, recognises the build that is already installed", (t) => {
   const folder = scratch(t);
   copyFileSync(EXECUTABLE, join(folder, "copy"));
   const { status, stdout } = nomosRun(folder, "upgrade", "--check", "copy", "--sha256", sha256(EXECUTABLE));
@@ -64,7 +64,7 @@ test("the former name upgrade recognises the build that is already installed", (
   assert.match(stdout, /it is the same build as this one\n$/);
 });
 
-test("doesn't run a file without the published checksum", (t) => {
+test("verify-build doesn't run a file without the published checksum", (t) => {
   const { folder, path } = nextBuild(t);
   const none = nomosRun(folder, "verify-build", path);
   assert.equal(none.status, 3);

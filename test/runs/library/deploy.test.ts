@@ -14,7 +14,7 @@ const plan = (validators = 3) =>
     .build();
 
 describe("deploy", { concurrency: 2 }, () => {
-  it("returns a network to drive, judges it when it is closed, and leaves nothing", (t) =>
+  it("deploy() returns a running network, judges it when it is closed, and leaves nothing behind", (t) =>
     undisturbed(t, async (cwd) => {
       const out = join(cwd, ".nomos-run");
       await using cluster = await deploy(plan(), { out, profile: "fast", seed: "by hand" });
@@ -78,7 +78,7 @@ describe("deploy", { concurrency: 2 }, () => {
       await assert.rejects(cluster.control.stop("validator-0"), { code: "NR-LIB-CLOSED" });
     }));
 
-  it("takes the network down at the end of its scope, even after an error", async (t) => {
+  it("deploy() takes the network down at the end of its scope, even after an error", async (t) => {
     const out = scratch(t);
     let folder = "";
     await assert.rejects(async () => {
@@ -92,7 +92,7 @@ describe("deploy", { concurrency: 2 }, () => {
     assert.deepEqual(markedProcesses(report.runId), []);
   });
 
-  it("reports the last observed state when a wait times out, and fails the run when a node dies", async (t) => {
+  it("deploy() reports the last observed state when a wait times out, and fails the run when a node dies", async (t) => {
     const out = scratch(t);
     await using cluster = await deploy(plan(2), { out, profile: "fast", seed: "dies" });
     await assert.rejects(cluster.waitForHeight(10_000, { within: "200ms" }), (error: Error & { code?: string }) => {
@@ -120,7 +120,7 @@ describe("deploy", { concurrency: 2 }, () => {
     assert.match(report.why, /validator-0 ended unexpectedly/);
   });
 
-  it("records the events of faults and passes them to onEvent", async (t) => {
+  it("deploy() records the events of faults and passes them to onEvent", async (t) => {
     const out = scratch(t);
     const seen: string[] = [];
     await using cluster = await deploy(plan(2), { out, profile: "fast", onEvent: ({ type }) => seen.push(type) });
@@ -134,7 +134,7 @@ describe("deploy", { concurrency: 2 }, () => {
     assert.ok(seen.includes("node.paused"));
   });
 
-  it("installs no signal handlers and reads no environment variables", async (t) => {
+  it("deploy() installs no signal handlers and reads no environment variables", async (t) => {
     const names = ["SIGINT", "SIGTERM", "SIGHUP", "uncaughtException", "unhandledRejection", "exit"];
     const listeners = () => names.map((name) => process.listenerCount(name));
     const before = listeners();
@@ -145,7 +145,7 @@ describe("deploy", { concurrency: 2 }, () => {
     assert.deepEqual(listeners(), before);
   });
 
-  it("can be aborted while it boots", async (t) => {
+  it("deploy() can be aborted while it boots", async (t) => {
     const out = scratch(t);
     const calledOff = new AbortController();
     const booting = deploy(plan(2), {
@@ -160,7 +160,7 @@ describe("deploy", { concurrency: 2 }, () => {
     assert.match(readFileSync(join(out, "runs", runId, "run.json"), "utf8"), /"interrupted"/);
   });
 
-  it("refuses invalid arguments before it creates anything", async (t) => {
+  it("deploy() refuses invalid arguments before it creates anything", async (t) => {
     const out = join(scratch(t), "runs of mine");
     const refusals: [unknown, unknown, RegExp][] = [
       [scenario("unbuilt"), {}, /NR-LIB-PLAN: .* isn't built.*\.build\(\)/s],

@@ -28,13 +28,13 @@ function project(t: TestContext, mine: Readonly<Record<string, string>> = {}) {
 }
 
 describe("explore --against", { concurrency: 2 }, () => {
-  it("asks for the new build if only the old one is named", async (t) => {
+  it("explore --against asks for the new build if only the old one is named", async (t) => {
     const { code, stderr } = await nomosRun(t, ["explore", "--against", "./old"], { cwd: project(t).cwd });
     assert.equal(code, 64, stderr);
     assert.match(stderr, /--against needs a new build.*--node-bin/s);
   });
 
-  it("reports a removed field, with the same result from a shard and from summary, and uses the project's accept list", async (t) => {
+  it("explore --against reports a removed field, with the same result from a shard and from summary, and uses the project's accept list", async (t) => {
     const { cwd, explore } = project(t, { STAND_IN_CHANGE: "field /network/info n_discovered_peers" });
     writeFileSync(join(cwd, "nomos.config.ts"), 'export default { accept: "rollback" };');
     // This shard has no trials.
@@ -63,7 +63,7 @@ describe("explore --against", { concurrency: 2 }, () => {
     assert.equal(readFileSync(env.GITHUB_STEP_SUMMARY, "utf8"), page);
   });
 
-  it("passes in summary too if a shard kept the failed run of a bug that both builds have", async (t) => {
+  it("the summary of a comparison passes even if a shard kept the failed run of a bug that both builds have", async (t) => {
     const { cwd, explore } = project(t);
     // The check agreement would wait for k more blocks.
     const calls = '.withRunDuration("3s").without("agreement").expectLog({ must: /no node logs this/ })';
@@ -74,7 +74,7 @@ describe("explore --against", { concurrency: 2 }, () => {
     assert.match(joined.stdout, /PASSED +nothing new, and both builds are the same file; 1 in both/);
   });
 
-  it("ends with a coded error before any trial if it can't compare the builds", async (t) => {
+  it("explore --against ends with a coded error before any trial if it can't compare the builds", async (t) => {
     const { cwd, explore } = project(t);
     const old = readFileSync(join(cwd, "old"), "utf8");
     const dying = 'case "$*" in *--version* | *--check-config*) ;; *) exit 7 ;; esac\nexec ';

@@ -14,7 +14,7 @@ export default scenario("defined")
 `;
 
 describe("the chain's definition on logos nodes", { concurrency: 2 }, () => {
-  it("gives nodes a genesis with providers, and steps read them, the time and a stream", async (t) => {
+  it("logos nodes get a genesis with providers, and steps can read the providers, the time and a stream", async (t) => {
     const cwd = scratch(t);
     const steps = `
       const declared = await a.declarations();
@@ -30,7 +30,7 @@ describe("the chain's definition on logos nodes", { concurrency: 2 }, () => {
     assert.equal(code, 0, stdout + stderr);
   });
 
-  it("refuses a deployment patch that the program refuses, with its line and key", async (t) => {
+  it("a deployment patch that the node program rejects is reported with its line and key", async (t) => {
     const cwd = scratch(t);
     const chain = "{ deploymentPatch: { cryptarchia: { learning_rate: 0.1, lerning: 1 } } }";
     writeFileSync(join(cwd, "defined.scenario.ts"), scenarioWith(chain, ""));

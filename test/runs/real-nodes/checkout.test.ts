@@ -12,7 +12,7 @@ export default scenario("unknown")
   .build();
 `;
 
-test("an unknown version runs from its checkout, and then from the files of that run", async (t) => {
+test("an unknown node version runs from its checkout, and then from the files of that run", async (t) => {
   const [cwd, files, checkout] = [scratch(t), scratch(t), standInCheckout(t)];
   writeFileSync(join(cwd, "unknown.scenario.ts"), SCENARIO);
   const run = async (...flags: string[]) => {
@@ -48,7 +48,7 @@ test("--node-template is refused if it is missing, or if no genesis tool would r
   }
 });
 
-test("the project file's template goes to a checkout, and doesn't hinder other nodes", async (t) => {
+test("the project file's nodeTemplate applies to a node checkout, and is ignored for embedded nodes", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "a.scenario.ts"), SCENARIO);
   writeFileSync(join(cwd, "nomos.config.ts"), 'export default { nodeTemplate: "mine.yaml" };');

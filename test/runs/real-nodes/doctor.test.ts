@@ -18,14 +18,14 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
     for (const { secret } of walletKeys(PLAN)) assert.ok(!saved.includes(secret));
   });
 
-  it("a renamed field is named, and the saved trial shows it again", async (t) => {
+  it("doctor names a renamed API field, and finds it again in the saved recording", async (t) => {
     const { code, differing, saved } = await doctor(t, { STAND_IN_CHANGE: "field /cryptarchia/info height" });
     const [route, how] = ["GET /cryptarchia/info", "the field cryptarchia_info.height is missing"];
     assert.deepEqual([code, differing], [3, [{ name: route, usedBy: "every run", outcome: "differs", how }]]);
     assert.deepEqual(replay(saved), [{ route, how }]);
   });
 
-  it("another hash of transactions is named, and nothing else", async (t) => {
+  it("doctor reports a changed transaction hash as the only difference", async (t) => {
     const { differing } = await doctor(t, { STAND_IN_CHANGE: "transaction-id" });
     assert.deepEqual(
       differing.map(({ name }) => name),
@@ -33,7 +33,7 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
     );
   });
 
-  it("reports an operation that crashes a node, and continues with the other checks", async (t) => {
+  it("doctor reports an operation that crashes a node, and continues with the other checks", async (t) => {
     const { differing, saved } = await doctor(t, { STAND_IN_CHANGE: "exits-on-opcode 20" });
     assert.deepEqual(
       differing.map(({ name }) => name),
@@ -45,7 +45,7 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
     ]);
   });
 
-  it("reports a build that accepts any proof", async (t) => {
+  it("doctor reports a build that accepts any proof", async (t) => {
     const { differing } = await doctor(t, { STAND_IN_CHANGE: "accepts-any-proof" });
     assert.deepEqual(
       differing.map(({ name }) => name),
@@ -53,7 +53,7 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
     );
   });
 
-  it("a node that panics at its start is quoted with its panic, and not with the lines after it", async (t) => {
+  it("doctor quotes the panic of a node that crashes on startup, and not the log lines after it", async (t) => {
     const path = join(scratch(t), "node");
     const script = [
       'case "$*" in --version) exec echo logos-blockchain-node 0.3.6 ;; *--check-config) exit ;; esac',
@@ -68,7 +68,7 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
     );
   });
 
-  it("a program that refuses all files still gets a file for a report", async (t) => {
+  it("doctor still writes its report file if the node program rejects every configuration format", async (t) => {
     const path = join(scratch(t), "node");
     const script = '[ "$1" = --version ] && exec echo logos-blockchain-node 1.0.0\necho unknown key >&2; exit 1';
     writeFileSync(path, `#!/bin/sh\n${script}\n`, { mode: 0o755 });

@@ -29,7 +29,7 @@ async function run(t: TestContext, source: string, env: Record<string, string>) 
 }
 
 describe("the leaders of real nodes", { concurrency: 2 }, () => {
-  it("are recorded once for each block, across a restart, and leaders() hits one", async (t) => {
+  it("each block's leader is recorded once, even across a restart, and a fault on leaders() hits a leader", async (t) => {
     const { events, summary } = await run(t, scenarioWith("20s"), {});
     const proposals = events.filter((event) => event.type === "block.proposed");
     const closed = events.find((event) => event.type === "window.closed");
@@ -46,7 +46,7 @@ describe("the leaders of real nodes", { concurrency: 2 }, () => {
     assert.ok(proposals.some(({ node, block }) => node === started.target && newest.has(block)));
   });
 
-  it("are unknown at a log level that hides proposals, and the run says so", async (t) => {
+  it("block leaders are unknown at a log level that hides proposals, and the run says so", async (t) => {
     const { events, summary } = await run(t, scenarioWith("10s"), { NOMOS_LOG_LEVEL: "warn" });
     assert.match(summary, /^no node's blocks were checked, .* at the level info/);
     const skipped = events.find((event) => event.type === "fault.skipped");

@@ -67,7 +67,7 @@ describe("real nodes behind relays", { concurrency: 3 }, () => {
       assert.deepEqual({ exits, online }, { exits: [2], online: [1, 3] });
     }));
 
-  it("a star stays a star through a delay, a wrong clock, a partition and a restart of its hub", (t) =>
+  it("real nodes keep their star topology through a delay, a wrong clock, a partition and a restart of its hub", (t) =>
     undisturbed(t, async (cwd) => {
       writeFileSync(join(cwd, "star.scenario.ts"), SCENARIO);
       const args = ["star.scenario.ts", "--seed", "star", "--node-bin", STAND_IN];
@@ -88,7 +88,7 @@ describe("real nodes behind relays", { concurrency: 3 }, () => {
       assert.deepEqual(inventory.removed, inventory.created);
     }));
 
-  it("a star that stays up keeps its relays until it is taken down", async (t) => {
+  it("a star network that is left running keeps its link relays until it is taken down", async (t) => {
     const cwd = scratch(t);
     writeFileSync(join(cwd, "star.scenario.ts"), SCENARIO);
     const up = await nomosRun(t, ["up", "star.scenario.ts", "--node-bin", STAND_IN, "--json"], { cwd });

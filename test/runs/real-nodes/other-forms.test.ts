@@ -35,7 +35,7 @@ async function run(
   return { code, output: stdout + stderr, folder, report, operations, events: readEvents(folder) };
 }
 
-describe("a build that reads our files in another way", { concurrency: 3 }, () => {
+describe("a node build that reads its configuration files differently", { concurrency: 3 }, () => {
   const blend = scenarioWith(`.chainWith({ blend: {} })${ADVANCE}`, TWO);
   for (const [change, source, message] of variants<[string, string, RegExp]>({
     usual: [
@@ -49,7 +49,7 @@ describe("a build that reads our files in another way", { concurrency: 3 }, () =
     // The next two tests have this build too.
     thorough: [["genesis-time", scenarioWith(ADVANCE), /reports the chain's start time as \S+, but the run expects /]],
   })) {
-    it(`a build that misreads its files ends the run with an error before the drive: ${change}`, async (t) => {
+    it(`a build that misreads its files ends the run with an error before the workloads start: ${change}`, async (t) => {
       const { code, output, report, events } = await run(t, { STAND_IN_CHANGE: change }, source);
       assert.deepEqual([code, report.errors[0]?.code], [3, "NR-RUN-READ-BACK"], output);
       assert.match(report.errors[0]?.message ?? "", message);
@@ -163,7 +163,7 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     });
   }
 
-  it("the chain rejects each flawed transaction and includes its valid twin, and a claim may find no reward due", async (t) => {
+  it("the chain rejects each flawed transaction and includes its valid counterpart, and a reward claim may find no reward due", async (t) => {
     // A wallet can declare only once. Wallet 7 does so before the drive, and another wallet for the last flaw.
     const walletOf = (flaw: Flaw, i: number) => (FLAW_KINDS[flaw].needs === "declarations" ? 1 + (i % 6) : i % 8);
     const calls = FLAWS.map((flaw, i) => `send("wrong", { flaw: "${flaw}", wallet: ${walletOf(flaw, i)}, at: "1s" })`);
@@ -181,7 +181,7 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     assert.ok(events.some((event) => event.type === "operation.claimed" && event.answer === "early"));
   });
 
-  it("the plainest declaration locks a wallet's largest note, so a node that ignores locks is caught", async (t) => {
+  it("a default service declaration locks a wallet's largest note, so a node that ignores locks is caught", async (t) => {
     const list =
       'send("declaration", { wallet: 0, at: "1s" }).send("funded", { wallet: 0, at: "8s", age: "included" })';
     const source = scenarioWith(`.operationsWith((o) => o.${list}).withRunDuration("20s").seed("1")`);
@@ -208,7 +208,7 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     assert.deepEqual([report.verdict, report.errors[0]?.code], ["error", "NR-NODE-FORM"], output);
   });
 
-  it("the profile fast lengthens the slots if proofs are slow, and dearer gas doesn't end a run with .wallets(1)", async (t) => {
+  it("the fast profile lengthens slots if proofs are slow, and higher gas costs don't end a run with .wallets(1)", async (t) => {
     const source = scenarioWith(".wallets(1).steps(async () => {})");
     const env = { STAND_IN_PROOF_MS: "250", STAND_IN_CHANGE: "dearer-transfer" };
     const { events, output, report } = await run(t, env, source, ["--profile", "fast"]);

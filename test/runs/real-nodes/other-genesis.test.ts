@@ -16,7 +16,7 @@ case "$*" in *--version*|*--check-config*) ;; *) /bin/sed -i.old -E 's/(voucher_
 exec ${STAND_IN} "$@"
 `;
 
-test("a node whose files have another genesis isn't blamed for stored state", async (t) => {
+test("a node configured with a different genesis isn't reported as having stale stored state", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "alone.scenario.ts"), SCENARIO);
   writeFileSync(join(cwd, "node"), WRAPPER, { mode: 0o755 });

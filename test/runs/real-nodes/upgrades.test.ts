@@ -33,7 +33,7 @@ describe("an upgrade of processes", { concurrency: 2 }, () => {
     usual: ["refuses-state"],
     thorough: ["refuses-blocks"],
   })) {
-    it(`to the build ${build} fails, and names both versions`, (t) =>
+    it(`an upgrade to the build ${build} fails, and names both versions`, (t) =>
       undisturbed(t, async (cwd) => {
         const args = [writeScenario(cwd), ...named(writeBuild(cwd, "old"), writeBuild(cwd, build))];
         const { stdout, stderr } = await nomosRun(t, [...args, ...STEADY_CLOCK], { cwd });
@@ -41,7 +41,7 @@ describe("an upgrade of processes", { concurrency: 2 }, () => {
       }));
   }
 
-  it("to a copy of the same bytes is refused before anything starts", async (t) => {
+  it("an upgrade to a copy of the same bytes is refused before anything starts", async (t) => {
     const cwd = scratch(t);
     copyFileSync(writeOtherRunner(cwd), join(cwd, "copy"));
     const { code, stdout, stderr } = await nomosRun(t, [writeScenario(cwd), ...named("./other", "./copy")], { cwd });
@@ -49,7 +49,7 @@ describe("an upgrade of processes", { concurrency: 2 }, () => {
     assert.match(stderr, /old and new don't differ: both run the same bytes/);
   });
 
-  it("to another nomos-run executable and back records the checksum of each start", (t) =>
+  it("an upgrade to another nomos-run executable and back records the checksum of each start", (t) =>
     undisturbed(t, async (cwd) => {
       const other = writeOtherRunner(cwd);
       const args = [writeScenario(cwd, 'await b.upgrade("old");'), "--profile", "fast", "--node-bin", `new=${other}`];

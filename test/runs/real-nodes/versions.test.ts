@@ -49,7 +49,7 @@ function prepared(cwd: string, env: Readonly<Record<string, string>>, source = S
 }
 
 describe("versions of real nodes", { concurrency: 3 }, () => {
-  it("a node that drops a restored state fails by name", async (t) => {
+  it("a run fails and names the node if that node discards its restored state", async (t) => {
     const cwd = scratch(t);
     const args = prepared(cwd, { STAND_IN_VERSION: "0.3.6", STAND_IN_CHANGE: "forgets-state" }, RESTORE);
     const { code, stdout } = await nomosRun(t, args, { cwd });
@@ -61,7 +61,7 @@ describe("versions of real nodes", { concurrency: 3 }, () => {
     );
   });
 
-  it("an unknown version that behaves like a known one runs, and is called untried", (t) =>
+  it("an unknown node version that behaves like a known one runs, and is reported as untried", (t) =>
     undisturbed(t, async (cwd) => {
       const args = [...prepared(cwd, { STAND_IN_VERSION: "0.4.7" }), ...STEADY_CLOCK];
       const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
@@ -70,7 +70,7 @@ describe("versions of real nodes", { concurrency: 3 }, () => {
       assert.equal(readReport(latestRun(cwd)).nodeProgram?.isUntried, true);
     }));
 
-  it("a rate is fitted to the time of a proof, and the verdict says so", async (t) => {
+  it("the transaction rate is adjusted to how long a proof takes, and the verdict says so", async (t) => {
     const cwd = scratch(t);
     const args = [...prepared(cwd, { STAND_IN_PROOF_MS: "400" }, LOAD), ...STEADY_CLOCK];
     const { stdout } = await nomosRun(t, args, { cwd });
@@ -80,7 +80,7 @@ describe("versions of real nodes", { concurrency: 3 }, () => {
     assert.ok(first && second && second.intended - first.intended >= 400, stdout);
   });
 
-  it("an answer of an unknown form is an error that names route, field and version", async (t) => {
+  it("a node response in an unknown format gives an error that names the route, field and version", async (t) => {
     const cwd = scratch(t);
     const env = { STAND_IN_VERSION: "0.4.7", STAND_IN_CHANGE: "field /mantle/gas-prices storage_gas_price" };
     const { code, stdout } = await nomosRun(t, prepared(cwd, env), { cwd });

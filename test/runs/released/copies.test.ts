@@ -79,7 +79,7 @@ test("a folder that is no run doesn't hide the run whose id begins with its name
   assert.match((await ask(["why", "sim"], { cwd })).stdout, OPENED);
 });
 
-test("a run opens from a zip or tar archive, whatever is around it", async (t) => {
+test("a run opens from a zip or tar archive, in any folder layout", async (t) => {
   const cwd = copies(t, "out/runs/sim-1");
   symlinkSync(join(cwd, "out/runs/sim-1"), join(cwd, "out/latest"));
   create({ file: join(cwd, "run.tar.gz"), cwd, gzip: true, sync: true }, ["out"]);
@@ -113,7 +113,7 @@ test("every command that reads a run opens an archive, which is unpacked once", 
   assert.equal(readdirSync(join(cwd, ".nomos-run/unpacked")).length, 1);
 });
 
-test("an archive with several runs names them, and each name opens", async (t) => {
+test("an archive with several runs lists their names, and each run can be opened by name", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "two.zip"), zipOf([...filesIn("a/"), ...filesIn("b/")]));
   const { stderr } = await ask(["why", "two.zip"], { cwd });
@@ -145,7 +145,7 @@ test("a damaged archive is refused with the reason, and leaves nothing behind", 
   await assertRefused(["why", "run.json"], cwd, 64, /Copy the whole folder of the run/);
 });
 
-test("a copy that lacks a file names it, and is not called cut off if its run finished", async (t) => {
+test("a copied run that lacks a file reports that file, and isn't called unfinished if the run finished", async (t) => {
   const cwd = copies(t, "a", "b");
   rmSync(join(cwd, "a/run.json"));
   const { stdout } = await ask(["why", "a"], { cwd });
@@ -156,7 +156,7 @@ test("a copy that lacks a file names it, and is not called cut off if its run fi
   assert.match((await ask(["why", "b"], { cwd })).stdout, /events.ndjson is missing/);
 });
 
-test("events that were converted on their way name the conversion", async (t) => {
+test("the error for an event file that was converted in transit names the conversion", async (t) => {
   const cwd = copies(t, "a");
   const stream = readFileSync(join(RED, "events.ndjson"), "utf8");
   for (const [content, says] of [

@@ -39,7 +39,7 @@ async function assertCutOff(command: ReturnType<typeof copyWith>, stream: string
   assert.deepEqual([verdict, transactions.length], ["cut off", whole.filter((l) => l.includes('"tx.planned"')).length]);
 }
 
-test("a run opens in why, report and export wherever it was cut off, and is never green", async (t) => {
+test("why, report and export open a run that was cut off at any point, and never show it as passed", async (t) => {
   const types = new Set([...STREAM.matchAll(/"type":"[\w.]+"/g)].map(([type]) => type));
   // Half of the line that follows the first event of each type, and two places within the drive.
   const ends = [...types].map((type) => STREAM.indexOf("\n", STREAM.indexOf(type)) + 20);

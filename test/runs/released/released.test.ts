@@ -104,7 +104,7 @@ test("a stored run that failed because of a planted fault still fails on recheck
   assert.match(stdout, /no-contradiction: validator-2 signed two blocks for one slot, 22 slots/);
 });
 
-test("checks that came after a stored run are named as not judged, and leave its verdict alone", async (t) => {
+test("recheck lists checks that are newer than a stored run as not judged, and keeps the run's verdict", async (t) => {
   const { code, stdout } = await ask(["recheck", "sim-additions"], { cwd: stored(t) });
   assert.equal(code, 0);
   const [, names = ""] = /not judged, because the run has no evidence for them: ([^]*?)\n\n/.exec(stdout) ?? [];
@@ -273,7 +273,7 @@ for (const { build, run, folder, name, verdict } of RUNS) {
   });
 }
 
-test("why names the deciding expectations of a stored run, and their culprits as values", async (t) => {
+test("the why command names the expectations that decided a stored run, and gives their causes as data", async (t) => {
   const cwd = stored(t);
   const why = async (...args: string[]) => JSON.parse((await ask(["why", ...args, "--json"], { cwd })).stdout);
   assert.deepEqual((await why("sim-additions")).decidedBy, []);

@@ -20,18 +20,18 @@ async function explored(t: TestContext, kept: string, words: string): Promise<Se
   return JSON.parse(stdout);
 }
 
-test("a search goes on from the stored coverage and kept trials", async (t) => {
+test("a search resumes from the coverage and trials that an earlier release stored", async (t) => {
   const { earlier, guidance } = await explored(t, "nomos-findings/corpus.json", "--backend sim");
   assert.deepEqual([earlier.trials, guidance.kept >= 4], [4, true]);
 });
 
-test("a search repeats a stored lead", async (t) => {
+test("a search reruns an unexplained anomaly that an earlier release stored", async (t) => {
   const words = "one.scenario.ts --node-bin ./noisy.node --to with-lead --shard 2/2";
   const { repeats, leads } = await explored(t, "with-lead/leads.json", words);
   assert.deepEqual([repeats, leads[0]?.file], [1, "with-lead/leads/trial-1-e561fe85.ts"]);
 });
 
-test("a comparison runs the stored findings first, and saves neither again", async (t) => {
+test("a comparison of builds runs an earlier release's findings first, and doesn't save them again", async (t) => {
   const words = "one.scenario.ts --node-bin ./mine.node --against ./old.node --to compared --shard 2/2";
   const { failures, comparison } = await explored(t, "compared/old-builds.json", words);
   assert.deepEqual(

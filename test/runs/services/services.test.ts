@@ -26,7 +26,7 @@ export default scenario("own").topologyWith((t) => t.validators(1))
   return run(t, cwd, "own.scenario.ts");
 }
 
-test("steps feed, pause, wipe and restore a service, and its history shows that", (t) =>
+test("scenario steps send input to, pause, wipe and restore a service, and the run's history shows it", (t) =>
   undisturbed(t, async (cwd) => {
     const { report, events, said } = await run(t, cwd, join(import.meta.dirname, "verbs.scenario.ts"));
     assert.equal(report.verdict, "passed", said);

@@ -20,7 +20,7 @@ function recorded(written: WrittenPlan, { plan, events }: SimulatedRun) {
   return withRecordedActions(documentOf(plan, written.document, registry), events);
 }
 
-test("listed actions go to their nodes in order, and each waits until the chain has the one before (slow)", async () => {
+test("listed actions are sent to their nodes in order, each after the previous one is in the chain (slow)", async () => {
   const written = twoNodes()
     .operationsWith((ops) =>
       ops
@@ -51,7 +51,7 @@ test("listed actions go to their nodes in order, and each waits until the chain 
   assert.deepEqual([last?.method, last?.path, last?.body], ["POST", "/storage/block", `"${"zz".repeat(32)}"`]);
 });
 
-test("a list of actions that doesn't fit into the drive is inconclusive, and each action still has one outcome", async () => {
+test("a list of actions that doesn't fit into the run is inconclusive, and each action still has one outcome", async () => {
   const many = (ops: OperationsBuilder) => {
     for (let i = 0; i < 30; i++) ops.send("payment");
   };
@@ -65,7 +65,7 @@ test("a list of actions that doesn't fit into the drive is inconclusive, and eac
   assert.deepEqual([endsOf(run)[0]?.outcome, endsOf(run)[29]?.outcome], ["done", "not-started"]);
 });
 
-test("replaying the recorded actions of a rate sends the same traffic, even with one wallet's actions removed (slow)", async () => {
+test("replaying the recorded actions of a rate-based workload sends the same traffic, even with one wallet's actions removed (slow)", async () => {
   const written = twoNodes()
     .operationsWith((ops) => ops.maxBytes(5_000))
     .oddRequestsWith((requests) => requests.ratePerSecond(1))
@@ -131,7 +131,7 @@ test("shrinking reduces random operations to the one action that the violation n
   ]);
 });
 
-test("operations that began together at the start keep a time, so that a repeat doesn't send them one by one", async () => {
+test("operations that started together are recorded with a time, so that a replay doesn't send them one by one", async () => {
   const written = twoNodes()
     .operationsWith((ops) => ops.kinds(["payment"]).rate(2).uneven())
     .withRunDuration("6s")

@@ -8,7 +8,7 @@ import { type SimulatedRun, simulate } from "../../support/simulate.ts";
 const failed = ({ report }: SimulatedRun) => report.expectations.filter(({ outcome }) => outcome === "failed");
 
 for (const one of RULE_CASES) {
-  test(`only chain-rules notices that ${one.what}`, async () => {
+  test(`only the chain-rules check notices that ${one.what}`, async () => {
     const run = await simulate(selftestPlan(one), { seed: "rules" });
     const [judged] = failed(run);
     assert.deepEqual(
@@ -31,7 +31,7 @@ test("a run of steps fails if its chain stands still until the end", async () =>
   );
 });
 
-test("a node may lose its chain to a wipe by a custom workload, and a patch may give it another k", async () => {
+test("the chain-rules check accepts a wipe by a custom workload, and a node whose patch changes k", async () => {
   const written = scenario("allowed")
     .topologyWith((t) => t.validators(3).nodeConfigPatch(1, { consensus: { k: 12 } }))
     .enableNodeControl()

@@ -48,7 +48,7 @@ function failingStep(nodes: readonly string[], from: number, to: number): readon
   ];
 }
 
-test("slow transactions are counted by the fault that held them up, after the limit that broke", async (t) => {
+test("a failure's explanation gives the violated limit, then counts slow transactions by the fault that delayed them", async (t) => {
   const builder = scenario("red-chaos")
     .topologyWith((net) => net.networkStar().validators(5).securityParam(20))
     .wallets(60)
@@ -81,14 +81,14 @@ test("slow transactions are counted by the fault that held them up, after the li
   );
   assert.doesNotMatch(findings.join(), /[a-z][A-Z]|[\da-f]{13}/);
 
-  await t.test("a limit that can't be kept comes first, but doesn't hide the faults", () => {
+  await t.test("a failure's explanation names an unachievable limit first, and still lists the faults", () => {
     const expectations = report.expectations.map((one) => ({ ...one, limits: { ...one.limits, p95Ms: 1_000 } }));
     const [first] = reasonsFor({ ...report, expectations }, [], historyWith([]));
     assert.match(first?.culprits[0] ?? "", /^slots of 2s can't give a p95 of 1s/);
     assert.deepEqual(first?.culprits.slice(1), findings.slice(0, 1));
   });
 
-  await t.test("a failed step comes first, with the fault that cut its node off", () => {
+  await t.test("a failure's explanation starts with the failed step and the fault that cut its node off", () => {
     const history = historyWith(failingStep(["validator-2"], 22, 28));
     const [first] = reasonsFor(report, [], history);
     assert.equal(first?.title, "step 3 failed at 28s, after 6s: wait for height 30 (a.scenario.ts:12)");
@@ -106,7 +106,7 @@ test("slow transactions are counted by the fault that held them up, after the li
   });
 });
 
-test("a heavy loss is blamed, and a slight delay on the same links is not", async (t) => {
+test("a failure is blamed on heavy packet loss, and not on a slight delay on the same links", async (t) => {
   const builder = scenario("lossy")
     .topologyWith((net) => net.networkStar().validators(4).securityParam(20))
     .wallets(40)
@@ -148,7 +148,7 @@ for (const target of ["validator-4", "validator-0"]) {
   });
 }
 
-test("a median that no healthy network reaches is blamed on its limit", async (t) => {
+test("a failure is blamed on the limit itself if no healthy network could reach that median latency", async (t) => {
   const builder = scenario("tight")
     .topologyWith((net) => net.networkFull().validators(4))
     .wallets(60)
@@ -187,7 +187,7 @@ test("the plan warns about latency limits that no healthy network keeps, and abo
     assert.deepEqual(threshold(fine), [], fine);
 });
 
-test("the peers of a node with a wrong clock are quoted", async (t) => {
+test("a failure's explanation quotes the logs of the peers of a node with a wrong clock", async (t) => {
   const builder = fiveWith(2, { clockOffsetMs: 6_000 })
     .wallets(60)
     .transactionsWith((txs) => txs.rate(5))
@@ -212,7 +212,7 @@ for (const [cause, seed] of [
   ["drop-transactions", "gate-2"],
   ["withhold-blocks", "gate-3"],
 ] as const) {
-  test(`a planted ${cause} is named before the decoys of its seed`, async () => {
+  test(`a failure's explanation names a planted ${cause} before the harmless faults of the same run`, async () => {
     const result = await plant(cause, seed);
     assert.ok(result?.isRight, result?.named ?? "the run didn't fail");
   });
@@ -234,7 +234,7 @@ test("no node is blamed for refusals while the runner can't reach the cluster", 
   );
 });
 
-test("a fork is dated at its start, and the first unusual warning comes before the most frequent one", async (t) => {
+test("a failure's explanation dates a fork at its start, and puts the first unusual warning before the most frequent", async (t) => {
   const builder = fiveWith(1, { misbehave: { kind: "ban-peers-after-pause" } })
     .chaosWith((c) => c.pause({ at: "20s", for: "8s", targets: "validator-1" }))
     .withRunDuration("90s");
@@ -250,7 +250,7 @@ test("a fork is dated at its start, and the first unusual warning comes before t
   assert.ok((warnings[1]?.count ?? 0) > 10);
 });
 
-test("a broken maximum shows the slowest transaction, even if another fault delayed more of them", async (t) => {
+test("an exceeded maximum latency shows the slowest transaction, even if another fault delayed more of them", async (t) => {
   const builder = fiveWith(0, {})
     .topologyWith((net) => net.networkStar().securityParam(20))
     .wallets(60)

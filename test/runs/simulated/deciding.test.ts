@@ -21,7 +21,7 @@ function starved({ plan, events }: SimulatedRun, from: number, to: number) {
   return again({ plan, events: events.toSpliced(at, 0, waits).map((event, seq): RunEvent => ({ ...event, seq })) });
 }
 
-test("starvation excuses a node that doesn't recover only if it covers the wait for it", async () => {
+test("CPU starvation excuses a node that doesn't recover only if it covers the wait for the recovery", async () => {
   const written = scenario("banned")
     .topologyWith((t) =>
       t
@@ -39,7 +39,7 @@ test("starvation excuses a node that doesn't recover only if it covers the wait 
   assert.equal(outcome(lateSinceMs, atMs), "inconclusive");
 });
 
-test("no starvation excuses a corrupt share", async () => {
+test("CPU starvation never excuses a corrupt blob share", async () => {
   const written = scenario("corrupt")
     .topologyWith((t) =>
       t
@@ -86,7 +86,7 @@ test("a run ends soon after a node has died, and leaves the checks that it cut s
   assert.equal(again({ plan: { ...plan, expectations }, events }).verdict, "inconclusive");
 });
 
-test("a run ends soon after final blocks conflict, and starvation that could have split the nodes excuses it", async () => {
+test("a run ends soon after final blocks conflict, and CPU starvation that could have split the nodes excuses it", async () => {
   const written = scenario("split")
     .topologyWith((t) => t.validators(3).nodeConfigPatch(2, { misbehave: { kind: "ban-peers-after-pause" } }))
     .enableNodeControl()

@@ -57,14 +57,14 @@ test("a fault that waits for a download hits the wiped node before it has the ch
   assert.equal(ofType(events, "fault.healed").length, 2);
 });
 
-test("a fault whose moment never comes is skipped, and the run says what it waited for", async () => {
+test("a fault whose trigger never occurs is skipped, and the run says what it waited for", async () => {
   const written = network((c) => c.pause({ ...hit, when: "downloading" })).build();
   const { events } = await simulate(written, { seed: "moments", memo });
   assert.equal(ofType(events, "run.verdict")[0]?.verdict, "inconclusive");
   assert.match(ofType(events, "fault.skipped")[0]?.why ?? "", /the moment "downloading".*validator-1 never had/);
 });
 
-test("a kill can fall into a stop, and between a write and its messages", async () => {
+test("a kill fault can hit a node while it shuts down, or between a disk write and the messages that follow", async () => {
   const events = await passed(
     network((c) => c.kill({ ...hit, when: "stopping" }).kill({ ...hit, at: "30s", when: "writing" })),
   );
@@ -80,7 +80,7 @@ test("a node dies of a full disk without failing the run, and starts again", asy
   assert.match(end?.why ?? "", /the disk is full/);
 });
 
-test("a power cut of all nodes takes the newest blocks from the chain", async () => {
+test("a power cut of all nodes removes the newest blocks from the chain", async () => {
   const events = await passed(
     network((c) => c.maxUnavailable(3).powerCut({ at: "20s", loses: "8s", for: "2s", targets: all() })),
   );
@@ -90,7 +90,7 @@ test("a power cut of all nodes takes the newest blocks from the chain", async ()
   assert.ok(before && after && after.height < before.height, `from ${before?.height} to ${after?.height}`);
 });
 
-test("a power cut that begins while its node boots takes the blocks that the node then catches up on", async () => {
+test("a power cut that begins while its node boots loses the blocks that the node then syncs", async () => {
   const cut = { targets: node, loses: "2s", for: "2s" } as const;
   await passed(network((c) => c.powerCut({ ...cut, at: "6s" }).powerCut({ ...cut, at: "10.42s" })));
 });
@@ -100,7 +100,7 @@ test("a network can start long after its genesis", async () => {
   assert.ok((ofType(events, "block.seen")[0]?.slot ?? 0) >= 1_800);
 });
 
-test("plan refuses what can never happen", async () => {
+test("plan refuses fault triggers and options that can never take effect", async () => {
   const refused = async (faults: (chaos: ChaosBuilder) => ChaosBuilder, says: RegExp) =>
     await assert.rejects(
       async () => await simulate(network(faults).build(), { seed: "moments" }),

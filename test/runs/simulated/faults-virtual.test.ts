@@ -186,7 +186,7 @@ for (const { what, make, idle: ways, seconds } of FAULTS) {
   }
 }
 
-test("restart: a process that comes back only after the drive still shows the effect", async () => {
+test("a restart counts as effective even if the process comes back only after the workloads have ended", async () => {
   const begin = (_: unknown, cluster: SimulatedCluster) => {
     const [act, observe] = [cluster.act.bind(cluster), cluster.observe.bind(cluster)];
     let drive: AbortSignal | undefined;
@@ -207,7 +207,7 @@ test("restart: a process that comes back only after the drive still shows the ef
   assert.equal(run.verdict, "passed", run.why);
 });
 
-test("join: the run is inconclusive if the node was already running", async () => {
+test("a join fault makes the run inconclusive if the node was already running", async () => {
   const run = await runVirtually(
     written((c) => c.join({ at, targets: "validator-3" })),
     { seed: "early", memo, tampering: { begin: (_, cluster) => void cluster.control.start("validator-3") } },
@@ -246,7 +246,7 @@ test("a rolling restart restarts one node at a time", async () => {
   assert.deepEqual(open, [1, -1, 1, -1, 1, -1, 1, -1]);
 });
 
-test("probes confirm each of many short and slight losses, although few probes get lost by chance (slow)", async () => {
+test("probes confirm each of many short, slight packet-loss faults, although few probes get lost (slow)", async () => {
   const count = 80;
   const losses = (chaos: ChaosBuilder) =>
     Array.from({ length: count }).reduce<ChaosBuilder>(

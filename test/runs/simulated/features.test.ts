@@ -23,7 +23,7 @@ for (const name of ["chains", "money"]) {
   }
 }
 
-test("each sentence is a step with its own words and line, and embedded nodes do without Blend", async () => {
+test("each Gherkin step is recorded with its text and line, and embedded nodes run the feature without Blend", async () => {
   const { events, plan } = await run(APART);
   const steps = events.filter((event) => event.type === "step.started");
   const sentences = steps
@@ -64,7 +64,7 @@ for (const [lines, last, seen] of [
     /still under way/,
   ],
 ] as const) {
-  test(`a wrong sentence fails at its line: ${last.slice(0, 70)}`, async () => {
+  test(`a Gherkin step that doesn't hold fails at its line: ${last.slice(0, 70)}`, async () => {
     const failure = failureIn(await run([...lines, last]));
     assert.deepEqual([failure.source?.file, failure.source?.line], [FILE, lines.length + 3]);
     assert.equal(failure.title, `And ${last}`);
@@ -72,7 +72,7 @@ for (const [lines, last, seen] of [
   });
 }
 
-test("a check of a wallet waits for a majority of nodes, unless groups keep them apart (slow)", async () => {
+test("a Gherkin wallet check waits for a majority of nodes, unless the nodes are in separate groups (slow)", async () => {
   const split = [...TWO_WALLETS.slice(0, -1), "| B | 2 | POOR | |", 'node "A" is at height 1 in 300 seconds'];
   const check = 'wallet "RICH" has exactly 10000 LGO in 5 seconds';
   assert.match(failureIn(await run([...split, check])).seen, /no tip has a majority/);
@@ -85,7 +85,7 @@ test("a check of a wallet waits for a majority of nodes, unless groups keep them
   assertPassed(await run([...groups, ...split, check]));
 });
 
-test("a check of a wallet outlasts its deadline while no tip has a majority, and then looks once more (slow)", async () => {
+test("a Gherkin wallet check waits past its deadline while no tip has a majority, and then checks once more (slow)", async () => {
   const phrases: Phrases = {
     "the nodes may part, and the branch of A wins": {
       plan: (scenario: ScenarioBuilder) => scenario.allowFaults("partition").topology().stake(1, 1),
@@ -116,13 +116,13 @@ test("a check of a wallet outlasts its deadline while no tip has a majority, and
   assert.match(failureIn(await run(check(8), phrases)).seen, /it has 1 output with 9 LGO$/);
 });
 
-test("a check of a wallet fails early if no transaction is under way", async () => {
+test("a Gherkin wallet check fails early if no transaction is pending", async () => {
   const ran = await run([...TWO_WALLETS, 'wallet "POOR" has 1 or more LGO in 3000 seconds']);
   assert.match(failureIn(ran).seen, /0 outputs with 0 LGO; no transaction or other step is under way/);
   assert.ok(ran.events.every(({ t }) => t < 300_000));
 });
 
-test("all nodes keep one that is down after the user's phrase, unless that phrase has stopped it (slow)", async () => {
+test("a Gherkin check of all nodes includes a node that is down, unless a step stopped it (slow)", async () => {
   const phrases: Phrases = {
     "{node} ends behind the back of the steps": ({ ctx }, node: StepNode) =>
       ctx.cluster.control.kill(node.name, ctx.signal),
@@ -134,7 +134,7 @@ test("all nodes keep one that is down after the user's phrase, unless that phras
   assert.deepEqual([failure.title, failure.nodes], [`And ${check}`, ["validator-1"]]);
 });
 
-test("the blocks for which a transaction stays out of the mempools count on the lowest node", async () => {
+test("a Gherkin check that a transaction stays out of the mempools counts blocks on the node with the lowest height", async () => {
   const slowPeer = {
     "B has almost no stake": { plan: (scenario: ScenarioBuilder) => scenario.topology().stake(1, 1) },
   };
@@ -145,7 +145,7 @@ test("the blocks for which a transaction stays out of the mempools count on the 
   assert.ok(ran.events.some((event) => event.type === "chain.view" && event.height > 2));
 });
 
-test("a payment of a feature spends the largest note first", async () => {
+test("a payment in a feature file spends the largest note first", async () => {
   const pay = 'I send 1 transactions of 100 LGO each from wallet "RICH" to wallet "POOR"';
   const split = 'I do a coin split for "RICH" of 1 UTXOs valued at 100 LGO tokens each';
   const three = 'wallet "RICH" has exactly 3 outputs in 200 seconds';
@@ -154,7 +154,7 @@ test("a payment of a feature spends the largest note first", async () => {
   );
 });
 
-test("the user's phrases get nodes, wallets, tables and doc strings, and replace built-in ones", async () => {
+test("custom step definitions get nodes, wallets, tables and doc strings, and replace built-in ones", async () => {
   const got: unknown[] = [];
   const phrases: Phrases = {
     "{wallet} pays itself as {alias} via {node}": async (
@@ -185,7 +185,7 @@ test("the user's phrases get nodes, wallets, tables and doc strings, and replace
   assert.deepEqual([failure.expected, failure.source?.line], ["the replacement to equal 2", lines.length + 2]);
 });
 
-test("until doesn't hold while one of its nodes is stopped, and refuses a look without a result", async () => {
+test("until() doesn't succeed while one of its nodes is stopped, and refuses an invalid result from look()", async () => {
   const always = { subject: "it", verb: "hold", look: () => ({ holds: true, seen: "it does" }) };
   const stopped = await simulateSteps(async ({ nodes: [a], until }) => {
     await until({ ...always, nodes: [a] });
@@ -212,7 +212,7 @@ test("trySubmit returns a node's refusal, and isPending reads its mempool", asyn
   assertPassed(await simulate(steps.build(), { seed: "features" }));
 });
 
-test("a phrase that returns pending or skipped, as in cucumber-js, doesn't pass", async () => {
+test("a step definition that returns pending or skipped, as in cucumber-js, doesn't pass", async () => {
   for (const word of ["pending", "skipped"]) {
     const { message } = wrongUseIn(await run([...APART, "it rains"], { "it rains": async () => word }));
     assert.match(message, new RegExp(`returned "${word}"`));

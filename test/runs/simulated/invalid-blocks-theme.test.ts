@@ -40,7 +40,7 @@ for (const [form, drawn] of Object.entries({ smallest: smallestSpace(space, calm
   });
 }
 
-test("a trial is undecided if its drive ends before its last case", async () => {
+test("an invalid-blocks trial is undecided if its time runs out before its last case", async () => {
   const run = await simulate({ ...written, document: { ...first, durationMs: 20_000 } }, { seed: "1" });
   assert.ok(coverageIn(run).undecided.includes("test-peer"));
 });
@@ -56,7 +56,7 @@ test("blocks of an unknown format are neither a pass nor a finding, and the sear
   assert.match(leftOut?.["invalid-blocks"] ?? "", /a format that the test peer doesn't know/);
 });
 
-test("the first round finds a node that takes false proofs, as a private finding that shrinks to one block (slow)", async () => {
+test("a search's first round finds a node that accepts false proofs, as a private finding that shrinks to one block (slow)", async () => {
   let best: typeof first = {
     ...first,
     topology: { ...first.topology, configPatches: { 0: { misbehave: { kind: "trust-blocks" } } } },

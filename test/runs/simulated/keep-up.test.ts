@@ -7,7 +7,7 @@ import { registryOf, simulate } from "../../support/simulate.ts";
 
 const stall = (fromSlot: number) => ({ kind: "stall", fromSlot });
 
-test("one of five nodes that stalls for good fails the run by name, also on a recheck", async () => {
+test("a run and its recheck fail and name the node if one of five nodes stalls permanently", async () => {
   const written = fiveNodes()
     .wallets(10)
     .transactionsWith((txs) => txs.rate(1).users(10));
@@ -22,7 +22,7 @@ test("one of five nodes that stalls for good fails the run by name, also on a re
   assert.equal(recheck({ plan: run.plan, events: run.events, registry: registryOf([]), customs }).why, why);
 });
 
-test("without keep-up that run passes as before, and its verdict says what heal gave up on", async () => {
+test("without the keep-up check, a run with a stalled node passes, and its verdict says which node didn't catch up", async () => {
   const { report } = await withCulprit(fiveNodes().without("keep-up"), stall(15), "s1");
   assert.equal(report.verdict, "passed");
   assert.match(report.why, /; heal: gave up waiting for .* last seen: validator-1 at \d+$/);
@@ -34,23 +34,23 @@ test("a node that stalls shortly before the end is watched until it fails", asyn
   assert.deepEqual(caughtBy(run), ["keep-up"]);
 });
 
-test("a node that stops answering fails the run by name", async () => {
+test("a run fails and names the node if a node stops answering", async () => {
   assert.deepEqual(caughtBy(await withFrozen(fiveNodes(), 44_000, "hang")), ["no-unexpected-exit", "keep-up"]);
 });
 
 for (const fromSlot of [0, 22]) {
-  test(`a node that gets no block in from slot ${fromSlot} on fails the run by name`, async () => {
+  test(`a run fails and names a node that gets no block into the chain from slot ${fromSlot} on`, async () => {
     const run = await withCulprit(fiveNodes(), { kind: "withhold-blocks", fromSlot }, "withhold");
     assert.deepEqual(caughtBy(run), ["propagation"], run.report.why);
   });
 }
 
-test("a node that gets no block in fails with the short slots of the fast profile too", async () => {
+test("a node that gets no block into the chain fails the run, even with the fast profile's short slots", async () => {
   const written = fiveNodes().topologyWith((t) => t.nodeConfigPatch(1, { misbehave: { kind: "withhold-blocks" } }));
   assert.deepEqual(caughtBy(await simulate(written.build(), { seed: "a", profile: "fast" })), ["propagation"]);
 });
 
-test("the only node fails by name if it stalls", async () => {
+test("a single-node run fails and names the node if it stalls", async () => {
   const written = scenario("alone").topologyWith((t) => t.validators(1).nodeConfigPatch(0, { misbehave: stall(20) }));
   const { report } = await simulate(written.build(), { seed: "alone" });
   assert.equal(report.verdict, "failed");

@@ -71,7 +71,7 @@ for (const [earlier, failed] of [
 }
 
 for (const verb of ["stop", "kill"] as const) {
-  test(`a node is compared with the ledger before a step's ${verb}`, async () => {
+  test(`a node is compared with the ledger model before a step's ${verb}`, async () => {
     const written = pair()
       .topologyWith((t) => t.nodeConfigPatch(1, { misbehave: { kind: "miscount-balances" } }))
       .wallet("alice", { notes: [100] })
@@ -85,7 +85,7 @@ for (const verb of ["stop", "kill"] as const) {
   });
 }
 
-test("a node's routes are audited before a step stops it", async () => {
+test("a node's API routes are checked before a step stops it", async () => {
   const written = pair()
     .topologyWith((t) => t.validators(6).nodeConfigPatch(5, { misbehave: { kind: "cut-headers" } }))
     .steps(async ({ nodes, expect }) => {
@@ -104,7 +104,7 @@ test("a run of steps goes on until it is decided whether a node has stopped lead
   assert.match(run.report.why, /^leadership: validator-1 made no block after its start/);
 });
 
-test("a step's payment that its node keeps to itself is a warning", async () => {
+test("a run warns if a node never forwards a step's payment to its peers", async () => {
   const warningsWith = async (patch: object) => {
     const written = pair()
       .topologyWith((t) => t.stake(1, 1).nodeConfigPatch(1, { ...patch }))

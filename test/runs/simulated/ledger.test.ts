@@ -21,7 +21,7 @@ const miscounting = () =>
     .wallet("bob");
 
 for (const tested of LEDGER_CASES) {
-  test(`only the ledger catches ${tested.name}`, async () => {
+  test(`only the ledger check catches ${tested.name}`, async () => {
     const run = await simulate(selftestPlan(tested), { seed: "ledger" });
     const { report } = run;
     const failed = report.expectations.filter(({ outcome }) => outcome === "failed").map(({ kind }) => kind);
@@ -50,7 +50,7 @@ test("a wrong balance is traced to its first block, with both values", async () 
   });
 });
 
-test("a wait for a balance asks the node", async () => {
+test("a step that waits for a balance reads the balance from the node", async () => {
   const written = miscounting().steps(async ({ nodes, wallets: { alice, bob }, expect }) => {
     await alice.pay(bob, 10, { via: nodes[0]! });
     await expect(alice).toHaveBalance(90);
@@ -61,7 +61,7 @@ test("a wait for a balance asks the node", async () => {
   assert.match(seen, /reports a balance of 91 at block \w+, but its chain gives 90/);
 });
 
-test("a healthy run under faults compares every node, and records one event", async () => {
+test("the ledger check compares every node of a healthy run with faults, and records one event", async () => {
   const written = scenario("ledger")
     .topologyWith((t) => t.validators(4).networkFull())
     .wallets(20)

@@ -16,7 +16,7 @@ const network = () =>
     .withRunDuration("90s");
 const judged = ({ report }: SimulatedRun, name: string) => report.expectations.find(({ kind }) => kind === name);
 
-test("a node that freezes by itself stays frozen, fails the run, and doesn't lower the bar of liveness (slow)", async () => {
+test("a node that freezes by itself stays frozen, fails the run, and doesn't relax the liveness check (slow)", async () => {
   const run = await simulate(network().build(), {
     seed: "frozen",
     memo,

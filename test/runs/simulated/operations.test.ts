@@ -26,7 +26,7 @@ const broken = (misbehave: Json) =>
     t.validators(2).nodeConfigPatch(0, { misbehave }).nodeConfigPatch(1, { misbehave }),
   );
 
-test("healthy nodes pass every kind and flaw through a partition, and nothing begins while it is idle (slow)", async () => {
+test("healthy nodes pass all valid and flawed operations across a partition, and none starts in an idle period (slow)", async () => {
   const plan = scenario("operations")
     .topologyWith((t) => t.networkFull().validators(3))
     .operationsWith((ops) => ops.rate(2).maxBytes(5_000).idle({ at: "50s", for: "10s" }))
@@ -51,7 +51,7 @@ test("healthy nodes pass every kind and flaw through a partition, and nothing be
   assert.deepEqual(idle, []);
 });
 
-test("an invalid transaction counts as rejected only if the chain includes its valid twin", async () => {
+test("an invalid transaction counts as rejected only if the chain includes its valid counterpart", async () => {
   const sending = (written: ReturnType<typeof scenario>) =>
     written.operationsWith((ops) => ops.kinds(["wrong"]).flaws(["forged-message"])).withRunDuration("10s");
   const healthy = scenario("twins").topologyWith((t) => t.validators(2));
@@ -98,7 +98,7 @@ test("reward claims are reported as untested if none succeeds although rewards a
   assert.equal(outcome(run.plan, 0, [...thrice(refused), early]), "passed");
 });
 
-test("a burst fills a block, and the rest follows (slow)", async () => {
+test("a burst of transactions fills a block, and the rest go into later blocks (slow)", async () => {
   const plan = scenario("burst")
     .topologyWith((t) => t.validators(1))
     .operationsWith((ops) => ops.kinds(["count-burst"]))
@@ -109,14 +109,14 @@ test("a burst fills a block, and the rest follows (slow)", async () => {
   assert.ok(run.events.some((event) => event.type === "block.seen" && event.txs.length === 1_024));
 });
 
-test("nodes that include both rivals for a note fail", async () => {
+test("a run fails if nodes include two transactions that spend the same note", async () => {
   const plan = broken({ kind: "accept-double-spends" }).operationsWith((ops) => ops.kinds(["rivals"]));
   assert.deepEqual(kindsOf(await simulate(plan.withRunDuration("20s").build(), { seed: "rivals" })), [
     "both-rivals-included",
   ]);
 });
 
-test("nodes that drop transactions fail, after the same node got them again", async () => {
+test("a run fails if nodes drop transactions even after they were resent to the same node", async () => {
   const plan = broken({ kind: "drop-transactions" }).operationsWith((ops) => ops.kinds(["payment"]));
   const run = await simulate(plan.withRunDuration("40s").build(), { seed: "dropped" });
   assert.deepEqual(kindsOf(run), ["valid-left-out"]);
@@ -126,7 +126,7 @@ test("nodes that drop transactions fail, after the same node got them again", as
   assert.equal(new Set(ofFirst).size, 2);
 });
 
-test("an exit is blamed on the request that got no answer, unless a fault had hit the node", async () => {
+test("a node's exit is blamed on the request that got no answer, unless a fault had hit the node", async () => {
   const written = scenario("exit")
     .topologyWith((t) => t.validators(1))
     .oddRequestsWith((requests) => requests);
@@ -177,7 +177,7 @@ test("an exit is blamed on the request that got no answer, unless a fault had hi
   assert.deepEqual([excused.outcome, excused.figures["excused"]], ["passed", 1]);
 });
 
-test("an exit that the run allowed for a request is blamed on it, even after a proper answer", async () => {
+test("a node exit that the run allowed for a request is attributed to that request, even after a valid response", async () => {
   const written = scenario("late-exit")
     .topologyWith((t) => t.validators(1))
     .oddRequestsWith((requests) => requests);

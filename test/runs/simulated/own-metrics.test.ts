@@ -60,7 +60,7 @@ const pausedRun = () =>
     { seed: "1" },
   ));
 
-test("a short judgement fails the run", async () => {
+test("a custom check that returns only a failed outcome and a summary fails the run", async () => {
   const { outcome, summary } = must(
     (await pausedRun()).report.expectations.find(({ expectation }) => expectation === "short"),
     "short",
@@ -68,7 +68,7 @@ test("a short judgement fails the run", async () => {
   assert.deepEqual([outcome, summary], ["failed", "reads failed"]);
 });
 
-test("why names the fault that bad samples lie in, unless they are as bad without it", async () => {
+test("the why command blames the fault during which a metric was bad, unless it was equally bad at other times", async () => {
   const run = await pausedRun();
   const counts = whyOf(run).filter((line) => /^\d+ .*samples? /.test(line));
   const pause = "while validator-1 was paused (pause, chaos 1)";
@@ -112,7 +112,7 @@ test("the report has a chart for each metric, and begins with the one that broke
     assert.ok(titled(title).lines.length > 0, title);
 });
 
-test("a run in progress shows the limits of its plan, none of them broken", async () => {
+test("the report of a run in progress shows the plan's limits, and marks none as violated", async () => {
   const { limits } = pageOf(await pausedRun(), null);
   assert.deepEqual(
     limits.filter(({ isBroken }) => isBroken),
@@ -123,7 +123,7 @@ test("a run in progress shows the limits of its plan, none of them broken", asyn
     assert.ok(labels.includes(label), `${label} among ${labels.join()}`);
 });
 
-test("in a network of one node, why speaks of no other node, and nothing quotes a stack", async () => {
+test("in a single-node network, the why command mentions no other node, and no output has a stack trace", async () => {
   const run = await simulate(
     scenario("alone")
       .topologyWith((t) => t.networkFull().validators(1))

@@ -26,7 +26,7 @@ const judged = ({ plan, events }: Pick<SimulatedRun, "plan" | "events">) =>
 
 const found = (ran: Parameters<typeof judged>[0]) => judged(ran).violations?.map(({ kind, node }) => `${kind} ${node}`);
 
-test("healthy nodes are prompt between faults that lose messages (slow)", async () => {
+test("healthy nodes pass the promptness check between faults that lose messages (slow)", async () => {
   const { report } = await run(
     network()
       .wallets(10)
@@ -45,18 +45,18 @@ test("healthy nodes are prompt between faults that lose messages (slow)", async 
   assert.ok(Number(figures["blocks"]) > 100 && Number(figures["emptySlots"]) > 0, JSON.stringify(figures));
 });
 
-test("a node that keeps a few of its blocks to itself is named", async () => {
+test("the promptness check names a node that withholds a few of its blocks", async () => {
   const ran = await run(network({ kind: "withhold-blocks", percent: 30 }));
   assert.ok(found(ran)?.includes("block-not-passed-on validator-2"), judged(ran).summary);
 });
 
-test("a node that keeps a few transactions to itself is named", async () => {
+test("the promptness check names a node that doesn't forward a few transactions", async () => {
   const withholding = network({ kind: "withhold-transactions", percent: 30 });
   const ran = await run(withholding.wallets(20).transactionsWith((txs) => txs.rate(3)));
   assert.deepEqual(found(ran), ["transaction-not-passed-on validator-2"]);
 });
 
-test("a node that skips turns is named, unless a graver expectation has failed", async () => {
+test("the promptness check names a node that skips slots it won, unless a more serious check has failed", async () => {
   const ran = await run(network({ kind: "lead-rarely" }));
   assert.deepEqual(found(ran), ["turn-missed validator-2"]);
   const failed = { outcome: "failed", summary: "", figures: {}, limits: {}, findings: [] } as const;
@@ -83,7 +83,7 @@ test("a node is named if it shows its own new block before it is online, or misc
   assert.equal(found({ plan, events: joined("validator-1") }), undefined, "a node counts the test peer too");
 });
 
-test("a neighbour that returns may lack a transaction only if a burst can have filled its mempool", async () => {
+test("a neighbour that reconnects may lack a transaction only if a burst can have filled its mempool", async () => {
   const cut = network()
     .enableNodeControl()
     .chaosWith((chaos) => chaos.partition({ at: "5s", for: "6s", targets: "validator-1" }));
@@ -99,7 +99,7 @@ test("a neighbour that returns may lack a transaction only if a burst can have f
   assert.equal(found({ plan, events: after("byte-burst") }), undefined);
 });
 
-test("plan refuses promptness in real time", () => {
+test("plan refuses the promptness check for a run in real time", () => {
   assert.throws(
     () => resolve(network().build(), { drawnSeed: "1", deployer: "local" }, registry),
     (thrown) =>

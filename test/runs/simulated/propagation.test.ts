@@ -25,14 +25,14 @@ for (const f of variants({ usual: [0.9], thorough: [0.5] })) {
   });
 }
 
-test("a node that keeps its blocks to itself fails a plan that asks for nothing", async () => {
+test("a node that withholds its blocks fails a run that has only the default checks", async () => {
   const written = network(0.2).topologyWith((t) => t.nodeConfigPatch(2, { misbehave: { kind: "withhold-blocks" } }));
   const { verdict, summary } = await judged(written.withRunDuration("16m"), "propagation");
   assert.equal(verdict, "failed");
   assert.match(summary, /^only \d of the \d+ blocks of validator-2 reached the chain[^;]*; \.without[^;]*$/);
 });
 
-test("a delay on all links shows in the time that blocks take", async () => {
+test("a delay on all links increases the measured block propagation time", async () => {
   const slow = async (written: ScenarioBuilder) =>
     Number((await judged(written.withRunDuration("2m"), "propagation")).figures["arrivalP95Ms"]);
   const delayed = network(0.5)

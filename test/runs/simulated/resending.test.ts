@@ -37,7 +37,7 @@ for (const [name, [withTraffic, sent]] of Object.entries(TRAFFIC)) {
   });
 }
 
-test("a node isn't blamed for transactions that are new to another node while the hub between them is down", async () => {
+test("a node isn't blamed for failing to forward transactions while the hub of its star is down", async () => {
   const written = scenario("hub")
     .topologyWith((t) => t.networkStar().validators(3).securityParam(30))
     .wallets(20)
@@ -52,7 +52,7 @@ test("a node isn't blamed for transactions that are new to another node while th
   assert.match(inclusion?.summary ?? "", /(\d+) of \1 accepted transactions included/);
 });
 
-test("a wallet that hands its transaction to another node doesn't hide the node that kept it", async () => {
+test("resending a transaction to another node doesn't hide that the first node never forwarded it", async () => {
   const written = scenario("kept")
     .topologyWith((t) =>
       t

@@ -11,7 +11,7 @@ const shared = (written: ScenarioBuilder) => written.topologyWith((t) => t.share
 const resolved = (written: ScenarioBuilder) =>
   resolve(written.build(), { seed: "1", drawnSeed: "", deployer: "sim" }, registryOf([createSimulationDeployer({})]));
 
-test("twins on both sides of a cut sign rival blocks with one key, and the run passes", async () => {
+test("two nodes that share a key sign competing blocks on both sides of a partition, and the run passes", async () => {
   const groups = [["validator-1"], ["validator-0", "validator-2", "validator-3"]];
   const written = shared(network())
     .enableNodeControl()
@@ -26,7 +26,7 @@ test("twins on both sides of a cut sign rival blocks with one key, and the run p
   );
 });
 
-test("the forecast counts a shared stake once, and knows that its rivals make longer forks", () => {
+test("the forecast counts a stake that two nodes share once, and expects longer forks from their competing blocks", () => {
   const firstSeen = (written: ScenarioBuilder) =>
     resolved(written.topologyWith((t) => t.tieBreak("first-seen").activeSlotCoeff(0.2)).withRunDuration("5m")).forecast;
   const [alone, twins] = [firstSeen(network(3)), firstSeen(shared(network(4)))];
@@ -37,7 +37,7 @@ test("the forecast counts a shared stake once, and knows that its rivals make lo
   );
 });
 
-test("a shared stake is refused for one node, beside a stake of the twin, and with fair shares", () => {
+test("a shared stake is refused with only one node, if the second node has its own stake, or with expectFairShare", () => {
   assert.throws(() => resolved(shared(network(1))), /needs two nodes/);
   assert.throws(() => resolved(shared(network()).topologyWith((t) => t.stake(1, 500))), /can't have one of its own/);
   assert.throws(() => resolved(shared(network()).expectFairShare()), /have no fair shares/);

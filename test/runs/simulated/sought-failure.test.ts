@@ -35,7 +35,7 @@ test("a shrinking run ends once a node has been behind for too long, and not soo
   assert.ok(Number(run.events.at(-1)?.t) < 120_000, `it took ${run.events.at(-1)?.t} ms`);
 });
 
-test("a shrinking run doesn't end at a delay, because a whole run might make it up and pass", async () => {
+test("a shrinking run doesn't end early at a delay, because the full run might still catch up and pass", async () => {
   const silent = scenario("silent")
     .topologyWith((t) =>
       t

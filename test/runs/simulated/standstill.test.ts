@@ -27,7 +27,7 @@ test("a simulation whose events let no time pass ends with a coded error", async
   assert.match(report.errors[0]?.message ?? "", /^the run keeps scheduling work for the present moment/);
 });
 
-test("a simulation that spins still gets an interrupt from outside, and ends", async () => {
+test("a simulation in a busy loop can still be interrupted", async () => {
   const interrupt = new AbortController();
   let spins = 0;
   // A signal's handler also runs only when the event loop gets a turn.
@@ -38,7 +38,7 @@ test("a simulation that spins still gets an interrupt from outside, and ends", a
   assert.equal(report.verdict, "interrupted");
 });
 
-test("the event loop gets turns while events that wake nobody make time pass", async () => {
+test("a simulation yields to the event loop even while its events advance time without waking any code", async () => {
   const clock = new VirtualClock();
   const { promise, resolve } = Promise.withResolvers<void>();
   const tick = () => clock.at(clock.now() + 1, tick);

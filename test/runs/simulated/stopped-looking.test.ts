@@ -54,7 +54,7 @@ for (const [name, way] of Object.entries(WAYS)) {
   });
 }
 
-test("recheck withdraws the pass in a stored run that names the observer only in a sentence", async () => {
+test("recheck makes a check inconclusive if an older run recorded its observer's failure only as warning text", async () => {
   const { events, again } = await runWith({ observe: fail });
   const migration = new Migration();
   const stored = events.map((event) =>
@@ -84,7 +84,7 @@ test("a check whose observe hangs makes the run inconclusive, and the verdict sa
   assert.match(why, /hanging didn't return from observe/);
 });
 
-test("a check judges what its observer records at its end, and the abort itself is no error", async () => {
+test("a check sees what its observer records while stopping, and aborting the observer isn't an error", async () => {
   const { of } = await outcomeOf((base) =>
     base.withExpectation({
       name: "last",
@@ -99,7 +99,7 @@ test("a check judges what its observer records at its end, and the abort itself 
   assert.equal(of("last"), "passed");
 });
 
-test("a check can't pass with violations, and neither can a state by a promise or an empty list", async () => {
+test("a check can't pass with violations, and sometimes() doesn't treat a promise or an empty list as true", async () => {
   const violations = [{ kind: "own", text: "bad", fields: {} }];
   const { of } = await outcomeOf((base) =>
     base

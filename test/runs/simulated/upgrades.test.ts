@@ -47,13 +47,13 @@ test("a rolling upgrade changes one node after another, and rolls one back", asy
   assert.match(compatibilityOf(run).summary, /new accepted \d+ blocks of old, old accepted \d+ blocks of new/);
 });
 
-test("an upgrade at once never runs both programs, and neither does its rollback", async () => {
+test("upgrading all nodes at once never runs both versions together, and neither does the rollback", async () => {
   const run = await upgraded({ atOnce: true, rollback: true });
   assertPassed(run);
   assert.match(compatibilityOf(run).summary, /in 6 changes of program; no two programs ran side by side/);
 });
 
-test("an upgrade or rollback that the drive or the steps cut short is inconclusive", async () => {
+test("an upgrade or rollback that the end of the run or of the steps cuts short is inconclusive", async () => {
   const chaos = (options: Partial<Upgrade>) =>
     two()
       .enableNodeControl()
@@ -70,13 +70,13 @@ test("an upgrade or rollback that the drive or the steps cut short is inconclusi
   }
 });
 
-test("an upgrade that repeats with a rollback leaves out a round that it can't finish", async () => {
+test("a repeating upgrade with rollback skips a round that it has no time to finish", async () => {
   const run = await upgraded({ every: "60s", targets: "validator-1", rollback: true });
   assertPassed(run);
   assert.deepEqual(laterStarts(run), ["validator-1 new", "validator-1 old"]);
 });
 
-test("a program that exits ends the rollout, and the failure names each node's version", async () => {
+test("a rolling upgrade stops if the new program exits, and the failure names each node's version", async () => {
   const run = await upgraded({}, two(CRASHES));
   const { summary, findings } = compatibilityOf(run);
   assert.equal(run.report.verdict, "failed");
@@ -88,7 +88,7 @@ test("a program that exits ends the rollout, and the failure names each node's v
   assert.match(reasons.at(-1)?.culprits.at(-1) ?? "", /^new \S+ on validator-0$/);
 });
 
-test("a stalled machine excuses refused blocks only if it stalled at their time", async () => {
+test("a stall of the host excuses blocks rejected after an upgrade only if it happened at the same time", async () => {
   const run = await upgraded({ targets: "validator-1" }, two({ misbehave: { kind: "stall" } }));
   const outcomeWith = (ms: number) => {
     const events = [
@@ -108,7 +108,7 @@ test("a stalled machine excuses refused blocks only if it stalled at their time"
   assert.deepEqual([20_000, 600_000].map(outcomeWith), ["failed", "inconclusive"]);
 });
 
-test("nodes that drop their state in an upgrade have lost final blocks", async () => {
+test("nodes that discard their state in an upgrade are reported as having lost final blocks", async () => {
   const run = await upgraded({ atOnce: true }, two(), {
     begin: (cluster) => cluster.onEnd(({ node }) => cluster.network.wipe(node)),
   });
@@ -116,7 +116,7 @@ test("nodes that drop their state in an upgrade have lost final blocks", async (
   assert.equal(compatibilityOf(run).outcome, "failed");
 });
 
-test("an upgrade doesn't count if the backend sees another executable", async () => {
+test("an upgrade doesn't count if the backend finds the node running an unexpected executable", async () => {
   const run = await upgraded({ targets: "validator-1" }, two(), {
     begin(cluster) {
       const { observe } = cluster;
@@ -129,7 +129,7 @@ test("an upgrade doesn't count if the backend sees another executable", async ()
   assert.match(missed?.seen ?? "", /validator-1 runs \/bin\/old, which is not the program new/);
 });
 
-test("blocks that a partition keeps from a program don't count as missed", async () => {
+test("the compatibility check ignores blocks that a node version missed because of a partition", async () => {
   const written = mesh()
     .topologyWith((t) => t.securityParam(40))
     .program("old")
@@ -140,7 +140,7 @@ test("blocks that a partition keeps from a program don't count as missed", async
   assertPassed(await simulate(written.build(), { seed: "apart" }));
 });
 
-test("a node keeps the program that a step gave it, and a later fault leaves it out", async () => {
+test("a node that a step upgraded keeps its new program on restart, and a later rolling upgrade skips it", async () => {
   const run = await simulateSteps(async ({ nodes: [a, b], faults }) => {
     await a.upgrade("new");
     await a.restart();
@@ -153,7 +153,7 @@ test("a node keeps the program that a step gave it, and a later fault leaves it 
   );
 });
 
-test("a step fails if the new program exits, unless it expects that", async () => {
+test("an upgrade step fails if the new program exits, unless the step expects the exit", async () => {
   const failure = failureIn(await simulateSteps(({ nodes: [a] }) => a.upgrade("new"), two(CRASHES)));
   assert.match(failure.seen, /no entry for nobody/);
   const injected = failureIn(await simulateSteps(({ faults }) => faults.upgrade({ to: "new" }), two(CRASHES)));
@@ -170,12 +170,12 @@ for (const [program, says] of [
   ["old", /validator-0 already runs the program old/],
   ["nwe", /has no program "nwe"/],
 ] as const) {
-  test(`the step refuses an upgrade from old to ${program}`, async () => {
+  test(`an upgrade step refuses an upgrade from old to ${program}`, async () => {
     assert.match(wrongUseIn(await simulateSteps(({ nodes: [a] }) => a.upgrade(program), two())).message, says);
   });
 }
 
-test("the failure quotes the first error of an exit, not its consequences", async () => {
+test("a failed upgrade quotes the first error of the node that exited, not the errors that followed", async () => {
   const lines = ["ERROR no peers", "INFO ready", "ERROR the state is unreadable", "ERROR no start", "", "Exiting..."];
   const written = two(CRASHES).steps(({ nodes: [a] }) => a.upgrade("new"));
   const run = await simulate(written.build(), {

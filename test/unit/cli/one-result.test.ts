@@ -118,7 +118,7 @@ test("for any mix of verdicts, regressions, lost jobs and missing shards, all ou
   assert.equal(seen.size, VERDICTS_WORST_FIRST.length);
 });
 
-test("a report replaces an earlier one of its kind, and no other file", (t) => {
+test("a report file overwrites only an earlier report of the same format", (t) => {
   const folder = scratch(t);
   const write = (name: (typeof REPORTERS)[number], file: string, seed: string) => {
     const reporting = openReporting([{ name, file }], contextIn(folder));

@@ -27,7 +27,7 @@ test("the manual describes each check, each rule of the chain and each kind of v
   );
 });
 
-test("each described name has a text, and belongs to a check", () => {
+test("each name that explain describes has a text, and belongs to a check", () => {
   for (const { name, check, lines } of texts) {
     assert.ok(lines.length > 0, name);
     assert.ok(BUILT_IN_EXPECTATIONS.has(check) || check === "any", `${name} of ${check}`);

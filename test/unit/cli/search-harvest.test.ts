@@ -7,7 +7,7 @@ import { fetchLayout } from "../../../lib/cli/search/cluster/harvest.ts";
 import { LAYOUT_FILE } from "../../../lib/cli/search/cluster/job-folder.ts";
 import { scratch } from "../../support/program.ts";
 
-test("a Job can't name the folder on this machine in which its paths start", async (t) => {
+test("the file layout downloaded from a Kubernetes Job can't set the local working directory", async (t) => {
   const folder = scratch(t);
   const layout = { folder: "files", saved: "found", out: "out" };
   const inJob = JSON.stringify({ ...layout, cwd: join(folder, "elsewhere") });

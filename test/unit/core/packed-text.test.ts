@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { packed, packedLength, unpacked } from "../../../lib/core/packed-text.ts";
 
-test("a packed text unpacks to itself, and long repeats become short", () => {
+test("compressed text survives a round trip, and long repetitions become short", () => {
   const counting = (count: number) => Array.from({ length: count }, (_, i) => i * 7).join();
   for (const before of [0, 1, 150, 900]) {
     for (const pattern of ["0", "ab🙂", counting(100)]) {

@@ -5,7 +5,7 @@ import { hiddenVariables, Secrets } from "../../../lib/core/secrets.ts";
 const PLAIN = "CANARY-0123456789";
 const AWKWARD = `CANARY "0123/4+5=6&7\\8 é'9`;
 
-test("a secret is hidden under every usual name of a variable, and not under others", () => {
+test("redaction recognises every usual name of a secret variable, and no other names", () => {
   const isHidden = (name: string) => new Secrets({ [name]: PLAIN }).hide(PLAIN) === `[secret:${name}]`;
   const secret = ["API_KEY", "GH_TOKEN", "PGPASSWORD", "TOKEN_STAGING", "AWS_SECRET_ACCESS_KEY", "FAUCET_KEY"];
   secret.push("DB_PASS", "MNEMONIC", "npm_config_authToken", "BASIC_AUTH", "MYSQL_PWD");
@@ -13,7 +13,7 @@ test("a secret is hidden under every usual name of a variable, and not under oth
   assert.deepEqual([...secret, ...open].filter(isHidden), secret);
 });
 
-test("short and ordinary values garble nothing", () => {
+test("redaction ignores short and ordinary values, so that it doesn't garble other text", () => {
   const values = ["1", "true", "", "abc1", "password", "inconclusive", "validator-1", "127.0.0.1", "86400000", "/tmp"];
   for (const value of [...values, "0".repeat(64), "/home/me/key.json", "nomos-run"]) {
     const event = { text: `a ${value} b`, [value]: [value] };
@@ -52,7 +52,7 @@ test("a secret is hidden in a Basic login, whatever the length of the user's nam
   }
 });
 
-test("a secret is hidden line by line, across a wrapped line, and when it begins with another", () => {
+test("a secret is redacted line by line, across a wrapped line, and when another secret is its prefix", () => {
   const { hide } = new Secrets({
     PRIVATE_KEY: "first-line-0123\nsecond-line-4567\n",
     MNEMONIC: "canary able baker charlie dog",
@@ -64,7 +64,7 @@ test("a secret is hidden line by line, across a wrapped line, and when it begins
   assert.equal(hide(`${PLAIN}-longer ${PLAIN}-l`), "[secret:B_TOKEN] [secret:B_TOKEN:19]");
 });
 
-test("restoring names the variables that are missing, and reads none that isn't a secret", () => {
+test("restoring redacted secrets names the variables that are missing, and reads none that isn't a secret", () => {
   const secrets = new Secrets({ HOME: "/home/me", B_TOKEN: PLAIN });
   assert.throws(() => secrets.reveal(["[secret:HOME] [secret:B_TOKEN]", "[secret:A_TOKEN:url]"], "the plan"), {
     code: "NR-PLAN-ENVIRONMENT",

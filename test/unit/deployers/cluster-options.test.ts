@@ -28,7 +28,7 @@ function planOf(options: KubernetesOptions, ...sets: string[]) {
   return resolve(written, settings, builtIn().registry).plan;
 }
 
-test("a pod takes the user's patch and its image's CPU, but keeps the run's labels", async () => {
+test("a pod gets the user's patch and its image's CPU architecture, but keeps the run's labels", async () => {
   const env = [{ name: "A", value: "b" }];
   const podTemplate = {
     metadata: { labels: { team: "chain", "nomos-run.pod": "other" } },
@@ -46,7 +46,7 @@ test("a pod takes the user's patch and its image's CPU, but keeps the run's labe
   assert.deepEqual([spec?.nodeSelector, spec?.topologySpreadConstraints], [image.machines, undefined]);
 });
 
-test("each list of a pod merges by its own key, and $patch deletes or replaces", () => {
+test("a pod patch merges each list by its merge key, and $patch deletes or replaces", () => {
   const keys = {
     topologySpreadConstraints: "topologyKey",
     ports: "containerPort",
@@ -74,7 +74,7 @@ test("each list of a pod merges by its own key, and $patch deletes or replaces",
   assert.deepEqual(patched(base, patch), { claims: [{ name: "b" }], a: { y: 2 }, c: { y: 1 } });
 });
 
-test("--set reaches the cluster options that a plan lacks, and wrong values are refused", async () => {
+test("--set can add Kubernetes options that a plan lacks, and refuses invalid values", async () => {
   assert.equal(planOf({}).kubernetes?.runner, undefined);
   const { kubernetes } = planOf({ runner: { memory: "4GiB", keep: "1h" } }, "kubernetes.runner.deadlineMs=2m");
   assert.deepEqual(kubernetes?.runner, { memoryMiB: 4_096, keepMs: 3_600_000, deadlineMs: 120_000 });

@@ -25,11 +25,11 @@ function isLost({ abandoned = ["t"], inBranch = [] as string[], inNext = [] as s
   return violations.some(({ kind }) => kind === "abandoned-transaction-lost");
 }
 
-test("a leader fails if its next block lacks a transaction of the branch that it has left", () => {
+test("a leader fails if its next block lacks a transaction from a branch that it has abandoned", () => {
   assert.deepEqual([{}, { inNext: ["t"] }, { inBranch: ["t"] }].map(isLost), [true, false, false]);
 });
 
-test("a leader that may have removed that transaction, or had no room for it, passes", () => {
+test("a leader may omit an abandoned branch's transaction if it may have evicted it, or had no room for it", () => {
   const full = Array.from({ length: 1_024 }, (_, n) => `other${n}`);
   assert.deepEqual([{ logged: "(1 removed)" }, { logged: "" }, { inNext: full }].map(isLost), [false, false, false]);
 });

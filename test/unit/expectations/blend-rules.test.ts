@@ -70,7 +70,7 @@ function kinds(
 
 const isProvider = (node: string) => node !== "validator-2";
 
-test("providers that prove their activity and work as core nodes keep the rules", () => {
+test("Blend providers that prove their activity and work as core nodes pass the Blend rules", () => {
   assert.deepEqual(kinds(ledger, isProvider), []);
 });
 
@@ -83,7 +83,7 @@ test("a node is reported if its role in Blend differs from its role in the ledge
   );
 });
 
-test("when a withdrawal leaves too few members, the other provider must stop serving too", () => {
+test("when a withdrawal leaves Blend with too few members, the other provider must stop serving too", () => {
   const leaving = (epoch: number) =>
     ledger(epoch).map((one, i) => (i === 1 && epoch >= 2 ? { ...one, withdrawn: 4 } : one));
   assert.deepEqual(
@@ -94,7 +94,7 @@ test("when a withdrawal leaves too few members, the other provider must stop ser
   assert.deepEqual(stays, ["blend-role-off-ledger validator-0"]);
 });
 
-test("providers that never get a proof into the chain fail, unless faults disturbed them", () => {
+test("Blend providers that never get a proof into the chain fail, unless faults disturbed them", () => {
   const untilLapse = (node: string, epoch: number) => isProvider(node) && epoch <= 4;
   assert.deepEqual(
     kinds((epoch) => ledger(epoch, 0), untilLapse),
@@ -106,7 +106,7 @@ test("providers that never get a proof into the chain fail, unless faults distur
   );
 });
 
-test("the epoch in the upper half of a nonce is no proof of activity", () => {
+test("an epoch number in the upper half of a Blend provider's nonce doesn't count as an activity proof", () => {
   const late = (epoch: number) => ledger(epoch, 0).map((one) => ({ ...one, nonce: 2 ** 32 }));
   assert.deepEqual(
     kinds(late, (node, epoch) => isProvider(node) && epoch <= 4),
@@ -114,19 +114,19 @@ test("the epoch in the upper half of a nonce is no proof of activity", () => {
   );
 });
 
-test("core nodes without peers for an epoch fail, unless a fault explains it", () => {
+test("Blend core nodes without peers for an epoch fail, unless a fault explains it", () => {
   const lonely = { peersIn: (epoch: number) => Number(epoch !== 3) };
   const both = ["blend-without-peers validator-0", "blend-without-peers validator-1"];
   assert.deepEqual(kinds(ledger, isProvider, false, lonely), both);
   assert.deepEqual(kinds(ledger, isProvider, true, lonely), []);
 });
 
-test("a withdrawal that had to be asked for again fails, unless a fault explains it", () => {
+test("a Blend withdrawal that had to be requested again fails the run, unless a fault explains it", () => {
   assert.deepEqual(kinds(ledger, isProvider, false, { dropsAt: 90 }), ["provider-request-lost validator-1"]);
   assert.deepEqual(kinds(ledger, isProvider, true, { dropsAt: 90 }), []);
 });
 
-test("a provider that goes online with the tip of an earlier epoch may miss this epoch, but no later one", () => {
+test("a Blend provider that goes online with the tip of an earlier epoch may miss this epoch, but no later one", () => {
   const slot = 3 * EPOCH_SLOTS + 5;
   const missing = (epoch: number, tip: number) =>
     kinds(ledger, (node, now) => isProvider(node) && (node !== "validator-0" || now !== epoch), false, {
@@ -141,12 +141,12 @@ const allStop = (epoch: number) => ledger(epoch, 1).map((one) => ({ ...one, acti
 const untilEpoch = (last: number) => (node: string, epoch: number) => isProvider(node) && epoch <= last;
 const ofProofs = (found: readonly string[]) => found.filter((kind) => kind.startsWith("provider"));
 
-test("a provider that never proves its activity is reported, even if another provider does", () => {
+test("a Blend provider that never proves its activity is reported, even if another provider does", () => {
   const oneNever = (epoch: number) => [...ledger(epoch).slice(0, 1), ...ledger(epoch, 0).slice(1)];
   assert.deepEqual(kinds(oneNever, untilEpoch(4), false, SURE), ["provider-inactive validator-1"]);
 });
 
-test("providers that stop after their first proof get a warning after two epochs, and fail after three", () => {
+test("Blend providers that stop after their first proof get a warning after two epochs, and fail after three", () => {
   const both = ["provider-inactive validator-0", "provider-inactive validator-1"];
   assert.deepEqual(ofProofs(kinds(allStop, untilEpoch(3), false, SURE)), both);
   assert.deepEqual(ofProofs(kinds(allStop, untilEpoch(2), false, SURE)), []);
@@ -157,7 +157,7 @@ test("missing activity proofs don't fail the run if short epochs make the lotter
   assert.deepEqual(ofProofs(kinds(allStop, untilEpoch(3))), []);
 });
 
-test("a proof may be missing if the price of storage rose before the provider had a block of the epoch", () => {
+test("a Blend activity proof may be missing if the price of storage rose before the provider had a block of the epoch", () => {
   const found = (storageIn: (epoch: number) => number) => {
     const inSlot = (run: Recording, slot: number) => {
       // The nodes show the first blocks of each epoch late.
@@ -215,7 +215,7 @@ test("a server error of Blend's route is recorded once, if the node has long bee
   assert.deepEqual([await erredWith(100), await erredWith(59_000)], [["GET /blend/info"], []]);
 });
 
-test("a node's brief silence doesn't excuse a missing activity proof, but a long silence does", () => {
+test("a briefly unresponsive node must still send its Blend activity proof, but a long outage excuses it", () => {
   const found = (silentSlots: number) => {
     const inSlot = (run: Recording, slot: number) => {
       if (slot % EPOCH_SLOTS !== 10 && slot % EPOCH_SLOTS !== 10 + silentSlots) return;

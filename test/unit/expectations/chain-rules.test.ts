@@ -44,13 +44,13 @@ function restarted(run: Recording, t: number, between = () => run): Recording {
 const judge = (run: Recording) => chainRules.judge(run.evidence(), {});
 const kinds = (run: Recording) => (judge(run).violations ?? []).map(({ kind }) => kind);
 
-test("a run without the evidence for the rules is not judged", () => {
+test("the chain-rules check doesn't judge a run that recorded no evidence for it", () => {
   const old = new Recording(planOf({ validators: 2, executors: 0 })).boot().block(1);
   assert.equal(judge(old).notJudged, true);
   assert.deepEqual([judge(grown(begun(), [1, 2, 3])).notJudged, kinds(grown(begun(), [1, 2, 3]))], [undefined, []]);
 });
 
-test("each rule counts the cases that it has judged", () => {
+test("each rule of the chain-rules check counts the cases that it has judged", () => {
   const casesOf = (run: Recording) => ["slots-rise", "restarts-keep-blocks"].map((rule) => judge(run).cases?.[rule]);
   assert.deepEqual(casesOf(grown(begun(), [1, 2, 3, 4])), [3, 0]);
   assert.deepEqual(casesOf(view(restarted(grown(begun(), [1, 2, 3, 4]), 9_000), 9_300, 4, 2)), [3, 1]);
@@ -66,7 +66,7 @@ test("a restart must keep blocks and finality, unless the disk was wiped", () =>
   assert.deepEqual(lost(true), []);
 });
 
-test("a power cut may take only the blocks that came after it began", () => {
+test("a node may lose only the blocks that arrived after its power-cut fault began", () => {
   const left = (height: number) => {
     const run = grown(begun(), [1, 2, 3]).at(7_000, "node.disk", { node, condition: "volatile" });
     restarted(grown(run, [4, 5], 4), 11_000, () => run.at(11_000, "node.disk", { node, condition: "sound" }));
@@ -102,7 +102,7 @@ test("a node of December 2025 stores no chain, so it may start again at the gene
   assert.deepEqual(kinds(view(restarted(run, 20_000), 20_300, 0, 0)), []);
 });
 
-test("a node may not leave its final block, nor its tip for an equal one that came later", () => {
+test("a node may not abandon its final block, or switch to an equally long chain that arrived later", () => {
   const run = grown(begun(), [1, 2, 3]);
   for (const height of [1, 2, 3]) run.block(height, { branch: "c", slot: height, on: ["validator-1"] });
   assert.deepEqual(kinds(view(run, 7_000, 3, 1, "c")), ["final-block-changed-branch", "moved-to-worse-chain"]);
@@ -122,7 +122,7 @@ test("a bootstrapping node may finalise nothing, and prefer a shorter chain that
   );
 });
 
-test("a tip is compared with the node's own clock", () => {
+test("the chain-rules check compares the slot of a node's tip with that node's own clock", () => {
   const at = (offsetMs: number, t: number) => {
     const run = grown(begun(), [1]).at(3_000, "node.clock", { node, offsetMs });
     run.at(t, "block.seen", { node, block: "b2", parent: "b1", height: 2, slot: 10, txs: [], messages: [] });
@@ -155,7 +155,7 @@ test("a starved machine explains a tip that is slightly ahead of the clock, but 
   assert.deepEqual([isExplained(38_000, 95), isExplained(38_000, 1), isExplained(35_000, 95)], [true, false, false]);
 });
 
-test("a streamed block is too early only if the node was asked after it, and named an older final block", () => {
+test("a block counts as streamed before finality only if a later request to the node returned an older final block", () => {
   const reported = (more: object) => {
     const run = grown(begun(), [1, 2]).at(5_000, "finals.streamed", { node, start, height: 1, block: "b1" });
     const report = { node, tip: "b2", height: 2, slot: 2, lib: "genesis", libHeight: 0, ...more };
@@ -164,7 +164,7 @@ test("a streamed block is too early only if the node was asked after it, and nam
   assert.deepEqual([reported({}), reported({ askedAt: 4_900 })], [["final-stream-early"], []]);
 });
 
-test("a gap in the stream says whether its blocks became final when the node went online", () => {
+test("a gap in the stream of final blocks is reported with whether they became final as the node went online", () => {
   const gapAfter = (streamed: readonly number[]) => {
     const run = begun({ bootstraps: true });
     for (const height of [1, 2, 3, 4]) run.block(height, { on: ["validator-1"] });
@@ -183,14 +183,14 @@ test("a gap in the stream says whether its blocks became final when the node wen
   ]);
 });
 
-test("a stream may not name another block than the node's chain has", () => {
+test("a node's stream of final blocks must match the node's own chain", () => {
   const run = grown(begun().at(200, "finals.opened", { node, start, lib: "genesis" }), [1, 2, 3]);
   assert.deepEqual(kinds(run.at(6_500, "finals.streamed", { node, start, height: 1, block: "b2" })), [
     "final-stream-wrong",
   ]);
 });
 
-test("a status of 500 is a warning, unless the node was about to end", () => {
+test("HTTP status 500 from a node gives a warning, unless the node was about to exit", () => {
   const erred = { node, start, route: "GET /cryptarchia/headers", status: 500, text: '"oops"' };
   const run = grown(begun(), [1]).at(3_000, "node.erred", erred);
   assert.deepEqual([judge(run).outcome, judge(run).warnings?.[0]?.kind], ["passed", "server-error"]);
@@ -217,7 +217,7 @@ test("the price of execution falls by at most an eighth in an idle block, and is
   assert.deepEqual(priced([1, 0, 0, 1]), ["price-fell-to-zero"]);
 });
 
-test("the price of storage changes only with the epoch, and follows its bytes", () => {
+test("the price of storage changes only with the epoch, and depends on the bytes stored", () => {
   assert.deepEqual(priced([1, 900, 1, 80], [11, 0, 1, 90], [21, 0, 1, 79], [41, 0, 1, 62]), []);
   assert.deepEqual(priced([1, 0, 1, 80], [11, 0, 1, 80]), [], "an unused chain keeps its price");
   assert.deepEqual(priced([1, null, 1, 80], [11, 0, 1, 75]), [], "an unknown use allows any step");
@@ -236,7 +236,7 @@ function estimated(...estimates: readonly Estimate[]) {
   return kinds(run.at(23_000, "chain.logged", { node, loads: [], estimates: [...estimates] }));
 }
 
-test("the estimate of the stake follows the filled slots, and holds for its epoch", () => {
+test("a node's total stake estimate must follow from the occupied slots, and stay fixed within an epoch", () => {
   const first = { slot: 11, fromEpoch: 0, toEpoch: 1, before: 1_000, after: 750 };
   const second = { slot: 20, fromEpoch: 1, toEpoch: 2, before: 750, after: 600 };
   assert.deepEqual(estimated(first, second), []);
@@ -244,7 +244,7 @@ test("the estimate of the stake follows the filled slots, and holds for its epoc
   assert.deepEqual(estimated(first, { ...second, before: 1_000 }), ["estimate-not-used"]);
 });
 
-test("the lines of a logos node show what it loaded, and its estimates", () => {
+test("a logos node's log lines reveal the state that it loaded and its stake estimates", () => {
   const read = (line: string) => logosProtocol.readLine?.(`2026-01-01T00:00:00Z \u001b[32m INFO\u001b[0m ${line}`);
   assert.deepEqual(read("chain::service: 2 blocks replayed. Chain recovery finished tip_height=24 lib_height=9"), {
     type: "loaded",
@@ -259,7 +259,7 @@ test("the lines of a logos node show what it loaded, and its estimates", () => {
   assert.equal(read("chain::service: proposed block"), null);
 });
 
-test("the chain is folded once, until further events come", () => {
+test("the chain is computed from a run's events once, and cached until more events arrive", () => {
   const run = grown(begun(), [1]);
   assert.equal(foldChain(run.events), foldChain(run.events));
   assert.equal(foldChain(grown(run, [2], 2).events).canonical.length, 2);
@@ -276,7 +276,7 @@ test("a known bug doesn't hide a later breach of the same rule that it doesn't c
   );
 });
 
-test("a node that bootstraps may take a short branch once a block that the run didn't see on it makes the fork deep", () => {
+test("a bootstrapping node may switch to a shorter branch if a block seen on another node makes the fork deep", () => {
   const movesToWorse = (highest: number) => {
     const consensus = { slotMs: 2_000, k: 3, f: 0.9, tieBreak: "first-seen" as const };
     const run = new Recording(planOf({ validators: 2, executors: 0 }, { consensus })).boot();

@@ -27,7 +27,7 @@ function judge(stop: Partial<EventData<"node.stopped">>, stalledAt?: number) {
   return new Excuses(recording.events).weigh(cleanStop.judge(recording.evidence(), optionsOf(cleanStop)), false);
 }
 
-test("each way to stop badly has its own kind of finding", () => {
+test("the clean-stop check has a separate kind of finding for each kind of bad shutdown", () => {
   const kindOf = (stop: Parameters<typeof judge>[0]) => judge(stop).violations?.[0]?.kind;
   assert.equal(judge({}).summary, "1 clean stop, none at the end; the slowest took 80ms");
   assert.equal(kindOf(KILLED), "no-stop");
@@ -35,11 +35,11 @@ test("each way to stop badly has its own kind of finding", () => {
   assert.equal(kindOf({ panic: { message: "closed" } }), "panic-at-stop");
 });
 
-test("a node that had not yet answered is not judged", () => {
+test("the clean-stop check ignores a node that was stopped before it first answered", () => {
   assert.equal(judge({ ...KILLED, start: 2 }).notJudged, true);
 });
 
-test("a stalled machine excuses only a late stop that it overlaps", () => {
+test("a stall of the host excuses a node's slow shutdown only if the two overlap", () => {
   assert.equal(judge(KILLED, 59_000).outcome, "inconclusive");
   assert.equal(judge(KILLED, 20_000).outcome, "failed");
   assert.equal(judge({ outcome: "crashed", code: 70 }, 59_000).outcome, "failed");

@@ -292,7 +292,7 @@ test("a blob counts as included and read back if an earlier attempt reached the 
   assert.deepEqual([outcome, figures["included"], figures["readBack"]], ["passed", 3, 3]);
 });
 
-test("the summary says so if no blob was read back", () => {
+test("the data-availability summary says so if no blob was read back", () => {
   assert.match(judge(run(3, { read: () => null })).summary, /3 of 3 blobs included \(.*\), no blob read back/);
 });
 

@@ -43,7 +43,7 @@ function judged(seed: number, isDead: IsDead, before?: (recording: Recording, sl
   return propagation.judge(evidence, optionsOf(propagation));
 }
 
-test("propagation fails if three of six directions are dead, and names no working one", () => {
+test("the propagation check fails if three of six link directions carry no blocks, and names only those", () => {
   for (const seed of SEEDS) {
     const { outcome, summary } = judged(seed, downwards);
     assert.equal(outcome, "failed", `seed ${seed}: ${summary}`);
@@ -51,12 +51,12 @@ test("propagation fails if three of six directions are dead, and names no workin
   }
 });
 
-test("propagation names a single dead direction", () => {
+test("the propagation check names a link that carries no blocks in one direction", () => {
   const { summary } = judged(1, (from, to) => from === "validator-2" && to === "validator-0");
   assert.match(summary, /^the blocks of validator-2 don't reach validator-0: [^;]*; \.without/);
 });
 
-test("links may lose a few blocks, and any number during a fault", () => {
+test("the propagation check lets a link lose a few blocks, and any number during a fault", () => {
   const pause = (recording: Recording, slot: number) => {
     if (slot % 80 > 1) return;
     for (const node of NAMES) recording.at(slot * 1_000, "node.paused", { node, paused: slot % 80 === 0 });
@@ -67,7 +67,7 @@ test("links may lose a few blocks, and any number during a fault", () => {
   }
 });
 
-test("a dead direction is a known bug only after a quick restart of its sender", () => {
+test("a link that carries no blocks in one direction is a known bug only after a quick restart of its sender", () => {
   const afterRestart = (node: string, downSlots: number) => {
     const isDead: IsDead = (from, to, slot) => from === "validator-2" && to === "validator-0" && slot > 5;
     const { outcome, known } = judged(1, isDead, (recording, slot) => {

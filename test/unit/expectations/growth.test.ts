@@ -27,24 +27,24 @@ function judged(memory: Curve, disk: Curve, blocks = 400, options: object = {}, 
 
 const steady: Curve = (height) => height;
 
-test("a cache that fills, garbage that comes and goes, and a disk that grows steadily all pass", () => {
+test("the growth check accepts a cache that fills, garbage that is collected, and steadily growing disk use", () => {
   assert.equal(judged((height) => 100 + Math.min(height, 200) * 2, steady).outcome, "passed");
   assert.equal(judged((height) => 100 + (height % 50) * 10, steady).outcome, "passed");
 });
 
-test("memory that grows with every block fails, and the finding has the gain", () => {
+test("the growth check fails if memory grows with every block, and reports by how much", () => {
   const { kinds, summary } = judged((height) => 100 + height, steady);
   assert.deepEqual(kinds, ["memory-keeps-growing"]);
   assert.match(summary, /^the memory of validator-0 grew without levelling off at 64 KiB per block: by 10\d\d, then/);
 });
 
-test("a disk fails if each block costs more than the one before, or more than a given limit", () => {
+test("the growth check fails if each block takes more disk space than the last, or more than a given limit", () => {
   const flat = () => 100;
   assert.deepEqual(judged(flat, (height) => height ** 2 / 500).kinds, ["disk-grows-faster"]);
   assert.deepEqual(judged(flat, steady, 400, { maxDiskKiBPerBlock: 500 }).kinds, ["disk-keeps-growing"]);
 });
 
-test("a short run decides nothing, and plan refuses a drive that is too short", () => {
+test("the growth check can't decide a short run, and plan refuses a duration that is too short for it", () => {
   assert.equal(judged(steady, steady, 100).outcome, "inconclusive");
   const short = scenario("short")
     .topologyWith((t) => t.validators(3).networkFull())
@@ -56,7 +56,7 @@ test("a short run decides nothing, and plan refuses a drive that is too short", 
   );
 });
 
-test("open files or threads that grow with the chain fail, but a pool that fills doesn't", () => {
+test("the growth check fails if open files or threads grow with the chain, but accepts a pool that fills", () => {
   const kindsWith = (counts: (height: number) => object) => judged(() => 100, steady, 400, {}, counts).kinds;
   assert.deepEqual(
     kindsWith((height) => ({ openFiles: 30 + height, threads: 9 })),

@@ -38,12 +38,12 @@ test("a leader fails if its next block lacks a valid transaction that it has acc
   ]);
 });
 
-test("a leader passes if the transaction came too late, lacked its parent or room, or met an earlier block", () => {
+test("a leader may omit a transaction that came too late, lacked its parent or room, or met an earlier block", () => {
   const full = ["parent", ...Array.from({ length: 1_023 }, (_, n) => `other${n}`)];
   const cases = [{ acceptedAt: 10_050 }, { inThird: [] }, { inThird: full }, { acceptedAt: 7_100, ledBetween: true }];
   assert.deepEqual(cases.map(isLeftOut), [false, false, false, false]);
 });
 
-test("a leader whose clock begins its slot early passes", () => {
+test("a leader isn't blamed for omitting a transaction if its clock started the slot early", () => {
   assert.deepEqual([{ acceptedAt: 9_700 }, { acceptedAt: 9_400, at: 9_350 }].map(isLeftOut), [false, false]);
 });

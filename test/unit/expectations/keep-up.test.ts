@@ -39,32 +39,32 @@ const stuck = (from: number, to: number) => (height: number) => (height > from &
 const NEVER = Number.POSITIVE_INFINITY;
 const cut = (from: string, to: string) => ({ conditions: [{ from, to, delayMs: 0, jitterMs: 0, loss: 0.5 }] });
 
-test("a node that stalls for good fails by name, and the summary names the setting that allows it", () => {
+test("the keep-up check fails and names a permanently stalled node, and the setting that would allow it", () => {
   const { outcome, summary } = judge(record({ has: stuck(12, NEVER) }));
   assert.equal(outcome, "failed");
   assert.match(summary, /^validator-1 stayed at height 12 while others reached 150: .* until the end, at most 40s/);
   assert.match(summary, /\.without\("keep-up"\)/);
 });
 
-test("a node that catches up again fails only if it was behind for too long", () => {
+test("a node that catches up again fails the keep-up check only if it was behind for too long", () => {
   assert.equal(judge(record({ has: stuck(12, 30) })).outcome, "passed");
   assert.match(judge(record({ has: stuck(12, 50) })).summary, /^validator-1 stayed at height 12 .* beginning at 3\d/);
 });
 
-test("a node that follows at half speed fails", () => {
+test("the keep-up check fails a node that follows the chain at half speed", () => {
   assert.match(judge(record({ has: (height) => Math.ceil(height / 2) })).summary, /^validator-1 fell behind/);
 });
 
-test("on a slow chain, a node may lack two blocks for any time, but not three", () => {
+test("on a slow chain, the keep-up check lets a node stay two blocks behind, but not three", () => {
   assert.equal(judge(record({ has: stuck(12, 15), every: 60 })).outcome, "passed");
   assert.equal(judge(record({ has: stuck(12, 17), every: 60 })).outcome, "failed");
 });
 
-test("a node at the far end of a long layout may always be a few blocks behind", () => {
+test("a node at the far end of a long topology may always be a few blocks behind", () => {
   assert.equal(judge(record({ has: (height) => Math.max(1, height - 6) })).outcome, "passed");
 });
 
-test("a node that is far behind passes while it gains on the others", () => {
+test("a node that is far behind passes the keep-up check while it is catching up", () => {
   const before = {
     10: (it: Recording, t: number) => it.at(t, "node.ended", { node, start: 1, expected: true, why: "as asked" }),
     70: (it: Recording, t: number) => it.at(t, "node.started", { node, start: 2, handle: "pid", by: "fault" }),
@@ -100,21 +100,21 @@ const FAULTS: Readonly<Record<string, readonly [begin: Step, end: Step]>> = {
 };
 
 for (const [fault, [begin, end]] of Object.entries(FAULTS)) {
-  test(`${fault} excuses a node while it lasts and for a time after it, but not for good`, () => {
+  test(`${fault} excuses a node's lag while it lasts and for a while afterwards, but not forever`, () => {
     assert.equal(judge(record({ has: stuck(10, NEVER), before: { 11: begin } })).outcome, "passed");
     assert.equal(judge(record({ has: stuck(10, 100), before: { 11: begin, 60: end } })).outcome, "passed");
     assert.equal(judge(record({ has: stuck(10, NEVER), before: { 11: begin, 60: end } })).outcome, "failed");
   });
 }
 
-test("a fault elsewhere in the network doesn't excuse a node", () => {
+test("a fault elsewhere in the network doesn't excuse a node that falls behind", () => {
   const slowed: Step = (it, t) => it.at(t, "links.set", cut("validator-0", "validator-2"));
   for (const fault of [stop("validator-2"), slowed]) {
     assert.equal(judge(record({ has: stuck(10, NEVER), before: { 11: fault } })).outcome, "failed");
   }
 });
 
-test("the machine's trouble excuses a lag only if it covers it", () => {
+test("a problem on the host excuses a node's lag only if it covers the time of the lag", () => {
   const starved = (ms: number) => ({
     60: (it: Recording, t: number) => it.at(t, "machine.waits", { ms, percent: 80 }),
   });
@@ -122,7 +122,7 @@ test("the machine's trouble excuses a lag only if it covers it", () => {
   assert.equal(judge(record({ has: stuck(12, 60), before: starved(10_000) })).outcome, "failed");
 });
 
-test("nodes that all stall fail, unless they are attached and their lottery is unknown", () => {
+test("the keep-up check fails if all nodes stall, unless they are attached nodes with an unknown block rate", () => {
   const recording = new Recording(plan).boot().block(1).opened(2, 1).block(2).closed(60, 2);
   assert.match(judge(recording).summary, /^validator-0, validator-1 and validator-2 stalled: no chain grew/);
   const evidence = recording.evidence();
@@ -130,7 +130,7 @@ test("nodes that all stall fail, unless they are attached and their lottery is u
   assert.equal(keepUp.judge({ ...evidence, events }, optionsOf(keepUp)).outcome, "passed");
 });
 
-test("a run in which heal gave up doesn't pass", () => {
+test("a run doesn't pass if its heal stage gave up waiting for the nodes", () => {
   const late: Step = (it, t) => it.at(t, "stage.ended", { stage: "heal", outcome: "late", ms: 1 });
   assert.equal(judge(record({ has: (height) => height, before: { 100: late } })).outcome, "inconclusive");
   const services = new Recording({ ...plan, customNodeKind: true }).boot().opened(2, 0);
@@ -138,7 +138,7 @@ test("a run in which heal gave up doesn't pass", () => {
   assert.match(judge(services.closed(40, 0)).summary, /^not every node was ready after the drive/);
 });
 
-test("a node that never answers after its restart doesn't lower the bar of liveness for good", () => {
+test("a node that never answers after its restart doesn't relax the liveness check forever", () => {
   const { events } = record({ has: stuck(10, NEVER), before: { 11: stop(node), 20: start(node) } });
   const search = findWindow(events);
   assert.ok("window" in search);

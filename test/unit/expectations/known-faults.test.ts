@@ -43,7 +43,7 @@ test("findings of a known bug are counted, and neither fail nor warn", () => {
   assert.equal(judgement.warnings, undefined);
 });
 
-test("a finding that misses one condition is new, however many known ones come before it", () => {
+test("a finding that misses one condition of a known bug is new, however many known findings precede it", () => {
   const others = [
     fall({ after: "pause" }),
     fall({ blocks: 4 }),
@@ -65,7 +65,7 @@ test("a plan can fail on known bugs, and new ones then come first", () => {
   assert.equal(judged([fall(), fall({ blocks: 9 })], FAULT, strict).summary, "it fell, and 1 more");
 });
 
-test("a table's fault is unconfirmed in other builds, and new from the release that fixes it on", () => {
+test("a listed known bug is unconfirmed in other builds, and counts as new from the release that fixes it", () => {
   const fault = { ...FAULT, confirmedIn: ["0.3.1", "abcdef012"], fixedIn: "0.3.4" };
   const on = (version?: string) => {
     const recording = version === undefined ? recorded() : recorded().at(0, "build.found", { version });
@@ -90,7 +90,7 @@ test("after an upgrade, a finding belongs to the build that its node ran at that
   assert.deepEqual([outcome(5_000), outcome(10_000), outcome()], ["passed", "failed", "failed"]);
 });
 
-test("a scenario's fault reaches only its expectation, which warns if it looked and didn't find it", () => {
+test("a scenario's known bug applies only to its own check, which warns if it ran and the bug didn't occur", () => {
   const evidence = recorded({ knownFaults: [FAULT] }).evidence();
   assert.deepEqual([knownFaultsFor(evidence, "chain-rules"), knownFaultsFor(evidence, "ledger")], [[FAULT], []]);
   const warned = (judgement = judged([]), name = "chain-rules") => withAbsentFaults(judgement, evidence, name).warnings;
@@ -150,7 +150,7 @@ test("a known bug that is malformed, or could cover any finding of its kind, is 
   assert.throws(() => mesh().knownBug(id, WRITTEN).knownBug(id, WRITTEN).build(), /has the same name/);
 });
 
-test("each row of a node kind's table has a condition, a build and an expectation that exists", () => {
+test("each known bug of a node kind has a condition, a build and an expectation that exists", () => {
   const { nodeKinds, expectations } = builtIn().registry;
   const rows = [...nodeKinds.values()].flatMap(({ knownFaults = [] }) => knownFaults);
   assert.ok(rows.length > 0);
@@ -159,7 +159,7 @@ test("each row of a node kind's table has a condition, a build and an expectatio
   }
 });
 
-test("a fault that is fixed in a release candidate also counts as fixed in the final release", () => {
+test("a known bug that is fixed in a release candidate also counts as fixed in the final release", () => {
   const fault = { ...FAULT, fixedIn: "0.4.0-rc.2" };
   const on = (version: string) => judged([fall()], fault, recorded().at(0, "build.found", { version })).outcome;
   for (const version of ["0.3.6", "0.4.0-rc.1"]) assert.equal(on(version), "passed", version);
@@ -175,7 +175,7 @@ test("--retire-bug makes that known bug fail every build, also as a warning, and
   assert.equal(judged([fall()], FAULT, recorded({ retiredFaults: ["other"] })).outcome, "passed");
 });
 
-test("retiring a fault of real nodes doesn't change the plans of embedded nodes", () => {
+test("retiring a known bug of real nodes doesn't change the plans of embedded nodes", () => {
   const on = (nodeKind: string) =>
     resolve(mesh().build(), { drawnSeed: "1", nodeKind, retiredFaults: ["rival-blocks"] }, builtIn().registry).plan;
   assert.deepEqual([on("logos").retiredFaults, on("embedded").retiredFaults], [["rival-blocks"], undefined]);

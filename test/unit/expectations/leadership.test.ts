@@ -23,7 +23,7 @@ function afterLastSlots(idle: number, fault?: string) {
   return leadership.judge(run.closed(80, 80).evidence(), {}).violations?.[0];
 }
 
-test("a starved machine can excuse a short gap at the end of a run, but not a node that has stopped for long", () => {
+test("CPU starvation can excuse a node's short gap in leading at the end of a run, but not a long one", () => {
   const [short, long] = [12, 40].map((idle) => afterLastSlots(idle));
   assert.deepEqual([short?.kind, long?.kind], ["stopped-leading", "stopped-leading"]);
   assert.deepEqual([typeof short?.lateSinceMs, typeof long?.lateSinceMs], ["number", "undefined"]);

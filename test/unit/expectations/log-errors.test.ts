@@ -61,7 +61,7 @@ function restart(recording: Recording): void {
   recording.at(20_000, "fault.healed", { ...fault, seen: "" } as never);
 }
 
-test("errors are grouped by template, rarest first, and only unusual groups are warnings", () => {
+test("logged errors are grouped by template, rarest first, and only unusual groups are warnings", () => {
   const { outcome, summary, findings, warnings = [] } = judge(MIXED, { before: restart });
   assert.equal(outcome, "passed");
   assert.equal(summary, "4 errors in 3 groups, 1 usual: failed dial 1");
@@ -79,7 +79,7 @@ test("errors are grouped by template, rarest first, and only unusual groups are 
   );
 });
 
-test("an option makes unusual groups fail, unless they are known bugs", () => {
+test("an option makes unusual logged errors fail the run, unless they are known bugs", () => {
   const where = { template: "disk full" };
   const knownFaults = [{ id: "full", title: "full", expectation: "log-errors", kind: "log-error", where }];
   const { outcome, violations, known } = judge(MIXED, { failOnUnusual: true, knownFaults });
@@ -123,7 +123,7 @@ test("a node may lack a transaction that was sent while its link was cut, but no
   );
 });
 
-test("an error that proves a bug fails the run without the option", () => {
+test("a logged error that proves a bug fails the run by default", () => {
   const invalid = "Failed to create valid block during proposal: Body root mismatch";
   const { outcome, summary, warnings } = judge([[line(5, invalid), line(6, "disk full")]]);
   assert.deepEqual([outcome, summary, warnings?.length], ["failed", `1 error of validator-0, at 5s: ${invalid}`, 1]);
@@ -135,7 +135,7 @@ test("failOn fails the run only for errors that begin with one of its texts", ()
   assert.deepEqual([outcome, violations.length, warnings.length], ["failed", 1, 1]);
 });
 
-test("a broken invariant or an invalid own block fails the run, but an own block that came too late doesn't", () => {
+test("a logged broken invariant or invalid own block fails the run, but a node's own late block doesn't", () => {
   const outcomeOf = (message: string) => judge([[line(5, message)]]).outcome;
   const own = (error: string) =>
     outcomeOf(`Failed to apply our own proposed block 7: Unexpected("Failure while applying block: ${error}")`);
@@ -147,7 +147,7 @@ test("a broken invariant or an invalid own block fails the run, but an own block
   assert.equal(outcomeOf("Fork tip Branch {"), "failed");
 });
 
-test("a usual message with another cause is unusual", () => {
+test("a routine error message in a log counts as unusual if it has a different cause", () => {
   const causes = ["I/O error: sending stopped by peer: error 0", "message too large"];
   const { warnings } = judge([causes.map((cause) => line(5, `Sending response failed: Peer 12D3: ${cause}`))]);
   assert.equal(warnings?.length, 1);
@@ -169,7 +169,7 @@ test("a panic fails the run in each of its forms, however long the node lives on
   ]);
 });
 
-test("a line that only quotes a panic is no panic", () => {
+test("a log line that only quotes a panic doesn't count as a panic", () => {
   const quote = 'inscribed "A panic occurred panic_payload="x""';
   assert.equal(judge([[line(5, quote, "INFO"), line(6, quote)]]).outcome, "passed");
 });
@@ -202,7 +202,7 @@ test("an attached run ignores what was logged before it began", () => {
   assert.equal(summary, "no error in 5 lines of 1 log");
 });
 
-test("missing logs are not judged, and a cut log is named", () => {
+test("the log-errors check doesn't judge missing logs, and names a truncated log", () => {
   assert.equal(logErrors.judge(new Recording(plan).boot().evidence(), optionsOf(logErrors)).notJudged, true);
   assert.equal(judge([]).notJudged, true);
   assert.match(judge([[cutNote()]]).summary, /the oldest lines of validator-0 are gone/);
@@ -229,12 +229,12 @@ test("many known panics don't hide a new one", () => {
   assert.match(judge([[...old, panicAt(50, "new")]], { knownFaults }).summary, /panicked at 50s in a.rs:1:2: new$/);
 });
 
-test("the panics of other places don't use up the room for a further one", () => {
+test("a panic is reported even after 30 panics from other source files", () => {
   const log = Array.from({ length: 31 }, (_, i) => panic(i).replace("lib.rs", `${word(i)}.rs`));
   assert.equal(judge([log]).violations?.length, 31);
 });
 
-test("two panics of one line stay apart if only the ends of their long messages differ", () => {
+test("two panics from one source line are reported separately even if their long messages differ only at the end", () => {
   const log = ["channel closed", "negative balance"].map((cause) =>
     panicAt(5, `${"it has failed: ".repeat(9)}${cause}`),
   );
@@ -249,14 +249,14 @@ test("many known groups of errors don't hide a new one", () => {
   assert.match(judge(logs, { knownFaults, failOnUnusual: true }).summary, /^2 errors .* disk full$/);
 });
 
-test("a known bug with a limit on its count doesn't hide the group that exceeds it", () => {
+test("a known bug with a maximum count doesn't hide a logged error that occurs more often", () => {
   const old = Array.from({ length: 150 }, (_, i) => line(5, `old ${word(i)}`));
   const knownFaults = known("log-error", { template: { pattern: "^old" }, count: { atMost: 1 } });
   const logs = [[...old, line(70, "old again"), line(71, "old again")]];
   assert.match(judge(logs, { knownFaults, failOnUnusual: true }).summary, /^2 errors .* old again$/);
 });
 
-test("a known bug doesn't cover a line with another number", () => {
+test("a known bug doesn't cover a log line that contains a different number", () => {
   const errors = [[line(5, "os error 11"), line(6, "os error 28"), line(7, "os error 11")]];
   const judged = judge(errors, { knownFaults: known("log-error", { message: "os error 11" }), failOnUnusual: true });
   assert.deepEqual([judged.summary, judged.known?.[0]?.count], ["1 error of validator-0, at 6s: os error 28", 2]);
@@ -264,7 +264,7 @@ test("a known bug doesn't cover a line with another number", () => {
   assert.match(judge(panics, { knownFaults: known("panic", { message: "code 11" }) }).summary, /code 28$/);
 });
 
-test("a known bug of restarts doesn't cover the same panic at a calm time", () => {
+test("a known bug that restarts cause doesn't cover the same panic without a restart", () => {
   const setting = { before: restart, knownFaults: known("panic", { fault: "restart" }) };
   assert.equal(judge([[panic(15)]], setting).outcome, "passed");
   assert.match(judge([[panic(15), panic(40)]], setting).summary, /^validator-0 panicked at 40s in/);
@@ -291,7 +291,7 @@ for (const [form, lines] of Object.entries({
   });
 }
 
-test("errors in JSON are grouped and dated like others, and JSON that quotes a panic is none", () => {
+test("errors in JSON logs are grouped and dated like others, and JSON that quotes a panic isn't a panic", () => {
   const json = (level: string, message: string) =>
     JSON.stringify({ fields: { message, slot: 7 }, level, target: "store", timestamp: "2026-01-01T00:00:09Z" });
   const { outcome, warnings } = judge([[json("error", "disk full"), json("INFO", `inscribed "${REPORT} x"`)]]);
@@ -373,7 +373,7 @@ test("a service may end while its node stops or has a full disk, but not after t
   assert.equal(judge([[ended(30)]], { before: full }).outcome, "passed");
 });
 
-test("a usual error is a warning if one node logs it far more often than the others while no fault explains it", () => {
+test("a routine error gives a warning if one node logs it far more often than the others while no fault explains it", () => {
   const warned = (counts: readonly number[], isCut = false) => {
     const logs = counts.map((count) => [
       line(1, "started", "INFO"),
@@ -391,13 +391,13 @@ test("a usual error is a warning if one node logs it far more often than the oth
   assert.deepEqual([warned([20, 50, 0]), warned([0, 5, 0]), warned([2, 50, 0], true)], [[], [], []]);
 });
 
-test("the most frequent error keeps its warning among many rare ones", () => {
+test("the most frequent logged error still gets a warning among many rare errors", () => {
   const rare = Array.from({ length: 30 }, (_, i) => line(5, `rare ${word(i)}`));
   const { warnings = [] } = judge([[...rare, ...Array.from({ length: 50 }, () => line(6, "flood"))]]);
   assert.ok(warnings.some(({ text }) => text.endsWith("flood")));
 });
 
-test("an orphan that is already on its way is a usual error, but one that the node has rejected isn't", () => {
+test("a logged error about an orphan block is routine if the block is being fetched, but not if it was rejected", () => {
   const orphan = (why: string) =>
     line(30, `Failed to enqueue block for orphan processing e=${why} block_id=HeaderId(1)`);
   const closed = line(

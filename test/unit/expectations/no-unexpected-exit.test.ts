@@ -32,7 +32,7 @@ const silent = (recording: Recording, t: number) =>
 const answers = (recording: Recording, t: number) =>
   recording.at(t, "node.reachable", { node, reachable: true, why: "answers" });
 
-test("the no-unexpected-exit check fails on a long silence, even if the node answers again", () => {
+test("the no-unexpected-exit check fails on a node that is unresponsive for long, even if it answers again", () => {
   const judgement = judge(answers(silent(opened(), 20_000), 113_000).closed(90, 1));
   assert.equal(judgement.outcome, "failed");
   assert.equal(
@@ -44,7 +44,7 @@ test("the no-unexpected-exit check fails on a long silence, even if the node ans
   assert.equal(judge(answers(silent(opened(), 20_000), 49_000).closed(90, 1)).outcome, "passed");
 });
 
-test("the no-unexpected-exit check accepts silence that begins during a pause or a restart", () => {
+test("the no-unexpected-exit check accepts unresponsiveness that begins during a pause or a restart", () => {
   const paused = silent(opened().at(18_000, "node.paused", { node, paused: true }), 20_000);
   paused.at(30_000, "node.paused", { node, paused: false });
   assert.equal(judge(answers(paused, 90_000).closed(90, 1)).outcome, "passed");
@@ -60,7 +60,7 @@ test("a later fault doesn't excuse a node that had already hung", () => {
   assert.equal(judge(hung.closed(90, 1)).outcome, "failed");
 });
 
-test("the machine's trouble makes a silence inconclusive, but not an exit", () => {
+test("a problem on the host makes an unresponsive node inconclusive, but doesn't excuse an exit", () => {
   const stalled = () => silent(opened(), 20_000).at(70_000, "machine.stalled", { ms: 50_000, asleep: false });
   const judgement = judge(answers(stalled(), 70_100).closed(90, 1));
   assert.equal(judgement.outcome, "inconclusive");
@@ -69,7 +69,7 @@ test("the machine's trouble makes a silence inconclusive, but not an exit", () =
   assert.equal(judge(crashed.closed(90, 1)).outcome, "failed");
 });
 
-test("the machine's trouble doesn't excuse a silence that outlasts it by more than the limit", () => {
+test("a problem on the host doesn't excuse a node that stays unresponsive beyond the limit afterwards", () => {
   const judged = (ms: number) =>
     judge(answers(silent(opened(), 20_000).at(100_000, "machine.waits", { ms, percent: 80 }), 110_000).closed(90, 1));
   assert.equal(judged(70_000).outcome, "inconclusive");

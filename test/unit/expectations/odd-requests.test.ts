@@ -33,13 +33,13 @@ function judge(answer: Partial<EventData<"request.answered">>, fault?: string) {
   return { summary, found: [...violations.map(({ kind }) => kind), ...known.map(({ id }) => id)] };
 }
 
-test("a node that runs on, but answers nothing after a request, fails", () => {
+test("the odd-requests check fails a node that keeps running but stops answering after a request", () => {
   for (const answer of [{ status: null, timedOut: true }, { status: null }, { status: 408 }] as const) {
     assert.deepEqual(judge({ ...answer, isUpAfter: false }).found, ["silent-after-request"]);
   }
 });
 
-test("an answer that is too long to read is counted, and its status is judged", () => {
+test("the odd-requests check counts a response that is too long to read, and judges its status", () => {
   const { summary, found } = judge({ isTooLong: true });
   assert.deepEqual(found, []);
   assert.match(summary, /1 answer judged only by the status/);

@@ -3,7 +3,7 @@ import test from "node:test";
 import { operations } from "../../../lib/expectations/operations.ts";
 import { planOf, Recording } from "../../support/recording.ts";
 
-test("a wallet that gives one note to two payments at once fails", () => {
+test("the operations check fails if a wallet uses one note for two concurrent payments", () => {
   const kinds = (...notes: string[][]) => {
     const run = new Recording(planOf({ validators: 1, executors: 0 })).boot().opened(1, 0).block(1);
     run.at(3_000, "operation.funded", { node: "validator-0", notes });
@@ -33,7 +33,7 @@ test("a later kill doesn't excuse a node that refuses a valid transaction, but i
   assert.deepEqual(violations(refusing(begun()).at(16_000, "node.stopped", stop).at(16_000, "node.ended", end)), []);
 });
 
-test("slow links excuse a refusal only on nodes that check transactions against their chain", () => {
+test("slow links excuse a refused transaction only on nodes that check transactions against their chain", () => {
   const during = (kind: string, nodeKind: string) =>
     violations(refusing(begun(nodeKind).at(9_000, "fault.started", fault(kind))));
   assert.deepEqual(during("delay", "logos"), ["valid-refused"]);
@@ -50,7 +50,7 @@ test("a node may refuse a transaction that comes before the one that it depends 
   assert.deepEqual(violations(once().at(20_000, "operation.offered", refusal)), ["valid-refused"]);
 });
 
-test("a claim that a block takes is evidence, although a claim may also be lost", () => {
+test("an included reward claim lets the operations check pass, and a lost claim leaves it inconclusive", () => {
   const claiming = () =>
     begun().at(10_000, "operation.made", { n: 0, tx: "t", role: "optional", what: "a claim of a reward" });
   assert.equal(judged(claiming().block(2, { slot: 16, txs: ["t"] })).outcome, "passed");
@@ -59,7 +59,7 @@ test("a claim that a block takes is evidence, although a claim may also be lost"
 
 const warnings = (run: Recording) => judged(run).warnings?.map(({ kind }) => kind) ?? [];
 
-test("a transaction that gets in only through another node is at least a warning, unless a fault explains it", () => {
+test("a transaction that is included only through another node gives at least a warning, unless a fault explains it", () => {
   const handed = (run: Recording) =>
     run
       .at(10_000, "operation.made", { n: 0, tx: "t", role: "valid", what: "a payment" })

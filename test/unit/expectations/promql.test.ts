@@ -56,7 +56,7 @@ test("promql is inconclusive when the queries stop before the window closes", ()
   );
 });
 
-test("an incomplete answer proves neither that a limit holds nor that it is broken", () => {
+test("an incomplete Prometheus answer proves neither that a limit holds nor that it is broken", () => {
   assert.match(
     judge(() => PARTIAL),
     /^inconclusive.*a store is down/,

@@ -44,7 +44,7 @@ function record({ blocks = 12, every = 5, earlier, logs = NAMES, before }: Story
   return recording.closed(2 + every * blocks, blocks);
 }
 
-test("a node whose blocks nobody builds on fails by name", () => {
+test("the propagation check fails and names a node whose blocks nobody builds on", () => {
   const { outcome, summary, findings } = judge(record({ earlier: 3 }));
   assert.equal(outcome, "failed");
   assert.equal(
@@ -57,13 +57,13 @@ test("a node whose blocks nobody builds on fails by name", () => {
   );
 });
 
-test("a node whose proposals no observer ever sees fails too", () => {
+test("the propagation check fails a node whose proposed blocks are never seen", () => {
   const before = (recording: Recording, height: number) =>
     recording.at(5_000 * height, "block.proposed", { node: "validator-2", block: `x${height}`, at: 5_000 * height });
   assert.match(judge(record({ before })).summary, /^only 0 of the 12 blocks of validator-2 /);
 });
 
-test("a node may lose every tie, and a few other blocks", () => {
+test("the propagation check lets a node lose every tie, and a few other blocks", () => {
   for (const story of [
     { earlier: 0, blocks: 100 },
     { earlier: 1, blocks: 100 },
@@ -73,7 +73,7 @@ test("a node may lose every tie, and a few other blocks", () => {
   }
 });
 
-test("blocks that are lost soon after a restart don't count, but later ones do", () => {
+test("the propagation check ignores blocks that are lost soon after a restart, but counts later ones", () => {
   const before = (recording: Recording, height: number) => {
     if (height !== 1) return;
     recording.at(2_500, "node.ended", { node: "validator-2", start: 1, expected: true, why: "SIGTERM" });
@@ -83,7 +83,7 @@ test("blocks that are lost soon after a restart don't count, but later ones do",
   assert.equal(judge(record({ earlier: 3, blocks: 30, before })).outcome, "failed");
 });
 
-test("a short silence doesn't excuse the blocks that are lost long after it, but a long one does", () => {
+test("a node's short outage doesn't excuse the blocks that are lost long after it, but a long one does", () => {
   const node = "validator-2";
   const silentFor = (ms: number) => (recording: Recording, height: number) => {
     if (height === 1) recording.at(5_000, "node.reachable", { node, reachable: false, why: "timeout" });
@@ -94,7 +94,7 @@ test("a short silence doesn't excuse the blocks that are lost long after it, but
   assert.equal(judge(record({ earlier: 3, blocks: 18, before: silentFor(10_000) })).outcome, "passed");
 });
 
-test("the machine's trouble excuses only the blocks that were lost while it lasted", () => {
+test("a problem on the host excuses only the blocks that were lost while it lasted", () => {
   const starvedUntil = (last: number) => (recording: Recording, height: number) => {
     if (height <= last) recording.at(5_000 * height - 2_000, "machine.waits", { ms: 5_000, percent: 80 });
   };
@@ -104,7 +104,7 @@ test("the machine's trouble excuses only the blocks that were lost while it last
   assert.match(summary, /^the machine may have caused this: only 0 of the 12 blocks of validator-2 /);
 });
 
-test("without proposals in the logs nothing fails, and the summaries say what went unchecked", () => {
+test("if the logs show no block proposals, no check fails, and the summaries say what went unchecked", () => {
   const hidden = record({ earlier: 3, logs: [] });
   assert.equal(judge(hidden).outcome, "passed");
   assert.match(judge(hidden).summary, /^no node's blocks were checked, because no block's leader is known \(.* info\)/);
@@ -119,7 +119,7 @@ test("without proposals in the logs nothing fails, and the summaries say what we
   assert.match(judge(record({ blocks: 0 })).summary, /^no block was made in the window, so none was checked; no block/);
 });
 
-test("the way of a block counts from its proposal, and thresholds can limit it on one node", () => {
+test("a block's propagation time counts from its proposal, and a threshold can limit it for one node", () => {
   const recording = new Recording(plan).boot().opened(2, 0);
   for (let height = 1; height <= 20; height++) {
     const [slot, tip] = [5 * height, `b${height}`];
@@ -157,7 +157,7 @@ test("reorganisations are counted by depth", () => {
   assert.deepEqual([reorgsDepth1, reorgsDepth2, reorgsDeeper, deepestReorg], [2, 1, 1, 4]);
 });
 
-test("why names the leader that a log shows, and counts a node's blocks", () => {
+test("the why command names the leader that a log shows, and counts a node's blocks", () => {
   const history = foldHistory(record({ earlier: 3 }).evidence());
   assert.match(
     lookUp("slot 4", history)[0]?.fate ?? "",
@@ -177,7 +177,7 @@ test("two proposals of one node for one slot are a contradiction, but one block 
   assert.match(check().summary, /^validator-2 signed two blocks for one slot/);
 });
 
-test("liveness tells slots that nodes skipped from blocks that were lost", () => {
+test("the liveness check distinguishes slots that nodes skipped from blocks that were lost", () => {
   const summary = (story: Story) => liveness.judge(record(story).evidence(), optionsOf(liveness)).summary;
   assert.doesNotMatch(summary({ blocks: 100 }), /unusually/);
   assert.match(
@@ -191,7 +191,7 @@ test("liveness tells slots that nodes skipped from blocks that were lost", () =>
   assert.doesNotMatch(summary({ blocks: 85, every: 7, logs: ["validator-0"] }), /proposals/);
 });
 
-test("an unheard node shows a known bug only after a quick restart, and only if it logs that it has no peers", () => {
+test("a node whose blocks reach nobody is a known bug only after a quick restart, and if it logs having no peers", () => {
   const node = "validator-2";
   const judged = (downMs: number, usual: string, failOnKnownFaults?: true) => {
     const before = (recording: Recording, height: number) => {
@@ -216,7 +216,7 @@ test("an unheard node shows a known bug only after a quick restart, and only if 
   assert.deepEqual(judged(16_000, "no peers"), ["failed", undefined]);
 });
 
-test("a node that is unheard after a quick restart is noticed, and is a known bug only if gossip never carried its blocks", () => {
+test("a node whose blocks are lost after a quick restart is reported, as a known bug only if gossip never carried them", () => {
   const node = "validator-2";
   const judged = (wasGossiped: boolean) => {
     const recording = new Recording(plan).boot().opened(2, 0);
@@ -243,7 +243,7 @@ test("a node that is unheard after a quick restart is noticed, and is a known bu
   assert.deepEqual(judged(false), ["passed", "unheard-after-restart"]);
 });
 
-test("a node that loses its blocks is known to be deaf only if all its peers restarted quickly, and their blocks come late", () => {
+test("a node's lost blocks are a known gossip bug only if all its peers restarted quickly and their blocks come late", () => {
   const node = "validator-2";
   const judged = (peer: string, downMs: number, hearsUntilHeight: number, joinsAt?: number) => {
     const recording = new Recording(plan).boot().opened(2, 0);

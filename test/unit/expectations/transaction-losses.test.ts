@@ -101,7 +101,7 @@ for (const [what, story, kind] of STORIES) {
   });
 }
 
-test("a run without traces counts what was sent again, and says that it didn't judge why", () => {
+test("a run without transaction traces counts resent transactions, and says that it didn't judge the cause", () => {
   const { outcome, summary } = judge({ rules: null, pending: [] });
   assert.equal(outcome, "passed");
   assert.match(summary, /1 sent again, for reasons that were not judged/);
@@ -130,7 +130,7 @@ function amongLeaders(stuck: number, { downMs = 500, from = 0 } = {}) {
   return [outcome, ...known.map(({ id }) => id)];
 }
 
-test("neighbours that lead often don't hide a mute node, which is a known bug only after a quick restart", () => {
+test("neighbours that lead often don't hide a node that forwards nothing, which is a known bug only after a quick restart", () => {
   assert.deepEqual(amongLeaders(6), ["passed"]);
   assert.deepEqual(amongLeaders(25), ["passed", "mute-after-restart"]);
   assert.deepEqual(amongLeaders(25, { downMs: 30_000 }), ["failed"]);
@@ -147,7 +147,7 @@ function leftOut(rules: typeof REAL, meanwhile?: (it: Recording) => unknown, lea
   return violations.map(({ kind }) => kind);
 }
 
-test("a resend is a violation if leaders had the transaction and room, unless a fault or a rule explains it", () => {
+test("having to resend a transaction is a violation if leaders had the transaction and room, unless a fault or a rule explains it", () => {
   assert.deepEqual(leftOut(EMBEDDED), ["unexplained-resend"]);
   assert.deepEqual(leftOut(REAL, removes(0)), ["unexplained-resend"]);
   assert.deepEqual(leftOut(REAL, removes(1)), [], "a leader removed one");

@@ -9,7 +9,7 @@ import { scratch } from "../../support/program.ts";
 const KEY = "CANARY-0123456789";
 const secrets = new Secrets({ API_KEY: KEY });
 
-test("logs and databases lose a secret that straddles two chunks, and keep everything else", (t) => {
+test("redaction removes a secret that spans two chunks of a log or database, and keeps everything else", (t) => {
   const folder = scratch(t);
   mkdirSync(join(folder, "nodes"));
   const [log, database] = [join(folder, "validator-0.log"), join(folder, "nodes/node.db")];
@@ -23,7 +23,7 @@ test("logs and databases lose a secret that straddles two chunks, and keep every
   assert.equal(readFileSync(database, "utf8"), `\0${before}${stars}\0${stars}`);
 });
 
-test("files outside the run folder stay as they are, even if a node links to them", (t) => {
+test("redaction leaves files outside the run folder unchanged, even if a node links to them", (t) => {
   const [folder, outside] = [scratch(t), scratch(t)];
   writeFileSync(join(outside, "key"), KEY);
   writeFileSync(join(outside, "data"), `\0${KEY}`);
@@ -35,7 +35,7 @@ test("files outside the run folder stay as they are, even if a node links to the
   assert.equal(readFileSync(join(outside, "data"), "utf8"), `\0${KEY}`);
 });
 
-test("only the bytes of a secret change, in any encoding of the file and of the secret", (t) => {
+test("redaction changes only the bytes of a secret, in any encoding of the file and of the secret", (t) => {
   const secret = "Pässwort&0123456789";
   const encodings: Record<string, (text: string) => Buffer> = {
     latin1: (text) => Buffer.from(`café ${text} ±\r\n`, "latin1"),
@@ -66,7 +66,7 @@ test("only the bytes of a secret change, in any encoding of the file and of the 
   }
 });
 
-test("a snapshot's archive stays whole, and a warning names it if it has a secret", (t) => {
+test("redaction leaves a snapshot's archive unchanged, and warns if it contains a secret", (t) => {
   const folder = scratch(t);
   mkdirSync(join(folder, "snapshots/early"), { recursive: true });
   const archive = join(folder, "snapshots/early/validator-0.tgz");

@@ -6,7 +6,7 @@ import { CodedError } from "../../../lib/core/errors.ts";
 import { openLineWriter } from "../../../lib/host/run-folder/line-writer.ts";
 import { scratch } from "../../support/program.ts";
 
-test("writes all lines in order by the time the writer is closed", async (t) => {
+test("the line writer has written all lines in order by the time it is closed", async (t) => {
   const path = join(scratch(t), "lines");
   const writer = await openLineWriter(path);
   for (let n = 0; n < 1_000; n++) writer.append(`line ${n}, Grüße\n`);
@@ -32,7 +32,7 @@ const MEDDLING: Readonly<Record<string, readonly [(path: string) => void, RegExp
 };
 
 for (const [what, [meddle, says]] of Object.entries(MEDDLING)) {
-  test(`reports an error on close if another program has ${what} the file`, async (t) => {
+  test(`the line writer reports an error on close if another program has ${what} the file`, async (t) => {
     const path = join(scratch(t), "lines");
     const writer = await openLineWriter(path);
     writer.append("one\n");

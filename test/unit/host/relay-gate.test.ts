@@ -33,7 +33,7 @@ async function gateBefore(t: TestContext, serve: (socket: Socket) => void) {
 }
 
 test(
-  "a gate passes a large stream whole through a delay, and the answer after the caller's end (slow)",
+  "the TCP relay delivers a large delayed stream intact, and the response after the client has finished sending (slow)",
   onLinux,
   async (t) => {
     const { lines, dial } = await gateBefore(t, (socket) => socket.pipe(socket));
@@ -43,7 +43,7 @@ test(
   },
 );
 
-test("a cut holds up an open connection and a new one, and both go on afterwards", onLinux, async (t) => {
+test("cutting a relayed link stalls open and new TCP connections, and both resume afterwards", onLinux, async (t) => {
   const heard: string[] = [];
   const { lines, dial } = await gateBefore(t, (socket) => {
     socket.on("data", (data) => heard.push(String(data))).pipe(socket);
@@ -59,7 +59,7 @@ test("a cut holds up an open connection and a new one, and both go on afterwards
   assert.deepEqual((await answers).map(String), ["old", "new"]);
 });
 
-test("a gate resets the caller if the program resets it or doesn't listen", onLinux, async (t) => {
+test("the TCP relay resets the client if the server resets the connection or isn't listening", onLinux, async (t) => {
   const { server, dial } = await gateBefore(t, (socket) => socket.once("data", () => socket.resetAndDestroy()));
   const caller = dial();
   caller.write("hello");
@@ -68,7 +68,7 @@ test("a gate resets the caller if the program resets it or doesn't listen", onLi
   await assert.rejects(buffer(dial()), { code: "ECONNRESET" });
 });
 
-test("a gate carries UDP too, and a cut drops it", onLinux, async (t) => {
+test("a relayed port carries UDP too, and drops it while the link is cut", onLinux, async (t) => {
   const [a, b] = [createSocket("udp4").bind(0, "127.0.0.2"), createSocket("udp4").bind(0, "127.0.0.3")];
   await Promise.all([once(a, "listening"), once(b, "listening")]);
   const relay = new Relay();
@@ -89,7 +89,7 @@ test("a gate carries UDP too, and a cut drops it", onLinux, async (t) => {
   assert.equal(String((await once(b, "message"))[0]), "kept");
 });
 
-test("a UDP caller that only receives keeps its way through a gate", async (t) => {
+test("the relay keeps forwarding to a UDP client that only receives", async (t) => {
   const open = () => createSocket("udp4").bind(0, HOST);
   const sockets = [open(), open(), open(), open()] as const;
   await Promise.all(sockets.map((socket) => once(socket, "listening")));
@@ -119,7 +119,7 @@ test("a UDP caller that only receives keeps its way through a gate", async (t) =
   await publish();
 });
 
-test("a caller that has closed its socket neither crosses a cut nor counts as its effect", onLinux, async (t) => {
+test("a closed TCP client's data neither crosses a cut link nor counts as the cut's effect", onLinux, async (t) => {
   const heard: string[] = [];
   const hear = (data: Buffer) => heard.push(String(data).trim());
   const server = createServer((socket) => socket.on("data", hear));
@@ -148,7 +148,7 @@ test("a caller that has closed its socket neither crosses a cut nor counts as it
   assert.deepEqual(heard.toSorted(), ["held", "later"]);
 });
 
-test("a program behind a gate sees the loopback address that its caller has bound", onLinux, async (t) => {
+test("a server behind the relay sees the loopback address that its client has bound", onLinux, async (t) => {
   const { server } = await gateBefore(t, (socket) => socket.end(socket.remoteAddress ?? ""));
   const caller = connect({ host: GATE, port: (server.address() as AddressInfo).port, localAddress: "127.0.8.4" });
   assert.equal(String(await buffer(caller)), "127.0.8.4");

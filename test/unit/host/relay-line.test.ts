@@ -26,7 +26,7 @@ function lineUnder(effect: Partial<LinkCondition>) {
   return { line, arrived, send, wait: (ms: number) => clock.drive(clock.sleep(ms)) };
 }
 
-test("a delay with jitter holds every packet within its limits, and keeps the order", async () => {
+test("a link delay with jitter delays every packet within its limits, and keeps their order", async () => {
   const { line, arrived, send, wait } = lineUnder({ delayMs: 300, jitterMs: 100 });
   send(50);
   await wait(1_000);
@@ -52,7 +52,7 @@ test("packets don't overtake delayed ones when the delay ends", async () => {
   assert.deepEqual(line.counts(), []);
 });
 
-test("a loss drops its share of the packets, and counts them", async () => {
+test("a lossy link drops the configured share of packets, and counts them", async () => {
   const { line, arrived, send, wait } = lineUnder({ loss: 0.2 });
   send(2_000);
   await wait(1);
@@ -60,7 +60,7 @@ test("a loss drops its share of the packets, and counts them", async () => {
   assert.deepEqual(line.counts(), [{ peer: "b", way: "out", seen: 2_000, dropped: 2_000 - arrived.length }]);
 });
 
-test("a cut also takes the packets that are on their way", async () => {
+test("cutting a link also drops the packets in flight", async () => {
   const { line, arrived, send, wait } = lineUnder({ delayMs: 300 });
   send(3);
   line.set(under({ delayMs: 300, loss: 1 }));
@@ -70,7 +70,7 @@ test("a cut also takes the packets that are on their way", async () => {
   assert.deepEqual(line.counts(), [{ peer: "b", way: "out", seen: 2, dropped: 2 }]);
 });
 
-test("a narrow link spaces its packets, and drops those that would wait for more than a second", async () => {
+test("a bandwidth-limited link spaces its packets, and drops those that would wait for more than a second", async () => {
   const { line, arrived, send, wait } = lineUnder({ bandwidthKbit: 16 });
   send(5);
   await wait(5_000);
@@ -82,7 +82,7 @@ test("a narrow link spaces its packets, and drops those that would wait for more
   assert.deepEqual(line.counts()[1], narrow);
 });
 
-test("the counts survive a change to other links, but not to their own", () => {
+test("a link's packet counters are reset only when that link's own conditions change", () => {
   const { line, send } = lineUnder({ loss: 1 });
   send(2);
   line.set(under({ loss: 1 }));
@@ -91,7 +91,7 @@ test("the counts survive a change to other links, but not to their own", () => {
   assert.equal(line.counts()[0]?.dropped, 0);
 });
 
-test("a stream loses nothing: a loss holds it up, and a narrow link paces it", async () => {
+test("a relayed stream loses no data: packet loss delays it, and a bandwidth limit paces it", async () => {
   const crossing = async (effect: Partial<LinkCondition>) => {
     const clock = new VirtualClock();
     const line = new Line(clock, randomStream("line"), () => undefined);

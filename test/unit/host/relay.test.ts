@@ -46,7 +46,7 @@ async function twoNodes(t: TestContext) {
   return { a, b, relay, nodes, toB: nodes[0]?.ends["b"], toA: nodes[1]?.ends["a"] };
 }
 
-test("a packet comes from the address that its receiver has for the sender, and nobody else can use a link", async (t) => {
+test("a relayed packet comes from the address by which the receiver knows the sender, and others can't use the link", async (t) => {
   const { a, b, toA, toB } = await twoNodes(t);
   b.send("from the wrong node", toB);
   a.send("hello", toB);
@@ -54,7 +54,7 @@ test("a packet comes from the address that its receiver has for the sender, and 
   assert.deepEqual([text, port], ["hello", toA?.port]);
 });
 
-test("a cut in one direction leaves the other open", async (t) => {
+test("cutting a relayed link in one direction leaves the other direction open", async (t) => {
   const { a, b, relay, toA, toB } = await twoNodes(t);
   relay.set(CUT);
   a.send("lost", toB);
@@ -67,7 +67,7 @@ test("a cut in one direction leaves the other open", async (t) => {
   assert.equal((await b.next()).text, "healed");
 });
 
-test("each node gets the time with its own offset", async (t) => {
+test("the relay's time server gives each node the time with that node's clock offset", async (t) => {
   const { a, relay, nodes } = await twoNodes(t);
   relay.set({ links: [], clockOffsetsMs: { b: -600_000 } });
   const minutesAhead = async (server: Address | undefined) => {

@@ -29,7 +29,7 @@ describe("supported encodings and line endings", () => {
   }
 });
 
-test("rejects other encodings, naming the encoding and the first affected line", () => {
+test("the text file reader rejects unsupported encodings, naming the encoding and the first affected line", () => {
   assert.equal(problemOf(Buffer.from(TEXT)), "nothing");
   assert.equal(
     problemOf(asWindows1252("a\r\nb\ncafé\nü")),

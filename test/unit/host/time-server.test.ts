@@ -55,7 +55,7 @@ test("the SNTP server never tells a time near the start of a slot, which would c
   );
 });
 
-test("a request that a busy node sends late doesn't set its clock ahead", async (t) => {
+test("an SNTP request that a busy node sends late doesn't set its clock ahead", async (t) => {
   const [host = "", port = ""] = (await timeServer("127.0.0.1"))?.split(":") ?? [];
   const client = createSocket("udp4");
   t.after(() => client.close());

@@ -12,12 +12,12 @@ test("finds a panic that a node logged with colours", () => {
   });
 });
 
-test("finds the first of Rust's own reports of a panic", () => {
+test("the log parser finds the first of Rust's own reports of a panic", () => {
   const log = ["thread 'main' (92) panicked at src/a.rs:1:2:", "overflow", "thread 'b' panicked at b.rs:3:4:", "gone"];
   assert.deepEqual(finalPanics(log).panics[0], { location: "src/a.rs:1:2", message: "overflow" });
 });
 
-test("ignores a panic that the node survived for long, or that ended an earlier start", () => {
+test("the log parser ignores a panic that the node survived for long, or that ended an earlier start", () => {
   assert.equal(finalPanics([LOGGED, ...new Array<string>(200).fill("INFO on")]).panics[0], undefined);
   assert.equal(finalPanics([LOGGED, "INFO starting"], 1).panics[0], undefined);
 });
@@ -32,5 +32,5 @@ for (const [kind, line] of Object.entries({
   "a CR before the last colour code": "ERROR store\r\u001b[0m\r",
   "a title without its end": "\u001b]ERROR store",
 })) {
-  test(`reads a log line with ${kind} as its text`, () => assert.equal(plainLine(line), "ERROR store"));
+  test(`the log parser reads a log line with ${kind} as its text`, () => assert.equal(plainLine(line), "ERROR store"));
 }

@@ -58,7 +58,7 @@ test("the genesis block is deterministic for a plan, and changes with the seed",
   assert.notEqual(referenceKind.chain.genesis(planOf(names, { seed: "other" })).id, id);
 });
 
-test("the funds are split evenly, and the first wallets get the remainder", () => {
+test("the genesis funds are split evenly, and the first wallets get the remainder", () => {
   const genesis = referenceKind.chain.genesis(planOf(["validator-0"]));
   const values = genesisNotes(genesis).map(({ note }) => note.value);
   assert.deepEqual(values, [1_000n, 34n, 33n, 33n]);

@@ -52,11 +52,11 @@ function refusedCodes(written: ScenarioBuilder, settings: Partial<Settings>): st
   return [];
 }
 
-test("a plan that its nodes can carry has no fitted field", () => {
+test("a plan that its nodes can run as written records no adjustments", () => {
   assert.equal("fitted" in planned(example()).plan, false);
 });
 
-test("idle wallets take part before a rate is lowered", () => {
+test("planning uses idle wallets before it lowers a transaction rate", () => {
   const load = (rate: number) =>
     star()
       .wallets(50)
@@ -74,7 +74,7 @@ test("real nodes with faults get spare wallets, because a fault holds up transac
   assert.deepEqual(changes(written, LOGOS), { "transactions.users": [20, 60] });
 });
 
-test("only the ends of stages that are too high are lowered", () => {
+test("planning lowers only those start and end rates of traffic stages that are too high for the nodes", () => {
   const stages = [
     { for: "1m", rate: 1 },
     { for: "1m", rate: 1, to: 20 },
@@ -94,7 +94,7 @@ test("only the ends of stages that are too high are lowered", () => {
   );
 });
 
-test("the load of a scenario that judges throughput is refused, not fitted", () => {
+test("planning refuses too high a load instead of lowering it if the scenario judges throughput", () => {
   const load = () =>
     star()
       .wallets(50)
@@ -106,7 +106,7 @@ test("the load of a scenario that judges throughput is refused, not fitted", () 
   assert.deepEqual(refusedCodes(load().expectThreshold("transaction-inclusion.includedPercent >= 99"), {}), []);
 });
 
-test("a value from a flag is never fitted", () => {
+test("planning never adjusts a value that a flag has set", () => {
   const sets = [{ path: "workloads.data-availability.options.blobRate", value: "3", at: "--set" }];
   assert.deepEqual(refusedCodes(example(), { ...NOMOS, sets }), ["NR-PLAN-BLOB-RATE"]);
   const short = planned(example(), { ...LOGOS, durationMs: 60_000 });
@@ -114,7 +114,7 @@ test("a value from a flag is never fitted", () => {
   assert.ok(short.warnings.some(({ code }) => code === "NR-PLAN-WINDOW"));
 });
 
-test("nomos nodes get fewer blobs, at a rate that follows from seconds as well as blocks", () => {
+test("planning lowers the blob rate for nomos nodes, based on both time and blocks", () => {
   assert.deepEqual(changes(example(), NOMOS), {
     "transactions.users": [20, 30],
     "data-availability.blobRate": [2, 0.311],
@@ -157,7 +157,7 @@ test("faults that target executors still hit the same nodes on logos", () => {
   assert.deepEqual(new Set(targets), new Set(["executor-0", "executor-1"]));
 });
 
-test("a short run is lengthened for real nodes, and only warned of for embedded ones", () => {
+test("planning lengthens a short run for real nodes, but only warns about it for embedded nodes", () => {
   const short = () => star().expectConsensusLiveness().withRunDuration("30s");
   assert.deepEqual(changes(short(), LOGOS), { durationMs: [30_000, 443_000] });
   assert.deepEqual(changes(short()), {});
@@ -167,7 +167,7 @@ test("a short run is lengthened for real nodes, and only warned of for embedded 
   );
 });
 
-test("restarts of nomos nodes leave time for the node's rest", () => {
+test("planning spaces out the restarts of nomos nodes to allow for their minimum downtime", () => {
   const full = () =>
     star()
       .topologyWith((t) => t.networkFull().securityParam(20))
@@ -194,7 +194,7 @@ test("restarts of nomos nodes leave time for the node's rest", () => {
   assert.deepEqual(changes(rolling, NOMOS), { durationMs: [60_000, 130_000] });
 });
 
-test("a default is fitted only if the scenario didn't ask for it", () => {
+test("planning adjusts a default value to the nodes only if the scenario didn't set it explicitly", () => {
   const plain = scenario("fit").topologyWith((t) => t.validators(3));
   assert.deepEqual(changes(plain, LOGOS), { "topology.layout": ["star", "full"] });
   assert.deepEqual(changes(star(), LOGOS), {});
@@ -214,7 +214,7 @@ test("a default is fitted only if the scenario didn't ask for it", () => {
   );
 });
 
-test("1,000 wallets stay on nomos nodes, and shrink to the genesis of logos nodes with their funds", () => {
+test("planning keeps 1,000 wallets on nomos nodes, but reduces them and their funds to fit a logos genesis", () => {
   const many = () =>
     star(2)
       .wallets(1_000)
@@ -227,7 +227,7 @@ test("1,000 wallets stay on nomos nodes, and shrink to the genesis of logos node
   });
 });
 
-test("a strict plan is refused with every change that it would need", () => {
+test("strict planning refuses a plan that needs adjustments, and lists all of them", () => {
   assert.deepEqual(refusedCodes(example(), { ...LOGOS, strict: true }), [
     "NR-PLAN-NODE-KIND",
     "NR-PLAN-NODE-KIND",
@@ -237,7 +237,7 @@ test("a strict plan is refused with every change that it would need", () => {
   assert.deepEqual(refusedCodes(example(), { strict: true }), []);
 });
 
-test("the plan's text and its lock list each change with both values and the reason", () => {
+test("the plan output and lock file list each adjustment with the old value, the new value and the reason", () => {
   const resolved = planned(example(), NOMOS);
   assert.match(
     describePlan(resolved, registry),
@@ -247,7 +247,7 @@ test("the plan's text and its lock list each change with both values and the rea
   assert.deepEqual(readLock(lock, "plan.lock.json").plan.fitted, resolved.plan.fitted);
 });
 
-test("the profile fast quickens the chain of logos nodes, and shortens only long runs", () => {
+test("the fast profile speeds up the chain of logos nodes, and shortens only long runs", () => {
   const fast = (duration: "8m" | "4m" | "90s") =>
     planned(star().withRunDuration(duration), { ...LOGOS, profile: "fast" }).plan;
   assert.deepEqual(fast("8m").consensus, { slotMs: 1_000, k: 20, f: 0.5, tieBreak: "first-seen" });
@@ -257,7 +257,7 @@ test("the profile fast quickens the chain of logos nodes, and shortens only long
   );
 });
 
-test("the chain and the duration of an attached run stay as written", () => {
+test("planning doesn't adjust the chain settings or the duration of an attached run", () => {
   const attached = { name: "attached", attaches: true, capabilities: () => [], needsNodes: [] } as const;
   const written = star().expectConsensusLiveness().withRunDuration("20s").build();
   const settings = { drawnSeed: "1", deployer: attached.name, ...NOMOS };

@@ -22,7 +22,7 @@ test("a variable of the Rust framework without effect gets one warning that name
   assert.match(warnings[1] ?? "", /^RUST_LOG has no effect\. Use NOMOS_LOG_LEVEL for real nodes/);
 });
 
-test("variables that are off, or that other programs use too, get no warning", () => {
+test("environment variables that are off, or that other programs use too, get no warning", () => {
   assert.deepEqual(
     on({ RUST_LOG: "", NOMOS_TESTS_TRACING: "false", VERSION: "1", GITHUB_TOKEN: "x" }, "reference"),
     [],

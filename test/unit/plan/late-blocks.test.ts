@@ -25,7 +25,7 @@ function network(layout: Layout, nodes: number, faults: (chaos: ChaosBuilder) =>
 const delayed = (layout: Layout, nodes: number, delay: Delay, f?: number) =>
   network(layout, nodes, (chaos) => chaos.delay({ at: "10s", for: "110s", ...delay }), f);
 
-test("plan warns that delays add up over the hops of a chain, and names a delay that is safe", () => {
+test("plan warns that delays add up over the hops of a chain topology, and names a delay that is safe", () => {
   const [warning] = forks(delayed("networkChain", 10, { delay: "1800ms" }));
   assert.match(warning?.message ?? "", /^a block takes up to 16.* over the 9 links from validator-0 to validator-9/);
   assert.match(warning?.hint ?? "", /below 202ms/);
@@ -65,7 +65,7 @@ for (const [name, plan] of Object.entries(HARMLESS)) {
   test(`plan doesn't warn of late blocks: ${name}`, () => assert.deepEqual(forks(plan), []));
 }
 
-test("plan warns that losses add up over the hops of a chain, and names a loss that is safe", () => {
+test("plan warns that losses add up over the hops of a chain topology, and names a loss that is safe", () => {
   const warnings = (layout: Layout, loss: number, more = {}) =>
     resolved(network(layout, 20, (chaos) => chaos.loss({ at: "10s", for: "110s", loss, ...more }))).warnings;
   const [warning] = warnings("networkChain", 0.3);

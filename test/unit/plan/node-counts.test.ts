@@ -20,7 +20,7 @@ test("a flag for the number of nodes gives the plan that the scenario would give
   assert.deepEqual(planned(2, 1, "nodes=6", "executors=2").plan, planned(4, 2).plan);
 });
 
-test("other flags can set the fields of the added nodes", () => {
+test("flags can set fields of the nodes that a node-count flag has added", () => {
   const { plan } = planned(2, 1, "topology.nodes.validator-3.stake=9", "validators=4");
   assert.deepEqual(
     plan.topology.nodes.map(({ stake }) => stake),

@@ -87,7 +87,7 @@ test("an invalid observability URL in the environment is refused", async () => {
   ]);
 });
 
-test("reads the delay before sampling in whole seconds, including none", async () => {
+test("the sampling delay is read from the environment in whole seconds, and may be zero", async () => {
   const read = (text: string) => readEnvironment({ NOMOS_SDP_TRIGGER_DELAY_SECS: text }).values;
   assert.deepEqual([read("2"), read("0")], [{ sdpTriggerDelayMs: 2_000 }, { sdpTriggerDelayMs: 0 }]);
   assert.match((await problemsOf("", () => read("1.5"))).join(), /It must be a whole number of seconds/);

@@ -36,7 +36,7 @@ function turnsOf(written: ScenarioBuilder): string[] {
   return schedule.map(({ targets, program }) => `${targets.join().replaceAll("validator-", "")} ${program}`);
 }
 
-test("nodes start with the first program, unless another names them", () => {
+test("nodes start with the scenario's first program, unless another program lists them", () => {
   const { nodes } = planOf(two({ patch, nodes: "validator-1" })).topology;
   assert.deepEqual(
     nodes.map(({ program }) => program),
@@ -44,13 +44,13 @@ test("nodes start with the first program, unless another names them", () => {
   );
 });
 
-test("a flag beats the scenario's file, and embeddedPatch then has no effect", () => {
+test("--node-bin overrides a program's file in the scenario, and embeddedPatch then has no effect", () => {
   const { programs, nodeKind } = planOf(two({ file: "a", embeddedPatch: patch }), "--node-bin new=b=c/nomos-run");
   assert.equal(nodeKind, "reference");
   assert.deepEqual(programs, [{ name: "old" }, { name: "new", source: { type: "file", name: "b=c/nomos-run" } }]);
 });
 
-test("a repeated upgrade of one() takes each node once", () => {
+test("a repeating upgrade that targets one() upgrades each node once", () => {
   assert.deepEqual(turnsOf(upgrading({ every: "30s", targets: one() })).toSorted(), ["0 new", "1 new", "2 new"]);
 });
 
@@ -64,7 +64,7 @@ test("a rollback returns each node to its own earlier program, in whatever order
   assert.deepEqual(turnsOf(written), ["1 new", "0 next", "1 next", "2 next", "2 old", "1 new", "0 old"]);
 });
 
-test("the default pause grows on a chain that is too slow to exchange blocks in it", () => {
+test("the default pause between upgrades grows if the chain is too slow to exchange blocks during it", () => {
   const pauses = (options: Partial<Upgrade>, flags: string) =>
     (planOf(upgrading(options), flags).fitted ?? []).filter(({ path }) => path.endsWith("pauseMs"));
   assert.ok(Number(pauses({}, "--node-kind logos")[0]?.to) > 30_000);

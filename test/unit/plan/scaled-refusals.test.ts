@@ -4,7 +4,7 @@ import { builtIn } from "../../../lib/cli/registry.ts";
 import { scenario } from "../../../lib/index.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 
-test("a refusal under the fast profile names the durations as written, and one that is accepted", () => {
+test("a refusal under the fast profile quotes the unscaled durations, and suggests a duration that is accepted", () => {
   const planned = (seconds: number) => {
     const written = scenario("scaled")
       .topologyWith((t) => t.validators(3).securityParam(12))

@@ -36,13 +36,13 @@ function assertRefused(written: ScenarioBuilder, message: RegExp, deployer?: str
   );
 }
 
-test("a service changes nothing else in a plan", () => {
+test("adding a service changes nothing else in a plan", () => {
   const { services, ...rest } = planned(withApp()).plan;
   assert.deepEqual(rest, planned(network()).plan);
   assert.deepEqual(services, [{ name: "app", program: "app", ports: [], state: [], after: [], readyWithinMs: 60_000 }]);
 });
 
-test("refuses a wrong declaration with its line", () => {
+test("an invalid service declaration is refused with its line", () => {
   const wrong: [object, RegExp][] = [
     [{ program: undefined, image: "redis:7" }, /has no program/],
     [{ program: { of: "validator-9" } }, /no such node/],
@@ -62,14 +62,14 @@ test("refuses a wrong declaration with its line", () => {
   assertRefused(network().service("My_App", { program: "app" }), /not a name/);
 });
 
-test("refuses services that could never start", () => {
+test("planning refuses services that could never start", () => {
   const waiting = () => withApp({ after: ["db"] });
   assertRefused(waiting().service("db", { program: "db", after: ["app"] }), /app waits for itself, through db/);
   assertRefused(waiting().service("db", { program: "db", startedBySteps: true }), /db, which starts later/);
   assertRefused(withApp(), /the backend sim starts no programs/, "sim");
 });
 
-test("refuses faults that a service can't take", () => {
+test("planning refuses faults that don't apply to a service", () => {
   const at = "5s";
   assertRefused(
     withFaults((chaos) => chaos.clockOffset({ at, targets: "app", offset: "1s" })),
@@ -85,7 +85,7 @@ test("refuses faults that a service can't take", () => {
   );
 });
 
-test("the links of a service take faults on the local backend, for longer than finality allows between nodes", () => {
+test("on the local backend, a service's link faults may last longer than finality allows between nodes", () => {
   const long = { at: "5s", for: "40s" } as const;
   const links = [["validator-0", "app"]] as const;
   const faults = withFaults((chaos) =>
@@ -106,7 +106,7 @@ test("the links of a service take faults on the local backend, for longer than f
   assertRefused(unknown, /no such node/);
 });
 
-test("a service that is down leaves room for a fault of a node, but not for a second of its own", () => {
+test("a service's outage may overlap a node's fault, but not a second fault of the same service", () => {
   const schedule = (targets: string) => {
     const written = withFaults((chaos) =>
       chaos.kill({ at: "5s", for: "9s", targets: "app" }).pause({ at: "6s", targets }),

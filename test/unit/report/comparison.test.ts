@@ -44,7 +44,7 @@ test("the tail of Student's distribution matches the published critical values",
   }
 });
 
-test("with five seeds a side, a median that is 20 % slower regresses, and equal builds don't", () => {
+test("with five seeds for each build, a 20 % slower median is a regression, and equal builds show none", () => {
   const random = randomStream("comparison");
   const five = (seed: string, mean: number, spread: number) =>
     runs(
@@ -61,7 +61,7 @@ test("with five seeds a side, a median that is 20 % slower regresses, and equal 
   assert.ok(count(1_000, 0.6) <= 2);
 });
 
-test("with too few runs to measure the noise, the tolerance alone decides", () => {
+test("with too few runs to measure the noise, the tolerance alone decides what is a regression", () => {
   assert.equal(outcome(runs("a", [1_000]), runs("a", [1_100])), "tolerated");
   assert.equal(outcome(runs("a", [1_000]), runs("a", [1_104])), "regressed");
   assert.equal(outcome(runs("a", [1_000]), runs("a", [700])), "better");
@@ -73,7 +73,7 @@ test("with too few runs to measure the noise, the tolerance alone decides", () =
   assert.match(text, /--repeat 5 .*\nREGRESSED .* from 1s to 1\.1s \(\+10\.4 %, tolerance 10 %\)\n$/);
 });
 
-test("equal seeds show a regression that the spread between seeds would hide", () => {
+test("comparing runs with equal seeds reveals a regression that the spread between seeds would hide", () => {
   const [before, after] = [
     [1_000, 1_500, 2_000, 2_500, 3_000],
     [1_210, 1_790, 2_410, 3_020, 3_570],
@@ -102,7 +102,7 @@ test("five seeds that happen to agree don't make a step of one slot in p99 a reg
   assert.equal(against([6_683, 7_015, 6_775, 6_899, 6_607]), "failed");
 });
 
-test("copies of one simulation count as one run", () => {
+test("a baseline comparison counts copies of one simulation as one run", () => {
   const [one] = runs("a", [1_000]);
   assert.ok(one);
   assert.deepEqual(compareRuns([one, one, one], [one], TEN)[0]?.runs.before, [one.runId]);
@@ -135,7 +135,7 @@ test("each plan of a matrix is compared with its own baseline, and a new one wit
   );
 });
 
-test("a plan that only one side has is named, also in the verdict", () => {
+test("a baseline comparison names a plan that only one side ran, also in its verdict", () => {
   const of = (name: string) => runs("a", [100], { ...PLAN, name });
   const comparisons = compareRuns([...of("both"), ...of("gone")], [...of("both"), ...of("fresh")], TEN);
   assert.match(comparisonTables(comparisons), /^fresh is not in the baseline\n\ngone is only in the baseline$/m);
@@ -154,7 +154,7 @@ test("the number of blocks is neither better nor worse if the runs don't last eq
   }
 });
 
-test("slower steps are a regression, and quicker ones a gain", () => {
+test("a baseline comparison reports slower steps as a regression, and faster steps as an improvement", () => {
   const judged = report.expectations.slice(0, 1).map((one) => ({ ...one, kind: "steps" }));
   const took = (ms: number) => {
     const figures = stepsTime({
@@ -167,7 +167,7 @@ test("slower steps are a regression, and quicker ones a gain", () => {
   assert.deepEqual([against(100_000), against(400_000)], ["better", "regressed"]);
 });
 
-test("simulations that share an id count once only if their results are equal too", () => {
+test("a baseline comparison counts simulations with the same id once only if their results are equal too", () => {
   const [passed] = runs("s", [100]);
   assert.ok(passed);
   const failed: Sample = { ...passed, verdict: "failed" };
@@ -175,7 +175,7 @@ test("simulations that share an id count once only if their results are equal to
   assert.equal(compareRuns([passed], [passed, { ...passed }], TEN)[0]?.runs.after.length, 1);
 });
 
-test("the speeds of runs on different clocks aren't judged", () => {
+test("a baseline comparison doesn't judge the speed of runs that used different clocks", () => {
   const [before, after] = [runs("a", [100]), runs("a", [50], { ...PLAN, clock: "fast" })];
   assert.deepEqual([outcome(before, after), outcomeOf(compareRuns(before, after, TEN))], ["neutral", "inconclusive"]);
   assert.match(comparisonTables(compareRuns(before, after, TEN)), /another clock/);

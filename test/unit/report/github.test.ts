@@ -94,7 +94,7 @@ test("the GitHub step summary stays below 1 MiB, keeps room for failures, and co
   assert.ok(notice.includes(`Not listed: ${1_200 - green} passed, ${100 - red} failed`), notice);
 });
 
-test("the tenth GitHub error counts those that GitHub wouldn't show", () => {
+test("the tenth GitHub error annotation counts the further errors that GitHub wouldn't show", () => {
   const lines = told(new Array(8).fill(report)).commands.trimEnd().split("\n");
   assert.deepEqual(lines.slice(9), ["::error title=nomos-run::The log has 7 more errors; GitHub shows only ten."]);
 });

@@ -58,7 +58,7 @@ test("JUnit XML reports inconclusive and interrupted runs as errors", () => {
   });
 });
 
-test("a skipped test doesn't share its suite's name with a run", () => {
+test("in JUnit XML, a skipped test doesn't share its suite's name with a run", () => {
   const ended = [{ ...highlightsOf(report), folder: "", fields: [], command: "" }];
   const skipped = [report.name, "other"].map((title) => ({ id: "b.ts", file: "b.ts", title, tags: [], reason: "no" }));
   const { testsuites } = parser.parse(junitDocument([report], [], commandResult({ ended, planned: 1, skipped })));

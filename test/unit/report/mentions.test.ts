@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { mentionFinder } from "../../../lib/report/page/mentions.ts";
 
-test("the page links ids and the run's own names, but no part of a longer word", () => {
+test("the HTML report links ids and the run's own names, but no part of a longer word", () => {
   const whole = "chaos 12 hit validator-1, validator-10, db.a and dbxa at 27479a06ff in run sim-27479a06ee";
   const found = (names: readonly string[]) => {
     const parts = mentionFinder(names)(whole);

@@ -96,7 +96,7 @@ test("all outputs show warnings and known bugs, whether the check passed or fail
   }
 });
 
-test("standing checks share lines before those that the scenario asked for, and remarks fit the screen", () => {
+test("to fit the screen, the verdict merges the lines of default checks before those of the scenario's own checks", () => {
   const standing = ["keep-up", "compatibility", "coverage", "no-contradiction", "no-unexpected-exit"];
   const empty = ["agreement", "leadership", "propagation"].map((name) => judged(name, notJudged("no evidence")));
   const own = Array.from({ length: 9 }, (_, i) => judged(`own-${i}`));
@@ -120,7 +120,7 @@ test("standing checks share lines before those that the scenario asked for, and 
   }
 });
 
-test("findings are told apart by their kind, whatever words the run recorded", () => {
+test("reports distinguish findings by their kind, and not by their recorded text", () => {
   const [figure, said] = ["transaction-inclusion.inclusionP99Ms", " <= 1s: it was 2s"];
   const details = [{ kind: "result", text: "other words", figure, said }] as const;
   const failed = judged("thresholds", { outcome: "failed", summary: "more words", findings: ["other words"], details });
@@ -133,7 +133,7 @@ test("findings are told apart by their kind, whatever words the run recorded", (
   assert.deepEqual(reasonsFor(run, [], history)[0]?.culprits, []);
 });
 
-test("build servers get a workload's problem beside that of an expectation", () => {
+test("CI reports include a workload's problem as well as an expectation's", () => {
   const source = { file: "a.scenario.ts", line: 7, column: 1 };
   const events = [
     event(1, "workload.ended", { workload: "reader", outcome: "failed", why: "it broke", figures: {}, source }),

@@ -39,7 +39,7 @@ function block(run: Partial<RunReport>, events: readonly RunEvent[] = [], { colu
 
 const rowsOf = (text: string, columns = 100) => heightOf(text.trimEnd().split("\n"), columns);
 
-test("a pass fills at most 20 rows, however many expectations and fitted values it has (slow)", () => {
+test("a passing verdict fills at most 20 rows, however many expectations and adjusted values it has (slow)", () => {
   const fitted = Array.from({ length: 9 }, (_, i) => ({ path: "a.maxShare", from: 1, to: 2, reason: `reason ${i}` }));
   for (const count of [1, 11, 14, 15, 200]) {
     const text = block({ verdict: "passed", why: "all passed", expectations: many(count), fitted });
@@ -49,7 +49,7 @@ test("a pass fills at most 20 rows, however many expectations and fitted values 
   }
 });
 
-test("a failure fills at most 32 rows, however many and long its texts are, and names the command for the rest (slow)", () => {
+test("a failing verdict fills at most 32 rows, however many and long its texts are, and names the command for the rest (slow)", () => {
   const findings = Array.from({ length: 20 }, (_, i) => `${i}: ${LONG}`);
   const log = Array.from({ length: 200 }, (_, i) => `line ${i}`).join("\n    ");
   const error = {
@@ -72,7 +72,7 @@ test("a failure fills at most 32 rows, however many and long its texts are, and 
   }
 });
 
-test("a long diff keeps its changed lines, and a long log its end", () => {
+test("the verdict shortens a long diff to its changed lines, and a long log to its end", () => {
   const same = Array.from({ length: 100 }, (_, i) => `    ${i},`).join("\n");
   const why = `Expected values to be equal:\n${same}\n+   7,\n-   8,\n${same}`;
   const diff = block({}, [event(1, "workload.ended", { workload: "own", outcome: "failed", why, figures: {} })]);
@@ -104,7 +104,7 @@ test("--verbose shows the raw figures, whole ids and every finding", () => {
   assert.ok(!text.includes("…"));
 });
 
-test("a failed step comes first, with its node, what was expected, what was last seen and its code", (t) => {
+test("the verdict shows a failed step first, with its node, what was expected, what was last seen and its code", (t) => {
   const file = join(scratch(t), "it.scenario.ts");
   writeFileSync(file, "\tawait net.start();\r\n\tawait net.height(9);\r\n\tawait net.stop();\r\n");
   const failure = { nodes: ["validator-1"], expected: "height 9", seen: `height 4, tip ${HASH}` };
@@ -144,7 +144,7 @@ test("an inconclusive run names the machine's problems first, and a workload tha
   assert.match(text, /^ {2}\? workload own +was abandoned: it went on\n\n {2}the machine had problems\n {4}- .*clock/m);
 });
 
-test("figures get names and units, and a broken limit enough digits to differ from its value", () => {
+test("the verdict gives figures names and units, and enough digits to tell a violated limit from the value", () => {
   const shown = (id: string, value: number, kind: string) => {
     const { name, text } = showMetric(id, value, { kind, figures: {} });
     return `${name}: ${text}`;
@@ -188,7 +188,7 @@ test("a run that leaves its nodes up shows their addresses, as many as fit", (t)
   }
 });
 
-test("hashes are shortened, but not numbers or parts of paths", () => {
+test("the verdict shortens hashes, but not numbers or parts of paths", () => {
   assert.equal(shortIds(`0x${HASH}, (${HASH})`), "ab12ab12ab, (ab12ab12ab)");
   for (const text of [`/cache/${HASH}/node`, "18446744073709551615 tokens"]) assert.equal(shortIds(text), text);
 });

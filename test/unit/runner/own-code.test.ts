@@ -13,7 +13,7 @@ const thrownIn = (...files: string[]) =>
   });
 const OURS = new URL("../../../lib/runner/conduct.ts", import.meta.url).href;
 
-test("an error is the scenario's if its code threw it, or called a package that did", () => {
+test("an error is attributed to the scenario if its code threw it, or called a package that did", () => {
   const own = scenarioError(thrownIn("/a/node_modules/b/c.js", "/a/own.scenario.ts", OURS));
   assert.equal(must(own, "the error").code, "NR-RUN-OWN-CODE");
   assert.match(own?.message ?? "", /no good \(\/a\/own\.scenario\.ts:3\)$/);
@@ -29,7 +29,7 @@ test("an uncaught error is called a bug of nomos-run only if its stack shows tha
   assert.equal(uncaughtError(thrownIn("node:fs", OURS)).code, "NR-CORE-INTERNAL");
 });
 
-test("a timer of the user's code is under way until it fires or is cleared", async (t) => {
+test("a timer of the user's code counts as pending until it fires or is cleared", async (t) => {
   const own = new AsyncLocalStorage<boolean>();
   const work = watchOwnWork(() => own.getStore() === true);
   t.after(() => work.stop());

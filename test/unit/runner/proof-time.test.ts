@@ -21,6 +21,6 @@ function timedFromAfar(proofMs: number): Promise<number> {
   return proofTime(run, createLogosClient("validator-0", node), ZERO_ID, true);
 }
 
-test("the way to a distant cluster isn't taken for a slow prover", async () => {
+test("network latency to a distant cluster isn't mistaken for a slow prover", async () => {
   assert.deepEqual([await timedFromAfar(5), await timedFromAfar(900)], [5, 900]);
 });

@@ -4,14 +4,14 @@ import { readJudgement } from "../../../lib/runner/read-judgement.ts";
 
 const SHORT = { outcome: "failed", summary: "5 reads failed" };
 
-test("a judgement needs only its outcome and its summary", () => {
+test("a custom check's result needs only its outcome and its summary", () => {
   const whole = { ...SHORT, figures: {}, limits: {}, findings: [] };
   assert.deepEqual(readJudgement(SHORT), whole);
   assert.deepEqual(readJudgement({ ...SHORT, limits: undefined, findings: null }), whole);
   assert.deepEqual(readJudgement({ ...SHORT, figures: { bad: 5 } }), { ...whole, figures: { bad: 5 } });
 });
 
-test("a wrong judgement is described in plain words", () => {
+test("an invalid result from a custom check gets an error in plain words", () => {
   const mistakes: readonly (readonly [returned: unknown, mistake: RegExp])[] = [
     [undefined, /^judge returned undefined, but must return an object such as \{ outcome: /],
     [true, /^judge returned true, but/],

@@ -37,20 +37,20 @@ function startOf(
   return { ...start, slot: Math.floor((nowMs - start.chainStartMs) / slotMs) };
 }
 
-test("a later run keeps slot 0 after a short gap, and after any gap on embedded nodes", () => {
+test("a run from a snapshot keeps the chain's start time after a short break, or any break on embedded nodes", () => {
   for (const { chainStartMs, warning } of [startOf("logos", 0.9), startOf("reference", 1_000)]) {
     assert.deepEqual([chainStartMs, warning], [START_MS, undefined]);
   }
 });
 
-test("logos nodes skip a gap of epochs, and keep the time that their genesis has", () => {
+test("resuming a logos snapshot several epochs later moves the chain's start time, but keeps the genesis time", () => {
   const { chainStartMs, firstStartMs, slot, warning = "" } = startOf("logos", 5);
   assert.deepEqual([slot, chainStartMs % 1_000, firstStartMs], [SLOT + 1, 0, START_MS]);
   assert.match(warning, /no block for 5 epochs, so slot 0 was moved/);
   assert.equal(startOf("logos", 5, { chain: { firstStartMs: 7_000 } }).firstStartMs, 7_000);
 });
 
-test("the gap stays, with a warning, if the user wants it or a node has no state", () => {
+test("resuming an old snapshot warns and keeps the chain's start time if asked to, or if a node has no saved state", () => {
   for (const options of [{ skipsGap: false }, { saved: 1 }]) {
     const { chainStartMs, warning = "" } = startOf("logos", 5, options);
     assert.equal(chainStartMs, START_MS);
@@ -59,18 +59,18 @@ test("the gap stays, with a warning, if the user wants it or a node has no state
   assert.throws(() => startOf("logos", 0, { saved: 1, chain: { firstStartMs: 7_000 } }), /no state of validator-1/);
 });
 
-test("slot 0 stays for nodes that would refuse their state with another", () => {
+test("resuming a snapshot keeps the chain's start time if the nodes would otherwise reject their saved state", () => {
   const { chainStartMs, firstStartMs, warning = "" } = startOf("logos", 5, { keepsChainStart: true });
   assert.deepEqual([chainStartMs, firstStartMs], [START_MS, undefined]);
   assert.match(warning, /sets learning_rate to 0/);
 });
 
-test("slot 0 stays without a warning if the estimate of the stake never changes", () => {
+test("resuming a snapshot keeps the chain's start time without a warning if the stake estimate never changes", () => {
   const { chainStartMs, warning } = startOf("logos", 5, { settings: { learningRate: 0 } });
   assert.deepEqual([chainStartMs, warning], [START_MS, undefined]);
 });
 
-test("a snapshot whose blocks lie in the future gets an earlier slot 0, or is refused", () => {
+test("a snapshot whose blocks lie in the future gets an earlier chain start time, or is refused", () => {
   assert.equal(startOf("logos", -0.5).slot, SLOT + 1);
   assert.throws(() => startOf("logos", -0.5, { keepsChainStart: true }), {
     code: "NR-SNAPSHOT-FIT",

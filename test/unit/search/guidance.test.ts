@@ -55,7 +55,7 @@ test("an operation counts as covered only if a block has its transaction, and a 
   assert.deepEqual(rules, { "chain-rules": true, "slots-rise": true, "bootstraps-last": false, ledger: false });
 });
 
-test("a longer rerun repeats only the faults and actions that came just before the lead", () => {
+test("a longer rerun repeats only the faults and actions that came just before the anomaly", () => {
   const more = withMoreBefore(having("restart", "pause"), [100_000], planner);
   assert.deepEqual(
     faultsOf(more).map(({ kind }) => kind),
@@ -67,7 +67,7 @@ test("a longer rerun repeats only the faults and actions that came just before t
   );
 });
 
-test("parts that keep ending trials early become suspects, and later trials correct a wrong suspicion", () => {
+test("a search suspects the faults and workloads that keep ending trials early, and later trials can clear them", () => {
   const triggers = new Triggers();
   const suspects = () => triggers.suspects.map(partText);
   triggers.add(having("kill", "pause"), true);

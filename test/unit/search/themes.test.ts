@@ -26,7 +26,7 @@ const calm = planner.resolve(written.document);
 const space = spaceOf(documentOf(calm.plan, undefined, registry), calm, {}, true);
 const draw = (...mix: string[]) => drawScenario(space, { family: "1", trial: "1" }, planner, mix).document;
 
-test("every kind of fault has a theme, and themes name only themes that exist, their foundations first", () => {
+test("every kind of fault has a search theme, and themes refer only to existing themes, dependencies first", () => {
   // The theme of providers places its own faults.
   const drawn: readonly string[] = [...THEMES.flatMap(({ faults = [] }) => faults), "declare", "withdraw"];
   assert.deepEqual(
@@ -43,17 +43,17 @@ test("every kind of fault has a theme, and themes name only themes that exist, t
   }
 });
 
-test("each theme is either long, or in the first round once", () => {
+test("each search theme is either marked as long, or appears once in the first round", () => {
   assert.deepEqual([...FIRST_ROUND, ...LONG_THEMES].flat().sort(), THEMES.map(({ name }) => name).sort());
 });
 
-test("no opening trial has two themes that exclude each other", () => {
+test("none of a search's first trials has two themes that exclude each other", () => {
   for (const { name, excludes = [] } of THEMES) {
     assert.ok(!OPENING.some((trial) => trial.includes(name) && excludes.some((other) => trial.includes(other))), name);
   }
 });
 
-test("a trial has only the traffic and the faults of its themes, and one theme doesn't shift another's draws", () => {
+test("a trial has only the traffic and the faults of its themes, and one theme doesn't change another's random choices", () => {
   const alone = draw("transfers");
   assert.deepEqual([alone.workloads.map(({ kind }) => kind), faultsOf(alone)], [["transactions"], []]);
   const mixed = draw("transfers", "messages", "bad-time");
@@ -61,7 +61,7 @@ test("a trial has only the traffic and the faults of its themes, and one theme d
   assert.deepEqual(new Set(faultsOf(mixed).map(({ kind }) => kind)), new Set(["pause", "clock-offset"]));
 });
 
-test("a theme that the nodes can't carry is left out with the reason, and so is one that builds on it", () => {
+test("a search skips a theme that the nodes don't support and themes that depend on it, and says why", () => {
   const narrow = { name: "narrow", about: "", needs: ["link.bandwidth" as const] };
   const { themes, leftOut } = carriedThemes(space, planner, [
     transfers,
@@ -97,14 +97,14 @@ test('the search theme "crowd" adds nodes that all join at once', () => {
   );
 });
 
-test("a blackout hits all nodes at once", () => {
+test('the search theme "blackout" hits all nodes at once', () => {
   const document = draw("blackout");
   const [outage, ...more] = faultsOf(document);
   const names = planner.resolve(document).plan.topology.nodes.map(({ name }) => name);
   assert.deepEqual([outage?.targets, more], [names, []]);
 });
 
-test("a blackout cuts the power only if no blobs would lose all their shares", () => {
+test('the search theme "blackout" cuts the power only if no blobs would lose all their shares', () => {
   const cutsPower = (...mix: string[]) =>
     Array.from({ length: 12 }, (_, i) => drawScenario(space, { family: "1", trial: `${i}` }, planner, mix).document)
       .flatMap(faultsOf)
@@ -112,7 +112,7 @@ test("a blackout cuts the power only if no blobs would lose all their shares", (
   assert.deepEqual([cutsPower("blackout"), cutsPower("blobs", "blackout")], [true, false]);
 });
 
-test("the node that must download long messages comes when the chain has many of them", () => {
+test("in a search trial, a node joins or is wiped only once the chain has many long messages to download", () => {
   const [arrival] = faultsOf(draw("large-messages"));
   assert.match(String(arrival?.kind), /^(join|wipe)$/);
   assert.ok(Number(arrival?.atMs) >= 20 * calm.forecast.blockIntervalMs);
@@ -130,7 +130,7 @@ function forRealNodes() {
   return { first, logos, inRealTime };
 }
 
-test("the first round has each short theme, flaw and fault, and each operation but a burst of thousands (slow)", () => {
+test("a search's first round has each short theme, flaw and fault, and each operation but a burst of thousands (slow)", () => {
   const { first, logos, inRealTime } = forRealNodes();
   const documents = FIRST_ROUND.filter((mix) => !mix.includes("blobs")).map((mix) => {
     const { themes, document, lastProblem } = drawScenario(
@@ -154,7 +154,7 @@ test("the first round has each short theme, flaw and fault, and each operation b
   assert.ok(documents.every(({ expectations }) => expectations.every(({ kind }) => kind !== "liveness")));
 });
 
-test("every opening trial can be drawn for logos nodes, and drawn faults leave them the time to reconnect (slow)", () => {
+test("all of a search's first trials can be generated for logos nodes, with time to reconnect between faults (slow)", () => {
   const { first, logos, inRealTime } = forRealNodes();
   const seeds = { family: "1", trial: "1" };
   for (const names of [...new Set(OPENING)].filter((some) => !some.includes("blobs"))) {

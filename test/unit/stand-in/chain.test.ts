@@ -71,7 +71,7 @@ test("a block is final after k more blocks, and forks below it are then ignored"
   assert.equal(chain.add(buildBlock(blocks[2] as Entry, 9, NOTE, [])), "ForkBelowFinalBlock");
 });
 
-test("a fork is stored until a block beside it is final", () => {
+test("the stand-in node stores a fork until a competing block is final", () => {
   const chain = chainWith(1, [1, 2]);
   const first = extend(chain, chain.genesis, 1);
   const fork = extend(chain, chain.genesis, 2);
@@ -119,7 +119,7 @@ test("a node with half of the stake wins the expected fraction of slots", () => 
   assert.ok(Math.abs(won - expected) < 100, `${won} slots instead of about ${expected}`);
 });
 
-test("a note wins every slot after an epoch without a block", () => {
+test("on the stand-in node, a note wins every slot after an epoch without a block", () => {
   const chain = chainWith(1, [1, 2]);
   const keys = new Set([keysOf("a").stake.public]);
   for (let slot = 1_000; slot < 1_020; slot++) assert.ok(draw(chain.genesis, slot, keys, chain.rules, NOTE));

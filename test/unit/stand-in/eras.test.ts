@@ -92,7 +92,7 @@ const CASES: [what: string, release: string, change: (file: FileValue) => void, 
 ];
 
 for (const [what, release, change, expected] of CASES) {
-  test(`release ${release} ${expected === null ? "accepts" : "refuses"} ${what}`, () => {
+  test(`the stand-in node as release ${release} ${expected === null ? "accepts" : "refuses"} ${what}`, () => {
     assert.equal(refusal(release, change), expected);
   });
 }

@@ -25,11 +25,11 @@ async function admitted(
   return runs;
 }
 
-test("runs more idle networks than there are CPUs, but keeps room for nodes that start late", async () => {
+test("the job scheduler runs more idle networks than there are CPUs, but keeps room for nodes that start late", async () => {
   assert.equal(await admitted(NETWORK, {}), 6);
 });
 
-test("fills the room of networks that have settled, unless they are measured to need it", async () => {
+test("the job scheduler starts more networks once the running ones settle, unless their measured CPU use stays high", async () => {
   const real = { ...NETWORK, settledCpus: 0.125 };
   const quiet = { busy: (runs: number) => 0.12 * runs };
   assert.equal(await admitted(real, quiet, 30_000), 6);
@@ -37,21 +37,21 @@ test("fills the room of networks that have settled, unless they are measured to 
   assert.equal(await admitted(real, { busy: (runs) => 0.24 * runs }, 300_000), 6);
 });
 
-test("runs fewer networks if they need more CPU or memory than expected", async () => {
+test("the job scheduler runs fewer networks if they need more CPU or memory than expected", async () => {
   assert.equal(await admitted(NETWORK, { busy: (runs) => 0.7 * runs }), 2);
   assert.equal(await admitted(NETWORK, { free: (runs) => (8 - 2 * runs) * GIB }), 3);
 });
 
-test("runs one network at a time on a machine that is busy or small", async () => {
+test("the job scheduler runs one network at a time on a machine that is busy or small", async () => {
   assert.equal(await admitted(NETWORK, { busy: () => 2 }), 1);
   assert.equal(await admitted(NETWORK, { free: () => GIB / 4 }), 1);
 });
 
-test("runs one simulation for each CPU, however busy the machine is", async () => {
+test("the job scheduler runs one simulation for each CPU, however busy the machine is", async () => {
   assert.equal(await admitted(SIMULATION, { busy: () => 2 }), 2);
 });
 
-test("runs that wait for room begin in the order in which they asked", async () => {
+test("runs that wait for machine capacity begin in the order in which they asked", async () => {
   const clock = new VirtualClock();
   const capacity = new Capacity({ cpus: 1, freeBytes: () => 16 * GIB, measure: () => () => 0 }, clock);
   const begun: string[] = [];

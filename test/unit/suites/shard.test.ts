@@ -20,7 +20,7 @@ function titlesOf(runs: readonly PreparedRun[], times: number): string[] {
   return titles;
 }
 
-test("shards make every run exactly once, and their sizes differ by at most one", () => {
+test("the shards together execute every run exactly once, and their sizes differ by at most one", () => {
   for (const plans of [1, 2, 3, 7]) {
     const all = Array.from({ length: plans }, (_, i) => ({
       resolved,
@@ -44,7 +44,7 @@ test("shards make every run exactly once, and their sizes differ by at most one"
   }
 });
 
-test("balances shards by time, and gives each round to one shard", () => {
+test("sharding balances runs by duration, and gives each round of repeats to one shard", () => {
   const times = [10, 70, undefined, 20, 10, 40];
   const roundsOf = (rounds: number, shard: number) =>
     times.map((_, plan) => balanced(times, rounds, 2)(plan, shard) - balanced(times, rounds, 2)(plan, shard - 1));

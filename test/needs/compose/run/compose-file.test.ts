@@ -170,7 +170,7 @@ async function bootAndEnd(
   assert.deepEqual(left, ["", "", ""]);
 }
 
-test("escapes strings so that docker-compose reads them back unchanged", async (t) => {
+test("the compose file escapes strings so that docker-compose reads them back unchanged", async (t) => {
   const folder = scratch(t);
   const odd = [
     "=",

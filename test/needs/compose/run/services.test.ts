@@ -5,7 +5,7 @@ import { latestRun, nomosRun, readReport } from "../../../support/program.ts";
 import { undisturbed } from "../../../support/undisturbed.ts";
 import { thingsInEngine } from "./engine-fixture.ts";
 
-test("steps feed, pause, wipe and restore a service in a container", (t) =>
+test("scenario steps send input to, pause, wipe and restore a service in a container", (t) =>
   undisturbed(t, async (cwd) => {
     const file = join(import.meta.dirname, "../../../runs/services/verbs.scenario.ts");
     const { code, stdout, stderr } = await nomosRun(t, [file, "--deployer", "compose"], { cwd });

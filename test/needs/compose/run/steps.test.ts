@@ -5,7 +5,7 @@ import { latestRun, nomosRun, readReport, scenario } from "../../../support/prog
 import { undisturbed } from "../../../support/undisturbed.ts";
 import { thingsInEngine } from "./engine-fixture.ts";
 
-test("steps start and connect containers, and pay through them", (t) =>
+test("scenario steps start and connect nodes in containers, and send payments through them", (t) =>
   undisturbed(t, async (cwd) => {
     const args = [scenario("steps/late-joiner"), "--deployer", "compose", "--set", "consensus.slotMs=1000"];
     const { code, stdout, stderr } = await nomosRun(t, args, { cwd });

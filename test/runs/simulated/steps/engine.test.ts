@@ -106,7 +106,7 @@ test("a run without any step is inconclusive", async () => {
   assert.equal(report.verdict, "inconclusive");
 });
 
-test("groups without steps test nothing, and get a warning beside other steps", async () => {
+test("empty step groups don't count as testing anything, and get a warning if there are other steps", async () => {
   const nested = await simulateSteps(({ step }) => step("all", () => step("each", async () => undefined)));
   assert.equal(nested.report.verdict, "inconclusive");
   const beside = await simulateSteps(async ({ expect, step }) => {
@@ -120,7 +120,7 @@ test("groups without steps test nothing, and get a warning beside other steps", 
   );
 });
 
-test("groups that run side by side keep their own steps and failures", async () => {
+test("step groups that run in parallel keep their own steps and failures", async () => {
   const run = await simulateSteps(({ sleep, step }) =>
     Promise.all([
       step("first", async () => {
@@ -147,7 +147,7 @@ test("groups that run side by side keep their own steps and failures", async () 
   );
 });
 
-test("a value of the wrong type fails a check and its opposite, but a wait goes on", async () => {
+test("a value of the wrong type fails a matcher and its negation, but a polling matcher keeps waiting", async () => {
   const { seen } = failureIn(await simulateSteps(async ({ expect }) => expect(undefined).not.toMatch(/a/)));
   assert.equal(seen, "undefined, which is not a text");
   const answers = [undefined, 2];
@@ -159,7 +159,7 @@ test("a real timer in a simulated step is an error", async () => {
   assert.equal(report.errors[0]?.code, "NR-SIM-OUTSIDE");
 });
 
-test("wrong arguments end the run as an error that says what to write", async () => {
+test("invalid arguments to a step end the run as an error that says what to write", async () => {
   const wrong = (value: unknown) => value as never;
   const cases: [Parameters<typeof simulateSteps>[0], RegExp][] = [
     [({ nodes, expect }) => expect(nodes).toReachHeight(wrong("5")), /toReachHeight/],
@@ -176,14 +176,14 @@ test("wrong arguments end the run as an error that says what to write", async ()
   }
 });
 
-test("nodes that only steps start need steps", async () => {
+test("startedBySteps() is refused in a scenario without steps", async () => {
   const plan = mesh()
     .topologyWith((t) => t.startedBySteps())
     .build();
   assert.match(wrongUseIn(await simulate(plan, { seed: "1" })).message, /the scenario has none/);
 });
 
-test("nothing can switch off the judgement of steps", () => {
+test("the check that judges a scenario's steps can't be disabled", () => {
   const stepped = () => mesh().steps(({ sleep }) => sleep("1s"));
   const judge = () => ({ outcome: "passed", summary: "", figures: {}, limits: {}, findings: [] }) as const;
   assert.throws(() => stepped().without("steps").build(), /can't be switched off/);

@@ -36,7 +36,7 @@ for (const [kind, steps] of Object.entries(FAULTS)) {
   });
 }
 
-test("a fault lasts as long as the steps that run meanwhile", async () => {
+test("a fault that wraps some steps lasts until those steps end", async () => {
   const run = await simulateSteps(async ({ nodes: [a, b], expect, faults }) => {
     await faults.kill({ targets: b }, async () => {
       await expect(a).toAdvance(12);
@@ -51,7 +51,7 @@ test("a fault lasts as long as the steps that run meanwhile", async () => {
   );
 });
 
-test("a step is refused a fault that can't work, and told what would", async () => {
+test("a step that asks for an impossible fault is refused, with a hint at what would work", async () => {
   const cases: [(steps: Steps) => Promise<void>, RegExp][] = [
     [({ faults }) => faults.delay({ delay: "100ms" }), /\.allowFaults\("delay"\)/],
     [({ faults }) => faults.kill({ targets: "validator-7" }), /no such node/],
@@ -87,7 +87,7 @@ test("steps work beside transactions and chaos, and a node that they stopped sta
   assert.equal(run.events.filter((event) => event.type === "node.started" && event.node === "validator-4").length, 1);
 });
 
-test("the standing expectations still judge a run whose steps pass", async () => {
+test("the default expectations still judge a run whose steps pass", async () => {
   const stalling = mesh().topologyWith((t) => t.nodeConfigPatch(1, { misbehave: { kind: "stall", fromSlot: 30 } }));
   const { report } = await simulateSteps(({ nodes: [a], expect }) => expect(a).toReachHeight(60), stalling);
   assert.equal(report.verdict, "failed");

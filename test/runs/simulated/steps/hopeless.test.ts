@@ -73,7 +73,7 @@ const HOPELESS: Readonly<Record<string, readonly [Body, RegExp]>> = {
   "more peers than there are nodes": [({ nodes, expect }) => expect(nodes).toHavePeers(3, LONG), /has 2 peers/],
 };
 for (const [what, [body, seen]] of Object.entries(HOPELESS)) {
-  test(`a wait for ${what} fails within seconds, and has shown what it saw`, async () => {
+  test(`a hopeless wait for ${what} fails within seconds, and has shown what it saw`, async () => {
     const simulated = await run(body);
     const failure = failureIn(simulated);
     assert.match(failure.seen, seen);
@@ -94,7 +94,7 @@ const DELAYS: Readonly<Record<string, Body>> = {
   "a listener": ({ ctx }) => new Promise((done) => ctx.feed.subscribe(() => ctx.feed.head().slot > 60 && done(null))),
 };
 for (const [what, delay] of Object.entries(DELAYS)) {
-  test(`waits go on while a parallel branch waits for ${what}`, async () => {
+  test(`steps keep waiting while a parallel branch waits for ${what}`, async () => {
     const simulated = await run(async (steps) => {
       const { nodes, wallets, expect } = steps;
       const [a, , c] = nodes;
@@ -110,7 +110,7 @@ for (const [what, delay] of Object.entries(DELAYS)) {
   });
 }
 
-test("a wait goes on while its payment waits for a slow block, or is only on another node", async () => {
+test("a step keeps waiting while its payment awaits a slow block, or has reached only another node", async () => {
   const slow = mesh().topologyWith((t) => t.activeSlotCoeff(0.02));
   const simulated = await run(async ({ nodes: [, b], wallets: { alice, bob }, expect }) => {
     for (const balance of [10, 20, 30]) {
@@ -121,7 +121,7 @@ test("a wait goes on while its payment waits for a slow block, or is only on ano
   assertPassed(simulated);
 });
 
-test("a wait goes on while chaos may start its node", async () => {
+test("a step keeps waiting for a stopped node while a chaos fault may still start it", async () => {
   const network = mesh()
     .enableNodeControl()
     .chaosWith((chaos) => chaos.stop({ at: "1s", for: "15s", targets: "validator-2" }));

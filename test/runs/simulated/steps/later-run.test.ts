@@ -56,7 +56,7 @@ function copyOf(change: (manifest: Manifest, path: string) => unknown = () => un
   return path;
 }
 
-test("a later run has the saved chain and wallets, and steps go on with them", async () => {
+test("a run that starts from a snapshot has the saved chain and wallets, and its steps can use them", async () => {
   assertPassed(saving);
   const later = withWallets()
     .fromSnapshot(copyOf())
@@ -139,7 +139,7 @@ test("a plan that doesn't fit its snapshot is refused at the line or flag that d
   for (const [builder, settings, text] of cases) assert.match(problemsOf(builder, settings), text);
 });
 
-test("a missing or damaged snapshot is refused with the plan", () => {
+test("a missing or damaged snapshot is refused during planning", () => {
   const manifestIn = (path: string) => join(path, "snapshot.json");
   const cases: [string, RegExp][] = [
     [join(folder.path, "nowhere"), /MISSING --snapshot: there is no snapshot at .*nowhere: it doesn't exist$/],
@@ -166,7 +166,7 @@ function withArchive(names: string[], prepare: (cwd: string) => void): string {
   });
 }
 
-test("another version, another genesis or a bad archive ends the run before any node starts", async () => {
+test("a snapshot with another version, another genesis or a bad archive ends the run before any node starts", async () => {
   const outside = join(folder.path, "outside");
   const leadsOut = withArchive([outside], () => writeFileSync(outside, ""));
   rmSync(outside);

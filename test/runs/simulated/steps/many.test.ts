@@ -17,7 +17,7 @@ function run(steps: WalletSteps) {
   return simulate(network.steps(steps).build(), { seed: "many" });
 }
 
-test("a large split and independent payments are one step each", async () => {
+test("splitting into many notes is recorded as one step, and so is a batch of independent payments", async () => {
   const result = await run(async ({ nodes: [, b], wallets: { alice, bob }, expect }) => {
     const split = await alice.prepare.split(600, 10);
     await split.submit();
@@ -108,6 +108,6 @@ const WRONG: readonly (readonly [WalletSteps, RegExp])[] = [
   [async ({ nodes: [a] }) => a.folder, /^validator-0 has no folder on this machine with the backend sim/],
 ];
 
-test("wrong calls, and those that the simulation can't serve, are refused by name", async () => {
+test("invalid calls for batches of payments, and calls that the simulation can't serve, are refused by name", async () => {
   for (const [steps, message] of WRONG) assert.match(wrongUseIn(await run(steps)).message, message);
 });

@@ -34,7 +34,7 @@ for (const [mistake, [steps, text]] of Object.entries(MISTAKES)) {
   });
 }
 
-test("a stopped node has the chain that it last showed", async () => {
+test("steps see a stopped node's chain as the node last reported it", async () => {
   const run = await simulateSteps(async ({ nodes: [a, b], expect }) => {
     await expect(a).toReachHeight(3);
     const { tip } = a.chain();

@@ -17,7 +17,7 @@ async function outcomeInTrouble(steps: StepsFunction) {
   return new Excuses([...events, stall]).weigh(judged, true).outcome;
 }
 
-test("trouble of the machine explains a missed deadline, but never a wrong value", async () => {
+test("a problem on the host machine excuses a step's missed deadline, but never a wrong value", async () => {
   assert.equal(
     await outcomeInTrouble(({ nodes, expect }) => expect(nodes).toReachHeight(99, { within: "2s" })),
     "inconclusive",

@@ -8,7 +8,7 @@ import { assertPassed, failureIn, mesh, simulateSteps, wrongUseIn } from "../../
 
 const FINAL = "/cryptarchia/lib-stream";
 
-test("steps get and post to any route, and only the post is recorded", async () => {
+test("steps can send GET and POST requests to any route of a node, and only the POST is recorded", async () => {
   const run = await simulateSteps(async ({ nodes: [a], expect }) => {
     await expect(() => a.get("/cryptarchia/info")).toMatchObject({ height: 3 });
     const { tip } = await a.get<{ tip: string }>("/cryptarchia/info");
@@ -25,7 +25,7 @@ test("steps get and post to any route, and only the post is recorded", async () 
   assert.deepEqual(titles.slice(1), ["POST /mantle/status on validator-0"]);
 });
 
-test("a stream yields each line once, the same for a seed, and is closed when the steps end", async () => {
+test("a node's HTTP stream yields each line once, is deterministic for a seed, and closes when the steps end", async () => {
   let left: NodeStream<{ height: number }> | undefined;
   const steps: StepsFunction = async ({ nodes: [a, b], expect }) => {
     left = await b.stream(FINAL);
@@ -88,11 +88,11 @@ const WRONG: readonly (readonly [StepsFunction, RegExp])[] = [
   [({ nodes: [a] }) => a.request("/a", { method: "PUT" as never }), /^nodes have no method "PUT"$/],
   [({ nodes: [a] }) => a.request("/a", { querry: {} } as never), /^request has no option "querry"$/],
 ];
-test("a request that is written wrongly ends the run with an error", async () => {
+test("a malformed HTTP request in a step ends the run with an error", async () => {
   for (const [steps, message] of WRONG) assert.match(wrongUseIn(await simulateSteps(steps)).message, message);
 });
 
-test("big integers keep all their digits in both directions", () => {
+test("big integers keep all their digits in a step's HTTP requests and responses", () => {
   const text = '{"most":18446744073709551615,"round":1152921504606847000,"safe":9007199254740991,"part":0.5}';
   const value = { most: 2n ** 64n - 1n, round: 1152921504606847000n, safe: 2 ** 53 - 1, part: 0.5 };
   assert.deepEqual(readBody(text), value);
@@ -111,7 +111,7 @@ test("an embedded node pays from a named wallet over HTTP", async () => {
   assertPassed(await simulate(paying.build(), { seed: "pay" }));
 });
 
-test("an offset of all clocks is refused, with the ways to skip time", async () => {
+test("a clock offset on all nodes is refused, with a hint on how to skip time", async () => {
   const run = await simulateSteps(
     ({ nodes, faults }) => faults.clockOffset({ targets: nodes.map(({ name }) => name), offset: "1h", for: "4s" }),
     mesh().allowFaults("clockOffset"),

@@ -8,7 +8,7 @@ import { assertPassed, failureIn, mesh, simulateSteps, wrongUseIn } from "../../
 const HASH = "ab".repeat(32);
 const funded = () => mesh().wallet("alice", { notes: [1_000, 1_000] });
 
-test("a transaction that is known by its hash has the usual waits, also beside a wallet's", async () => {
+test("steps can wait for a transaction given only by its hash, also together with a wallet's transaction", async () => {
   const steps = funded().steps(async ({ nodes: [a, b], wallets: { alice }, expect }) => {
     const [first, second] = [await alice.prepare.split(1, 5), await alice.split(1, 5)];
     const known = b.transaction(first.id);
@@ -20,7 +20,7 @@ test("a transaction that is known by its hash has the usual waits, also beside a
   assertPassed(await simulate(steps.build(), { seed: "steps" }));
 });
 
-test("a failed wait for a hash doesn't claim that it was never submitted", async () => {
+test("a failed wait for a transaction hash doesn't claim that it was never submitted", async () => {
   const run = await simulateSteps(({ nodes: [a], expect }) =>
     expect(a.transaction(HASH)).toBePending({ on: a, within: "2s" }),
   );
@@ -62,7 +62,7 @@ const REFUSED: readonly (readonly [StepsFunction, string])[] = [
   ],
 ];
 for (const [steps, message] of REFUSED) {
-  test(`steps end with the error: ${message}`, async () => {
+  test(`misusing a node's services in a step gives the error: ${message}`, async () => {
     assert.equal(wrongUseIn(await simulateSteps(steps)).message, message);
   });
 }

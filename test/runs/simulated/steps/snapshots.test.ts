@@ -64,7 +64,7 @@ test("no node is blamed when the whole network goes back behind its final blocks
   assert.ok(run.stream === (await simulateSteps(rewind, shallow())).stream, "concurrent restores repeat exactly");
 });
 
-test("a restore doesn't excuse a conflict with a node that kept running", async () => {
+test("restoring a snapshot doesn't excuse a chain conflict with a node that kept running", async () => {
   const { report } = await simulateSteps(
     async ({ nodes: [a, b], ctx, expect, snapshots }) => {
       const saved = await snapshots.save("early");

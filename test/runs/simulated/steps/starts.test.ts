@@ -40,7 +40,7 @@ test("a node has the peers that it dials and those that dial it, and no others",
   assert.deepEqual(dialled(result), ["0>", "1>0", "2>"]);
 });
 
-test("a node keeps each option until a later start replaces it, also through a fault", async () => {
+test("a node keeps each start option until a later start replaces it, also through a fault", async () => {
   const result = await passed(async ({ nodes: [a, b, c], expect, faults }) => {
     await Promise.all([a.start(), c.start()]);
     await b.start({ downloadFrom: a });
@@ -57,7 +57,7 @@ test("a node keeps each option until a later start replaces it, also through a f
   assert.deepEqual(dialled(result).slice(2), ["1>0", "1>0", "1>2"]);
 });
 
-test("a node that restarts is dialled again by those that chose it", async () => {
+test("a restarted node is dialled again by the nodes that have it as a peer", async () => {
   const result = await passed(async ({ nodes: [a, b], expect }) => {
     await a.start();
     await b.start({ peers: [a] });
@@ -68,7 +68,7 @@ test("a node that restarts is dialled again by those that chose it", async () =>
   assert.deepEqual(dialled(result), ["0>", "1>0", "0>", "1+0"]);
 });
 
-test("connect joins two chains, and lasts until the node gets other peers", async () => {
+test("connect() merges two nodes' chains, and the link lasts until the node gets other peers", async () => {
   const result = await passed(async ({ nodes: [a, b], expect }) => {
     await Promise.all([a.start(), b.start()]);
     await expect([a, b]).toReachHeight(2);
@@ -93,7 +93,7 @@ test("without startedBySteps, a node dials its neighbours, and one that a step s
   assert.equal(result.events.filter(({ type }) => type === "node.started").length, 4);
 });
 
-test("a start fails at once if the node exits, and quotes only the log of that start", async () => {
+test("a start step fails at once if the node exits, and quotes only the log of that start", async () => {
   const { nodes, expected, seen, ms } = await failure(async ({ nodes: [a] }) => {
     await a.start();
     await a.restart({ patch: { logLevel: "LOUD" } });
@@ -106,7 +106,7 @@ test("a start fails at once if the node exits, and quotes only the log of that s
   assert.ok(ms < 2_000, `${ms} ms`);
 });
 
-test("a start or a connection that can't succeed says why", async () => {
+test("a step that can't start or connect a node says why", async () => {
   const cases: readonly (readonly [RegExp, StepsFunction])[] = [
     [/has not shown its chain|doesn't answer/, ({ nodes: [a] }) => a.start({ within: "200ms" })],
     [/can't start validator-0: it is running/, ({ nodes: [a] }) => a.start().then(() => a.start())],
@@ -116,7 +116,7 @@ test("a start or a connection that can't succeed says why", async () => {
   for (const [seen, steps] of cases) assert.match((await failure(steps)).seen, seen);
 });
 
-test("a refused start counts as expected, and leaves the node's options as they were", async () => {
+test("an expected refusal to start isn't an unexpected exit, and leaves the node's options unchanged", async () => {
   const { events } = await passed(async ({ nodes: [a, b], expect }) => {
     await a.start();
     await b.start({ peers: [a] });
@@ -155,7 +155,7 @@ test("a node's ids are known before it starts", async () => {
   });
 });
 
-test("a wrong use ends the run with an error that names it", async () => {
+test("misusing a step that starts or connects nodes ends the run with an error that names the mistake", async () => {
   const cases: readonly (readonly [string, StepsFunction, "networkStar"?])[] = [
     ["embedded nodes can't start with args", ({ nodes: [a] }) => a.start({ args: ["--fast"] })],
     ["embedded nodes have no feeKey", async ({ nodes: [a] }) => a.feeKey],

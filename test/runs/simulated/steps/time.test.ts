@@ -34,7 +34,7 @@ test("default deadlines allow for the time until the genesis and until a slot (s
   assertPassed(run);
 });
 
-test("a run with a workload passes its stage heal if the steps end before the genesis (slow)", async () => {
+test("a run with a workload completes its heal stage if the steps end before the genesis (slow)", async () => {
   const network = late()
     .wallets(4)
     .transactionsWith((txs) => txs.rate(1));
@@ -54,7 +54,7 @@ test("no default expectation takes the time before the genesis for a stall", asy
   assertPassed(run);
 });
 
-test("a wait for the genesis fails at once after it", async () => {
+test("toAwaitGenesis fails immediately if the genesis time has passed", async () => {
   const { ms, seen, nodes } = failureIn(await simulateSteps(({ nodes: [a], expect }) => expect(a).toAwaitGenesis()));
   assert.match(seen, /^validator-0 follows the chain at height \d, \S+ after slot 0$/);
   assert.deepEqual(nodes, ["validator-0"]);
@@ -83,7 +83,7 @@ const REFUSED: readonly (readonly [StepsFunction, string])[] = [
   [({ nodes: [a], expect }) => expect(a).toReachSlot(-1), "toReachSlot: -1 is not a whole number of at least 0"],
 ];
 for (const [steps, message] of REFUSED) {
-  test(`steps end with the error: ${message}`, async () => {
+  test(`misusing a time-related step gives the error: ${message}`, async () => {
     assert.equal(wrongUseIn(await simulateSteps(steps)).message, message);
   });
 }

@@ -4,7 +4,7 @@ import { slotsForBlocks } from "../../../../lib/workloads/steps/deadline.ts";
 import type { StepsFunction } from "../../../../lib/workloads/steps/steps.ts";
 import { assertPassed, failureIn, mesh, simulateSteps } from "../../../support/steps.ts";
 
-test("each wait ends once its condition holds", async () => {
+test("each kind of waiting step ends once its condition holds", async () => {
   const run = await simulateSteps(async ({ nodes, nodes: [a, b], expect }) => {
     await expect(nodes).toReachHeight(4);
     assert.ok([4, 5].includes(a.chain().height));
@@ -49,7 +49,7 @@ for (const [what, [steps, seen]] of Object.entries(FAILING)) {
   });
 }
 
-test("a stopped node meets neither a condition nor its opposite", async () => {
+test("a wait on a stopped node fails, whether or not its condition is negated", async () => {
   const run = await simulateSteps(async ({ nodes: [a], expect }) => {
     await a.kill();
     await expect(a).not.toReachHeight(100, SOON);
@@ -57,7 +57,7 @@ test("a stopped node meets neither a condition nor its opposite", async () => {
   assert.match(failureIn(run).seen, /^validator-0 has ended/);
 });
 
-test("nodes of equal height on different chains are not within a block", async () => {
+test("nodes of equal height on different chains don't count as being within one block of each other", async () => {
   const network = mesh().allowFaults("partition");
   const run = await simulateSteps(async ({ nodes: [a, , c], expect, faults }) => {
     await faults.partition({ targets: c }, async () => {
@@ -80,13 +80,13 @@ test("a default deadline follows the block rate, and catches a node that stalls 
   assert.ok(quick < 200_000 && slow > 5 * quick, deadlines.join());
 });
 
-test("the slots for some blocks are the fewest that miss them at most once in a million times", () => {
+test("the deadline for n blocks is the fewest slots that a healthy chain misses at most once in a million times", () => {
   // One block is missed with probability 2^-n, and two blocks with (n + 1) * 2^-n.
   assert.deepEqual([slotsForBlocks(0, 0.5), slotsForBlocks(1, 0.5), slotsForBlocks(2, 0.5)], [0, 20, 25]);
   assert.equal(slotsForBlocks(7, 1), 7);
 });
 
-test("checks of values pass and fail as their names say", async () => {
+test("the value matchers of expect() pass and fail as their names say", async () => {
   const holding = await simulateSteps(async ({ expect }) => {
     expect(5n).toBe(5);
     expect({ a: [1, { b: 2 }], c: 3 }).toMatchObject({ a: [1, {}] });

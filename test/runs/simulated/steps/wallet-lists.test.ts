@@ -19,7 +19,7 @@ test("copies of a wallet come as a list, and are settled once all their payments
   assert.deepEqual(titles.slice(-3), ["record users-0: 197", "record users-1: 194", "record users-2: 191"]);
 });
 
-test("a wallet that doesn't settle names the transaction that holds its note", async () => {
+test("a failed wait for a wallet to settle names the pending transaction that spends its note", async () => {
   const steps = mesh()
     .wallet("alice", { notes: [100] })
     .steps(async ({ nodes: [a], wallets: { alice }, expect }) => {
@@ -32,7 +32,7 @@ test("a wallet that doesn't settle names the transaction that holds its note", a
   );
 });
 
-test("copies are refused if their number is wrong or a name is taken", () => {
+test("copies of a wallet are refused if their number is wrong or a name is taken", () => {
   const users = () => mesh().wallet("users", { copies: 2 });
   assert.throws(() => users().wallet("users").build(), /two wallets have the name users/);
   assert.throws(() => users().wallet("users-1").build(), /two wallets have the name users-1/);

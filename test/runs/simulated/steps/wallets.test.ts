@@ -54,7 +54,7 @@ test("a wallet pays, splits, joins and sweeps exact amounts", async () => {
   );
 });
 
-test("payments from one note wait for each other's change, and for money that is under way", async () => {
+test("payments from one note wait for each other's change, and for pending incoming payments", async () => {
   assertPassed(
     await run(async ({ nodes, wallets: { alice, bob, carol }, expect }) => {
       const back = bob.pay(alice, 3);
@@ -118,7 +118,7 @@ test("inscriptions follow each other in their channel, whoever writes them", asy
   );
 });
 
-test("each node is judged by its own chain, and payments hold over a reorganisation", async () => {
+test("wallet checks use each node's own chain, and payments survive a reorganisation", async () => {
   const network = mesh()
     .topologyWith((t) => t.securityParam(40))
     .allowFaults("partition");
@@ -239,7 +239,7 @@ const WRONG: readonly (readonly [WalletSteps, RegExp])[] = [
   [async ({ wallets: { carol } }) => await carol.pay(carol, 101, { spend: await carol.notes() }), /hold 100 units/],
 ];
 
-test("a wrong call, or one that needs real nodes, ends the run as an error", async () => {
+test("an invalid wallet call, or one that needs real nodes, ends the run as an error", async () => {
   for (const [steps, message] of WRONG) assert.match(wrongUseIn(await run(steps)).message, message);
 });
 

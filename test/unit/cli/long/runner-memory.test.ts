@@ -19,7 +19,7 @@ export default scenario("soak").topologyWith((t) => t.validators(${validators}))
     ask(["plan", "soak.scenario.ts", ...flags], { cwd, env: { NOMOS_RUN_MEMORY_MIB: String(memoryMiB) } });
 }
 
-test("plan states the memory of a soak, warns if it is tight, and refuses one that can't fit", async (t) => {
+test("plan estimates a soak test's memory, warns if it is tight, and refuses a run that can't fit", async (t) => {
   const plan = planned(t, transfers(50));
   const ample = await plan(2_048);
   assert.match(ample.stdout, /^ {2}memory +the runner needs about 1\.\d+ GiB/m);
@@ -36,13 +36,13 @@ test("plan states the memory of a soak, warns if it is tight, and refuses one th
   }
 });
 
-test("a day at 50 transactions a second doesn't fit into 4 GiB", async (t) => {
+test("the memory estimate for a day at 50 transactions a second exceeds 4 GiB", async (t) => {
   const { code, stderr } = await planned(t, transfers(50))(4_096, "--duration", "24h");
   assert.equal(code, 64);
   assert.match(stderr, /about\s+8\.\d+\s+GiB/);
 });
 
-test("inscriptions, many nodes and a simulation's own nodes count too", async (t) => {
+test("the memory estimate includes inscriptions, the number of nodes and simulated nodes", async (t) => {
   const messages = planned(t, ".inscriptionsWith((m) => m.rate(100))");
   assert.equal((await messages(512)).code, 64);
   assert.equal((await planned(t, "", 200)(512)).code, 64);
@@ -60,7 +60,7 @@ const MEASURED = [
   { deployer: "sim", nodes: 15, rate: 0, duration: "1h", peakMiB: 72 },
 ];
 
-test("the prediction is within a tenth of the measured peaks", async (t) => {
+test("the runner's memory estimate is within a tenth of the measured peaks", async (t) => {
   for (const { deployer, nodes, rate, duration, peakMiB } of MEASURED) {
     const plan = planned(t, rate === 0 ? "" : transfers(rate), nodes);
     const { stdout } = await plan(512, "--deployer", deployer, "--duration", duration, "--json");

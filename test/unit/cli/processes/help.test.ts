@@ -21,24 +21,24 @@ describe("help and version", { concurrency: 4 }, () => {
     assert.match(stdout, /^Usage:\n {2}\$ nomos-run <scenario\.ts>/);
   });
 
-  it("shows the flags of run under headings, and not their former names", async (t) => {
+  it("the help shows the flags of run under headings, and not their former names", async (t) => {
     const { stdout } = await nomosRun(t, ["run", "--help"], { cwd });
     assert.match(stdout, /^Scenario:\n {2}--seed [^]*^Nodes:\n {2}--backend [^]*^Many runs:\n[^]*^Output:\n/m);
     assert.doesNotMatch(stdout, /--deployer/);
   });
 
-  it("groups the flags of a small command too, unless one means something else in run", async (t) => {
+  it("the help groups a small command's flags too, unless a flag means something else in the run command", async (t) => {
     const { stdout } = await nomosRun(t, ["prune", "--help"], { cwd });
     assert.match(stdout, /^Options:\n {2}--keep <n> [^]*^Output:\n {2}--out [^]*^Help:\n/m);
   });
 
-  it("shows the help of the command that runs start for each node", async (t) => {
+  it("the internal command that starts each node has its own help", async (t) => {
     const { code, stdout } = await nomosRun(t, ["node", "--help"], { cwd });
     assert.equal(code, 0);
     assert.match(stdout, /^Options:\n {2}--config /m);
   });
 
-  it("explains ten commands and names all others once, in at most 40 lines that wrap at words", async (t) => {
+  it("the help explains ten commands and names all others once, in at most 40 lines that wrap at words", async (t) => {
     const { stdout } = await nomosRun(t, ["--help"], { cwd });
     assert.ok(stdout.split("\n").length <= 40, stdout);
     const [, first = "", more = ""] = /^Commands:\n([^]*)^More commands:\n([^]*)^Options:/m.exec(stdout) ?? [];

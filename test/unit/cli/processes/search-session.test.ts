@@ -19,7 +19,7 @@ function sessionIn(folder: string): Session {
   return new Session({ flags: [], original: null }, args, { ...context, folder, env: {} });
 }
 
-test("the budget's abort signal survives garbage collection", async (t) => {
+test("the abort signal of a search's time budget survives garbage collection", async (t) => {
   await using session = sessionIn(scratch(t));
   const budget = session.within(1);
   await systemClock.sleep(20);

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { LISTEN_PLACEHOLDER, withAddresses } from "../../../../lib/deployers/kubernetes/supervisor/exported-boot.ts";
 import { differenceFrom, restoredText } from "../../../../lib/deployers/kubernetes/supervisor/shared-text.ts";
 
-test("any text can be restored from its difference to a shared one", () => {
+test("any text can be restored from a shared base text and a diff against it", () => {
   const text = fc.string({ unit: fc.constantFrom("a", "b", ",", "\\n", "\\", "😀"), maxLength: 40 });
   fc.assert(
     fc.property(text, text, (shared, own) => restoredText(shared, differenceFrom(shared)(own)) === own),

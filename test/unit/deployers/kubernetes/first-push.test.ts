@@ -21,13 +21,13 @@ function ask(statusFor: (authorization: string) => number, login: RegistryLogin 
   return hasTag(new Repository("registry.test/team/node", access), "new");
 }
 
-test("a tag counts as missing if the registry denies it until the first push", async () => {
+test("an image tag counts as missing if the registry denies it until the first push", async () => {
   assert.equal(await ask((authorization) => (authorization === "Bearer push" ? 404 : 401)), false);
   assert.equal(await ask(() => 401), false);
   assert.equal(await ask(() => 403), false);
 });
 
-test("a missing or wrong login is still an error", async () => {
+test("a missing or wrong registry login is an error, and isn't mistaken for a missing image tag", async () => {
   await assert.rejects(
     ask(() => 401, null),
     /needs a login/,

@@ -63,9 +63,9 @@ function contract(backend: BackendUnderTest): void {
   const { commandLine } = backend;
   if (commandLine) it("stops and starts a node for the control API", (t) => takesCalls(t, commandLine));
 
-  it("copies the state of one node to another", () => copiesStates(backend.start));
+  it("the backend copies the state of one node to another", () => copiesStates(backend.start));
 
-  it("starts every node at a distinct address and leaves nothing behind", async () => {
+  it("the backend starts every node at a distinct address and leaves nothing behind", async () => {
     await using run = await backend.start(standInPlan(3));
     const { cluster } = run;
     assert.deepEqual(
@@ -88,7 +88,7 @@ function contract(backend: BackendUnderTest): void {
     assert.deepEqual(await run.sweep(), [], "a second sweep finds nothing");
   });
 
-  it("restarts a node with the same addresses, state and log", async () => {
+  it("the backend restarts a node with the same addresses, state and log", async () => {
     await using run = await backend.start(standInPlan(2));
     const { cluster } = run;
     assert.equal(await startsSaid(cluster, "validator-1"), 1);
@@ -116,7 +116,7 @@ function contract(backend: BackendUnderTest): void {
     assert.ok(run.created() >= 3, "each start is a separate item");
   });
 
-  it("starts a node with chosen files and arguments from then on, and keeps its state", async () => {
+  it("the backend starts a node with chosen files and arguments from then on, and keeps its state", async () => {
     await using run = await backend.start(standInPlan(1));
     const { cluster } = run;
     const starts = must(cluster.starts, "the choice of starts");
@@ -146,7 +146,7 @@ function contract(backend: BackendUnderTest): void {
     );
   });
 
-  it("stops and restarts a node, and refuses actions that its state doesn't allow", async () => {
+  it("the backend stops and restarts a node, and refuses actions that its state doesn't allow", async () => {
     await using run = await backend.start(standInPlan(1));
     const { cluster } = run;
     await startsSaid(cluster, "validator-0");
@@ -161,7 +161,7 @@ function contract(backend: BackendUnderTest): void {
     assert.equal(await startsSaid(cluster, "validator-0"), 2);
   });
 
-  it("kills a node immediately and marks the exit as expected", async () => {
+  it("the backend kills a node immediately and marks the exit as expected", async () => {
     await using run = await backend.start(standInPlan(2, "validator-0"));
     const { cluster } = run;
     const ends: NodeEnd[] = [];
@@ -190,7 +190,7 @@ function contract(backend: BackendUnderTest): void {
     });
   });
 
-  it("reports a node's crash as an unexpected exit", async () => {
+  it("the backend reports a node's crash as an unexpected exit", async () => {
     await using run = await backend.start(standInPlan(2));
     const { cluster } = run;
     const ends: NodeEnd[] = [];
@@ -211,7 +211,7 @@ function contract(backend: BackendUnderTest): void {
     assert.equal(ends.length, 1, "an unsubscribed listener isn't called");
   });
 
-  it("runs actions on the same node one after another", async () => {
+  it("the backend runs actions on the same node one after another", async () => {
     await using run = await backend.start(standInPlan(1));
     const { cluster } = run;
     await startsSaid(cluster, "validator-0");
@@ -228,7 +228,7 @@ function contract(backend: BackendUnderTest): void {
     assert.deepEqual(started, [1, 2, 3, 4]);
   });
 
-  it("skips a queued node action that is aborted before it starts", async () => {
+  it("the backend skips a queued node action that is aborted before it starts", async () => {
     await using run = await backend.start(standInPlan(1));
     const { control } = run.cluster;
     const abort = new AbortController();
@@ -259,7 +259,7 @@ function contract(backend: BackendUnderTest): void {
       assert.equal(await startsSaid(cluster, "validator-1"), 2);
     });
 
-  it("isolates concurrent runs from each other", async () => {
+  it("the backend isolates concurrent runs from each other", async () => {
     await using one = await backend.start(standInPlan(2));
     await using two = await backend.start(standInPlan(2));
     await Promise.all(
@@ -271,7 +271,7 @@ function contract(backend: BackendUnderTest): void {
     assert.equal(await startsSaid(two.cluster, "validator-0"), 1);
   });
 
-  it("pauses and resumes a node, and stops a paused one", async () => {
+  it("the backend pauses and resumes a node, and stops a paused one", async () => {
     await using run = await backend.start(standInPlan(1));
     const { cluster } = run;
     await startsSaid(cluster, "validator-0");
@@ -289,7 +289,7 @@ function contract(backend: BackendUnderTest): void {
     assert.deepEqual(recorded, [true, false, true, false], "judgements must know when a node was paused");
   });
 
-  it("wipes the state of a node only while it is stopped", async () => {
+  it("the backend wipes the state of a node only while it is stopped", async () => {
     await using run = await backend.start(standInPlan(1));
     const { cluster } = run;
     await cluster.control.restart("validator-0");
@@ -301,7 +301,7 @@ function contract(backend: BackendUnderTest): void {
     assert.equal(await startsSaid(cluster, "validator-0"), 1, "the count of starts is part of the state");
   });
 
-  it("throws an error for an unknown node name", async () => {
+  it("the backend throws an error for an unknown node name", async () => {
     await using run = await backend.start(standInPlan(1));
     assert.throws(() => run.cluster.node("validator-7"), coded("NR-NODE-UNKNOWN", /"validator-7"/));
   });

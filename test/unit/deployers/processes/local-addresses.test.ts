@@ -44,7 +44,7 @@ for (const [what, candidates] of [
     for (const socket of [...sockets, ...locks]) assert.ok(Number(socket.split(":")[1]) < 32_768, socket);
   });
 
-  test(`gives twenty simultaneous runs with the same id different ${what}`, async () => {
+  test(`the local backend gives twenty simultaneous runs with the same id different ${what}`, async () => {
     const held = await Promise.all(
       Array.from({ length: 20 }, () => reserveAddresses(candidates("same", names(5)), never)),
     );
@@ -76,7 +76,7 @@ test("names the process that holds an address if no free addresses are left", as
   });
 });
 
-test("refuses more nodes than there are addresses", () => {
+test("the local backend refuses more nodes than there are addresses", () => {
   assert.equal([...loopbackCandidates("large", names(MOST_NODES_IN_BLOCK))][0]?.nodes.length, 4_093);
   for (const [candidates, most] of [
     [loopbackCandidates, 4_093],

@@ -39,7 +39,7 @@ function local(name: string, candidates: NonNullable<LocalDeployerOptions["candi
 conformance({ ...local("local backend with an address per node", loopbackCandidates), commandLine: { flags: [] } });
 conformance(local("local backend with one shared address", portCandidates));
 
-test("the hold on a run's addresses is no leftover if the next run takes them at once", async () => {
+test("a run's address reservation isn't reported as a leftover if the next run takes the addresses immediately", async () => {
   const [only = assert.fail()] = loopbackCandidates(`successor-${process.pid}`, ["validator-0"]);
   await using run = await startLocal(standInPlan(1), () => [only]);
   assert.ok((await run.left()).some(({ kind }) => kind === "socket"));

@@ -106,7 +106,7 @@ async function supervised(
 }
 
 describe("a supervisor and its runner", () => {
-  it("a new answer and a hang of the node arrive without a request to the API server (slow)", async (t) => {
+  it("a pod's supervisor reports a node's new response or hang without a further request to the API server (slow)", async (t) => {
     const { node, gateway, transport } = await supervised(t);
     assert.equal((await transport.request(WATCHED)).text, "first");
     const before = gateway.requests;
@@ -158,7 +158,7 @@ describe("a supervisor and its runner", () => {
     );
   });
 
-  it("a node's own 502 is its answer, and a gateway's 502 is trouble of the cluster (slow)", async (t) => {
+  it("a 502 from a node counts as its response, and a 502 from a gateway as a cluster problem (slow)", async (t) => {
     const { node, gateway, transport, absences } = await supervised(t);
     node.status = 502;
     assert.equal((await transport.request(INFO)).status, 502);
@@ -167,7 +167,7 @@ describe("a supervisor and its runner", () => {
     await eventually("the event", async () => assert.equal(absences()[0], "API server"));
   });
 
-  it("a silent supervisor names its machine, and its last answer no longer counts (slow)", async (t) => {
+  it("if a pod's supervisor stops responding, its machine is reported and its cached response is dropped (slow)", async (t) => {
     const { gateway, server, machines, pod, transport, absences } = await supervised(t);
     await transport.request(WATCHED);
     void machines.watch([pod]);
@@ -178,7 +178,7 @@ describe("a supervisor and its runner", () => {
     await assert.rejects(transport.request(WATCHED), { code: "NR-NODE-UNREACHABLE" });
   });
 
-  it("refuses a machine whose clock is half a slot off, in either direction", async (t) => {
+  it("the runner refuses a cluster machine whose clock is half a slot off, in either direction", async (t) => {
     const { gateway, machines, pod } = await supervised(t);
     await machines.checkClock(pod, 10);
     gateway.aheadMs = 6_000;
@@ -188,20 +188,20 @@ describe("a supervisor and its runner", () => {
     await assert.rejects(machines.checkClock({ ...pod, machine: "late" }, 2_000), /machine late is \S+ behind/);
   });
 
-  it("files arrive whole although they exceed the gateway's limit for a request", async (t) => {
+  it("files reach a pod intact even if they exceed the gateway's request size limit", async (t) => {
     const content = randomBytes(1_200_000);
     const { folder } = await supervised(t, { files: launchFiles([{ path: "genesis", content }]) });
     assert.ok(readFileSync(join(folder, "genesis")).equals(content));
   });
 
-  it("a repeated call writes its input only once", async (t) => {
+  it("a pod's supervisor writes a program's input only once, even if the request is retried", async (t) => {
     const { program, supervisor, over } = await supervised(t);
     for (const serial of [1, 1, 2])
       await supervisor.call("input", { start: 1, serial, text: `${serial}` }, over.signal);
     await eventually("the echo", async () => assert.equal(program.output.from(0).toString(), "12"));
   });
 
-  it("kills its program only after the runner has left", async (t) => {
+  it("a pod's supervisor kills its program only after the runner has left", async (t) => {
     const { program, over } = await supervised(t, { abandonAfterMs: 100 });
     await systemClock.sleep(300);
     assert.ok(program.isRunning);

@@ -30,7 +30,7 @@ function recorded(proofMs: number, busy: readonly [from: number, to: number], an
   return { events, history: foldHistory({ plan, events, occupancy }) };
 }
 
-test("a gap is put down to busy provers before chance", () => {
+test("a gap between blocks is attributed to busy provers before chance", () => {
   const [gap] = recorded(900, [11, 14]).history.gaps;
   assert.equal(
     gap?.text,
@@ -39,12 +39,12 @@ test("a gap is put down to busy provers before chance", () => {
   assert.deepEqual(new Set(gap.blames.map(({ cause }) => cause)), new Set(["prover"]));
 });
 
-test("a gap is chance if the provers were busy at another time, or are quick", () => {
+test("a gap between blocks is attributed to chance if the provers were busy at another time, or are quick", () => {
   assert.equal(recorded(900, [20, 23]).history.gaps[0]?.cause, "chance");
   assert.equal(recorded(20, [11, 14]).history.gaps[0]?.cause, "chance");
 });
 
-test("a slot that begins before the last block has its proof is put down to the prover", () => {
+test("an empty slot is attributed to the prover if it began before the previous block's proof was ready", () => {
   const causes = recorded(2_100, [0, 0]).history.gaps[0]?.blames.map(({ cause }) => cause);
   assert.deepEqual(causes, ["prover", "chance", "chance", "chance"]);
 });
@@ -59,7 +59,7 @@ test("a slow answer is put down to the prover only if its proofs took that long"
   assert.equal(causeOf(recorded(900, [3, 3], 14_000)), "slow");
 });
 
-test("provers that are busy for most of the time excuse what was late meanwhile", () => {
+test("provers that are busy most of the time excuse the delays of that period", () => {
   const { events } = recorded(900, [1, 20]);
   assert.match(foldMachineTrouble(events)[0] ?? "", /prover was slow: a proof takes 900ms, .* of validator-0 /);
   const excuses = new Excuses(events);
@@ -67,17 +67,17 @@ test("provers that are busy for most of the time excuse what was late meanwhile"
   assert.equal(excuses.explains({ lateSinceMs: 70_000, atMs: 90_000 }), false);
 });
 
-test("provers that have time to spare excuse nothing", () => {
+test("provers with spare capacity excuse no delays", () => {
   const { events } = recorded(400, [1, 20]);
   assert.deepEqual(foldMachineTrouble(events), []);
   assert.equal(new Excuses(events).explains({ lateSinceMs: 20_000, atMs: 30_000 }), false);
 });
 
-test("a proof that outlasts a slot is trouble without any load", () => {
+test("a proof that takes longer than a slot is reported as a problem even without load", () => {
   assert.match(foldMachineTrouble(recorded(2_100, [0, 0]).events)[0] ?? "", /no block is ready within its slot of 2s/);
 });
 
-test("the load is cut to half of the nodes' time, or of the cores beside the proofs of blocks", () => {
+test("traffic is reduced until its proofs take half of the nodes' time, or of the cores that block proofs leave", () => {
   const demand = { proofMs: 1_000, txsPerMs: 0.004, blocksPerMs: 0.0002, nodes: 4 };
   assert.deepEqual(shareCarried({ ...demand, cores: undefined }), { share: 0.5, of: "each node's time" });
   assert.deepEqual(shareCarried({ ...demand, cores: 2 }), { share: 0.2, of: "this machine's 2 cores" });
@@ -87,7 +87,7 @@ test("the load is cut to half of the nodes' time, or of the cores beside the pro
   assert.equal(shareCarried({ ...demand, blocksPerMs: 0.001, cores: 1 }).share, 0.02);
 });
 
-test("a node isn't accused of the turns that began while it made a proof", () => {
+test("a node isn't blamed for missing slots that began while it computed a proof", () => {
   const outcomeWith = (proofMs: number) => {
     const run = new Recording(planOf({ validators: 2, executors: 0 })).boot();
     for (const node of NODES) run.at(150, "node.online", { node, start: 1 });

@@ -12,7 +12,7 @@ function reportsOf(act: (reservations: Reservations) => void): string[] {
   return kinds;
 }
 
-test("a wallet may give a note away again only after a restart, or once its reservation has ended", () => {
+test("a wallet may reuse a reserved note only after a restart, or once its reservation has ended", () => {
   const chosen = { type: "chosen", tip: "b", inputs: ["note"] } as const;
   const again = (changes: Partial<Omit<Reservation, "type">>, inputs = ["note"]) =>
     reportsOf((reservations) => {

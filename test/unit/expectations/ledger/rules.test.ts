@@ -37,7 +37,7 @@ function replayed(...blocks: DecodedTx[][]): { state: ModelState; kinds: string[
   return { state, kinds };
 }
 
-test("the model imports neither the embedded node nor the rules of its chain, not even indirectly", () => {
+test("the ledger model imports neither the embedded node nor the rules of its chain, not even indirectly", () => {
   const files = new Set(globSync("lib/expectations/ledger/*.ts"));
   assert.ok(files.size > 5);
   for (const file of files) {
@@ -87,10 +87,10 @@ const BREACHES: Readonly<Record<string, DecodedTx[][]>> = {
 };
 
 for (const [kind, blocks] of Object.entries(BREACHES)) {
-  test(`the model finds ${kind}`, () => assert.deepEqual(replayed(...blocks).kinds, [kind]));
+  test(`the ledger model finds ${kind}`, () => assert.deepEqual(replayed(...blocks).kinds, [kind]));
 }
 
-test("a withdrawal frees the note of its declaration, and a configuration gives a channel another author", () => {
+test("in the ledger model, a withdrawal unlocks its declaration's note, and a configuration changes a channel's author", () => {
   const { kinds } = replayed(
     [tx("t1", DECLARE), tx("t2", { type: "withdraw", declaration: "d", nonce: 1 }), tx("t3", message("m1", ZERO_ID))],
     [tx("t4", pay("a0")), tx("t5", { type: "configure", channel: "c" }), tx("t6", message("m2", "its id", "other"))],
@@ -98,7 +98,7 @@ test("a withdrawal frees the note of its declaration, and a configuration gives 
   assert.deepEqual(kinds, []);
 });
 
-test("after an unknown operation, the model judges only what that can't have changed", () => {
+test("after an unknown operation, the ledger model judges only what that can't have changed", () => {
   const unknown = tx("t1", { type: "unknown", name: "opcode 99", touches: ["notes"] });
   const { kinds } = replayed([unknown], [tx("t2", pay("new", note("x", "a", 5))), tx("t3", message("m", "wrong"))]);
   assert.deepEqual(kinds, ["channel-forked"]);
@@ -116,7 +116,7 @@ test("a note that was spent long ago still can't be spent again", () => {
   assert.deepEqual(kinds, ["spent-unknown-note"]);
 });
 
-test("nodes and branches share the replay of a block, and a node far behind is still replayed", async () => {
+test("the ledger model replays a block once for all nodes and branches, and still checks a node that is far behind", async () => {
   const blocks = new Map<string, DecodedBlock>();
   for (let n = 1; n <= 30; n++)
     blocks.set(`b${n}`, { id: `b${n}`, parent: n > 1 ? `b${n - 1}` : "g", effects: [], txs: [] });

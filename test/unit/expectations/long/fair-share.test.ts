@@ -88,7 +88,7 @@ test("a block that several nodes proposed counts for each of them", () => {
   assert.deepEqual([outcome, figures["fewest"]], ["passed", 200]);
 });
 
-test("blocks that no log names leave fair shares open only if they could change the result", () => {
+test("blocks with an unknown leader make the fair-share check inconclusive only if they could change its result", () => {
   assert.equal(judge(logged(400, (slot) => (slot === 400 ? [] : [slot % 4]))).outcome, "passed");
   const { outcome, summary } = judge(logged(400, (slot) => (slot % 4 === 3 ? [] : [slot % 4])));
   assert.equal(outcome, "inconclusive");

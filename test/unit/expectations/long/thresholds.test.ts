@@ -246,7 +246,7 @@ test("a threshold can apply to a single node", async () => {
   await assert.rejects(simulate(written("validator-7"), { seed: "single" }), /there is no node validator-7/);
 });
 
-test("a failure shows the digits that broke a limit, and names a limit without samples", () => {
+test("a failed threshold shows enough digits to differ from its limit, and a threshold without samples is named", () => {
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
   recording.at(5_000, "metric.recorded", { by: "w", name: "slowMs", value: 2_004 });
   recording.at(5_000, "metric.recorded", { by: "w", name: "quickMs", value: 0.04 });
@@ -260,7 +260,7 @@ test("a failure shows the digits that broke a limit, and names a limit without s
   assert.ok(findings.includes("max(w.never) < 5 wasn't judged: w recorded no samples"), findings.join("\n"));
 });
 
-test("the figure of a range is the value that left it, although the other end has another worst node", () => {
+test("a metric with an upper and a lower threshold reports the value of the node that left the range", () => {
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
   recording.at(5_000, "node.metrics", { node: "validator-0", values: { pending: 50 } });
   recording.at(5_000, "node.metrics", { node: "validator-1", values: { pending: 5 } });

@@ -4,7 +4,7 @@ import { buffer } from "node:stream/consumers";
 import test from "node:test";
 import { homeArchive, setOwner } from "../../../../lib/host/docker/images/home-archive.ts";
 
-test("gives a node's folder to another user, and changes nothing else", async () => {
+test("the archive of a node's folder can be given another owner without changing anything else", async () => {
   const files = [700, 0, 512].map((size) => ({ path: `${"deep/".repeat(22)}${size}`, content: "x".repeat(size) }));
   const input = await buffer(homeArchive(files, 1_000));
   const list = () => execFileSync("tar", ["-tvf", "-", "--numeric-owner"], { input, encoding: "utf8" });

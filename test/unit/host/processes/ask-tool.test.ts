@@ -18,8 +18,8 @@ function wrapper(t: TestContext, script: string): string {
   return path;
 }
 
-describe("a program that is asked a question", () => {
-  it("has answered when it ends, even if its child keeps the output open; the child is ended (slow)", async (t) => {
+describe("querying an external program", () => {
+  it("a query of a program ends when the program exits, and kills a child that keeps the output open (slow)", async (t) => {
     const pipe = join(scratch(t), "pipe");
     execFileSync("mkfifo", [pipe]);
     const childEnded = once(createReadStream(pipe).resume(), "end");
@@ -28,7 +28,7 @@ describe("a program that is asked a question", () => {
     await childEnded;
   });
 
-  it("the program is killed and its folder removed when the calling process dies", async (t) => {
+  it("a queried program is killed and its folder removed when the calling process dies", async (t) => {
     const pipe = join(scratch(t), "pipe");
     execFileSync("mkfifo", [pipe]);
     const output = createReadStream(pipe, "utf8");
@@ -44,13 +44,13 @@ describe("a program that is asked a question", () => {
     ]);
   });
 
-  it("can't fill the memory with its output", async (t) => {
+  it("a queried program can't fill the memory with its output", async (t) => {
     const answer = await askTool(wrapper(t, "echo first; head -c 8000000 /dev/zero"), [], OPTIONS);
     assert.ok(answer?.stdout.startsWith("first\n"));
     assert.ok((answer?.stdout.length ?? 0) < 2_000_000);
   });
 
-  it("tells its kind on any line", (t) => {
+  it("the node kind is detected from any line of a program's version output", (t) => {
     assert.equal(kindOfFile(wrapper(t, "echo warning: no cache; echo nomos-node 0.1.0")), "nomos");
     assert.equal(kindOfFile(wrapper(t, "echo nomos-node 0.1.0 >&2")), "nomos");
     assert.equal(
@@ -59,7 +59,7 @@ describe("a program that is asked a question", () => {
     );
   });
 
-  it("is asked for its kind only once, until its file changes", (t) => {
+  it("a node program is asked for its kind only once, until its file changes", (t) => {
     const path = wrapper(t, 'printf x >> "$0.asked"; echo nomos-node 0.1.0');
     assert.deepEqual([kindOfFile(path), kindOfFile(path)], ["nomos", "nomos"]);
     assert.equal(readFileSync(`${path}.asked`, "utf8"), "x");

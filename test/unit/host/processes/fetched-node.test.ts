@@ -24,7 +24,7 @@ function prepare(t: TestContext, script = "echo v24.1.2") {
   return { lab, npm, pinned, notes, cache, fetched, kept: () => readdirSync(join(cache, "node")) };
 }
 
-test("fetches Node once, says so, and needs no npm afterwards", async (t) => {
+test("the launcher fetches Node once, says so, and needs no npm afterwards", async (t) => {
   const { npm, notes, fetched, kept } = prepare(t);
   const paths = await Promise.all([fetched(), fetched()]);
   npm("exit 1");
@@ -35,7 +35,7 @@ test("fetches Node once, says so, and needs no npm afterwards", async (t) => {
   assert.deepEqual(kept(), ["node-test-24.1.2"]);
 });
 
-test("keeps Node only in a folder that no other user can write to", async (t) => {
+test("the launcher keeps Node only in a folder that no other user can write to", async (t) => {
   const { lab, cache, fetched } = prepare(t);
   const open = join(lab, "open");
   mkdirSync(open);
@@ -44,7 +44,7 @@ test("keeps Node only in a folder that no other user can write to", async (t) =>
   await assert.rejects(fetched({ caches: [open] }), { code: "NR-HOST-NODE", hint: /XDG_CACHE_HOME/ });
 });
 
-test("says why it can't fetch Node, and keeps nothing", async (t) => {
+test("the launcher says why it can't fetch Node, and keeps nothing", async (t) => {
   const { npm, pinned, fetched, kept } = prepare(t, "echo GLIBC_2.28 not found >&2; exit 1");
   const refused = (message: RegExp, options?: Partial<FetchOptions>) =>
     assert.rejects(fetched(options), { code: "NR-HOST-NODE", message });

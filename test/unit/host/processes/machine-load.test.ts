@@ -25,7 +25,7 @@ test("reports load as the share of CPU time spent working", async () => {
   assert.ok(busyPercent + stolenPercent <= 100.1, `${busyPercent} % busy, ${stolenPercent} % stolen`);
 });
 
-test("reads each process once a second, however many nodes run in containers", async (t) => {
+test("the load monitor reads each process once a second, however many nodes run in containers", async (t) => {
   if (process.platform !== "linux") return t.skip("only Linux has control groups");
   const read = t.mock.method(fs, "readFileSync");
   syncBuiltinESMExports();

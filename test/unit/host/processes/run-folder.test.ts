@@ -93,7 +93,7 @@ test("the line writer preserves order across many batches", async () => {
   await assert.rejects(openLineWriter(path), coded("NR-HOST-WRITE", /EEXIST/));
 });
 
-test("reports an error when the disk is too slow, instead of queueing indefinitely", async () => {
+test("the line writer reports an error when the disk is too slow, instead of queueing indefinitely", async () => {
   const writer = await openLineWriter(join(lab, "flood"));
   const line = `${"x".repeat(1_024 * 1_024)}\n`;
   assert.throws(
@@ -117,7 +117,7 @@ test("in synchronous mode, every line is written before append returns", async (
 });
 
 const mayMount = process.platform === "linux" && process.getuid?.() === 0;
-test("reports a coded error when the disk is full", {
+test("the line writer reports a coded error when the disk is full", {
   skip: mayMount ? false : "needs root to mount a small disk",
 }, async (t) => {
   const disk = join(lab, "disk");

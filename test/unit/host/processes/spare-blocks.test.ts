@@ -6,7 +6,9 @@ import { test } from "node:test";
 import { freeSpareBlocks } from "../../../../lib/host/run-folder/spare-blocks.ts";
 import { scratch } from "../../../support/program.ts";
 
-test("space that a node only reserved is freed, and its file stays", { skip: process.platform !== "linux" }, (t) => {
+test("disk space that a node only preallocated is freed, and the file keeps its content", {
+  skip: process.platform !== "linux",
+}, (t) => {
   const folder = scratch(t);
   const journal = join(folder, "nodes/a/journal");
   mkdirSync(join(folder, "nodes/a"), { recursive: true });

@@ -28,11 +28,11 @@ const CASES: readonly (readonly [string, Lateness, boolean])[] = [
   ["a long wait that missed its limit by little", late(90, 300, 8), true],
 ];
 for (const [what, lateness, isExplained] of CASES) {
-  test(`starvation ${isExplained ? "explains" : "doesn't explain"} ${what}`, () =>
+  test(`CPU starvation ${isExplained ? "explains" : "doesn't explain"} ${what}`, () =>
     assert.equal(excuses.explains(lateness), isExplained));
 }
 
-test("one violation that the machine doesn't explain keeps a judgement failed", () => {
+test("a check stays failed if host problems leave even one of its violations unexplained", () => {
   const outcome = (...all: Lateness[]) => {
     const violations = all.map((one) => ({ kind: "late", text: "late", fields: {}, ...one }));
     const failed = { outcome: "failed", summary: "", figures: {}, limits: {}, findings: [], violations } as const;
@@ -42,20 +42,20 @@ test("one violation that the machine doesn't explain keeps a judgement failed", 
   assert.equal(outcome(late(95, 115), late(150, 170)), "failed");
 });
 
-test("a limit that allows for some cases is excused if it holds without those that the machine explains", () => {
+test("a limit on the number of violations is excused if it holds without those that host problems explain", () => {
   const cases = [late(150, 170), late(95, 115), late(200, 210)];
   const isExcused = (allowed: number) => excuses.explains(excuses.decisive(cases, allowed) ?? {});
   assert.deepEqual([1, 2].map(isExcused), [false, true]);
 });
 
-test("a failed workload is excused only by trouble shortly before its end", () => {
+test("a failed workload is excused only by a host problem shortly before its end", () => {
   const ended = { workload: "own", outcome: "failed", why: "no answer", figures: {} } as const;
   const verdictAt = (t: number) =>
     verdictOf([], starved().at(t, "workload.ended", ended).closed(200, 0).events).verdict;
   assert.deepEqual([130_000, 300_000].map(verdictAt), ["inconclusive", "failed"]);
 });
 
-test("many violations that the machine explains don't crowd out a proof", () => {
+test("many violations that host problems explain don't hide one that they can't explain", () => {
   const violations = [...new Array<Lateness>(30).fill(late(95, 115)), {}].map((one) => ({
     kind: "k",
     text: "t",

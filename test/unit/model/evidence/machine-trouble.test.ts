@@ -109,14 +109,14 @@ test("machine stalls are ignored before the chain is scheduled and after the win
   assert.deepEqual(foldMachineTrouble(reordered([scheduled, closed, freeze])), []);
 });
 
-test("starved pods explain a silence only if it began then, and has ended", () => {
+test("CPU-starved pods excuse a node's unresponsiveness only if it began during the starvation and has ended", () => {
   const events = run(250, [14_000, "machine.waits", { ms: 1_000, percent: 80, machine: "spot-1" }]);
   assert.equal(isBacklog(events, { from: 15_000, isOpen: false }), true);
   assert.equal(isBacklog(events, { from: 15_000, isOpen: true }), false);
   assert.equal(isBacklog(events, { from: 30_000, isOpen: false }), false);
 });
 
-test("an outage of the API server doesn't explain the silence before it", () => {
+test("an outage of the Kubernetes API server doesn't excuse a node that was unresponsive before it", () => {
   const events = run(250, [50_000, "backend.away", { ms: 4_000 }]);
   assert.equal(unexplainedMs(events, { from: 2_000, to: 60_000 }), 41_600);
   assert.equal(unexplainedMs(events, { from: 47_000, to: 60_000 }), 0);

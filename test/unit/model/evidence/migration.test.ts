@@ -18,7 +18,7 @@ const refused = (tx: string, reason: string) => ({ type: "tx.refused", tx, node:
 const INVALID = { type: "tx.invalid", workload: "transactions", n: 1, tx: "bad", kind: "overspend" };
 const FAULT = { type: "fault.started", fault: "chaos 1", kind: "wipe", target: "validator-0, validator-1" };
 
-test("the reader adds the process and the exit of nodes that earlier builds recorded", () => {
+test("the event reader adds process and exit details to the node events of earlier builds", () => {
   assert.deepEqual(added(started("pid 47"), ended("SIGKILL, not by us"), ended("exit code 3, not by us")), [
     { process: { kind: "pid", id: "47" } },
     { signal: "SIGKILL", code: null },
@@ -31,7 +31,7 @@ test("the reader adds the process and the exit of nodes that earlier builds reco
   assert.deepEqual(added(started("start 1"), ended("SIGKILL, as asked")), [{}, {}]);
 });
 
-test("the reader adds the targets of faults, and whether a node answered an invalid transaction", () => {
+test("the event reader adds fault targets to old events, and whether a node answered an invalid transaction", () => {
   const refusals = [refused("bad", "500: no"), refused("bad", "NR-NODE-UNREACHABLE: down"), refused("good", "500: no")];
   assert.deepEqual(added(FAULT, INVALID, ...refusals), [
     { targets: ["validator-0", "validator-1"] },
@@ -42,7 +42,7 @@ test("the reader adds the targets of faults, and whether a node answered an inva
   ]);
 });
 
-test("recorded values count, whatever the sentences beside them say", () => {
+test("the event reader keeps recorded fields, even if the event's text says something else", () => {
   const events = [
     { ...started("pid 47"), process: { kind: "container", id: "3f2a" } },
     { ...ended("SIGKILL, out of memory"), signal: null, code: 1 },

@@ -21,12 +21,12 @@ function excusesAfter(...types: readonly ("fault.ended" | "fault.ineffective" | 
   );
 }
 
-test("a fault without an effect stops excusing its node soon after it is undone", () => {
+test("a fault without an effect stops excusing its node's failures soon after it is undone", () => {
   assert.deepEqual(excusesAfter("fault.ineffective", "fault.ended"), [true, false]);
   assert.deepEqual(excusesAfter("fault.ended", "fault.ineffective"), [true, false]);
 });
 
-test("a fault that is never undone, or never heals, excuses its node for good", () => {
+test("a fault that is never undone, or never heals, excuses its node's failures for the rest of the run", () => {
   assert.deepEqual(excusesAfter("fault.ineffective"), [true, true]);
   assert.deepEqual(excusesAfter("fault.ended", "fault.unhealed"), [true, true]);
 });

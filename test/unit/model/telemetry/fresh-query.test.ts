@@ -22,5 +22,6 @@ for (const [query, expected] of [
   ["absent_over_time(a[1m])", "absent_over_time(a[1m])"],
   ["time() < +Inf", "time() < +Inf"],
 ] as const) {
-  test(`limits ${query} to fresh series`, () => assert.equal(freshQuery(query, 1_500.7), expected));
+  test(`the PromQL query ${query} is rewritten to use only series with fresh samples`, () =>
+    assert.equal(freshQuery(query, 1_500.7), expected));
 }

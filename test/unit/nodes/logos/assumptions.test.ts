@@ -52,7 +52,7 @@ async function trialOf(node: (name: string) => BenchProcess, isStrict: boolean, 
   return assumptions;
 }
 
-test("a node that ends after its start is one difference, and its exit isn't taken for a clean stop", async () => {
+test("doctor reports a node that exits after starting as one difference, and not as a clean stop", async () => {
   const tried = await trialOf(crashing, true);
   const [name, how] = ["no node ends by itself", "it ended with code 1: out of luck"];
   assert.deepEqual(
@@ -62,12 +62,12 @@ test("a node that ends after its start is one difference, and its exit isn't tak
   assert.partialDeepStrictEqual(tried, [{ name: "SIGINT ends a node", outcome: "untried", because: name }]);
 });
 
-test("a program whose check accepts any setting is named, because its consent to ours proves nothing", async () => {
+test("doctor reports a node program whose configuration check accepts any setting", async () => {
   const tried = await trialOf(crashing, false);
   assert.partialDeepStrictEqual(tried, [{ name: "an unknown setting is refused", outcome: "differs" }]);
 });
 
-test("an interrupt aborts the request that a trial waits for", async () => {
+test("an interrupt aborts the node request that doctor is waiting for", async () => {
   const interrupt = new AbortController();
   const aborted: unknown[] = [];
   const request: Transport["request"] = async ({ signal }) => {

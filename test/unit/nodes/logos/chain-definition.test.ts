@@ -49,7 +49,7 @@ async function refusals(work: () => unknown): Promise<string[]> {
   return [];
 }
 
-test("the genesis declares the first nodes, and each of them knows the id of its declaration", () => {
+test("the genesis declares the first nodes as Blend providers, and each gets the id of its declaration", () => {
   const options = { blend: { providers: 2 } };
   const [transfer, , ...declared] =
     filesFor(options).deployment.cryptarchia.genesis_block.transactions[0].mantle_tx.ops;
@@ -83,7 +83,7 @@ test("the settings of Blend and epochs, and the patch, reach the deployment file
   assert.deepEqual([cryptarchia.learning_rate, cryptarchia.security_param], [0.1, 10]);
 });
 
-test("a patch for an era keeps the era's number and its other settings", () => {
+test("a deployment patch for an era keeps the era's number and its other settings", () => {
   const deploymentPatch = { eras: { 0: { cryptarchia: { learning_rate: 0.1 } } } };
   const { deployment, deploymentText } = filesFor({ deploymentPatch }, "validator-0", "0.3.1");
   const { learning_rate, security_param } = deployment.eras[0].cryptarchia;
@@ -91,11 +91,11 @@ test("a patch for an era keeps the era's number and its other settings", () => {
   assert.match(deploymentText, /^ {2}0:$/m);
 });
 
-test("a plan without settings for its chain has no such field, so it keeps its digest", () => {
+test("a plan without chain settings has no field for them, so its digest doesn't change", () => {
   assert.ok(!("chain" in planned({})));
 });
 
-test("Blend's delay lowers the expected pace, unless the providers are too few", () => {
+test("Blend's delay lowers the expected block rate, unless the providers are too few", () => {
   const pace = (options: ChainOptions) => lotteryOf(createLogosKind({}), planned(options))([1], 1);
   const plain = pace({});
   assert.equal(pace({ blend: { providers: 1 } }), plain);
@@ -103,7 +103,7 @@ test("Blend's delay lowers the expected pace, unless the providers are too few",
   assert.match(warningsForRealNodes(written({ blend: { providers: 1 } })).join(), /Blend needs 2 providers/);
 });
 
-test("plan describes the chain", () => {
+test("the plan output describes the chain's settings", () => {
   const options = { blend: { providers: 2, layers: 2 }, genesisIn: "30s", deploymentPatch: { a: { b: 1 } } } as const;
   assert.deepEqual(
     chainEntries(planned(options)).map(([label, [first]]) => `${label}: ${first}`),
@@ -131,12 +131,12 @@ const REFUSED: readonly (readonly [unknown, string])[] = [
   ],
 ];
 for (const [options, message] of REFUSED) {
-  test(`a plan is refused with: ${message}`, async () => {
+  test(`invalid chain settings are refused with: ${message}`, async () => {
     assert.deepEqual(await refusals(() => planned(options as ChainOptions)), [message]);
   });
 }
 
-test("embedded nodes refuse each setting that they lack by its name", async () => {
+test("each chain setting that embedded nodes don't support is refused by name", async () => {
   const plan = written({ blend: {}, epoch: {}, genesisIn: "5s", deploymentPatch: {} });
   assert.deepEqual(await refusals(() => simulate(plan, { seed: "1" })), [
     "chainWith sets blend, but embedded nodes can't use Blend",
@@ -145,7 +145,7 @@ test("embedded nodes refuse each setting that they lack by its name", async () =
   ]);
 });
 
-test("plan warns that Blend goes around the relays of pods", () => {
+test("plan warns that Blend traffic bypasses the link relays on Kubernetes", () => {
   const warns = (options: ChainOptions, fault: "delay" | "clockOffset", backend = "k8s") => {
     const network = scenario("cut").topologyWith((t) => t.networkFull().validators(3));
     const plan = network
@@ -178,7 +178,7 @@ test("the settings of mining reach the deployment file, and an older release is 
   assert.equal(validationError?.message, "chainWith sets mining, but 0.2.2 can't mine rewards");
 });
 
-test("an operator's settings reach the files, and those of a later start only that one", () => {
+test("node settings are written to the configuration files, and settings for a restart apply only to a restart", () => {
   const options = {
     uncleWindow: 12,
     learningRate: 1,
@@ -203,7 +203,7 @@ test("an operator's settings reach the files, and those of a later start only th
   assert.equal(returnConfig({}, dialect, ["peer"]), undefined);
 });
 
-test("plan warns outside the safe ranges, and names the limit", () => {
+test("plan warns about chain settings outside their safe ranges, and names the limit", () => {
   const unsafe = (plan: ReturnType<typeof written>) =>
     warningsForRealNodes(plan).filter((text) => text.includes("is safe for"));
   const shallow = scenario("shallow").topologyWith((t) => t.validators(1).securityParam(3).activeSlotCoeff(0.9));
@@ -216,7 +216,7 @@ test("plan warns outside the safe ranges, and names the limit", () => {
   assert.deepEqual(unsafe(written({ genesisAgo: "1m", settings: { peerSearch: "60s" } })), []);
 });
 
-test("settings that can't work are refused", async () => {
+test("chain settings that can't work are refused", async () => {
   const said = async (work: () => unknown) => (await refusals(work)).join();
   assert.match(await said(() => planned({ settings: { bootstrapPeriod: "1500ms" } })), /whole seconds/);
   assert.match(await said(() => planned({ genesisIn: "5s", genesisAgo: "5s" })), /so does genesisIn/);
@@ -276,7 +276,7 @@ test("publicNetwork names either testnet, and true means testnet 0.2", () => {
   assert.throws(() => planned({ publicNetwork: "mainnet" as never }), /"mainnet" is not a public network/);
 });
 
-test("the wallets of operations can back a declaration under the public network's values", () => {
+test("the operations workload's wallets have enough funds for a declaration under the public network's settings", () => {
   const sending = scenario("chain")
     .topologyWith((t) => t.networkFull().validators(3))
     .chainWith({ publicNetwork: true })

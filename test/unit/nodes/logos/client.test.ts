@@ -107,7 +107,7 @@ test("the logos client detects that a different node is using the address", asyn
   });
 });
 
-test("a missing field that no check needs is an error only for the code that reads it", async (t) => {
+test("a missing response field that no check needs is an error only for the code that reads it", async (t) => {
   const client = await facing(t, { json: { peer_id: "a", n_peers: 2, n_connections: 3, pending_items: 4 } });
   const [network, mempool] = [await client.networkInfo(), await client.mempool()];
   assert.deepEqual([network, mempool], [{ peers: 2, connections: 3 }, { pendingItems: 4 }]);

@@ -15,7 +15,7 @@ function decoded(ops: { opcode: number; payload: unknown }[], events: LedgerEven
   return { effects, ...(txs[0] ?? assert.fail()) };
 }
 
-test("the least fee of a funded inscription is the one that a real node charged", () => {
+test("the computed minimum fee of a funded inscription is the one that a real node charged", () => {
   const inscription = { channel_id: id("dd"), inscription: "00".repeat(20), parent: id("00"), signer: KEY };
   const { fee } = decoded([
     { opcode: 17, payload: inscription },
@@ -25,7 +25,7 @@ test("the least fee of a funded inscription is the one that a real node charged"
   assert.equal(Math.ceil(Number(fee.least) * 1.12), 1_160);
 });
 
-test("rewards come from the block's events", () => {
+test("the logos decoder reads rewards from a block's events", () => {
   const note = { value: 7, pk: KEY };
   const fields = { utxo: { op_id: Array.from({ length: 32 }, () => 1), output_index: 2, note } };
   const events = [
@@ -37,7 +37,7 @@ test("rewards come from the block's events", () => {
   assert.deepEqual([effects, operations], [[mint], [mint]]);
 });
 
-test("what can't be decoded is unknown, with all that it may touch", () => {
+test("an operation or event that can't be decoded is marked unknown, with the ledger state that it may change", () => {
   const { operations, effects } = decoded(
     [
       { opcode: 99, payload: {} },
@@ -59,7 +59,7 @@ test("what can't be decoded is unknown, with all that it may touch", () => {
   );
 });
 
-test("a funding names the notes that the wallet chose, without those of the caller", async () => {
+test("a decoded funding response lists the notes that the wallet added, but not those that the caller supplied", async () => {
   const ops = [{ opcode: 0, payload: { inputs: [NOTE, id("ee")], outputs: [] } }];
   const text = JSON.stringify({ tip: id("01"), funded_tx: { ops } });
   const told: Funding[] = [];

@@ -40,7 +40,7 @@ async function facing(t: TestContext, json: unknown, status = 200) {
   return { ledger: client.ledger ?? assert.fail(), bodies };
 }
 
-test("fees are those that a real node took", async (t) => {
+test("computed fees match those that a real node charged", async (t) => {
   const { ledger } = await facing(t, { tip: A, execution_base_gas_price: 1, storage_gas_price: 1 });
   const price = await ledger.prices(signal);
   const message = { channel: A, parent: ZERO_ID, inscription: new Uint8Array(5) };
@@ -75,7 +75,7 @@ test("each transfer has at most 32 inputs, and is signed with the key of every o
   assert.deepEqual(body, { mantle_tx: { ops }, ops_proofs: [{ ZkSig: "proof" }, { ZkSig: "proof" }] });
 });
 
-test("404 means an empty wallet, and a release that is too old for fees", async (t) => {
+test("a 404 for notes means an empty wallet, and a 404 for prices means a release too old for fees", async (t) => {
   const { ledger } = await facing(t, { code: 404, message: "not found" }, 404);
   assert.deepEqual(await ledger.notes(A, signal), []);
   await assert.rejects(ledger.prices(signal), { code: "NR-NODE-KIND" });

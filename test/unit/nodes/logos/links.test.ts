@@ -25,7 +25,7 @@ const three = (layout: "networkFull" | "networkStar" | "networkChain") =>
     .topologyWith((t) => t[layout]().validators(3))
     .withRunDuration("5m");
 
-test("every backend with processes accepts a chain of real nodes with every fault of links and clocks", () => {
+test("every backend with processes accepts real nodes in a chain topology with every link and clock fault", () => {
   const options = { env: {}, openTransport: () => assert.fail("nothing is started") };
   const deployers = [createLocalDeployer, createComposeDeployer, createKubernetesDeployer].map((make) => make(options));
   const registry = { ...registryOf(deployers), nodeKinds: new Map([[nodeKind.name, nodeKind]]) };
@@ -46,7 +46,7 @@ test("every backend with processes accepts a chain of real nodes with every faul
   }
 });
 
-test("only a layout or a fault that needs relays gets them", () => {
+test("real nodes get link relays only if their topology or a fault needs them", () => {
   const relayed = CAPABILITIES.filter((capability) => /^(link|clock)/.test(capability));
   const tasks = (layout: Parameters<typeof three>[0], ...needs: Capability[]) =>
     relayTasks({ plan: plannedForRealNodes(three(layout).build()), nodeKind, needs }, relayed, true);
@@ -56,7 +56,7 @@ test("only a layout or a fault that needs relays gets them", () => {
   assert.deepEqual(tasks("networkStar"), { links: true, clocks: false });
 });
 
-test("only the settings for layouts keep a node from finding other peers, and from going around a relay", () => {
+test("a logos node discovers other peers and bypasses its relay unless it has the settings for a fixed topology", () => {
   const plan = plannedForRealNodes(three("networkStar").build());
   const ports = { apiPort: 18_080, testingPort: 18_081, peerPort: 18_082 };
   const nodes = plan.topology.nodes.map(({ name, index }) => ({ name, host: `127.1.0.${index + 1}`, ...ports }));

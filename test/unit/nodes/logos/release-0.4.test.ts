@@ -34,7 +34,7 @@ function eraOf(plan: Partial<NetworkPlan>) {
   return parse(text, { logLevel: "silent" }).eras[0];
 }
 
-test("a transaction of 0.4 has the recorded id and fee", () => {
+test("a transaction of release 0.4 has the recorded id and fee", () => {
   assert.equal(transactionHash(tx as MantleTx), tx.hash);
   const note = { id: ZERO_ID, value: 1, pk: ZERO_ID };
   const message = { channel: ZERO_ID, parent: ZERO_ID, inscription: new Uint8Array(724) };
@@ -52,7 +52,7 @@ test("the stand-in as 0.4 computes the recorded transaction id, fee, body root a
   assert.equal(standIn.headerId(header), header.id);
 });
 
-test("both geneses of 0.4 have their known ids", () => {
+test("both genesis blocks of release 0.4 have their known ids", () => {
   const { genesis, smallGenesis: small } = recorded;
   const { locators, provider_id, zk_id, service_note_id: note } = genesis.declaration;
   const declared = { locators: [must(locators[0], "a locator")] as const, provider_id, zk_id, note };
@@ -62,11 +62,11 @@ test("both geneses of 0.4 have their known ids", () => {
   assert.deepEqual([made.tx, made.root, made.id], [small.tx, small.body_root, small.id]);
 });
 
-test("the era of 0.4 has the keys and values that the node ran with", () => {
+test("the generated era settings for release 0.4 match those that a real node ran with", () => {
   assert.deepEqual(eraOf({ consensus: { ...SAMPLE.plan.consensus, k: 3, f: 0.5, slotMs: 4_000 } }), recorded.era);
 });
 
-test("a patch reaches an era with or without its tag", () => {
+test("a deployment patch applies to an era with or without the era's YAML tag", () => {
   const change = { cryptarchia: { learning_rate: 0 } };
   for (const era of [change, { "!V2": change }]) {
     const { cryptarchia } = eraOf({ chain: { deploymentPatch: { eras: { 0: era } } } });
@@ -74,7 +74,7 @@ test("a patch reaches an era with or without its tag", () => {
   }
 });
 
-test("the time of a node with eras is read in each likely form", () => {
+test("the client parses each likely format of the time response of a node with eras", () => {
   const read = (era_timings: object) =>
     v.parse(slotsSchema, { genesis_time: "1970-01-01T00:01:40Z", current_slot: 70, current_epoch: 3, era_timings });
   const era = (slot_duration: unknown) => ({ slot_duration, slots_per_epoch: 20 });

@@ -33,7 +33,7 @@ const PAY = "POST /wallet/transactions/transfer-funds";
 const pay = (client: NodeClient) => client.wallet?.pay({ from: ZERO_ID, to: ZERO_ID, amount: 1n });
 const balance = (client: NodeClient) => client.balance(ZERO_ID);
 
-test("a route that is gone, or that can't read our request, is an error and no refused transaction", async () => {
+test("a missing route, or one that can't parse the request, gives an error instead of a refused transaction", async () => {
   assert.equal(await givenUp(404, "", pay), `${PAY}: the node has no such route (status 404)`);
   assert.equal(
     await givenUp(422, "missing field `fee`", pay),
@@ -46,13 +46,13 @@ test("a route that is gone, or that can't read our request, is an error and no r
   assert.equal(await givenUp(500, "Wallet does not have enough funds", pay), undefined);
 });
 
-test("a route that is gone is no empty wallet, except on releases that answer both alike", async () => {
+test("a missing balance route isn't mistaken for an empty wallet, except on releases that answer both alike", async () => {
   assert.match((await givenUp(404, "", balance)) ?? "", /^GET \/wallet\/\{pk\}\/balance: the node has no such route/);
   assert.equal(await givenUp(404, '{"message":"not found"}', balance), undefined);
   assert.equal(await givenUp(404, "", balance, false), undefined);
 });
 
-test("an answer that is empty, is no JSON, or spells an id differently has an unknown form", async () => {
+test("a response that is empty, isn't JSON or writes an id differently is reported as an unknown format", async () => {
   assert.equal(await givenUp(200, "", pay), `${PAY}: the answer is empty`);
   assert.equal(await givenUp(200, "sent", pay), `${PAY}: the answer is not JSON`);
   assert.equal(await givenUp(200, '{"hash":"3vQB"}', pay), `${PAY}: the field hash is "3vQB": not 64 hex digits`);
@@ -64,13 +64,13 @@ test("a node that names its role in Blend differently isn't taken for one withou
   assert.equal(await givenUp(200, '{"core_info":null}', role), undefined);
 });
 
-test("a line of a stream can have an unknown form too", async () => {
+test("an unreadable line in a node's stream is reported as an unknown format", async () => {
   const read = async (client: NodeClient) =>
     (await client.finalBlocks?.(new AbortController().signal))?.[Symbol.asyncIterator]().next();
   assert.equal(await givenUp(200, '{"height":1}', read), "GET /cryptarchia/lib-stream: the field header_id is missing");
 });
 
-test("a release that can't read an operation which releases write differently goes on", async () => {
+test("a run continues if the node can't parse an operation whose format varies between releases", async () => {
   const operations = logosOperations(planOf({ validators: 1, executors: 0 }));
   const submitting = (opcode: number) => (client: NodeClient) => {
     const at = operations.at({ planned: { name: "validator-0" }, client } as RunningNode);
@@ -83,6 +83,6 @@ test("a release that can't read an operation which releases write differently go
 
 const TRIALS = join(import.meta.dirname, "recorded/trials");
 for (const name of readdirSync(TRIALS)) {
-  test(`every answer in the saved trial ${name} can be read`, () =>
+  test(`the client can parse every response in doctor's recording ${name}`, () =>
     assert.deepEqual(replay(readFileSync(join(TRIALS, name), "utf8")), []));
 }

@@ -29,13 +29,13 @@ async function facing(t: TestContext, json: unknown, status = 200) {
   return { services: createLogosServices(BOUND.name, transport, new AbortController().signal), requests };
 }
 
-test("a claim returns its hash", async (t) => {
+test("claiming a reward returns the transaction's hash", async (t) => {
   const { services, requests } = await facing(t, { tx_hash: A });
   assert.deepEqual(await services.claimReward(), { value: A });
   assert.deepEqual(requests, ["POST /leader/claim {}"]);
 });
 
-test("a refused claim is early only if a later block can help", async (t) => {
+test("a refused reward claim counts as too early only if a later block could make it succeed", async (t) => {
   for (const [reason, isEarly] of [
     ["No claimable voucher found", true],
     ["Wallet does not have enough funds, available=0", true],
@@ -47,7 +47,7 @@ test("a refused claim is early only if a later block can help", async (t) => {
   }
 });
 
-test("a declaration has the node's Blend address, and its note under the names of all releases", async (t) => {
+test("a service declaration has the node's Blend address, and its note under every release's field name", async (t) => {
   const { services, requests } = await facing(t, A);
   assert.deepEqual(await services.declare(BOUND, B), { value: A });
   await services.declare(BOUND, undefined);
@@ -55,7 +55,7 @@ test("a declaration has the node's Blend address, and its note under the names o
   assert.deepEqual(requests, [`${start},"locked_note_id":"${B}","service_note_id":"${B}"}`, `${start}}`]);
 });
 
-test("a withdrawal sends the bare id of the declaration", async (t) => {
+test("a request to withdraw a service declaration contains only the declaration's id", async (t) => {
   const { services, requests } = await facing(t, null);
   assert.deepEqual(await services.withdraw(A), { value: null });
   assert.deepEqual(requests, [`POST /sdp/withdrawal "${A}"`]);
@@ -70,7 +70,7 @@ test("a transaction for Blend goes to its own route, and a release without it sa
   assert.equal(await old.services.disperse(tx), "status 404 for /blend/transactions/disperse");
 });
 
-test("events of transactions and of headers get one form", async (t) => {
+test("the client converts transaction events and header events to one format", async (t) => {
   const deposit = { channel_id: B, amount: 700, metadata: [], notes: [{ note_id: A, value: 700, pk: B }] };
   const unlocked = { note_id: A, service_type: "BN", declaration_id: B };
   const { services } = await facing(t, [
@@ -83,7 +83,7 @@ test("events of transactions and of headers get one form", async (t) => {
   ]);
 });
 
-test("an operation that is unknown keeps its opcode", async (t) => {
+test("the client keeps the opcode of an unknown operation", async (t) => {
   const { services } = await facing(t, {
     transactions: [{ mantle_tx: { hash: A, ops: [{ opcode: 33 }, { opcode: 99 }] } }],
   });
@@ -93,13 +93,13 @@ test("an operation that is unknown keeps its opcode", async (t) => {
   ]);
 });
 
-test("a block whose ledger is gone has no prices", async (t) => {
+test("the client returns no gas prices for a block whose ledger state the node has dropped", async (t) => {
   const { services, requests } = await facing(t, { code: 404, message: "Ledger state not found for block" }, 404);
   assert.equal(await services.gasPrices(A), null);
   assert.deepEqual(requests, [`GET /mantle/gas-prices?tip=${A}`]);
 });
 
-test("streamed blocks have the same win only if their slot and their leader's entropy are equal", async (t) => {
+test("streamed blocks come from the same lottery win only if their slot and their leader's entropy are equal", async (t) => {
   const { read } = (await facing(t, null)).services.blockStream;
   const winOf = (id: string, slot: number, entropy_contribution: string) => {
     const header = { id, parent_block: A, slot, proof_of_leadership: { entropy_contribution } };

@@ -33,7 +33,7 @@ const TEMPLATE = `0: !V2
   root: ${"0".repeat(63)}7
 `;
 
-test("a template gets the plan's values wherever their keys are, and keeps tags, large numbers and hashes", () => {
+test("a deployment template gets the plan's values wherever their keys are, and keeps tags, large numbers and hashes", () => {
   const text = writeYaml(fillTemplate(parseYaml(TEMPLATE, "template"), PLAN, "template"));
   assert.match(text, /^0: !V2\n/);
   assert.deepEqual(parse(text, { intAsBigInt: true, logLevel: "silent" })[0], {
@@ -44,7 +44,7 @@ test("a template gets the plan's values wherever their keys are, and keeps tags,
   });
 });
 
-test("a template that lacks a key of the plan is refused with that key", () => {
+test("a deployment template that lacks a key of the plan is refused with that key", () => {
   const renamed = parseYaml(TEMPLATE.replace("security_param", "depth"), "template");
   assert.throws(() => fillTemplate(renamed, PLAN, "a.yaml"), /a\.yaml has no security_param, which the plan must set/);
 });
@@ -53,7 +53,7 @@ test("an error in a YAML file names the line without quoting it", () => {
   assert.throws(() => parseYaml("key: 1\nkey: secret", "a.yaml"), { message: "a.yaml is not valid YAML at line 2" });
 });
 
-test("a folder that isn't a checkout is refused with what it lacks", (t) => {
+test("a folder that isn't a node checkout is refused, and the error says what it lacks", (t) => {
   assert.throws(() => findCheckout(scratch(t), {}), /has no deployment\/ceremony/);
   assert.match(findCheckout(standInCheckout(t), {}).tool, /target\/debug\/logos-blockchain-tools-genesis$/);
 });
@@ -79,7 +79,7 @@ storage: { backend: { folder_name: /var/lib/node/db } }
 kms: { backend: { keys: { mine: !Zk abcd } } }
 `;
 
-test("finished files keep their keys, lose other hosts and folders, and must agree with the plan", async (t) => {
+test("user-supplied node files keep their keys, lose outside hosts and paths, and must match the plan", async (t) => {
   const folder = scratch(t);
   writeFileSync(join(folder, "deployment.yaml"), RECORDED);
   writeFileSync(join(folder, "node-10.yaml"), OPERATORS_FILE);
@@ -101,7 +101,7 @@ test("finished files keep their keys, lose other hosts and folders, and must agr
   assert.match(finishedLimits(PLAN, chain, startMs + 86_400_000).warnings[0]?.message ?? "", /skip empty epochs/);
 });
 
-test("a snapshot, and a setting that the template lacks, are refused so that a search can leave them out", () => {
+test("an unknown build refuses snapshots and settings that its template lacks, so that a search can skip them", () => {
   const chain = { settings: { learningRate: 0, uncleWindow: 3 } };
   const plan = { ...PLAN, chain, snapshot: { path: "saved", digest: "", version: "0.9.0" } };
   const files = { deployment: RECORDED.replace("learning_rate", "pace"), genesisId: null, filesOf: () => [] };
@@ -109,14 +109,14 @@ test("a snapshot, and a setting that the template lacks, are refused so that a s
   assert.deepEqual([setting?.path, snapshot?.code, rest], ["chain.settings", "NR-SNAPSHOT-FIT", []]);
 });
 
-test("with Blend, a template gets the lottery that the rules for activity proofs assume", () => {
+test("with Blend, a deployment template gets the lottery that the rules for activity proofs assume", () => {
   const other = { activity_threshold_sensitivity: 3, message_frequency_per_round: 0.1 };
   const template = withValues(parseYaml(RECORDED, "template"), other);
   const filled = fillTemplate(template, { ...PLAN, chain: { blend: { ...DEFAULT_BLEND, providers: 2 } } }, "template");
   for (const key of Object.keys(other)) assert.equal(valueAt(filled, key), 1, key);
 });
 
-test("a template gets the public network's values too", () => {
+test("publicNetwork also sets the public network's values in a deployment template", () => {
   const filled = fillTemplate(parseYaml(RECORDED, "template"), { ...PLAN, chain: { publicNetwork: true } }, "template");
   const keys = ["minimum_network_size", "data_replication_factor", "threshold"];
   assert.deepEqual(

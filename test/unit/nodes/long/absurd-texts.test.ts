@@ -92,6 +92,6 @@ test("a very long log line is read in pieces, and nothing of it is lost", (t) =>
   }
 });
 
-test("a wait for an absurd height gets a deadline", () => {
+test("a deadline can be computed even for a wait for an absurdly large block height", () => {
   for (const blocks of HUGE) assert.ok(ends(`${blocks} blocks`, () => slotsForBlocks(blocks, 0.1)) > 10 * blocks);
 });

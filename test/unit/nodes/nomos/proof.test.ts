@@ -5,7 +5,7 @@ import { compressProof } from "../../../../lib/nodes/nomos/proof.ts";
 /** The order of the base field. */
 const P = 21888242871839275222246405745257275088696311157297823662689037894645226208583n;
 
-test("compresses a point to its x coordinate plus one bit for y", () => {
+test("proof encoding compresses a curve point to its x coordinate plus one bit for y", () => {
   const low = ["1", "2", "1"];
   const high = ["1", String(P - 2n), "1"];
   const pair = [

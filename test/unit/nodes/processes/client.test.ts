@@ -123,7 +123,7 @@ test("the node client reports responses that don't match the API", async (t) => 
       await fails(ask(client), "NR-NODE-ANSWER", says);
     });
   }
-  await t.test("a response that isn't JSON", async (t) => {
+  await t.test("the node client reports a response that isn't JSON", async (t) => {
     const { client } = await facing(t, (_request, response) => response.end("<html>"));
     await fails(client.info(), "NR-NODE-ANSWER", /received "<html>"$/);
   });

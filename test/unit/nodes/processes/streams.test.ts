@@ -26,7 +26,7 @@ async function facing(t: TestContext, answer: (response: ServerResponse, path: s
   return { transport, open };
 }
 
-test("a stream arrives while it is open, also with a character that is split, and its signal closes it", async (t) => {
+test("the client reads an HTTP stream as it arrives, joins split characters, and closes the stream on abort", async (t) => {
   const served = Promise.withResolvers<ServerResponse>();
   const bytes = Buffer.from("aé\n");
   const { open } = await facing(t, (response) => {
@@ -53,7 +53,7 @@ test("many open streams leave connections for other requests", async (t) => {
   assert.deepEqual(await transport.request({ ...GET, path: "/other" }), { status: 200, text: "free" });
 });
 
-test("a stream that doesn't begin times out", async (t) => {
+test("an HTTP stream times out if the node never starts its response", async (t) => {
   const { open } = await facing(t, () => undefined);
   await assert.rejects(open({ timeoutMs: 50 }), { code: "NR-NODE-TIMEOUT" });
 });

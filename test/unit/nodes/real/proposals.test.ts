@@ -8,7 +8,7 @@ const BYTES = [...Buffer.from(ID, "hex")].join(", ");
 const coloured = (level: string, target: string, text: string) =>
   `\x1b[2m2026-12-26T12:29:51.988000Z\x1b[0m \x1b[32m${level}\x1b[0m \x1b[2m${target}\x1b[0m\x1b[2m:\x1b[0m ${text}`;
 
-test("the proposals of both generations are read from coloured lines, with their time", () => {
+test("block proposals and their times are parsed from the coloured logs of both node generations", () => {
   for (const text of [
     `proposed block HeaderId(${ID}) with 0 transactions (0 removed)`,
     `proposed block with id HeaderId([${BYTES}]) containing 2 transactions (0 removed)`,
@@ -18,7 +18,7 @@ test("the proposals of both generations are read from coloured lines, with their
   }
 });
 
-test("other mentions of a block and lines that are cut off are no proposals", () => {
+test("truncated log lines and other mentions of a block aren't parsed as block proposals", () => {
   for (const text of [
     `Failed to apply our own proposed block HeaderId(${ID}): FutureBlock`,
     `Received proposal with ID: HeaderId(${ID})`,

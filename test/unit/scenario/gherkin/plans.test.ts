@@ -16,7 +16,7 @@ function problemOf(lines: readonly string[]) {
   return problem;
 }
 
-test("each built-in phrase is the only one that matches its own sentence", () => {
+test("no two built-in Gherkin step definitions match the same step", () => {
   const glossary = new Glossary({}, "phrases.ts");
   for (const { text } of Object.values(PHRASES).flat()) {
     const sentence = text
@@ -30,7 +30,7 @@ test("each built-in phrase is the only one that matches its own sentence", () =>
   }
 });
 
-test("a cluster has the chain, the providers and the wallets of the node's own tests", () => {
+test("a feature file's cluster has the chain, the providers and the wallets of the node's own tests", () => {
   const { document, sites } = planOf([...TWO_WALLETS, 'I start peer node "EXTRA" connected to node "B"']);
   assert.deepEqual(document.consensus, { slotMs: 1_000, k: 20, f: 0.1 });
   assert.deepEqual([document.topology.validators, document.topology.stakes], [3, { 2: 1 }]);
@@ -43,7 +43,7 @@ test("a cluster has the chain, the providers and the wallets of the node's own t
   assert.equal(sites.get("topology.validators"), `${FILE}:6`);
 });
 
-test("overrides reach the consensus, the deployment file and the nodes that start after them", () => {
+test("a feature file's overrides apply to the consensus, the deployment file and the nodes that start after them", () => {
   const { document } = planOf([
     'I have deployment config override "time.slot_duration" as "seconds(3)"',
     'I have deployment config override "cryptarchia.slot_activation_coeff.numerator" as "30"',
@@ -59,7 +59,7 @@ test("overrides reach the consensus, the deployment file and the nodes that star
   assert.deepEqual(document.topology.configPatches, { 1: { net: { pause: "1.500000000", tries: 5 } } });
 });
 
-test("a timed run becomes a plan with traffic and without steps", () => {
+test("a timed run in a feature file becomes a plan with traffic and without steps", () => {
   const { document, customs } = planOf([
     "topology has 3 validators",
     "run duration is 90 seconds",
@@ -78,7 +78,7 @@ test("a timed run becomes a plan with traffic and without steps", () => {
   assert.equal(customs.steps, undefined);
 });
 
-test("an unknown sentence is refused with its line, the nearest phrase and a definition", () => {
+test("an undefined Gherkin step is refused with its line, the closest known step and a suggested definition", () => {
   const { code, at, hint, toPaste } = problemOf([...ONE_NODE, 'node "A" is at hight 5 in 9 seconds']);
   assert.deepEqual([code, at], ["NR-FEATURE-UNKNOWN", `${FILE}:5`]);
   assert.match(hint, /nearest phrase is: node \{node\} is at height \{int\} in \{int\} seconds/);
@@ -130,14 +130,14 @@ for (const [what, lines, line, message] of [
     /securityParam/,
   ],
 ] as const) {
-  test(`${what} is refused at its line`, () => {
+  test(`in a feature file, ${what} is refused at its line`, () => {
     const problem = problemOf(lines);
     assert.equal(problem.at, `${FILE}:${line}`);
     assert.match(problem.message, message);
   });
 }
 
-test("a feature is refused if Gherkin would pass over a part of it", () => {
+test("a feature file is refused if the Gherkin parser would ignore a part of it", () => {
   const start = ONE_NODE.map((line) => `Given ${line}`).join("\n");
   const refusals = [
     [`Feature: F\nScenario: S\ngiven we use IBD peers\n${start}`, /a\.feature:3.*\n.*reads it as a description/],
@@ -149,21 +149,21 @@ test("a feature is refused if Gherkin would pass over a part of it", () => {
   for (const [text, message] of refusals) assert.throws(() => plansOf(text), message);
 });
 
-test("scenarios with the same title, or with none that a name can hold, get different names", () => {
+test("Gherkin scenarios get distinct names even if their titles are equal or have no usable characters", () => {
   const start = ONE_NODE.map((line) => `Given ${line}`).join("\n");
   const text = ["Café, twice!", "Café, twice!", "節點", "Default"].map((title) => `Scenario: ${title}\n${start}`);
   const names = plansOf(`Feature: F\n${text.join("\n")}`).map(({ document }) => document.name);
   assert.deepEqual(names, ["cafe-twice", "cafe-twice-2", "scenario", "default-2"]);
 });
 
-test("the user's phrases are checked, and two that match one sentence are refused", () => {
+test("custom step definitions are validated, and two that match the same Gherkin step are refused", () => {
   assert.throws(() => planOf(ONE_NODE, { "a {colour}": () => 1 }), { code: "NR-FEATURE-PHRASE" });
   assert.throws(() => planOf(ONE_NODE, { a: { runs: () => 1 } as never }), { code: "NR-FEATURE-PHRASE" });
   const plan = planOf([...ONE_NODE, "5 cats"], { "{int} cats": () => 1, "{word} cats": () => 1 });
   assert.match(refusalOf(plan)?.message ?? "", /two phrases match/);
 });
 
-test("a file is another tool's only if it has no known sentence", () => {
+test("a feature file is treated as another tool's only if it has no known step", () => {
   const foreign = (text: string) => isForeign(FILE, text, new Glossary({}, "phrases.ts"));
   assert.ok(foreign("Feature: Login\nScenario: S\nGiven I open the page"));
   assert.ok(foreign("<feature id='eclipse'/>"));
@@ -185,7 +185,7 @@ test("the last value of a key is read from a write-ahead log, also across its bl
   assert.equal(lastWritten(log, "other"), undefined);
 });
 
-test("a scenario has its title, tags, lines and needs, and an example also those of its outline", () => {
+test("a Gherkin scenario keeps its title, tags, lines and requirements, and an example inherits its outline's", () => {
   const text = `@a
 Feature: F
   @b(1,2)
@@ -209,18 +209,18 @@ Feature: F
   );
 });
 
-test("a scenario that no run can honour is skipped, and refused if it is named", () => {
+test("an unsupported Gherkin scenario is skipped, or refused if the user selects it explicitly", () => {
   const plan = planOf(["we join an external network", "a sentence that only Rust knows"]);
   assert.deepEqual(plan.marks?.skips, [{ reason: "it needs a public network", when: {} }]);
   assert.match(refusalOf(plan)?.message ?? "", /can't run, because it needs a public network/);
 });
 
-test("a wrong scenario has no needs, so that no run skips it instead of refusing it", () => {
+test("an invalid Gherkin scenario has no requirements, so that it is refused instead of skipped", () => {
   const plan = planOf([...ONE_NODE, 'gas prices on node "A" equal the genesis gas prices', "a typo"]);
   assert.deepEqual([plan.marks?.needs, refusalOf(plan)?.problems.length], [[], 1]);
 });
 
-test("the funds of a timed run are LGO, so that its wallets don't outweigh the stakes of real nodes", () => {
+test("a feature's timed run counts funds in LGO, so that its wallets don't outweigh the stakes of real nodes", () => {
   const tokens = (funds: number, users: number) => {
     const wallets = `wallets total funds is ${funds} split across ${users} users`;
     const lines = ["topology has 2 validators", "run duration is 60 seconds", wallets, "run scenario"];
@@ -247,11 +247,11 @@ for (const [what, text, line, message] of [
   });
 }
 
-test("a description may contain placeholders, and a table row may end with a comment", () => {
+test("a Gherkin description may contain placeholders, and a table row may end with a comment", () => {
   assert.equal(plansOf(outline("Note: it starts <n> nodes", "| n |\n| 1 | # the least")).length, 1);
 });
 
-test("nothing is rounded: a number reaches a phrase as it was written, or is refused", () => {
+test("a number in a Gherkin step reaches its definition unrounded, or is refused", () => {
   const refusal = (type: string, number: string) =>
     refusalOf(planOf([...ONE_NODE, `pay ${number}`], { [`pay {${type}}`]: () => undefined }))?.message ?? "";
   for (const type of ["int", "long", "float", "double"])
@@ -266,7 +266,7 @@ test("nothing is rounded: a number reaches a phrase as it was written, or is ref
   }
 });
 
-test("a phrase's plan that is pending or uses await is refused, and so is a table with two columns of the same name", () => {
+test("a step definition's plan can't be pending or use await, and a table can't repeat a column name", () => {
   const refusal = (plan: (scenario: unknown, ...values: never[]) => unknown, ...table: string[]) =>
     refusalOf(planOf([...ONE_NODE, "it rains", ...table], { "it rains": { plan } }))?.message ?? "";
   assert.match(

@@ -26,7 +26,7 @@ test("the workflow for GitHub pins each action to a commit, and uses none that i
   }
 });
 
-test("every job that starts nodes takes the project file of a subfolder", () => {
+test("every CI job that starts nodes uses the project file in a subfolder", () => {
   for (const template of ["github.yml", "gitlab.yml"]) {
     const calls = pipelineText(template, { ...USUAL, scenarios: "net" }).match(/nomos-run (run|explore) .*/g) ?? [];
     assert.equal(calls.length, 3);
@@ -34,7 +34,7 @@ test("every job that starts nodes takes the project file of a subfolder", () => 
   }
 });
 
-test("on GitLab, a comparison never becomes a pipeline of its own", () => {
+test("on GitLab, the job that compares builds never starts a pipeline of its own", () => {
   // With workflow rules, jobs without rules are part of a merge request's pipeline too.
   const whole = parse(pipelineText("gitlab.yml", USUAL));
   assert.deepEqual(whole.workflow.rules[0], { if: '$CI_PIPELINE_SOURCE == "merge_request_event"' });

@@ -22,7 +22,7 @@ const choice = (settings: Partial<Settings>) =>
   must(choiceOf(network().build(), { drawnSeed: "1", ...settings }, registry), "the choice");
 const LOGOS = { nodeKind: "logos", backend: "local", profile: "default" };
 
-test("any text is a title, and gives a name that is safe for files and its own", () => {
+test("any text can be a scenario's title, and yields a unique name that is safe for files", () => {
   const titles = [
     "a late node",
     "a, late node",
@@ -47,7 +47,7 @@ test("titles, tags and conditions don't change the digest of a plan", () => {
   assert.equal(digest(marked), digest(network()));
 });
 
-test("a mistake in a mark is refused with its line, also if a correct call follows", () => {
+test("an invalid test annotation is refused with its line, even if a valid call follows", () => {
   const wrong: readonly [(s: ScenarioBuilder) => ScenarioBuilder, RegExp][] = [
     [(s) => s.tag("two words").tag("good"), /"two words" is not a tag/],
     [(s) => s.skip(""), /"" is not a reason/],
@@ -65,12 +65,12 @@ test("a mistake in a mark is refused with its line, also if a correct call follo
   }
 });
 
-test("a condition that is false or undefined marks nothing", () => {
+test("a test annotation has no effect if its condition is false or undefined", () => {
   assert.deepEqual(marksOf(network().skip("a", false).skip("b", undefined)).skips, []);
   assert.equal(skipReason(marksOf(network().skip("always")), LOGOS), "always");
 });
 
-test("a missing need names what is wanted and what is there", () => {
+test("a test's unmet requirement is reported with what it needs and what is available", () => {
   const marks = marksOf(network().needs("real-nodes", "blend", "programs"));
   assert.equal(
     missingNeeds(marks, choice({ deployer: "sim" })),
@@ -84,7 +84,7 @@ test("a missing need names what is wanted and what is there", () => {
   assert.equal(waitsForVersion(newer, factsOf(logos)), true);
 });
 
-test("an unknown version neither skips a test nor excuses its failure", () => {
+test("an unknown node version neither skips a test nor excuses its failure", () => {
   const marks = marksOf(network().skip("old", { version: "<0.4" }).fail("old", { version: "<0.4" }));
   assert.equal(skipReason(marks, LOGOS), undefined);
   assert.deepEqual(testFields(marks, LOGOS), {});
@@ -92,7 +92,7 @@ test("an unknown version neither skips a test nor excuses its failure", () => {
   assert.equal(holds({ version: "*" }, { ...LOGOS, nodeKind: "reference", version: "1.0.0" }), false);
 });
 
-test("only a failure without errors satisfies the mark, and a pass fails", () => {
+test("a test marked .fail passes only if its run fails without errors, and fails if its run passes", () => {
   const counted = (run: Partial<Parameters<typeof markedEnd>[0]>) => {
     const report = { verdict: "failed", errors: [], expectedFailure: { reason: "a bug" }, ...run } as const;
     return countsAs({ ...report, marked: markedEnd(report) });

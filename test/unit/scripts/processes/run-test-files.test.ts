@@ -26,7 +26,7 @@ const ENDLESS = {
 
 describe("the time limit", { concurrency: true, timeout: 120_000 }, () => {
   for (const [what, text] of Object.entries(ENDLESS)) {
-    test(`kills a test file with ${what}`, async (t) => {
+    test(`the test runner kills a test file with ${what}`, async (t) => {
       const file = fileWith(t, text);
       const { failures } = await run(t, [file], { limitMs: 5_000 });
       assert.equal(failures.length, 1);
@@ -35,7 +35,7 @@ describe("the time limit", { concurrency: true, timeout: 120_000 }, () => {
   }
 });
 
-test("finishes even if a leftover process keeps its output open", { timeout: 60_000 }, async (t) => {
+test("the test runner finishes even if a leftover process keeps its output open", { timeout: 60_000 }, async (t) => {
   const file = fileWith(
     t,
     `import { spawn } from "node:child_process";
@@ -46,7 +46,7 @@ test("good", () => spawn("sleep", ["60"], { detached: true, stdio }).unref());`,
   assert.deepEqual([passed, failures], [1, []]);
 });
 
-test("reports each test, and keeps its diagnostics in the log", { timeout: 60_000 }, async (t) => {
+test("the test runner reports each test, and keeps its diagnostics in the log", { timeout: 60_000 }, async (t) => {
   const mixed = fileWith(
     t,
     `test.describe("suite", () => {
@@ -62,7 +62,7 @@ test("reports each test, and keeps its diagnostics in the log", { timeout: 60_00
   assert.match(readFileSync(`${reports}.log`, "utf8"), /took 5 MB/);
 });
 
-test("reports the duration of each file that shares a process", { timeout: 60_000 }, async (t) => {
+test("the test runner reports the duration of each file that shares a process", { timeout: 60_000 }, async (t) => {
   const slow = fileWith(t, 'test("slow", () => new Promise((done) => setTimeout(done, 310)));');
   const quick = fileWith(t, 'test("quick", () => undefined);');
   const { passed, durations } = await run(t, [slow, quick]);
@@ -131,7 +131,9 @@ test("untracked", async (t) => {
   assert.deepEqual([passed, failures], [1, []]);
 });
 
-test("lowers the priority of a test's process and of its session on request", { timeout: 60_000 }, async (t) => {
+test("the test runner lowers the priority of a test's process and of its session on request", {
+  timeout: 60_000,
+}, async (t) => {
   const file = fileWith(
     t,
     `import assert from "node:assert/strict";
@@ -147,14 +149,16 @@ test("nice", () => {
   assert.deepEqual([passed, failures], [1, []]);
 });
 
-test("runs only the tests with the given titles, and reports no others as skipped", { timeout: 60_000 }, async (t) => {
+test("the test runner runs only the tests with the given titles, and reports no others as skipped", {
+  timeout: 60_000,
+}, async (t) => {
   const file = fileWith(t, 'for (const title of ["a (b) c", "--d.", "--de", "b"]) test(title, () => undefined);');
   const { passed, skipped, failures } = await run(t, [file], { titles: ["(b)", "--d."] });
   assert.deepEqual([passed, skipped, failures], [2, [], []]);
   assert.equal((await run(t, [file], { titles: ["renamed"] })).failures.length, 1);
 });
 
-test("leaves out the tests with the given marks", { timeout: 60_000 }, async (t) => {
+test("the test runner leaves out the tests with the given marks", { timeout: 60_000 }, async (t) => {
   const titles = '["a (slow)", "slow", "(slow) b", "c (thorough)"]';
   const file = fileWith(t, `for (const title of ${titles}) test(title, () => undefined);`);
   const { passed, skipped, failures } = await run(t, [file], { skips: ["slow", "thorough"] });

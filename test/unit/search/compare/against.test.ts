@@ -18,7 +18,7 @@ test("--accept takes a known bug under its earlier name too", () => {
   assert.ok(!isAccepted("known bug a", ["known fault b"]));
 });
 
-test("a panic keeps its name when its line moves or its library is updated", () => {
+test("a panic counts as the same bug when its line moves or its library is updated", () => {
   const nameOf = (place: string) => findingNamed(`panic in ${place}: no parent`).subject;
   assert.equal(nameOf("/home/a/tree-1.2.0/src/lib.rs:10:5"), nameOf("/build/tree-1.3.1/src/lib.rs:14:9"));
   assert.notEqual(nameOf("ledger/src/lib.rs:10:5"), nameOf("wallet/src/lib.rs:10:5"));
@@ -41,7 +41,7 @@ test("doubled CPU time per block is reported as a difference, but noise isn't", 
   assert.equal(differs(10, 3), false);
 });
 
-test("a doubled figure is unconfirmed, and not within noise, while its pairs are too few to prove it", () => {
+test("a figure that doubles between builds is unconfirmed, not noise, while too few pairs of runs can prove it", () => {
   const pairs = [160, 240, 180, 220].map((cost) => ({ old: { "CPU per block": 100 }, new: { "CPU per block": cost } }));
   assert.equal(compareMetrics(pairs)[0]?.outcome, "unconfirmed");
 });
@@ -74,18 +74,18 @@ test("a bug that one shard saw on the old build counts as old in all shards", ()
   });
 });
 
-test("the verdict counts the differences that too few runs have shown", () => {
+test("the verdict of a build comparison counts the differences that too few runs have confirmed", () => {
   const { verdict, why } = comparedVerdict(outcomeWith([{ state: "unconfirmed", name: "relation GET /a height" }]));
   assert.deepEqual([verdict, why], ["passed", "nothing new; 1 unconfirmed change"]);
 });
 
-test("a shard that only presumes a fault to be old doesn't overrule another shard's proof", () => {
+test("a shard that only presumes that the old build has a bug doesn't overrule another shard's proof", () => {
   const presumed = outcomeWith([{ state: "in both", name: "known bug a", isWeak: true }]);
   const proven = outcomeWith([{ state: "new", name: "known bug a" }]);
   assert.equal(comparedVerdict(joinOutcomes([presumed, proven])).why, "1 new: known bug a");
 });
 
-test("a change is accepted only if all shards accept it, and the page lists a name that accepts nothing", () => {
+test("a change between builds is accepted only if all shards accept it, and unused --accept names are listed", () => {
   const strict = outcomeWith([{ state: "new", name: "rollback" }], { accept: ["rolback"] });
   const joined = joinOutcomes([outcomeWith([], { accept: ["rollback", "rolback"] }), strict]);
   assert.equal(comparedVerdict(joined).verdict, "failed");
@@ -129,7 +129,7 @@ test("a bug isn't new if another shard saw it only on the old build", () => {
   assert.equal(comparedVerdict(joinOutcomes(shards)).why, "nothing new; 1 in both");
 });
 
-test("the many differences of one route don't push another route off the list", () => {
+test("many differences between builds on one API route don't push another route off the list", () => {
   const subjects = [...Array.from({ length: 40 }, (_, i) => `GET /blocks (range ${i}) length`), "GET /prices tip"];
   const entries = subjects.map((one): Entry => ({ state: "differs", name: `value ${one}`, route: routeIn(one) }));
   assert.match(

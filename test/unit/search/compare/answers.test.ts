@@ -23,7 +23,7 @@ function mismatches(old: Answer, mine: Answer, route: Partial<RouteSample> = {})
   );
 }
 
-test("another value fails, in any field and at any depth, and is quoted from both answers", () => {
+test("a value that differs between two builds' responses fails at any depth, and both values are quoted", () => {
   const id = "a".repeat(64);
   const cases = [
     [{ tip_slot: 7 }, { tip_slot: 3 }, "tip_slot: 7 | 3"],
@@ -41,7 +41,7 @@ test("another value fails, in any field and at any depth, and is quoted from bot
     assert.deepEqual(mismatches(answer(old), answer(mine)), [`fails value GET /x ${expected}`]);
 });
 
-test("a list with other items is one disagreement, and not one for each field of an item", () => {
+test("a list with different items in two builds' responses counts as one mismatch, not one for each field", () => {
   const block = (n: number) => ({ header: { id: `i${n}`, parent: `p${n}`, slot: n }, txs: [n] });
   const [found, ...others] = mismatches(
     answer({ blocks: [block(1), block(2)] }),
@@ -51,11 +51,11 @@ test("a list with other items is one disagreement, and not one for each field of
   assert.match(found ?? "", /^fails value GET \/x blocks\.\*: /);
 });
 
-test("the order of an object's fields means nothing", () => {
+test("comparing two builds' responses ignores the order of an object's fields", () => {
   assert.deepEqual(mismatches(answer({ a: 1, ids: [1, 2] }), answer({ ids: [1, 2], a: 1 })), []);
 });
 
-test("another shape only differs, and doesn't hide another value beside it", () => {
+test("a changed response structure is reported without failing, and doesn't hide a changed value beside it", () => {
   assert.deepEqual(mismatches(answer({ a: 1, b: 1, c: 1 }), answer({ b: "1", c: 2, d: 1 })), [
     "differs fields GET /x: a | d",
     "differs type GET /x b: number | string",
@@ -63,14 +63,14 @@ test("another shape only differs, and doesn't hide another value beside it", () 
   ]);
 });
 
-test("a node's own fields are compared only in their shape, and its other fields in full", () => {
+test("node-specific response fields are compared only by structure, and all other fields by value", () => {
   const [old, mine] = [answer({ peer: { id: 1 }, later: 1 }), answer({ peer: { id: 2, age: 1 }, later: 2 })];
   const shape = "differs fields GET /x peer:  | age";
   assert.deepEqual(mismatches(old, mine, { ownFields: ["peer"] }), [shape, "fails value GET /x later: 1 | 2"]);
   assert.deepEqual(mismatches(old, mine, { ownFields: "all" }), [shape]);
 });
 
-test("a request that only one build takes fails, but another code or a new route only differs", () => {
+test("a request that only one build accepts fails a comparison, but another status or a new route is only reported", () => {
   const outcome = (old: Answer, mine: Answer) => mismatches(old, mine)[0]?.split(" ")[0];
   assert.equal(outcome(answer({}), answer("no such block", 404)), "fails");
   assert.equal(outcome(answer("too large", 400), answer({})), "fails");
@@ -79,7 +79,7 @@ test("a request that only one build takes fails, but another code or a new route
   assert.equal(outcome(answer({}), answer("", 408)), undefined);
 });
 
-test("the shape of an answer doesn't depend on its ids or the length of its lists", () => {
+test("the structure inferred from a response doesn't depend on its ids or the length of its lists", () => {
   const shape = (id: string, items: number) => {
     const body = { notes: { [id.repeat(64)]: { value: items } }, peers: Array(items).fill("x"), gone: null };
     return new Map(
@@ -91,7 +91,7 @@ test("the shape of an answer doesn't depend on its ids or the length of its list
   assert.equal(shape("a", 1).get("fields GET /x notes.*"), "value");
 });
 
-test("a build leaks files only if each of its nodes gains many more than each old node", () => {
+test("a new build counts as leaking files only if each of its nodes opens many more than each old node", () => {
   const before = { cpuSeconds: 0, residentBytes: 0, privateBytes: 0, openFiles: 30 };
   const leaks = (...files: number[]) =>
     costlierIn(
@@ -103,7 +103,7 @@ test("a build leaks files only if each of its nodes gains many more than each ol
   assert.deepEqual([leaks(33, 70, 34), leaks(70, 70, 72), leaks(70, 33, 33)], [[], [], []]);
 });
 
-test("the new build gets most of the stake and the faults, and the swap gives those to the old one", () => {
+test("in a mixed network the new build gets most of the stake and the faults, and swapping gives them to the old", () => {
   const builds = { old: { name: "old", nodes: [] }, new: { name: "new", nodes: [] } };
   const newNodes = (firstStake: number, targets: string[], isSwapped = false) => {
     const { document } = scenario("a")
@@ -117,7 +117,7 @@ test("the new build gets most of the stake and the faults, and the swap gives th
   assert.deepEqual(newNodes(50_000, ["validator-1", "validator-2"]), ["validator-0", "validator-2"]);
 });
 
-test("the old build gets a validator that makes blocks, if one leaves the new build half of the stake", () => {
+test("in a mixed network the old build gets a validator that makes blocks, if the new build keeps half the stake", () => {
   const builds = { old: { name: "old", nodes: [] }, new: { name: "new", nodes: [] } };
   const newNodes = (executors: number, ...stakes: number[]) => {
     const { document } = scenario("a")

@@ -52,49 +52,49 @@ function decided(scenarios: Outcomes | Outcomes[], more: Partial<Disagreement> =
 
 const STEADY = { swap: "builds", repeat: "builds", control: "nobody" } as const;
 
-test("the swap and one run of the old build confirm a disagreement", () => {
+test("a mismatch between builds is confirmed by a run with the builds swapped and a run of the old build", () => {
   assert.deepEqual(decided(STEADY), ["new", 2]);
   assert.deepEqual(decided(STEADY, { fails: false }), ["differs", 2]);
 });
 
-test("a disagreement that two old nodes have in the same scenario is no change", () => {
+test("a mismatch isn't blamed on the new build if two old nodes show it in the same scenario", () => {
   assert.deepEqual(decided({ ...STEADY, swap: "old nodes" }), [null, 2]);
   assert.deepEqual(decided({ ...STEADY, control: "old nodes" }), [null, 2]);
 });
 
-test("old nodes that disagreed in another scenario don't excuse a steady disagreement", () => {
+test("old nodes that disagreed in another scenario don't excuse a consistent mismatch between builds", () => {
   assert.deepEqual(decided(STEADY, {}, true), ["new", 5]);
   assert.deepEqual(decided({ ...STEADY, repeat: "nobody" }, {}, true), [null, 3]);
 });
 
-test("a disagreement that needs the new build in its first place is confirmed by repeats", () => {
+test("a mismatch that disappears when the builds swap nodes is confirmed by repeating the original run", () => {
   assert.deepEqual(decided({ ...STEADY, swap: "nobody" }), ["new", 5]);
   assert.deepEqual(decided({ swap: "nobody", repeat: "nobody", control: "nobody" }), ["unconfirmed", 4]);
 });
 
-test("a higher cost counts only if it follows the build into its other place", () => {
+test("higher resource use counts against a build only if it persists when the builds swap nodes", () => {
   assert.deepEqual(decided(STEADY, { topic: "figure" }), ["new", 1]);
   assert.deepEqual(decided({ ...STEADY, swap: "nobody" }, { topic: "figure" }), [null, 1]);
 });
 
-test("a disagreement stays undecided if its repeats end with errors", () => {
+test("a mismatch between builds stays undecided if its repeats end with errors", () => {
   assert.deepEqual(decided({ ...STEADY, swap: "error" }), ["undecided", 4]);
 });
 
-test("a decision that stays with its place after the swap is no change", () => {
+test("a refusal that stays with the same node when the builds are swapped isn't a change between builds", () => {
   const ofPlace = { ...STEADY, swap: "reversed" } as const;
   assert.deepEqual(decided(ofPlace, { topic: "flaw", values: ["accepted", "refused with 400"] }), [null, 2]);
   assert.deepEqual(decided(ofPlace, { topic: "status", values: ["200", "503 not ready"] }), [null, 2]);
   assert.deepEqual(decided(ofPlace, { values: ["true", "false"] }), ["new", 2], "a negated field looks like that");
 });
 
-test("a repeat that a crash has cut short doesn't clear a disagreement", () => {
+test("a repeat that a crash has cut short doesn't clear a mismatch between builds", () => {
   assert.equal(decided({ ...STEADY, swap: "crash" }, { topic: "figure" })[0], "undecided");
   assert.equal(decided({ ...STEADY, swap: "nobody", repeat: "crash" })[0], "undecided");
   assert.equal(decided({ ...STEADY, swap: "crash" })[0], "new");
 });
 
-test("earlier scenarios in which a disagreement was rare or noise leave room for one in which it is steady", () => {
+test("a consistent mismatch between builds is confirmed even if it was rare or noise in earlier scenarios", () => {
   const rare: Outcomes = { swap: "nobody", repeat: "nobody", control: "nobody" };
   const noise: Outcomes = { ...STEADY, first: ["builds", "old nodes"] };
   for (const earlier of [rare, noise]) assert.equal(decided([...Array(5).fill(earlier), STEADY])[0], "new");

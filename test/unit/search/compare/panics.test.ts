@@ -46,12 +46,12 @@ test("a panic that the old build survives doesn't excuse an exit of the new one"
   assert.ok(isAccepted(names.join(), ["finding panic in a.rs: queue is closed"]), "the released name covers it");
 });
 
-test("a signal that no panic raises is a bug of its own", () => {
+test("a node's death by a signal that panics don't raise counts as a separate bug", () => {
   const [segv, abort] = ["SIGSEGV", "SIGABRT"].map((signal) => panicking(["a.rs:7"], undefined, signal));
   assert.deepEqual(segv && abort && newIn(segv, abort).map(nameOf), ["finding no-unexpected-exit (SIGSEGV)"]);
 });
 
-test("files with the same name in two crates have different panics, but a checkout may move", () => {
+test("panics in same-named files of two crates are different bugs, but the checkout's location doesn't matter", () => {
   const differ = (mine: string, old: string) => newIn(panicking([mine]), panicking([old])).length > 0;
   assert.ok(differ("services/blend/src/backends/libp2p/mod.rs:7", "services/network/src/backends/libp2p/mod.rs:7"));
   assert.ok(differ("wallet/src/lib.rs:7", "services/wallet/src/lib.rs:7"));

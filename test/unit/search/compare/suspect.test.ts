@@ -131,7 +131,7 @@ test("a bug that most trials show only on the new build is new without a repeat,
   assert.equal(after(...times(5, true, false), [true, null]).state, "new", "a later trial undoes no proof");
 });
 
-test("other trials rarely prove a bug that both builds have, even if the old one runs only those that showed it", () => {
+test("a bug of both builds is rarely called new, even if the old build runs only the trials that showed it", () => {
   const random = randomStream("equal trials");
   for (const rate of [0.1, 0.3, 0.5]) {
     const pair = () => (random.float() < rate ? ([true, random.float() < rate] as const) : ([false, null] as const));
@@ -170,7 +170,7 @@ test("a known bug of the old build's version is presumed old, until it repeats o
   );
 });
 
-test("a lead is open until it repeats, and undecided until enough runs confirm it as new", () => {
+test("an anomaly in a comparison stays open until it repeats, and undecided until enough runs confirm it as new", () => {
   const { suspect, run, decide } = suspecting(lead);
   run(1, "old", clean);
   assert.equal(suspect.state, "open lead");
@@ -181,7 +181,7 @@ test("a lead is open until it repeats, and undecided until enough runs confirm i
   assert.equal(suspect.state, "new");
 });
 
-test("a lead that most trials show is undecided, unless the old build has shown it in one of them", () => {
+test("an anomaly that most trials show is undecided, unless the old build has shown it in one of them", () => {
   const delay = () => lead("tolerance");
   assert.equal(
     suspecting(delay).addTrials([
@@ -215,7 +215,7 @@ test("a delay or a generic panic of the old build excuses the new build only in 
   );
 });
 
-test("two generic panics in one file are two suspects, so that a frequent old one excuses no new one", () => {
+test("two generic panics in one file are tracked separately, so that a frequent old one doesn't hide a new one", () => {
   const keysAt = (line: number) =>
     observationsOf(runWith([`panic in a/lib.rs:${line}:5: index out of bounds`], {}, "log-errors", "crash")).map(
       (one) => keyOf("new", one),
@@ -244,7 +244,7 @@ test("a generic panic may move to another line, but one of the old build doesn't
   assert.notEqual(state, "new", "a second panic in one run doesn't make the moved one new");
 });
 
-test("two panics of one line and one run are two observations if their later words differ", () => {
+test("two panics from one source line in one run are counted separately if their messages end differently", () => {
   const failures = ["timeout", "corrupt"].map((rest) => ({
     ...{ expectation: "log-errors", finding: "", summary: "" },
     trace: { bug: "panic in a/lib.rs:7:5: the store has failed", role: "crash", rest } as const,
@@ -255,7 +255,7 @@ test("two panics of one line and one run are two observations if their later wor
   );
 });
 
-test("an operation that the old build missed in another scenario excuses the new build only if its miss doesn't repeat", () => {
+test("an operation that the old build lost in another scenario excuses the new build only if its loss doesn't repeat", () => {
   const after = (mine: () => Trial, old: () => Trial) => {
     const { suspect, run, decide } = suspecting(missed);
     run(9, "old", missed);
@@ -267,7 +267,7 @@ test("an operation that the old build missed in another scenario excuses the new
   assert.deepEqual(after(missed, missed), ["in both", true]);
 });
 
-test("a miss that doesn't repeat doesn't excuse the other scenarios that showed it, and the shortest comes first", () => {
+test("if a lost operation doesn't repeat in one scenario, a comparison tries the others, shortest first", () => {
   const { suspect, see, run, next } = suspecting(missed);
   run(9, "old", missed);
   for (const number of [5, 4, 3, 2]) see(number);
@@ -280,7 +280,7 @@ test("a miss that doesn't repeat doesn't excuse the other scenarios that showed 
   assert.equal(suspect.state, "undecided", "a late repeat counts");
 });
 
-test("a miss of both builds doesn't excuse a scenario that the old build couldn't run", () => {
+test("an operation that both builds lose doesn't excuse a scenario that the old build couldn't run", () => {
   const { suspect, see, run, next } = suspecting(missed);
   run(1, "old", clean, 3);
   see(2);
@@ -289,7 +289,7 @@ test("a miss of both builds doesn't excuse a scenario that the old build couldn'
   assert.deepEqual([suspect.state, suspect.nextRound], ["undecided", undefined]);
 });
 
-test("a miss counts as old everywhere only after both builds have shown it in three scenarios", () => {
+test("a lost operation counts as an old bug everywhere only after both builds have shown it in three scenarios", () => {
   const { suspect, see, run } = suspecting(missed);
   for (const number of [1, 2, 3, 4]) see(number);
   for (const number of [1, 2, 3]) {
@@ -342,7 +342,7 @@ test("an incompatibility needs two runs and a control run, and is reported only 
   assert.equal(await breaking("upgrade", "rollback"), "working broken needless working 6");
 });
 
-test("an incompatibility explains its run's failures only if it repeats, and is new only if the old build alone passes", async () => {
+test("an incompatibility of builds explains its run's failures only if it repeats, and is new only if the old build alone passes", async () => {
   assert.match(
     (await together((_, side) => (side === "old" ? runWith(["exit"], { isCut: true }) : split()))).summary,
     /^open/,
@@ -358,7 +358,7 @@ test("a crash that the old build has shown in another scenario proves no incompa
   assert.match((await together(make, () => true)).summary, /^open/);
 });
 
-test("a value that only some runs sample waits for the others, and gets no runs once they can't prove it", () => {
+test("a difference that only some runs sample gets a lower priority, and no more runs once they can't confirm it", () => {
   const { suspect, run } = suspecting(answering("5"));
   run(1, "old", answering("6"), 2);
   run(1, "new", answering("5"));

@@ -5,7 +5,7 @@ import { FirstRound, untriedText } from "../../../../lib/search/explore/first-ro
 const MIXES = [["payments", "channels"], ["bursts"], ["blend"]];
 const WHOLE = { index: 1, count: 1 };
 
-test("a round that the budget has ended names its missing themes, and the budget that it needs", () => {
+test("a search whose time budget ends during its first round names the untried themes and the budget needed", () => {
   const round = new FirstRound(MIXES, WHOLE);
   round.end(1, round.begin(1) ?? []);
   round.begin(2);
@@ -15,7 +15,7 @@ test("a round that the budget has ended names its missing themes, and the budget
   );
 });
 
-test("a trial that didn't judge one of its themes gets two more tries, after the others", () => {
+test("a search trial that didn't judge one of its themes gets two more tries, after the others", () => {
   const round = new FirstRound(MIXES, WHOLE);
   const begun = [];
   for (let number = 1; round.isWaiting; number++) {
@@ -32,7 +32,7 @@ test("a trial that didn't judge one of its themes gets two more tries, after the
   assert.equal(round.untried(60), undefined);
 });
 
-test("each shard answers for its own part of the round", () => {
+test("each shard of a search is responsible only for its own part of the first round", () => {
   const parts = [1, 2].map((index) => new FirstRound(MIXES, { index, count: 2 }).untried(1)?.themes);
   assert.deepEqual(parts, [["payments", "channels", "blend"], ["bursts"]]);
 });

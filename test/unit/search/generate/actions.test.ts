@@ -144,7 +144,7 @@ test("a scenario's description gives the genesis time, and sums up a long list o
   ]);
 });
 
-test("a scenario that is repeated to fail more often has its actions in each round", () => {
+test("a scenario that is lengthened to fail more often repeats its actions in each round", () => {
   const written = scenario("twice")
     .topologyWith((t) => t.validators(2))
     .operationsWith((ops) => ops.send("split").send("join").send("payment", { at: "9s" }))

@@ -30,7 +30,7 @@ function draws(builder: ScenarioBuilder, length: number, deployer = "sim", famil
   });
 }
 
-test("drawn plans pass the checks without a warning, and cover every kind of fault (slow)", () => {
+test("randomly generated plans pass validation without a warning, and cover every kind of fault (slow)", () => {
   // Containers have no faults of disks, and only a theme knows the providers of Blend.
   const [ofDisks, ofThemes] = [
     ["disk-full", "power-cut"],
@@ -56,14 +56,14 @@ test("drawn plans pass the checks without a warning, and cover every kind of fau
   assert.deepEqual(new Set(all.map(({ plan }) => plan.topology.nodes.length)), new Set([3, 4, 5, 6, 7]));
 });
 
-test("the trials of a family share their seed and stakes, but not their faults", () => {
+test("search trials of the same family share their seed and stakes, but not their faults", () => {
   const all = draws(five({ stakes: [1, 900] }), 4, "sim", "shared");
   const distinct = (values: readonly unknown[]) => new Set(values.map((one) => JSON.stringify(one))).size;
   assert.equal(distinct(all.map(({ plan }) => [plan.seed, plan.topology.nodes.map(({ stake }) => stake)])), 1);
   assert.equal(distinct(all.map(({ faults }) => faults)), 4);
 });
 
-test("drawn plans stay within their bounds, and a seed repeats them", () => {
+test("randomly generated plans stay within their bounds, and a seed repeats them", () => {
   const bounded = () =>
     five({ nodes: 4, layouts: ["chain"], stakes: [7, 9], load: 2, faults: ["pause"], faultCount: 3 })
       .wallets(20)
@@ -83,13 +83,13 @@ test("drawn plans stay within their bounds, and a seed repeats them", () => {
   assert.equal(draws(bounded(), 1)[0]?.digest, all[0]?.digest);
 });
 
-test("a node with its own patch stays in networks of every size", () => {
+test("a search keeps a node that has its own patch in generated networks of every size", () => {
   const patched = five({ faultCount: 0 }).topologyWith((t) => t.nodeConfigPatch(4, { misbehave: { kind: "stall" } }));
   for (const { plan } of draws(patched, 10))
     assert.equal(plan.topology.nodes.filter((one) => one.configPatch).length, 1);
 });
 
-test("impossible bounds are refused with their reason (slow)", () => {
+test("impossible search bounds are refused with their reason (slow)", () => {
   assert.throws(() => five({ nodes: [7, 3], layouts: [] }).build(), /7 is more than 3.*the list is empty/s);
   assert.throws(() => draws(five({ faults: ["bandwidth"] }), 1), /bandwidth can't be drawn .* backend sim/);
   assert.throws(() => draws(five({ nodes: 2, stakes: 1, faults: ["pause"] }), 1), /NR-PLAN-QUORUM/);
@@ -103,7 +103,7 @@ test("impossible bounds are refused with their reason (slow)", () => {
   );
 });
 
-test("a scenario with steps gets faults only if it asks for them", () => {
+test("a search adds faults to a scenario with steps only if the scenario asks for them", () => {
   const count = (bounds: ExploreOptions) =>
     draws(
       five(bounds).steps(async () => undefined),

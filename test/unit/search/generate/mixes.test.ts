@@ -17,7 +17,7 @@ function first(length: number, mixes: Mixes) {
   return Array.from({ length }, (_, i) => mixes.of(i + 1));
 }
 
-test("each theme gets a trial first, then mixes leave themes out until all pairs that may meet have met", () => {
+test("a search tries each theme once, then combines subsets of themes until it has tried every allowed pair", () => {
   const all = first(30, new Mixes(THEMES, "1", NOTHING_COVERED));
   assert.deepEqual(all.slice(0, 7), [["epochs"], ["epochs", "blend"], ...NAMES.slice(2).map((name) => [name])]);
   assert.ok(all.slice(7).every(({ length }) => length >= 2 && length < NAMES.length));
@@ -28,7 +28,7 @@ test("each theme gets a trial first, then mixes leave themes out until all pairs
   );
 });
 
-test("themes with one place in the opening share their first trial, unless this build has met them", () => {
+test("search themes with the same starting position share a trial, unless they were already tried on this build", () => {
   const places: Record<string, number> = { disk: 0, kills: 1, cuts: 1, blend: 2 };
   const themes = THEMES.map((one) => ({ ...one, ...(one.name in places && { openings: [places[one.name] ?? 0] }) }));
   const mixes = new Mixes(themes, "1", NOTHING_COVERED);
@@ -38,7 +38,7 @@ test("themes with one place in the opening share their first trial, unless this 
   ]);
 });
 
-test("a later search makes only those opening trials of a theme that this build lacks", () => {
+test("a later search runs only those initial trials of a theme that haven't yet run on this build", () => {
   const places = { a: [0, 102], b: [0, 103], c: [1, 102] };
   const themes = Object.entries(places).map(([name, openings]) => ({ name, about: "", openings }));
   const fresh = new Mixes(themes, "1", NOTHING_COVERED);
@@ -47,14 +47,14 @@ test("a later search makes only those opening trials of a theme that this build 
   assert.deepEqual([later.firstRound, later.of(1), later.isOpening], [[["c"]], ["a", "c"], false]);
 });
 
-test("a theme with a small share gets fewer mixes", () => {
+test("a search theme with a low weight appears in fewer trials", () => {
   const themes = THEMES.map((theme) => (theme.name === "disk" ? { ...theme, share: 0.5 } : theme));
   const all = first(200, new Mixes(themes, "1", { ...NOTHING_COVERED, themes: ONCE })).flat();
   const times = (name: string) => all.filter((one) => one === name).length;
   assert.ok(times("disk") > 10 && times("disk") < times("cuts") * 0.75, `${times("disk")} of ${times("cuts")}`);
 });
 
-test("a shard that skips trials gives the others the same themes", () => {
+test("a search trial gets the same themes even if its shard skips other trials", () => {
   assert.deepEqual(
     new Mixes(THEMES, "1", NOTHING_COVERED).of(20),
     first(20, new Mixes(THEMES, "1", NOTHING_COVERED))[19],
@@ -68,7 +68,7 @@ test("a later search begins with the themes and pairs that earlier ones missed",
   assert.ok(mixes.some((mix) => mix.includes("cuts") && mix.includes("kills")));
 });
 
-test("a theme that keeps meeting an old fault becomes rare, but still comes with those that build on it", () => {
+test("a search theme that keeps hitting an old bug is picked less often, but still with themes that depend on it", () => {
   const mixes = new Mixes(THEMES, "1", { ...NOTHING_COVERED, themes: ONCE });
   for (let i = 0; i < 30; i++) mixes.note(["kills", "epochs"], true);
   const all = first(200, mixes);

@@ -51,18 +51,18 @@ for (const file of [
   "scenarios/steps/faults.scenario.ts",
   "scenarios/steps/late-joiner.scenario.ts",
 ]) {
-  test(`${file} gives the same run after it was printed, and needs no profile`, async () => {
+  test(`${file} gives the same run after it was printed as source code, and needs no profile`, async () => {
     assertSurvives((await importScenario(file)).default, { profile: "fast" });
   });
 }
 
-test("a plan that was fitted to real nodes gives the same run after it was printed", async () => {
+test("a plan that was fitted to real nodes gives the same run after it was printed as source code", async () => {
   for (const name of ["rolling-restart", "steps/blend-edge-nodes"]) {
     assertSurvives((await importScenario(`scenarios/${name}.scenario.ts`)).default, { nodeKind: "logos" });
   }
 });
 
-test("rare options and the values of --set survive printing", () => {
+test("rare options and the values of --set survive when a plan is printed as a scenario file", () => {
   const written = scenario("rare")
     .topologyWith((t) => t.networkFull().validators(4).stake(1, 7).limits({ memory: "1GiB" }))
     .initializeWallet(9_001, 30)

@@ -15,7 +15,7 @@ function row(trial: number, more: Partial<Row> = {}): Row {
   };
 }
 
-test("the grid counts only trials that were judged, and no repeats", () => {
+test("the grid on a search's page counts only trials that were judged, and no repeats", () => {
   const rows = [
     row(1),
     row(2, { verdict: "failed" }),
@@ -27,7 +27,7 @@ test("the grid counts only trials that were judged, and no repeats", () => {
   assert.deepEqual([trials.length, judged[cell], failed[cell]], [3, 2, 1]);
 });
 
-test("coverage that several shards reach is new only once", () => {
+test("a search's page counts coverage as new only once, even if several shards reach it", () => {
   const shards = [[row(5, { signals: ["a", "b"] })], [row(2, { signals: ["a"] })]];
   const joined = joinHistories(shards.map((rows) => historyOf(rows, SUBJECT)));
   assert.deepEqual(

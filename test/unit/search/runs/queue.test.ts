@@ -31,7 +31,7 @@ function timed(more: Partial<QueueOptions> = {}) {
   return { queue, makeTrials, purposes: () => queue.table.rows.map(({ purpose }) => purpose) };
 }
 
-test("measurements of one scenario share their runs, and a later one asks only for the missing ones", async () => {
+test("a search's measurements of one scenario share their runs, and a later one adds only the missing runs", async () => {
   const { queue } = scriptedQueue(() => setImmediate(FAILED), { jobs: 8 });
   await Promise.all([measured(queue, "a", times(3)), measured(queue, "a", times(2), "lead")]);
   assert.equal(queue.table.rows.length, 3);
@@ -39,7 +39,7 @@ test("measurements of one scenario share their runs, and a later one asks only f
   assert.equal(queue.table.rows.length, 4);
 });
 
-test("the runs of a short scenario go before those that have waited for longer", async () => {
+test("a search's queue runs a short scenario before others that have waited longer", async () => {
   const { queue } = scriptedQueue(() => setImmediate(FAILED));
   const scenario = { ...named("short"), isShort: true } as const;
   await Promise.all([
@@ -62,7 +62,7 @@ test("the worst finding is shrunk and measured before the next one gets a run", 
   assert.equal(queue.table.rows.map((row) => row.scenario).join(" "), "crash crash crash late late late");
 });
 
-test("the runs of one build don't count for another", async () => {
+test("a search's queue doesn't reuse the runs of one build for another build", async () => {
   const { queue } = scriptedQueue(() => FAILED);
   await measured(queue, "a", times(2));
   const old = await measure(queue, { purpose: "confirm", scenario: named("a"), side: "old", symptom, until: times(1) });
@@ -77,7 +77,7 @@ test("a failure that always occurs is repeated only four times, however many wor
   assert.deepEqual(await rateOf({ ...PASSED, verdict: "inconclusive" }), { failed: 0, runs: 0, tries: 20 });
 });
 
-test("no more runs than jobs are in progress, apart from those in real time", async () => {
+test("a search has no more concurrent runs than jobs, apart from runs in real time", async () => {
   let most = 0;
   const { queue } = scriptedQueue(
     async () => {
@@ -93,13 +93,13 @@ test("no more runs than jobs are in progress, apart from those in real time", as
   assert.equal(most, 3);
 });
 
-test("leads get one run for every four trials", async () => {
+test("a search spends one run on unexplained anomalies for every four trials", async () => {
   const { queue, makeTrials, purposes } = timed();
   await Promise.all([measured(queue, "lead", times(2), "lead"), makeTrials(9)]);
   assert.equal(purposes().join(" "), "trial trial trial trial lead trial trial trial trial lead trial");
 });
 
-test("runs start in the order of their purposes, and only the first round's trials go before findings", async () => {
+test("a search's queue orders runs by purpose, and only first-round trials go before work on findings", async () => {
   const isOpening = (): boolean => !purposes().includes("trial");
   const { queue, purposes } = timed({ isOpening });
   const order = ["start", "saved", "confirm", "trial", "difference", "shrink", "trial", "lead"] as const;
@@ -109,7 +109,7 @@ test("runs start in the order of their purposes, and only the first round's tria
   assert.deepEqual(purposes(), order);
 });
 
-test("once a comparison has failed, its first round goes before the proof of further bugs", async () => {
+test("once a comparison has failed, it finishes its first round of trials before it confirms further bugs", async () => {
   const { queue, purposes } = timed({ isOpening: () => true, hasFailed: () => true });
   const order = ["trial", "confirm", "difference"] as const;
   const scenario = named("a");
@@ -130,7 +130,7 @@ test("a comparison begins no trial that it couldn't decide in time", async () =>
   assert.equal(purposes().length, 17);
 });
 
-test("a measurement returns what it has when its purpose reaches its limit or is closed", async () => {
+test("a search's measurement returns partial results when its category of runs reaches its limit or is closed", async () => {
   const { queue } = scriptedQueue(() => PASSED, { jobs: 4 });
   queue.limit("lead", 2);
   assert.equal((await measured(queue, "a", times(9), "lead")).tries, 2);
@@ -138,14 +138,14 @@ test("a measurement returns what it has when its purpose reaches its limit or is
   assert.equal((await measured(queue, "a", times(9))).tries, 2);
 });
 
-test("an error in one investigation ends the others, and reaches the caller", async () => {
+test("an error in one of a search's concurrent investigations ends the others, and reaches the caller", async () => {
   const { queue } = scriptedQueue(() => PASSED);
   queue.spawn(measured(queue, "endless", () => 1));
   queue.spawn(Promise.reject(new Error("the disk is full")));
   await assert.rejects(queue.finish(), /the disk is full/);
 });
 
-test("no run counts once a program has been replaced", async () => {
+test("a search counts no further runs once a node program has been replaced", async () => {
   const digests = ["a", "a", "b"];
   const { queue } = scriptedQueue(() => {
     const run = { programs: [{ name: "./node", digest: digests.shift() }], coverage: {} };

@@ -33,7 +33,7 @@ function addTrial(table: Table, signals: readonly string[] = [], digest = "one")
   table.add({ purpose: "trial", side: "new", scenario: scenarioOf(job, 1), job, trial, atSeconds: 1, seconds: 1 });
 }
 
-test("a search sees the rows of all earlier ones with its subject and settings, even if they ran side by side", (t) => {
+test("a search reads the run history of all earlier searches with its subject and settings, even concurrent ones", (t) => {
   const folder = scratch(t);
   for (const table of [open(folder), open(folder)]) addTrial(table);
   const others = [
@@ -46,7 +46,7 @@ test("a search sees the rows of all earlier ones with its subject and settings, 
   );
 });
 
-test("a row has only the coverage that is new for its program", (t) => {
+test("a row of the search history stores only the coverage that is new for its node program", (t) => {
   const folder = scratch(t);
   addTrial(open(folder), ["a"]);
   const [same, rebuilt] = [open(folder), open(folder)];
@@ -55,7 +55,7 @@ test("a row has only the coverage that is new for its program", (t) => {
   assert.deepEqual([same.rows[0]?.signals, rebuilt.rows[0]?.signals], [["b"], ["a", "b"]]);
 });
 
-test("a search with a file writes the table only once it has something for later searches", (t) => {
+test("a search of a scenario file writes its history only once it has something for later searches", (t) => {
   const folder = join(scratch(t), "a.failures");
   const table = open(folder, SEARCH, true);
   addTrial(table, ["a"]);
@@ -66,7 +66,7 @@ test("a search with a file writes the table only once it has something for later
   assert.deepEqual([next.earlierRows.length, next.earlierLeads.map(({ state }) => state)], [1, ["explained"]]);
 });
 
-test("a damaged or foreign table is refused with its line, and is left as it is", (t) => {
+test("a damaged or foreign search history file is refused with its line, and is left as it is", (t) => {
   const folder = scratch(t);
   const path = join(folder, TABLE_FILE);
   addTrial(open(folder));
@@ -79,7 +79,7 @@ test("a damaged or foreign table is refused with its line, and is left as it is"
   }
 });
 
-test("a table opens with Windows line ends, a byte order mark, or a last line that a full disk cut short", (t) => {
+test("a search history file opens with Windows line ends, a byte order mark, or a last line that a full disk cut short", (t) => {
   const folder = scratch(t);
   const path = join(folder, TABLE_FILE);
   addTrial(open(folder));
@@ -89,7 +89,7 @@ test("a table opens with Windows line ends, a byte order mark, or a last line th
   assert.equal(open(folder).earlierRows.length, 2);
 });
 
-test("a write that is cut at any place costs only its own row, although another search appends to it", (t) => {
+test("a partial write to the search history loses only its own row, even if another search appends after it", (t) => {
   const folder = scratch(t);
   const path = join(folder, TABLE_FILE);
   const going = open(folder);
@@ -105,7 +105,7 @@ test("a write that is cut at any place costs only its own row, although another 
   }
 });
 
-test("a long table drops the rows that no view uses, and keeps its leads and kept trials", (t) => {
+test("a long search history drops unused rows, but keeps its anomalies and corpus trials", (t) => {
   const folder = scratch(t);
   const path = join(folder, TABLE_FILE);
   const first = open(folder);
@@ -125,7 +125,7 @@ test("a long table drops the rows that no view uses, and keeps its leads and kep
   );
 });
 
-test("a trial that an earlier version kept is used only if it has the search's variables and chain", (t) => {
+test("a corpus trial from an earlier version is reused only if it has the search's variables and chain", (t) => {
   const folder = scratch(t);
   const forms = [{}, { nodeEnv: { FAST_SYNC: "1" } }, { consensus: { k: 12 } }];
   const trials = forms.map((form, i) => ({

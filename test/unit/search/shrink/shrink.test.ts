@@ -67,7 +67,7 @@ test("shrinking leaves the needed faults at round times, whatever the number of 
   assert.deepEqual(await shrunk((hasBoth) => (hasBoth ? FAILED : PASSED), { jobs: 5 }), best);
 });
 
-test("shrinking doesn't slide to another finding of the same expectation", async () => {
+test("shrinking doesn't switch to another finding of the same expectation", async () => {
   const other = { ...FAILED, failures: [{ ...failure, finding: "standstill" }] };
   assert.deepEqual((await shrunk((hasBoth) => (hasBoth ? FAILED : other))).kinds, ["wipe", "pause"]);
 });
@@ -79,7 +79,7 @@ test("a failure that shows every second time shrinks, even among inconclusive ru
   assert.deepEqual((await shrunk(outcome, { isExact: false })).kinds, ["wipe", "pause"]);
 });
 
-test("a rarer failure needs more passes to be ruled out", () => {
+test("shrinking needs more passing runs to reject a candidate if the failure is rarer", () => {
   assert.deepEqual(
     [1, 0.5, 0.2].map((rate) => runsToRuleOut(rate)),
     [1, 5, 14],
@@ -126,7 +126,7 @@ test("outside the simulation, shrinking tries the blamed node's last fault befor
   ]);
 });
 
-test("shrinking picks the last fault before the failure by drive time, and tries it after the first final blocks", async () => {
+test("shrinking picks the last fault before the failure by time since the workloads began, and tries it after the first final blocks", async () => {
   const written = scenario("late")
     .topologyWith((t) => t.networkFull().validators(3).securityParam(10))
     .enableNodeControl()
@@ -144,7 +144,7 @@ test("shrinking picks the last fault before the failure by drive time, and tries
   );
 });
 
-test("a fault that needs a final block waits for one, and the drive keeps room for it", async () => {
+test("in a shrunk scenario, a fault that needs a final block waits for one, and the run stays long enough", async () => {
   const written = scenario("final")
     .topologyWith((t) => t.networkFull().validators(3).securityParam(20))
     .enableNodeControl()
@@ -244,7 +244,7 @@ async function guessedAtEnd(verdict: Trial["verdict"]): Promise<number[]> {
   return nodes;
 }
 
-test("a guess that has failed once stays if the budget ends its second run, but not if that run has passed", async () => {
+test("shrinking keeps a candidate that failed once if time runs out in its second run, but not if that run passes", async () => {
   assert.deepEqual([await guessedAtEnd("interrupted"), await guessedAtEnd("passed")], [[3], []]);
 });
 
@@ -288,7 +288,7 @@ test("if a network doesn't form, shrinking first removes its traffic and faults"
   );
 });
 
-test("a rare failure of an idle network gets several times the blocks of a whole run, however short its drive", () => {
+test("to reproduce a rare failure of an idle network, shrinking runs several times as many blocks as a whole run", () => {
   const written = scenario("idle")
     .topologyWith((t) => t.validators(3))
     .withRunDuration("5s")
@@ -301,7 +301,7 @@ test("a rare failure of an idle network gets several times the blocks of a whole
   assert.ok(blocks >= 75, `the drive has ${blocks} blocks`);
 });
 
-test("two passes rule a cut out if the smallest scenario fails in every run", async () => {
+test("shrinking rejects a candidate after two passes if the smallest scenario so far fails in every run", async () => {
   const written = scenario("certain")
     .topologyWith((t) => t.networkFull().validators(3))
     .enableNodeControl()
@@ -331,7 +331,7 @@ test("two passes rule a cut out if the smallest scenario fails in every run", as
   assert.equal(Math.max(...[...Map.groupBy(passing, (one) => one).values()].map(({ length }) => length)), 2);
 });
 
-test("nodes keep their few notes while a scenario shrinks, and lose that setting at the end", () => {
+test("shrinking removes the setting for the nodes' own notes only as its last change", () => {
   const written = scenario("notes")
     .topologyWith((t) => t.networkFull().validators(4))
     .wallets(5)

@@ -56,7 +56,7 @@ async function shrunk(fails: (document: WrittenDocument, run: number) => boolean
   return { end, best, ran };
 }
 
-test("a failure that shows every time needs one run for each change, and one without the fault that causes it", async () => {
+test("shrinking a deterministic failure runs each candidate once, and only one without the fault that causes it", async () => {
   const { end, best, ran } = await shrunk((document) => stopMs(document) > 0);
   assert.deepEqual([end, faultsOf(best).map(({ kind }) => kind), best.workloads.length], ["smallest", ["stop"], 1]);
   assert.equal(new Set(ran.map((one) => JSON.stringify(one))).size, ran.length);
@@ -64,7 +64,7 @@ test("a failure that shows every time needs one run for each change, and one wit
   assert.ok(ran.length <= 16, `it took ${ran.length} runs`);
 });
 
-test("shrinking takes back the changes that have failed only by luck", async () => {
+test("shrinking reverts the changes whose runs failed only by chance", async () => {
   const { end, best } = await shrunk(
     (document, run) => stopMs(document) >= 20_000 || (stopMs(document) > 0 && run === 1),
   );

@@ -13,7 +13,7 @@ function ofKind(kind: string): Failure {
   return { expectation: "mine", finding: "", summary: "", trace: { bug, variant: bug, role: "proof" } };
 }
 
-test("a renamed finding stands only for the bug in its heading", () => {
+test("a renamed finding file still represents only the bug that its header comment names", () => {
   using folder = temporaryFolder("nomos-run-test-");
   const path = join(folder.path, "issue-1.scenario.ts");
   const named = (heading: string) => {
@@ -26,7 +26,7 @@ test("a renamed finding stands only for the bug in its heading", () => {
   assert.deepEqual(named("Fails mine:"), ["mine: alpha", "mine: beta", "mine: hunter2"]);
 });
 
-test("the page of a finding never has the name of the index", () => {
+test("a finding's page never gets the same file name as the index of findings", () => {
   using folder = temporaryFolder("nomos-run-test-");
   const names = ["index", "Index"].map((check) => basename(freePath(folder.path, check)));
   assert.deepEqual(names, ["index-2.scenario.ts", "Index-2.scenario.ts"]);

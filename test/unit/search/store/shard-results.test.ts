@@ -7,7 +7,7 @@ import { scratch } from "../../../support/program.ts";
 
 const STORED = join(import.meta.dirname, "../../../runs/released/a2e2bdb7/scenarios/shard-2/search-one-2-of-2.json");
 
-test("the summary of shards names a finding by its bug, which has the kind of a custom violation", (t) => {
+test("the summary of shards names a finding after its bug, including the kind of a custom violation", (t) => {
   const folder = scratch(t);
   const path = join(folder, "search.json");
   const failures = [{ expectation: "own", finding: "", summary: "", file: "a.scenario.ts", bug: "own: stale" }];
@@ -16,7 +16,7 @@ test("the summary of shards names a finding by its bug, which has the kind of a 
   assert.deepEqual(joinSearches([path], screen, folder)[0]?.failures, ["shard 2: own: stale: a.scenario.ts"]);
 });
 
-test("the summary of a comparison is inconclusive if no shard has reached a state", (t) => {
+test("the summary of a comparison is inconclusive if no shard has reached a required state", (t) => {
   const folder = scratch(t);
   const path = join(folder, "search.json");
   const lists = { accept: [], entries: [], pairs: [], together: [], doubts: [] };

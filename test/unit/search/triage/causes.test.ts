@@ -57,7 +57,7 @@ test("a known panic explains the exit that it caused and the node's lateness, bu
   assert.deepEqual(bugsAfterKnownPanic(exit, judged("fault-recovery"), judged("agreement")), ["agreement"]);
 });
 
-test("a known panic doesn't explain an exit in the node's next life", () => {
+test("a known panic doesn't explain an exit after the node has restarted", () => {
   assert.deepEqual(bugsAfterKnownPanic({ start: 2, t: 52_000 }), ["no-unexpected-exit (exit code 1)"]);
 });
 
@@ -65,7 +65,7 @@ function failure(expectation: string, trace: Trace): Failure {
   return { expectation, finding: "", summary: "", trace };
 }
 
-test("the symptoms of one node are one finding, and a broken rule hides neither them nor another node's", () => {
+test("one node's symptoms form one finding, and a rule violation hides neither them nor another node's", () => {
   const all = [
     failure("ledger", { bug: "ledger", role: "proof", node }),
     failure("keep-up", { bug: "first", role: "symptom", node }),
@@ -76,7 +76,7 @@ test("the symptoms of one node are one finding, and a broken rule hides neither 
   assert.deepEqual(mainFailures(all).map(bugOf), ["ledger", "first", "second"]);
 });
 
-test("shrinking doesn't slide to the same symptom with another cause", () => {
+test("shrinking doesn't switch to the same symptom with another cause", () => {
   const after = (...signs: string[]) => failure("agreement", { bug: "", role: "symptom", warning: signs[0], signs });
   assert.deepEqual(
     [after("noise", "rare"), after("common")].map((one) => isSame(one, after("rare"))),
@@ -84,7 +84,7 @@ test("shrinking doesn't slide to the same symptom with another cause", () => {
   );
 });
 
-test("each kind of finding has its own symptom, and one that the machine explains is no bug", () => {
+test("each kind of violation is a separate symptom, and one that host problems explain isn't a bug", () => {
   const violation = (kind: string, more = {}) => ({
     kind,
     text: `${kind} seen`,
@@ -107,7 +107,7 @@ test("each kind of finding has its own symptom, and one that the machine explain
   assert.deepEqual(symptoms(95), ["first seen, and 2 more", "second seen"]);
 });
 
-test("trouble of the whole network is a finding of its own if it began well before that of a node", () => {
+test("a network-wide failure is a separate finding if it began well before a single node's failure", () => {
   const bugs = (atMs: number) =>
     mainFailures([
       failure("keep-up", { bug: "late node", role: "symptom", node, atMs: 100_000 }),
@@ -116,7 +116,7 @@ test("trouble of the whole network is a finding of its own if it began well befo
   assert.deepEqual([bugs(10_000), bugs(90_000)], [["late node", "left out"], ["late node"]]);
 });
 
-test("a node that ends without a word, together with one that panics, shows no second bug", () => {
+test("a node that exits silently at the same time as another panics doesn't count as a second bug", () => {
   const bugs = (t: number) => {
     const exit = { start: 1, expected: false, why: "exit code 1", code: 1, signal: null };
     const { events } = new Recording(plan)
@@ -135,7 +135,7 @@ test("a node that ends without a word, together with one that panics, shows no s
   );
 });
 
-test("wrong transactions with different flaws are different findings", () => {
+test("invalid transactions with different flaws are different findings", () => {
   const violations = ["a", "b"].map((flaw) => ({ kind: "wrong-included", text: "", fields: { flaw } }));
   const report = { verdict: "failed", expectations: [judged("operations", { violations })] } as const;
   assert.equal(failuresOf(report, { plan, events: [] }).length, 2);
@@ -271,7 +271,7 @@ test("a node that never catches up after its restart is at fault from the end of
   assert.ok(Number(trace?.atMs) - Number(trace?.driveAtMs) >= 70_000, JSON.stringify(trace));
 });
 
-test("a title keeps the digits of a word, and leaves out numbers and ids", () => {
+test("a finding's title keeps the digits of a word, and leaves out numbers and ids", () => {
   assert.equal(
     quoted("GET /v2/blocks gave 503 for sha256 of Vec<u8> 0xab12cd34ef after 1.5s"),
     '"GET /v2/blocks gave … for sha256 of Vec<u8> … after …s"',
@@ -289,7 +289,7 @@ function tracedIn(expectations: JudgedExpectation[], events: RunEvent[] = []) {
   return traced(failuresOf({ verdict: "failed", expectations }, remains), remains);
 }
 
-test("the two ends of a range are two bugs, and shrinking can't slip from one to the other", () => {
+test("violating a metric's upper and lower limits are two bugs, and shrinking can't switch between them", () => {
   const limits = { "max(w.queue) <": 10, "max(w.queue) >": 0 };
   const [high = assert.fail(), low = assert.fail()] = [50, 0].flatMap((value) =>
     tracedIn([judged("thresholds", { figures: { "max(w.queue)": value }, limits })]),
@@ -302,7 +302,7 @@ test("the two ends of a range are two bugs, and shrinking can't slip from one to
   ]);
 });
 
-test("the error of a workload is the same bug in every folder", () => {
+test("a workload's error counts as the same bug whichever folder the scenario is in", () => {
   const [here = assert.fail(), there = assert.fail()] = ["/home/a/s.ts", "/ci/s.ts"].flatMap((file) => {
     const place = { source: { file, line: 7, column: 1 }, unplaced: "status 404" };
     const ended = { workload: "w", outcome: "failed", why: `status 404 (${file}:7)`, figures: {}, ...place } as const;
@@ -313,12 +313,12 @@ test("the error of a workload is the same bug in every folder", () => {
   assert.deepEqual(withFormerName(here).map(bugOf), ["w (status N)", "w (status N (/home/a/s.ts:N))"]);
 });
 
-test("the title of a refusal keeps the digits of a word", () => {
+test("the title of a finding about a refusal keeps digits that are part of a word", () => {
   const fields = { status: 500, said: '{"message": "no sha256 for block 0xff at 17"}', route: "GET /blocks" };
   assert.match(nameViolation({ kind: "status-5xx", fields })?.title ?? "", /"no sha256 for block … at …"/);
 });
 
-test("a gap between blocks has its own time and text, although the chain also has too few blocks", () => {
+test("a gap between blocks is reported with its own time and text, even if the chain also has too few blocks", () => {
   const run = new Recording(plan).boot().opened(1, 0);
   for (let height = 1; height <= 40; height++) run.block(height);
   const evidence = run.closed(300, 40).evidence();
@@ -334,7 +334,7 @@ test("a gap between blocks has its own time and text, although the chain also ha
   );
 });
 
-test("a warning that a late node keeps logging names its bug, and a failed request for a tip doesn't", () => {
+test("a lagging node's bug is named after a warning that it keeps logging, but not after a failed tip request", () => {
   const warning = (t: number, text: string) => ({ node, t, text: `2026-01-01T00:00:00Z WARN chain::ibd: ${text}` });
   const complaints = [
     warning(11_000, 'failed to fetch tip from PeerId("12D3"): channel closed'),
@@ -367,12 +367,12 @@ test("late transactions don't hide an invalid one that the same check has seen",
   );
 });
 
-test("shrinking doesn't slide to a panic whose message ends differently", () => {
+test("shrinking doesn't switch to a panic whose message ends differently", () => {
   const panic = (rest: string) => failure("log-errors", { bug: "panic in a.rs:1: failed", role: "crash", rest });
   assert.deepEqual([isSame(panic("Proof"), panic("Proof")), isSame(panic("Balance"), panic("Proof"))], [true, false]);
 });
 
-test("a known crash explains much later trouble only of its own node, and only until that restarts", () => {
+test("a known crash explains much later failures only on the crashed node, and only until that node restarts", () => {
   const crash = failure("no-unexpected-exit", { bug: "panic", role: "crash", known: true, node, atMs: 50_000 });
   const isExplained = (more: Partial<Trace>) =>
     mainFailures([crash, failure("keep-up", { bug: "late", role: "symptom", atMs: 3_600_000, ...more })]).length === 0;
@@ -380,7 +380,7 @@ test("a known crash explains much later trouble only of its own node, and only u
   assert.deepEqual([{ atMs: 60_000 }, {}, { node }, { node, story }].map(isExplained), [true, false, true, false]);
 });
 
-test("all ways to get a price wrong have one key", () => {
+test("all kinds of wrong gas price are grouped as one finding", () => {
   const violations = [1, 9].map((said) => ({
     kind: "price-off-rule",
     text: "",

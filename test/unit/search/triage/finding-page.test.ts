@@ -49,7 +49,7 @@ test("a finding's page escapes text from nodes, and shows whether the user has e
   ]);
 });
 
-test("a page asks for a private report only if the evidence shows that a stranger could stop nodes or make money", () => {
+test("a finding's page asks for a private report only if the evidence shows that a stranger could stop nodes or make money", () => {
   const sent: Need[] = [{ type: "traffic", text: "", runs: 3 }];
   const crash = failure("no-unexpected-exit", { role: "crash" });
   const harms = [
@@ -72,7 +72,7 @@ function storyAt(atMs: number, { events }: Recording, violation?: Violation) {
   return storyOf({ role: "proof", node, atMs }, violation, events, foldHistory({ plan, events, occupancy: () => 0.9 }));
 }
 
-test("a full disk counts as a trigger, although its node doesn't restart", () => {
+test("a full disk counts as a finding's trigger, although its node doesn't restart", () => {
   const run = new Recording(plan)
     .boot()
     .opened(1, 0)
@@ -83,7 +83,7 @@ test("a full disk counts as a trigger, although its node doesn't restart", () =>
   assert.deepEqual(storyAt(24_000, run).triggers, [{ name: "writes to a full disk", of: "node" }]);
 });
 
-test("only the first start after a wipe has an empty disk, and the restart that ends a full disk is no trigger", () => {
+test("only the first start after a wipe counts as an empty disk, and the restart after a full disk isn't a bug's trigger", () => {
   const run = new Recording(plan).boot().opened(1, 0);
   for (const [i, kind] of ["wipe", "disk-full"].entries()) {
     const [fault, at] = [`chaos ${i + 1}`, 10_000 * (i + 1)];
@@ -102,7 +102,7 @@ test("only the first start after a wipe has an empty disk, and the restart that 
   assert.equal(timeline.filter(({ text }) => text.includes("empty disk")).length, 1);
 });
 
-test("a page says when the times of its steps begin", () => {
+test("a finding's page says from which moment the times of its steps count", () => {
   const story = { triggers: [], timeline: [{ t: 19_000, text: "fault" }], isAfterRestart: false };
   const page = pageOf({ failure: failure("ledger", { story, began: "noon", driveAtMs: 14_000 }) });
   assert.match(page, /start of the run, at `noon`\. The steps' times count from 14s\./);
@@ -145,7 +145,7 @@ function logsOf(...lines: (readonly (readonly [number, string])[])[]): Logs {
   };
 }
 
-test("log clues are the lines in which a node differs from its healthy peers, however early, but not routine lines", () => {
+test("a finding quotes the lines in which a node differs from its healthy peers, however early, but not routine lines", () => {
   const routine = [
     [1, "INFO chain: recovered height=0"],
     [2, "INFO leader: starting proposals"],
@@ -198,7 +198,7 @@ test("an invalid transaction in a block is rated as a way to make money, unless 
   assert.deepEqual(harms, ["money", "rule"]);
 });
 
-test("a standstill that begins with a long outage of all nodes has their restart as its trigger", () => {
+test("a chain stall that begins with a long outage of all nodes has their restart as its trigger", () => {
   const targets = plan.topology.nodes.map(({ name }) => name);
   const fault = { fault: "chaos 1", kind: "kill", target: targets.join(", ") };
   const run = new Recording(plan)
@@ -214,13 +214,13 @@ test("a standstill that begins with a long outage of all nodes has their restart
   assert.deepEqual(triggers, [{ name: "a restart", of: "node" }]);
 });
 
-test("a fork that needs only traffic asks for a private report", () => {
+test("a finding's page recommends private disclosure if traffic alone causes a fork", () => {
   const harmWith = (hasFaults: boolean) =>
     harmOf([failure("agreement")], [{ type: "traffic", text: "", runs: 2 }], hasFaults);
   assert.deepEqual([harmWith(false), harmWith(true)], ["attack", "fork"]);
 });
 
-test("a page warns that traffic alone may cause a fork or a standstill, until a fault is shown to be necessary", () => {
+test("a finding's page warns that traffic alone may cause a fork or a standstill, until a fault is shown to be necessary", () => {
   const rate = { failed: 2, runs: 2 };
   const warns = (harm: FindingFacts["harm"], ...needs: Need[]) =>
     pageOf({ harm, shrunk: { isSmallest: false, own: rate, overSeeds: rate, needs } }).includes("traffic alone");
@@ -230,12 +230,12 @@ test("a page warns that traffic alone may cause a fork or a standstill, until a 
   );
 });
 
-test("a page leaves out a scenario that is too long for an issue tracker", () => {
+test("a finding's page leaves out a scenario that is too long for an issue tracker", () => {
   const page = pageOf({ source: "// a request\n".repeat(7_000) });
   assert.ok(page.length < 65_536 && page.includes("so attach"));
 });
 
-test("the page of a simulated run says from when its steps count", () => {
+test("the page of a simulated finding says from which moment the times of its steps count", () => {
   const story = { timeline: [{ t: 38_200, text: "fault" }] } as unknown as Trace["story"];
   const page = pageOf({ failure: failure("ledger", { ...(story && { story }), driveAtMs: 3_200 }) });
   assert.match(page, /Times count from the start of the run\. The steps' times count from 3\.2s\./);

@@ -67,7 +67,7 @@ test("every kind of violation has a short title without numbers", () => {
   assert.deepEqual(unfit, []);
 });
 
-test("a title has the details that tell bugs apart, but not those of one run", () => {
+test("a finding's title has the details that tell bugs apart, but not those of one run", () => {
   const said = `{"code":500,"message":"Item 0x${"ab".repeat(32)} is already there"}`;
   const panic = { location: "ledger/src/lib.rs:7:1", message: `no block ${"ab".repeat(32)} at validator-2\nmore` };
   const contradiction = { node, about: "height", tip: "ab", said: "6", seen: "24" } as const;
@@ -95,7 +95,7 @@ test("a title has the details that tell bugs apart, but not those of one run", (
   );
 });
 
-test("a scenario's own checks and workloads get titles, and a violation may bring its own", () => {
+test("findings from custom checks and workloads get titles, and a violation may supply its own title", () => {
   const violations = [violation("index-lost"), { ...violation("stale"), title: "a cache is stale" }];
   const thrown = { workload: "pay", outcome: "failed", why: "validator-2 refused 12 payments", figures: {} } as const;
   assert.deepEqual(
@@ -149,7 +149,7 @@ test("a finding's title doesn't name its trigger twice", () => {
   );
 });
 
-test("only a scenario without faults and workloads is called calm", () => {
+test("a finding's title calls a network calm only if the scenario has no faults and no workloads", () => {
   const cut = three()
     .enableNodeControl()
     .chaosWith((chaos) => chaos.powerCut({ at: "5s", for: "90s", targets: "validator-1" }))
@@ -161,7 +161,7 @@ test("only a scenario without faults and workloads is called calm", () => {
   );
 });
 
-test("each way to break a rule is a bug of its own, which still has the rule's name as its former one", () => {
+test("each way to violate a rule is a separate bug, which keeps the rule's name as an alias", () => {
   const off = (price: string, said: number) => violation("price-off-rule", { price, said, due: 5 });
   const failures = failuresIn("chain-rules", {
     violations: [off("storage", 9), off("storage", 8), off("storage", 2), off("execution", 9)],
@@ -193,7 +193,7 @@ test("two rules that one change of epoch breaks are two findings, also after a r
   assert.equal(findings("final-block-fell-back", "height-fell-over-restart"), 1);
 });
 
-test("a page's steps name every setting that differs from its default", () => {
+test("the steps on a finding's page name every setting that differs from its default", () => {
   const { document } = scenario("all")
     .topologyWith((t) =>
       t.networkChain().validators(3).securityParam(30).slotDuration("2s").activeSlotCoeff(0.25).stake(0, 5_000),
@@ -220,7 +220,7 @@ test("a page's steps name every setting that differs from its default", () => {
   ]);
 });
 
-test("the title of a long chain of errors has its first part and its cause", () => {
+test("a finding's title shortens a long chain of errors to its first part and its cause", () => {
   const titleFor = (template: string) => nameViolation({ kind: "log-error", fields: { template } })?.title;
   assert.equal(
     titleFor(
@@ -234,7 +234,7 @@ test("the title of a long chain of errors has its first part and its cause", () 
   );
 });
 
-test("a long title keeps only its last trigger", () => {
+test("a finding's title keeps only its last trigger if it would be too long", () => {
   const triggers = ["a partition", "a restart"].map((name): Trigger => ({ name, of: "node" }));
   const startOf = (summary: string) =>
     titleOf(
@@ -249,7 +249,7 @@ test("a long title keeps only its last trigger", () => {
   ]);
 });
 
-test("the title of an exit ends with a whole word", () => {
+test("the title of a finding about a node's exit is truncated at a word boundary", () => {
   const why =
     "exit code 1, not by us: the node's stored state is damaged: block 4a74597da9 is missing from the finalised chain";
   const ended = new Recording(plan).at(1_000, "node.ended", { node, start: 1, expected: false, why });

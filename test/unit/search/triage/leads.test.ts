@@ -47,7 +47,7 @@ test("a logged error keeps its id whatever data follows its message, and counts 
   );
 });
 
-test("an error belongs to a fault only if it also ends with it", () => {
+test("a logged error is attributed to a fault only if it stops when the fault ends", () => {
   const fault = { fault: "f", kind: "partition", target: "validator-0", targets: ["validator-0"], plannedAt: 0 };
   const isOfFault = (lastAt: number) => {
     const run = new Recording(plan)
@@ -58,7 +58,7 @@ test("an error belongs to a fault only if it also ends with it", () => {
   assert.deepEqual([12_000, 120_000].map(isOfFault), [true, undefined]);
 });
 
-test("whatever a run gave up is a lead, unless a failure ended the run early", () => {
+test("a search treats anything that a run gave up on as an anomaly, unless a failure ended the run early", () => {
   const run = new Recording(plan).at(1_000, "warning", { text: "ledger stopped observing at 17", gaveUp: true });
   const ids = () => leadsOfWarnings("ledger", [], {}, run.events).map(({ id }) => id);
   assert.deepEqual(ids(), ["the run gave up: ledger stopped observing at N"]);
@@ -66,7 +66,7 @@ test("whatever a run gave up is a lead, unless a failure ended the run early", (
   assert.deepEqual(ids(), []);
 });
 
-test("a trial doesn't count as decided if the machine excused a failure, or a valid transaction is missing", () => {
+test("a trial doesn't count as decided if a host problem excused a failure, or a valid transaction is missing", () => {
   const { customs } = plannerOf(written).resolve(written.document);
   const isDecided = (kind: string, more: Pick<Judgement, "figures" | "details">) =>
     leavesTrialDecided(
@@ -80,7 +80,7 @@ test("a trial doesn't count as decided if the machine excused a failure, or a va
   assert.ok(!isDecided("operations", { figures: { valid: 9, included: 8, wrong: 0 } }));
 });
 
-test("invalid transfers count as wrong input, and a calm repeat has none", () => {
+test("invalid transfers count as invalid input, so an anomaly's undisturbed rerun leaves them out", () => {
   const workloads = [
     { kind: "transactions", name: "t", custom: false, options: { rate: 1, invalid: { percent: 10 } } },
   ];
@@ -88,7 +88,7 @@ test("invalid transfers count as wrong input, and a calm repeat has none", () =>
   assert.deepEqual([provocationIn(document), provocationIn(unprovoked(document))], ["wrong input", null]);
 });
 
-test("repairs, long lags and unknown warnings are leads, but a warning about the scenario itself isn't", () => {
+test("a search treats repairs, long lags and unknown warnings as anomalies, but not a warning about the scenario", () => {
   const kindsOf = (kind: string) =>
     leadsOfWarnings("chain-rules", [{ kind, text: "", fields: {} }]).map((one) => one.kind);
   assert.deepEqual(["connection-lost", "brand-new", "unsupported"].map(kindsOf), [["repair"], ["warning"], []]);
@@ -96,7 +96,7 @@ test("repairs, long lags and unknown warnings are leads, but a warning about the
   assert.deepEqual([4_000, 90_000].map(ofLag), [[], ["tolerance"]]);
 });
 
-test("a write error isn't a lead while a fault has filled that node's disk", () => {
+test("a write error isn't an anomaly while a fault has filled that node's disk", () => {
   const disks = (["full", "sound"] as const).map(
     (condition, seq): RunEvent => ({
       v: 1,
@@ -156,7 +156,7 @@ async function followed(
   return [...[...repeats].flatMap(([form, runs]) => Array<string>(runs).fill(form)), state].join(" ");
 }
 
-test("an error that repeats becomes a finding if it comes with harm, or if nothing provokes it", async () => {
+test("a logged error that repeats becomes a finding if it does harm, or if nothing provokes it", async () => {
   assert.equal(await followed({}, { strict: 5 }, { document: FAULTY, hasHarm: true }), "strict finding");
   assert.equal(await followed({}, { strict: 9 }), "strict finding");
   assert.equal(await followed({ count: 6 }, { longer: 12, strict: 9 }), "longer strict finding");
@@ -168,7 +168,7 @@ test("an error that repeats becomes a finding if it comes with harm, or if nothi
   assert.equal(await followed({ count: 1 }, { longer: 1 }), "longer open");
 });
 
-test("an error counts as explained only if invalid input causes it, or if it stops when its fault ends", async () => {
+test("a logged error counts as explained only if invalid input causes it, or if it stops when its fault ends", async () => {
   const gone = { longer: 2, plain: 0 };
   assert.equal(await followed({}, gone, { document: WRONG }), "longer plain explained");
   assert.equal(await followed({ isDuringFault: true }, gone, { document: FAULTY }), "longer plain explained");
@@ -177,7 +177,7 @@ test("an error counts as explained only if invalid input causes it, or if it sto
   assert.equal(await followed({}, { longer: 2, plain: null }, { document: WRONG }), "longer plain open");
 });
 
-test("an error stays an open lead if the scenario's own code may have provoked it", async () => {
+test("a logged error stays unexplained if the scenario's own code may have provoked it", async () => {
   const { document } = scenario("own")
     .topologyWith((t) => t.validators(3))
     .steps(async ({ nodes: [node] }) => await node.stop())
@@ -185,18 +185,18 @@ test("an error stays an open lead if the scenario's own code may have provoked i
   assert.equal(await followed({}, { longer: 30, plain: 30, strict: 30 }, { document }), "longer open");
 });
 
-test("a busy machine explains a lead only if the lead disappears in a repeat", async () => {
+test("a busy machine explains an anomaly only if the anomaly disappears in a rerun", async () => {
   const busy = { kind: "tolerance", wasBusy: true } as const;
   assert.equal(await followed(busy, { longer: 0 }), "longer explained");
   assert.equal(await followed(busy, { longer: 1 }), "longer open");
   assert.equal(await followed(busy, { longer: null }), "longer open");
 });
 
-test("a lead that doesn't recur is closed after three repeats, or after one if chance explains it", async () => {
+test("a search closes an anomaly that doesn't recur after three reruns, or after one if chance explains it", async () => {
   assert.equal(await followed({ kind: "repair" }, { longer: 0 }), "longer longer longer explained");
   assert.equal(await followed({ kind: "chance" }, { longer: 0 }), "longer explained");
 });
 
-test("a lead that always comes with one finding belongs to it, without a repeat", async () => {
+test("an anomaly that always accompanies one finding is attributed to that finding without a rerun", async () => {
   assert.equal(await followed({ kind: "repair" }, {}, { companion: "ledger" }), "finding");
 });

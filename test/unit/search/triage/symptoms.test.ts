@@ -14,19 +14,19 @@ function troubleIn(hasEndedEarly: boolean, ...failures: Failure[]): string | und
   return trouble && bugOf(trouble);
 }
 
-test("a logged error explains the leads of its run if a standstill follows it", () => {
+test("a logged error explains its run's anomalies if the chain stalls after it", () => {
   const error = failure("log-errors", { bug: "error", role: "proof", node: "validator-1", atMs: 9_000 });
   const standstill = failure("keep-up", { bug: "standstill", role: "symptom", atMs: 10_000 });
   assert.deepEqual([troubleIn(false, price, error, standstill), troubleIn(false, price, error)], ["error", undefined]);
 });
 
-test("a broken rule from the start of a run doesn't explain its leads, if another failure has ended that run", () => {
+test("a rule violation at the start of a run doesn't explain its anomalies if another failure ended the run", () => {
   const fork = failure("agreement", { bug: "fork", role: "symptom", node: "validator-2", atMs: 90_000 });
   const lie = failure("no-contradiction", { bug: "lie", role: "proof", node: "validator-2", atMs: 90_000 });
   assert.deepEqual([troubleIn(true, price, fork), troubleIn(true, price, lie)], ["fork", "lie"]);
 });
 
-test("a wrong transaction that is accepted and then included is one bug, but another flaw is a second one", () => {
+test("an invalid transaction that is accepted and then included is one bug, but another flaw is a second one", () => {
   const wrong = (rule: string, flaw: string, node: string, atMs: number) =>
     failure("operations", { bug: `${rule} ${flaw}`, role: "proof", rule, flaw, node, atMs });
   const bundles = bundlesOf([

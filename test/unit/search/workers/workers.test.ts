@@ -54,16 +54,16 @@ async function runWith(t: TestContext, pods: WorkerProcess[], signal = NEVER) {
 const lostWithFolder = () => pod("failed", () => "the worker was lost");
 const WITHOUT_FOLDER = { verdict: "failed", hasFolder: false, runs: 1, kept: [] };
 
-test("a failure whose folder is lost with its worker is made again for its evidence", async (t) => {
+test("a failed trial runs again to collect evidence if its run folder was lost with its worker", async (t) => {
   const pods = [lostWithFolder(), pod("failed", (folder) => void mkdirSync(folder, { recursive: true }))];
   assert.deepEqual(await runWith(t, pods), { verdict: "failed", hasFolder: true, runs: 1, kept: ["sim-1"] });
 });
 
-test("such a failure counts although the next run passes", async (t) => {
+test("a failed trial whose run folder was lost still counts if its rerun passes", async (t) => {
   assert.deepEqual(await runWith(t, [lostWithFolder(), pod("passed")]), WITHOUT_FOLDER);
 });
 
-test("such a failure counts although the budget ends before the next run", async (t) => {
+test("a failed trial whose run folder was lost still counts if time runs out before its rerun", async (t) => {
   const budget = new AbortController();
   const late = pod("failed", () => {
     budget.abort();

@@ -98,7 +98,7 @@ function compare(reply: Reply, entry: Recorded): void {
   if (message) assert.equal(withoutMetrics(answer.message), withoutMetrics(message));
 }
 
-test("the API responds to each recorded request like the real node", async (t) => {
+test("the stand-in's API responds to each recorded request like the real node", async (t) => {
   const change = (user: FileValue) => {
     // The node waits this long for an unreachable peer.
     user.api.backend.timeout = 5;

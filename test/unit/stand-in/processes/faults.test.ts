@@ -23,7 +23,7 @@ test("the stand-in reports the version set in STAND_IN_VERSION", async (t) => {
   assert.match(stdout, /^logos-blockchain-node 0\.4\.1\ncommit: /);
 });
 
-test("the node exits with code 1 on SIGINT, and is killed by SIGTERM", async (t) => {
+test("the stand-in node exits with code 1 on SIGINT, and is killed by SIGTERM", async (t) => {
   const node = await alone(t);
   await takesLessThan(1_000, async () => {
     await node.start().ready();
@@ -33,7 +33,7 @@ test("the node exits with code 1 on SIGINT, and is killed by SIGTERM", async (t)
   assert.equal((await node.end("SIGTERM")).signal, "SIGTERM");
 });
 
-test("a node keeps running without an API if its API port is in use", async (t) => {
+test("a stand-in node keeps running without an API if its API port is in use", async (t) => {
   const node = await alone(t);
   const taken = createServer().listen(node.ports.api, "127.0.0.1");
   await once(taken, "listening");
@@ -47,7 +47,7 @@ test("a node keeps running without an API if its API port is in use", async (t) 
   assert.equal(node.started.child.exitCode, null);
 });
 
-test("a node exits silently if its P2P port is in use", async (t) => {
+test("a stand-in node exits silently if its P2P port is in use", async (t) => {
   const node = await alone(t);
   const taken = createSocket("udp4").bind(node.ports.peer, "127.0.0.1");
   await once(taken, "listening");
@@ -67,7 +67,7 @@ test("a second node can't use the state folder of a running one", async (t) => {
   assert.match(stderr, /Error: IO error: While lock file: .*\/\.\/db\/LOCK: Resource temporarily unavailable/);
 });
 
-test("the node exits if its database path is a regular file", async (t) => {
+test("the stand-in node exits if its database path is a regular file", async (t) => {
   const node = await alone(t);
   mkdirSync(join(node.folder, "state"));
   writeFileSync(join(node.folder, "state/db"), "");
@@ -112,7 +112,7 @@ test("a killed node resumes its stored chain, even with a different genesis", as
   assert.equal((await node.get(`/cryptarchia/blocks/${before.lib}`)).header.id, before.lib);
 });
 
-test("a node exits if its only download peer is unreachable", async (t) => {
+test("a stand-in node exits if its only download peer is unreachable", async (t) => {
   const node = await alone(t, (user) => {
     const peers = ["12D3KooWNaCvh3ZhnXMCLN8tYcrtzLTQqGs7Vu4jpXp6qZ1YciJf"];
     user.cryptarchia.network = { bootstrap: { ibd: { peers } } };

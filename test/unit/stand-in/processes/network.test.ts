@@ -113,7 +113,7 @@ test("late and restarted nodes catch up with the others", async (t) => {
   await until("a common tip after the restart", caughtUp);
 });
 
-test("peers ignore a restarted node's messages for a while", async (t) => {
+test("stand-in peers ignore a restarted node's messages for a while", async (t) => {
   // No node wins a slot, so transactions stay pending.
   const nodes = await network(t, scratch(t), { names: ["a", "b"], chance: [1, 1_000_000] });
   const quick = { STAND_IN_PAUSE_FACTOR: "0.2" };
@@ -135,7 +135,7 @@ test("peers ignore a restarted node's messages for a while", async (t) => {
   await isHeard(restarting, staying);
 });
 
-test("no node reconnects to the hub of a star after it restarts", async (t) => {
+test("no stand-in node reconnects to the hub of a star after it restarts", async (t) => {
   const dials = (name: string) => (name === "hub" ? [] : ["hub"]);
   const nodes = await network(t, scratch(t), { names: ["hub", "b", "c"], dials, chance: [1, 1_000_000] });
   const [hub, leaf, other] = nodes.map((node) => node.start()) as [RunningNode, RunningNode, RunningNode];

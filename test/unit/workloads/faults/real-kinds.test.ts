@@ -25,7 +25,7 @@ function planned(written: ScenarioBuilder, nodeKind: string, set: Readonly<Recor
   return resolve(written.build(), { drawnSeed: "1", nodeKind, sets }, registry);
 }
 
-test("the time to recover and the deadline of heal follow from the kind and the rate of blocks", () => {
+test("the recovery time and the heal stage's deadline depend on the node kind and the block rate", () => {
   const limits = (name: string, set?: Readonly<Record<string, string>>) => {
     const { plan, forecast } = planned(killed(), name, set);
     const kind = must(registry.nodeKinds.get(name), name);
@@ -36,7 +36,7 @@ test("the time to recover and the deadline of heal follow from the kind and the 
   assert.deepEqual(limits("logos"), [130_000, 250_000]);
 });
 
-test("heal waits for new pods only if faults remove pods", () => {
+test("the heal stage waits for new pods only if faults remove pods", () => {
   const healMs = (outages: "process" | "pod") => {
     const written = killed().withKubernetes({ outages }).build();
     const { plan, forecast } = resolve(written, { drawnSeed: "1", deployer: "k8s" }, registry);
@@ -45,7 +45,7 @@ test("heal waits for new pods only if faults remove pods", () => {
   assert.deepEqual([healMs("process"), healMs("pod")], [180_000, 362_000]);
 });
 
-test("convergence is accepted on logos nodes, and only its default limit grows with their slowness", () => {
+test("the convergence check is allowed on logos nodes, and only its default limit grows for slower nodes", () => {
   const withinMs = (written: ScenarioBuilder, name: string, set?: Readonly<Record<string, string>>) =>
     planned(written, name, set).plan.expectations.find(({ kind }) => kind === "convergence")?.options["withinMs"];
   assert.equal(withinMs(killed().expectConvergence(), "reference"), 10_000);

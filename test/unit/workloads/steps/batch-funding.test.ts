@@ -20,7 +20,7 @@ test("independent payments skip the notes that can't also pay the fee", () => {
   );
 });
 
-test("chained payments either lack units from the start, or all balance and pay their fees", () => {
+test("funding a chain of payments either reports a shortfall up front, or balances every payment and its fee", () => {
   for (const fee of [undefined, "exact"] as const) {
     const outcomes = new Set<string>();
     for (let value = 100; value < 300; value++) {

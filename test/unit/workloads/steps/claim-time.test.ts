@@ -5,12 +5,12 @@ import { whyNoClaim } from "../../../../lib/workloads/steps/nodes/claim-time.ts"
 const at = (slot: number, tipSlot: number, epochSlots = 18) =>
   whyNoClaim({ slot, tipSlot, epochSlots, slotsToInclude: 30 });
 
-test("a claim waits for the first block of a new epoch", () => {
+test("a reward claim waits for the first block of a new epoch", () => {
   assert.equal(at(36, 35), "its chain has no block of epoch 2 yet");
   assert.equal(at(36, 36), null);
 });
 
-test("a claim waits at the end of an epoch, but for at most half of it", () => {
+test("a reward claim waits at the end of an epoch, but for at most half of it", () => {
   assert.equal(at(45, 44), null);
   assert.equal(at(46, 44), "epoch 2 ends in 8 slots, and a claim would expire with it");
   assert.equal(at(470, 469, 500), null);

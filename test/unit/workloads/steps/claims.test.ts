@@ -3,7 +3,7 @@ import test from "node:test";
 import type { StepTools } from "../../../../lib/workloads/steps/tools.ts";
 import { Claims } from "../../../../lib/workloads/steps/wallets/claims.ts";
 
-test("each node gets at most four requests out of turn at a time", async () => {
+test("wallet steps send each node at most four concurrent requests that bypass the queue", async () => {
   // Turns need nothing of a run.
   const claims = new Claims({} as StepTools);
   const ask = (node: string) => claims.outOfTurn(node, async () => node);

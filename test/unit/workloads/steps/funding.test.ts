@@ -23,7 +23,7 @@ test("a payment takes the smallest note that is enough, or else the largest ones
   assert.equal(funded({ a: [1_000], b: [9_000] }), "a needs 1300");
 });
 
-test("each rule gives its fee", () => {
+test("a payment's fee can be exact, a fixed amount, short by an amount, or raised by a reserve", () => {
   const fees = (["exact", 7, { shortBy: 1 }, { reservePercent: 50 }] as const).map((fee) =>
     funded({ a: [5_000] }, { fee }),
   );
@@ -33,20 +33,20 @@ test("each rule gives its fee", () => {
   );
 });
 
-test("a rest that can't pay for its own note goes to the fee, unless the fee is exact", () => {
+test("change that is too small to pay for its own note goes to the fee, unless the fee is exact", () => {
   assert.equal(funded({ a: [1_280] }), "a1280 > b1000, fee 280");
   assert.equal(funded({ a: [1_130] }, { fee: "exact" }), "a1130 > b1000, fee 130");
   assert.equal(funded({ a: [1_140, 2_000] }, { fee: "exact" }), "a2000 > b1000 a850, fee 150");
 });
 
-test("a payer pays the whole fee, and each wallet gets its own change", () => {
+test("a separate fee payer pays a payment's whole fee, and each wallet gets its own change", () => {
   const order = { payer: "p", fee: "exact" } as const;
   assert.equal(funded({ a: [1_500], p: [500] }, order), "a1500 p500 > b1000 a500 p320, fee 180");
   assert.equal(funded({ a: [1_500], p: [50] }, order), "p needs 180");
   assert.equal(funded({ a: [999], p: [500] }, order), "a needs 1000");
 });
 
-test("a sweep leaves one note, and never burns everything", () => {
+test("sweeping a wallet leaves one note, and never spends everything on the fee", () => {
   const sweep = (value: number) =>
     ({ outputs: [], restTo: "b", inputs: [{ id: "x", pk: "a", value }], fee: "exact" }) as const;
   assert.equal(funded({}, sweep(500)), "a500 > b370, fee 130");

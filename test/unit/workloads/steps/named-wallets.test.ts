@@ -14,7 +14,7 @@ function planned(write: Write, nodeKind = "reference") {
   return resolve(write(plain).build(), { drawnSeed: "1", nodeKind }, builtIn().registry).plan;
 }
 
-test("named wallets stand beside the unnamed ones, and other plans lack the field", () => {
+test("a plan lists named wallets beside the unnamed ones, and omits the field if there are none", () => {
   const { wallets } = planned((s) =>
     s
       .wallet("a", { notes: { count: 2, value: 5 } })
@@ -29,7 +29,7 @@ test("named wallets stand beside the unnamed ones, and other plans lack the fiel
   assert.deepEqual(planned((s) => s.wallets(3)).wallets, { count: 3, totalFunds: 300 });
 });
 
-test("a genesis of logos nodes can be filled to its last note", () => {
+test("wallets can fill a logos genesis up to its maximum number of notes", () => {
   const { wallets } = planned((s) => s.wallets(1).wallet("a", { notes: { count: 250, value: 1 } }), "logos");
   assert.equal(wallets.named?.[0]?.notes.length, 250);
 });
@@ -48,7 +48,7 @@ const REFUSED: readonly (readonly [Write, RegExp, nodeKind?: string])[] = [
 ];
 
 for (const [write, message, nodeKind] of REFUSED) {
-  test(`a plan is refused with the line of its wallet: ${message.source}`, () => {
+  test(`an invalid named wallet is refused with its line: ${message.source}`, () => {
     assert.throws(
       () => planned(write, nodeKind),
       (error) => {

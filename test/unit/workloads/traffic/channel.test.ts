@@ -36,7 +36,7 @@ test("channel ids have the same format as in the Rust framework", () => {
   assert.notEqual(channelIdOf("more-blobs", 0), ID);
 });
 
-test("each message refers to the previous one, and its id is computed in advance", () => {
+test("each channel message refers to the previous one, and its id is computed in advance", () => {
   const { row } = channel(2);
   assert.equal(row[0]?.parent, ZERO_ID);
   assert.equal(row[1]?.parent, idOf(row[0]));
@@ -66,7 +66,7 @@ test("without predictable ids, a channel sends one message at a time and reads i
   assert.equal(made.append({ type: "blob", n: 1, data: data(1) }, 0).parent, "second");
 });
 
-test("messages removed from the chain are sent again in order, with the same ids", () => {
+test("channel messages removed from the chain are sent again in order, with the same ids", () => {
   const { channel: made, row } = channel(2);
   const ids = row.map(idOf);
   made.follow({ removed: [], added: [blockOf(1, ids.slice(0, 1)), blockOf(2, ids.slice(1))] });
@@ -84,7 +84,7 @@ test("a channel continues after an unexpected message from someone else", () => 
   assert.equal(row[2]?.sentAt, null, "its transaction names the wrong parent and must be replaced");
 });
 
-test("a message that is included without being acknowledged is reported once", () => {
+test("a channel message that is included without being acknowledged is reported once", () => {
   const { channel: made, row } = channel(1);
   (row[0] as Message).sentAt = 1;
   made.follow({ removed: [], added: [blockOf(1, row.map(idOf))] });
@@ -92,7 +92,7 @@ test("a message that is included without being acknowledged is reported once", (
   assert.deepEqual(made.takeUnanswered(), []);
 });
 
-test("a channel catches up from the feed after missing some blocks", () => {
+test("a channel catches up from the block feed after missing some blocks", () => {
   const { channel: made, row } = channel(2);
   const blocks = [blockOf(2, row.slice(1).map(idOf)), { ...blockOf(1, [idOf(row[0])]), parent: "genesis" }];
   const [tip, first] = blocks as [SeenBlock, SeenBlock];
@@ -123,7 +123,7 @@ test("a channel drops the data of messages that no reorganisation can reach", ()
   );
 });
 
-test("without a layout, a message of an abandoned block counts as unsent", () => {
+test("without predictable ids, a channel message counts as unsent once a reorganisation drops its block", () => {
   const { channel: made, row } = channel(2, null);
   const blocks = [blockOf(1, [idOf(row[0])]), blockOf(2, ["a".repeat(64)]), blockOf(3, ["b".repeat(64)])];
   made.follow({ removed: [], added: blocks });
@@ -138,7 +138,7 @@ test("without a layout, a message of an abandoned block counts as unsent", () =>
   );
 });
 
-test("a renewed message remembers its earlier bytes, and is reported if one of them reaches the chain", () => {
+test("a channel message resent with new data remembers its earlier versions, and is reported if one is included", () => {
   const { channel: made, row } = channel(1, null);
   const [opening, blob] = row;
   assert.ok(opening && blob);

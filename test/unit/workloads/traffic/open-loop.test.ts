@@ -117,7 +117,7 @@ test("the load generator rejects with the signal's reason when aborted", async (
   assert.equal(log.begun.length, 3);
 });
 
-test("blocked sends may wait longer than late ones, and all begin once they are free", async () => {
+test("the load generator lets blocked sends wait longer than late ones, and starts them all once unblocked", async () => {
   const clock = new VirtualClock();
   const [waited, missed]: [number[], number[]] = [[], []];
   let isFree = false;

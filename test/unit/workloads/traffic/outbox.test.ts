@@ -27,7 +27,7 @@ test("a wallet reports no missing transactions once the chain has one of its inv
   assert.deepEqual([outbox.missing(ctx).length, outbox.isSpoilt(ctx)], [0, true]);
 });
 
-test("a transaction goes to another node if its own keeps putting it into blocks that lose", async () => {
+test("a transaction is resent to another node if the first keeps putting it into blocks that are abandoned", async () => {
   const nodes = [1, 9].map((stake, i) => ({ planned: { name: `validator-${i}`, stake } }));
   const asked: unknown[] = [];
   const at = (node: unknown) => ({ submit: async () => asked.push(node) && { type: "accepted" } });

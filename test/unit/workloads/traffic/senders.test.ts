@@ -17,7 +17,7 @@ import { runVirtually } from "../../../support/virtual-run.ts";
 /** Drops the events of built-in workloads, which custom ones may not record. */
 const silent = (ctx: RunContext): RunContext => Object.create(ctx, { events: { value: { emit: () => undefined } } });
 
-test("a transaction is resent if the drive ended before the node responded", async () => {
+test("a transaction is resent if the traffic stage ended before the node responded", async () => {
   let asked = 0;
   const senders = new Senders(
     "slow",

@@ -30,7 +30,7 @@ function tracking(rules: Partial<TrackerRules<Tx>> = {}) {
   return { chain, tracker, txs, grow };
 }
 
-test("a transaction is resent whenever its patience has passed without a block that has it", async () => {
+test("a transaction is resent each time its timeout passes without a block including it", async () => {
   const { grow } = tracking();
   assert.deepEqual(await grow(["b1"], []), []);
   assert.deepEqual(await grow([]), ["a1", "a2"]);
@@ -38,7 +38,7 @@ test("a transaction is resent whenever its patience has passed without a block t
   assert.deepEqual(await grow(["a1"]), ["a2"]);
 });
 
-test("a transaction isn't resent during an attempt, or while an earlier one of its sender is missing", async () => {
+test("a transaction isn't resent while it is being sent, or while an earlier one of its sender is missing", async () => {
   const { grow, txs } = tracking({ senderOf: ({ tx }) => tx[0] });
   Object.assign(txs[1] ?? {}, { isSending: true });
   assert.deepEqual(await grow([], [], []), ["a1"]);
@@ -51,7 +51,7 @@ test("transactions that a reorganisation removed are resent in their original or
   assert.deepEqual(await grow(["b1"], []), ["a1", "a2"]);
 });
 
-test("a transaction is forgotten once it is final, and no sooner", async () => {
+test("the transaction tracker forgets a transaction once it is final, and no sooner", async () => {
   const final: string[] = [];
   const { grow } = tracking({ onFinal: ({ tx }) => final.push(tx) });
   await grow(["a1", "b1"], ["a2"], [], []);

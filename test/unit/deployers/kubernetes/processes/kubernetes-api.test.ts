@@ -40,7 +40,7 @@ async function connected(t: TestContext, statuses: number[], user: object = {}, 
 
 describe("the connection to an API server", { concurrency: true }, () => {
   for (const [which, statuses] of Object.entries({ "the first": [429], "a later": [200, 429] })) {
-    it(`waits as long as Retry-After asks before it repeats ${which} request`, async (t) => {
+    it(`the Kubernetes client waits as long as Retry-After asks before it repeats ${which} request`, async (t) => {
       const { api, seen } = await connected(t, [...statuses]);
       await api.call("ask", { path: "/" });
       const [refused, repeated] = seen.slice(statuses.length - 1);
@@ -48,7 +48,7 @@ describe("the connection to an API server", { concurrency: true }, () => {
     });
   }
 
-  it("counts a gateway's errors as an outage, but not those of the proxy to a pod", async (t) => {
+  it("the Kubernetes client counts a gateway's errors as an outage, but not those of the proxy to a pod", async (t) => {
     const outagesOf = async (path: string) => {
       const { api, outages } = await connected(t, [200, 502, 503, 504]);
       await api.call("ask", { path });
@@ -58,7 +58,7 @@ describe("the connection to an API server", { concurrency: true }, () => {
     assert.deepEqual(await Promise.all(paths.map(outagesOf)), [true, false]);
   });
 
-  it("repeats a renewal of the login that fails, and reports the wait as an outage (slow)", async (t) => {
+  it("the Kubernetes client repeats a renewal of the login that fails, and reports the wait as an outage (slow)", async (t) => {
     const calls = join(scratch(t), "calls");
     const script = `echo >> "$0"; case $(($(wc -l < "$0"))) in 2|3|4) exit 1;; esac; echo '{"status": {"token": "t"}}'`;
     const { api, outages } = await connected(t, [200, 401], { exec: { command: "sh", args: ["-c", script, calls] } });
@@ -67,13 +67,13 @@ describe("the connection to an API server", { concurrency: true }, () => {
     assert.ok(outages.length > 0);
   });
 
-  it("doesn't blame the cluster for a pod that never answers", async (t) => {
+  it("the Kubernetes client doesn't blame the cluster for a pod that never answers", async (t) => {
     const { api } = await connected(t, [], {}, { ...systemClock, now: () => 1_000 * systemClock.now() });
     await assert.rejects(api.call("ask", { path: "/pods/p:1/proxy/drop" }), { code: "NR-K8S-POD" });
     await assert.rejects(api.call("ask", { path: "/drop" }), { code: "NR-K8S-UNREACHABLE" });
   });
 
-  it("impersonates the user's groups and other attributes", async (t) => {
+  it("the Kubernetes client impersonates the user's groups and other attributes", async (t) => {
     const user = { as: "ada", "as-groups": ["a", "b"], "as-uid": "7", "as-user-extra": { "x/team": ["c"] } };
     const { seen } = await connected(t, [], user);
     assert.deepEqual(
@@ -83,7 +83,7 @@ describe("the connection to an API server", { concurrency: true }, () => {
   });
 });
 
-it("the watch of pods keeps the reason why a claim is unbound, although its event is no warning", async (t) => {
+it("the pod watcher records why a volume claim is unbound, although that event isn't a warning", async (t) => {
   const { api, lists } = await connected(t, []);
   const message = "no persistent volumes available for this claim and no storage class is set";
   const involvedObject = { kind: "PersistentVolumeClaim", name: "state" };

@@ -141,7 +141,7 @@ test("a connection is replaced and closed after a request on it got no response"
   await eventually("the first connection to close", () => assert.ok(sockets[1]?.destroyed));
 });
 
-test("logs in again on a new connection when the credentials have expired", async (t) => {
+test("the Kubernetes client logs in again on a new connection when the credentials have expired", async (t) => {
   const { post, seen, sockets } = await serving(t, (request, response) =>
     seen.length === 1 ? response.writeHead(401).end() : echo(request, response),
   );

@@ -37,7 +37,7 @@ const spec = (name: string, script: string) => ({
   logFile: join(folder, `${name}.log`),
 });
 
-test("reports a node's exit code, logs its output, and passes it no inherited environment", async () => {
+test("the guardian process reports a node's exit code, logs its output, and passes it no inherited environment", async () => {
   const node = await guardian.spawn(spec("leaver", "env | sort; exit 7"));
   const exit = await node.exited;
   assert.deepEqual({ ...exit, wallMs: 0 }, { pid: node.pid, code: 7, signal: null, wallMs: 0 });
@@ -56,12 +56,12 @@ test("reports a node's exit code, logs its output, and passes it no inherited en
   assert.equal(await guardian.signal(node.pid, "SIGTERM"), false);
 });
 
-test("reports a node that exits immediately, and appends to its log on the second start", async () => {
+test("the guardian process reports a node that exits immediately, and appends to its log on the second start", async () => {
   for (let i = 0; i < 2; i++) assert.equal((await (await guardian.spawn(spec("brief", "echo hello"))).exited).code, 0);
   assert.equal(readFileSync(join(folder, "brief.log"), "utf8"), "hello\nhello\n");
 });
 
-test("pauses, resumes and kills a node with signals", async () => {
+test("the guardian process pauses, resumes and kills a node with signals", async () => {
   const node = await guardian.spawn(spec("sleeper", "exec sleep 600"));
   const pausedIs = (wanted: boolean) =>
     waitFor({
@@ -148,7 +148,7 @@ test("kills a guardian that doesn't answer a stop request", async (t) => {
   assert.equal(lookAt(paused), null);
 });
 
-test("reports a process that starts after its caller stopped waiting (slow)", async (t) => {
+test("the guardian process reports a process that starts after its caller stopped waiting (slow)", async (t) => {
   const { id, own: late, hurry } = await hurriedGuardian(t, "late");
   const started: string[] = [];
   const listen = (name: string) => ({
@@ -180,7 +180,7 @@ test("reports a process that starts after its caller stopped waiting (slow)", as
 
 const LOG_FLOOD = `i=0; while [ $i -lt 11 ]; do head -c 10000000 /dev/zero | tr '\\0' '\\n'; i=$((i + 1)); done; echo last`;
 
-test("truncates a log that grows too long, reports that once, and keeps the last line (slow)", async () => {
+test("the guardian process truncates a log that grows too long, reports that once, and keeps the last line (slow)", async () => {
   const log = join(folder, "chatty.log");
   let cuts = 0;
   const node = await guardian.spawn(spec("chatty", `${LOG_FLOOD}; exec sleep 600`), {

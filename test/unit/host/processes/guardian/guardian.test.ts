@@ -73,7 +73,7 @@ async function nodesEnded(runner: Runner): Promise<void> {
 
 test("clean removes the leftovers when a guardian and its deputy are killed together", async (t) => {
   for (let i = 0; i < 5; i++) {
-    await t.test(`attempt ${i + 1}`, async () => {
+    await t.test(`clean removes the leftovers of a killed guardian and deputy (attempt ${i + 1})`, async () => {
       const runner = startRunner(lab, "hold");
       await printed(runner, "booted");
       const running = runOf(runner);
@@ -102,7 +102,7 @@ test("clean removes the leftovers when a guardian and its deputy are killed toge
 
 test("nothing is left when a runner and its guardian are killed together", async (t) => {
   for (let i = 0; i < 5; i++) {
-    await t.test(`attempt ${i + 1}`, async () => {
+    await t.test(`killing a runner and its guardian leaves nothing behind (attempt ${i + 1})`, async () => {
       const runner = startRunner(lab, "hold");
       await printed(runner, "booted");
       const guardian = runOf(runner)?.guardian;
@@ -183,7 +183,7 @@ test("Ctrl-C to the runner's process group reaches neither guardian nor nodes", 
   assert.doesNotMatch(log.slice(0, log.indexOf("runner gone")), /ended/);
 });
 
-test("removes a node that is being created when the runner dies", async () => {
+test("the guardian process removes a node that is being created when the runner dies", async () => {
   const runner = startRunner(lab, "create-in-flight");
   await ended(runner);
   assert.equal(runner.process.signalCode, "SIGKILL");
@@ -198,7 +198,7 @@ test("the guardian exits if its runner dies before the first node starts", async
   assert.match(guardianLog(runner), /runner gone: removing 0 nodes/);
 });
 
-test("removes the children of a node that had ended before its runner died", async () => {
+test("the guardian process removes the children of a node that had ended before its runner died", async () => {
   const runner = startRunner(lab, "hold");
   await printed(runner, "booted");
   const processes = () => processesOf(runner.runId).filter(({ node }) => node === "node-0");

@@ -53,7 +53,7 @@ function fromCheckout(t: TestContext, changes: Parameters<typeof standInCheckout
   return { ...plannedForRealNodes(network().build()), nodeSource: standInCheckout(t, changes) };
 }
 
-test("each program gets one genesis in its own dialect, with its patch, version and checksum", async (t) => {
+test("each node program gets the same genesis in its own file format, with its patch, version and checksum", async (t) => {
   const HOME = scratch(t);
   const [file, path] = [release(HOME, "0.3.1"), release(HOME, "0.3.6")];
   const patch = { tracing: { level: "DEBUG" } };
@@ -71,7 +71,7 @@ test("each program gets one genesis in its own dialect, with its patch, version 
   assert.deepEqual([after.program, after.build], [{ path }, { name: "new", version: "0.3.6", sha256 }]);
 });
 
-test("releases of different chains are refused with both versions", async (t) => {
+test("mixing releases with incompatible chains is refused, and the error names both versions", async (t) => {
   const file = (version: string) => ({ file: release(scratch(t), version) });
   const plan = plannedForRealNodes(network().program("old", file("0.3.0")).program("new", file("0.3.2")).build());
   assert.deepEqual((await prepare(plan)).refusals, [
@@ -79,7 +79,7 @@ test("releases of different chains are refused with both versions", async (t) =>
   ]);
 });
 
-test("a checkout with nullifier keys funds the wallets under their new public keys", async (t) => {
+test("a node checkout with nullifier keys funds the wallets under their new public keys", async (t) => {
   // The node's circuits fix this public key for the secret 0.
   const publicKey = toLittleEndianHex(972202553888197888567329063379813321440011391652189983173398887118271398762n);
   const plan = fromCheckout(t, { publicKey });
@@ -90,12 +90,12 @@ test("a checkout with nullifier keys funds the wallets under their new public ke
   assert.deepEqual([own.includes(key), deployment.includes(key)], [true, true]);
 });
 
-test("a checkout is refused if its keys are of an unknown kind, or if its tool fails", async (t) => {
+test("a node checkout is refused if its keys are of an unknown kind, or if its genesis tool fails", async (t) => {
   await assert.rejects(prepare(fromCheckout(t, { publicKey: "ab".repeat(32) })), /writes no keys of a known kind/);
   await assert.rejects(prepare(fromCheckout(t, { parameters: "{}" })), /ceremony failed: .*`entropy_sources`/);
 });
 
-test("a user's template replaces that of a checkout, which may then lack one", async (t) => {
+test("a user's deployment template replaces that of a node checkout, so the checkout needn't have one", async (t) => {
   const plan = fromCheckout(t, {});
   const usual = join(must(plan.nodeSource, "a checkout"), INPUTS, "deployment-template.yaml");
   const nodeTemplate = join(scratch(t), "mine.yaml");
@@ -112,7 +112,7 @@ function withLearningRate(checkout: string, rate: number): string {
   return checkout;
 }
 
-test("a checkout gets the plan's settings and is judged by them, whether a flag or a program names it", async (t) => {
+test("a node checkout gets the plan's settings and is judged by them, whether a flag or a program names it", async (t) => {
   const checkout = withLearningRate(standInCheckout(t), 0.9);
   const tuned = network().chainWith({ settings: { learningRate: 0, uncleWindow: 3 } });
   for (const [plan, rate, window] of [

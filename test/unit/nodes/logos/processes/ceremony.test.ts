@@ -8,7 +8,7 @@ import { findCheckout } from "../../../../../lib/nodes/logos/unknown/checkout.ts
 import { parseYaml, valueAt } from "../../../../../lib/nodes/logos/unknown/document.ts";
 import { standInCheckout } from "../../../../support/checkout.ts";
 
-test("a tool that takes excluded keys instead of a faucet makes the plan's notes and no others", async (t) => {
+test("a genesis tool that takes excluded keys instead of a faucet makes the plan's notes and no others", async (t) => {
   const { plan, binding } = SAMPLE;
   const { definitions } = await ceremonyOf(findCheckout(standInCheckout(t, { faucet: "consensus-excluded-keys" }), {}));
   const { deployment } = await must(definitions[0], "a definition").define(plan, binding);

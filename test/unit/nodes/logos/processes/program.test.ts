@@ -167,7 +167,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     );
   });
 
-  it("a check of the files that times out is no refusal", async (t) => {
+  it("a node's configuration check that times out doesn't count as rejecting the files", async (t) => {
     const path = program(t, script("sleep 60"));
     const hasty: Clock = { ...systemClock, sleep: (ms, signal) => systemClock.sleep(ms / 1_000, signal) };
     await assert.rejects(refusalOf(askProgram(path, undefined, {}, hasty), START, []), {
@@ -176,7 +176,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     });
   });
 
-  it("a refusal is the program's error, and not what a wrapper prints before it", async (t) => {
+  it("a rejected configuration is reported with the node's error, and not with a wrapper's earlier output", async (t) => {
     const refusal = (...lines: string[]) =>
       refusalOf(askProgram(program(t, script(...lines)), undefined, {}), START, []);
     assert.equal(await refusal("echo using a cache >&2", "echo Error: bad key >&2", "exit 1"), "Error: bad key");
@@ -196,7 +196,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     });
   });
 
-  it("the version may be on standard error, or follow other lines and colours", async (t) => {
+  it("a node program's version may be on standard error, or follow other lines and colours", async (t) => {
     const wanted = { name: "logos-blockchain-node", givePath: GIVE };
     for (const line of [
       "echo logos-blockchain-node 0.3.6 >&2",

@@ -59,7 +59,7 @@ async function started(t: TestContext, release: string) {
 }
 
 describe("older releases", { concurrency: 2 }, () => {
-  it("0.2.0 starts from its files, and takes an inscription without a fee", async (t) => {
+  it("release 0.2.0 starts from its files, and takes an inscription without a fee", async (t) => {
     const { inscribe } = await started(t, "0.2.0");
     assert.partialDeepStrictEqual(await inscribe(), { accepted: true });
   });

@@ -67,7 +67,7 @@ test("the former names of the project file's options and of their flags still wo
   assert.match((await both.say("run")).stderr, /defaultPreset is given twice, because defaultSetup is its former name/);
 });
 
-test("paths start at the project file, and its tag doesn't hide a file that is named", async (t) => {
+test("paths in the project file are relative to it, and its tag filter doesn't exclude an explicitly named file", async (t) => {
   const { root, say } = project(t);
   const below = join(root, "tests");
   assert.match((await say("run --list")).stdout, /^tests\/a\.scenario\.ts:4 {2}tagged {2}@smoke\n1 test /);
@@ -76,13 +76,13 @@ test("paths start at the project file, and its tag doesn't hide a file that is n
   assert.equal((await say("list", {}, below)).stdout, `there are no runs in ${root}/results\n`);
 });
 
-test("the project's keepOnFailure doesn't refuse --watch", async (t) => {
+test("keepOnFailure in the project file doesn't conflict with --watch", async (t) => {
   const { say } = project(t, "export default { keepOnFailure: true };");
   // That conflict would be reported before the one with --ui, which ends the command here.
   assert.match((await say("run --watch --ui")).stderr, /--watch can't be used with --ui/);
 });
 
-test("features take the phrases of the file that --config names, and else those of the nearest one", async (t) => {
+test("feature files use the step definitions from --config, or else from the nearest project file", async (t) => {
   const { root, say } = project(t, 'export default { phrases: { "all is well": () => {} } };');
   writeFileSync(join(root, "own.ts"), 'export default { phrases: { "all is fine": () => {} } };');
   writeFileSync(join(root, "bare.ts"), "export default {};");
@@ -97,7 +97,7 @@ test("features take the phrases of the file that --config names, and else those 
   assert.match((await say("plan tests/a.feature")).stderr, /no phrase matches: all is fine/);
 });
 
-test("a folder's feature whose only sentence has a typo is refused, and not left out", async (t) => {
+test("running a folder refuses a feature file whose only step has a typo, instead of skipping it", async (t) => {
   const { root, say } = project(t, 'export default { phrases: { "the price is {int} units": () => {} } };');
   const answer = (sentence: string) => {
     writeFileSync(join(root, "tests/b.feature"), `Feature: F\nScenario: I stop all jobs\n  ${sentence}\n`);
@@ -108,7 +108,7 @@ test("a folder's feature whose only sentence has a typo is refused, and not left
   assert.match((await answer('Given I log in as "Ann"')).stderr, /b\.feature isn't listed, because none/);
 });
 
-test("--grep matches the name of a rule", async (t) => {
+test("--grep matches the name of a Gherkin Rule", async (t) => {
   const { root, say } = project(t, "export default {};");
   const rule = (name: string, title: string) => `Rule: ${name}\nScenario: ${title}\nGiven I start node "A"\n`;
   writeFileSync(join(root, "a.feature"), `Feature: F\n${rule("Fees", "one")}${rule("Forks", "two")}`);
@@ -138,7 +138,7 @@ test("refused arguments empty the reports of an earlier command, also those that
   assert.equal(await after("run --sed 7", "own.xml", "my notes"), "my notes");
 });
 
-test("a feature takes several lines as in Cucumber, and a tag with brackets", async (t) => {
+test("a feature's scenarios can be selected by several line numbers as in Cucumber, and by a tag with brackets", async (t) => {
   const { root, say } = project(t, "export default {};");
   const scenario = (title: string) => `  @a(b)\n  Scenario: ${title}\n    Given I start node "A"\n`;
   writeFileSync(join(root, "a.feature"), `Feature: F\n${["one", "two", "three"].map(scenario).join("")}`);
@@ -171,7 +171,7 @@ test("a mistake in the project file is refused with its line, also in a preset t
   assert.match((await project(t).say("run --preset plan")).stderr, /has no preset "plan"\n\s+Did you mean plain\?/);
 });
 
-test("a file that Windows has saved keeps its lines, and its refusal takes back an earlier report", async (t) => {
+test("a project file saved on Windows is refused with the right line, and the refusal clears an earlier report", async (t) => {
   const text = `\ufeff${CONFIG.replace("seed:", "sead:").replaceAll("\n", "\r\n")}`;
   const { root, say } = project(t, Buffer.from(text, "utf16le"));
   writeFileSync(join(root, "junit.xml"), '<?xml version="1.0"?>\n<testsuites name="nomos-run" tests="1"/>');

@@ -76,13 +76,13 @@ test("a selection that would run nothing is refused", async (t) => {
   await refused(["tests/a.scenario.ts#unfinished"], /wallets\(-1\)/);
 });
 
-test("a test whose tag was refused doesn't drop out of a selection", async (t) => {
+test("a test with an invalid tag isn't silently dropped from a selection", async (t) => {
   const { code, stderr } = await suite(t, FILE.replace('"@smoke"', '"@smoke, @quick"')).run("tests", "--tag", "@smoke");
   assert.match(stderr, /a\.scenario\.ts:5 {2}NR-PLAN-VALUE\n.*is not a tag/);
   assert.equal(code, 64);
 });
 
-test("the simulation skips the shipped scenarios that need more", async () => {
+test("the simulation skips the shipped scenarios whose requirements it can't meet", async () => {
   const { stdout } = await ask(["run", ".", "--backend", "sim", "--list"], { cwd: dirname(scenario("smoke")) });
   assert.match(stdout, /blend-edge-nodes {2}\(skipped: it needs Blend/);
   assert.match(stdout, /indexer {2}\(skipped: it needs programs, but the backend is sim/);

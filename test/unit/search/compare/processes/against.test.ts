@@ -99,12 +99,12 @@ test("builds that behave alike have no new findings, and work together in one ne
   assert.ok(Number(outcome.answers) > 100, `${outcome.answers}`);
 });
 
-test("a build shares a chain with itself", async (t) => {
+test("a build that is compared with itself forms one chain in a mixed network", async (t) => {
   const { outcome, why } = await comparing(t)(HEALTHY, HEALTHY, SECOND_SHARD);
   assert.deepEqual([why, Number(outcome.answers) > 0], ["nothing new", true]);
 });
 
-test("a mixed network in which one build wins no slot is undecided, and not a new lead", async (t) => {
+test("a mixed network in which one build wins no slot is undecided, and not a new anomaly", async (t) => {
   const uneven = scenario("small")
     .topologyWith((nodes) => nodes.networkFull().validators(3).stake(0, 1_000_000).stake(1, 1).stake(2, 1))
     .withRunDuration("30s")
@@ -114,7 +114,7 @@ test("a mixed network in which one build wins no slot is undecided, and not a ne
   assert.deepEqual(names, { undecided: ["mixed network"] });
 });
 
-test("builds run apart if no two validators can be asked the same", async (t) => {
+test("compared builds run in separate networks if there aren't two validators whose responses can be compared", async (t) => {
   const pair = scenario("small")
     .topologyWith((nodes) => nodes.networkFull().validators(1).executors(1))
     .withRunDuration("30s")
@@ -124,7 +124,7 @@ test("builds run apart if no two validators can be asked the same", async (t) =>
   assert.deepEqual([verdict, outcome.isApart], ["passed", true]);
 });
 
-test("each shard reports that the builds split in its own runs", async (t) => {
+test("each shard of a comparison reports a chain split between the builds from its own runs", async (t) => {
   const options = {
     ...SECOND_SHARD,
     trials: 1,
@@ -176,7 +176,7 @@ test("the verdict names the themes in which no answers of both builds were compa
   assert.equal(why, "nothing new; no whole trial compared the answers in bootstrap and bursts");
 });
 
-test("a crash that only shrinking has met is undecided, because the old build hasn't run its scenario", async (t) => {
+test("a crash that appeared only during shrinking is undecided, because the old build hasn't run its scenario", async (t) => {
   const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, SECOND_SHARD);
   const [calm] = search.queue.table.rows.flatMap(({ scenario: id }) => search.queue.table.resultsOf({ id }, "new"));
   assert.ok(calm);
@@ -190,7 +190,7 @@ test("a crash that only shrinking has met is undecided, because the old build ha
   assert.deepEqual(namesIn(outcomeOf(comparison, exploreResult(search), GIVEN)), { undecided: ["finding panic: odd"] });
 });
 
-test("a bug is undecided before it is repeated, new afterwards, and fixed if the builds are swapped", async (t) => {
+test("in a comparison, a bug is undecided before it is repeated, new afterwards, and fixed if the builds are swapped", async (t) => {
   const compare = comparing(t);
   const hurried = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
   assert.equal(hurried.verdict, "inconclusive");
@@ -207,7 +207,7 @@ test("a bug is undecided before it is repeated, new afterwards, and fixed if the
   assert.deepEqual([swapped.verdict, swapped.names], ["passed", { fixed: [PANIC] }]);
 });
 
-test("a broken rule is decided in a smaller scenario than the one that showed it", async (t) => {
+test("a comparison decides whether a rule violation is new with a smaller scenario than the one that showed it", async (t) => {
   const { verdict, comparison } = await comparing(t)(buggy("keep-spent-notes"), HEALTHY);
   assert.equal(verdict, "failed");
   const suspect = comparison.suspects.find(({ state, observation }) => state === "new" && observation.failure);
@@ -217,7 +217,7 @@ test("a broken rule is decided in a smaller scenario than the one that showed it
   assert.ok(Math.min(...drives) < driveOf(first?.sightings[0]), drives.join());
 });
 
-test("a wrong balance fails by the answers on one chain, and the result quotes both", async (t) => {
+test("a comparison fails if the builds report different balances on the same chain, and quotes both", async (t) => {
   const paying = scenario("small")
     .topologyWith((nodes) => nodes.networkFull().validators(3))
     .wallet("alice", { notes: [500] })
@@ -231,7 +231,7 @@ test("a wrong balance fails by the answers on one chain, and the result quotes b
   assert.match(`${entry.what}; ${entry.evidence}`, /^\d+, but \d+ on the old build; .* places swapped$/);
 });
 
-test("--until-failure ends the runs in progress once a bug is new, unless that is accepted", async (t) => {
+test("--until-failure ends a comparison's runs once a bug is confirmed as new, unless the bug is accepted", async (t) => {
   for (const extent of EXTENTS) {
     const compare = comparing(t);
     const ends = async (accept: string[]) =>
@@ -297,7 +297,7 @@ test("the settings of a search include the content of --node-files", (t) => {
   assert.equal(new Set(["sync: fast", "sync: slow", "sync: fast"].map(digestWith)).size, 2);
 });
 
-test("a comparison doubts a first round that never ended, a state that no trial reached, and an unjudged saved file", async (t) => {
+test("a comparison flags an unfinished first round, a state that no trial reached, and an unjudged saved scenario", async (t) => {
   const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, { settles: false });
   search.coverage.sometimes.set("a deep fork", 0);
   search.saved.set("old.scenario.ts", "inconclusive");
@@ -330,7 +330,7 @@ test("builds of one executable are identical only if their genesis tools and tem
   }
 });
 
-test("a trial's repeat upgrades its node after the trial's faults, which would make the run skip the upgrade", () => {
+test("a trial that is rerun with an upgrade schedules it after the other faults, so that it isn't skipped", () => {
   const { document } = scenario("small")
     .topologyWith((nodes) => nodes.networkFull().validators(3))
     .withRunDuration("90s")
@@ -347,7 +347,7 @@ test("a trial's repeat upgrades its node after the trial's faults, which would m
   assert.ok(upgrade && upgrade.atMs > 28_000, JSON.stringify(upgrade));
 });
 
-test("an upgrade that the run skipped is no lead, because the old build alone can't have one", async (t) => {
+test("a comparison doesn't treat a skipped upgrade as an anomaly, because the old build alone has no upgrades", async (t) => {
   const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, { ...WHOLE, settles: false });
   const { workers } = shared.session;
   const run = workers.run.bind(workers);
@@ -361,7 +361,7 @@ test("an upgrade that the run skipped is no lead, because the old build alone ca
   assert.deepEqual(namesIn(outcomeOf(comparison, exploreResult(search), GIVEN)), {});
 });
 
-test("an error that comes with a new failure is no entry of its own, unless that failure is accepted", async (t) => {
+test("a logged error that accompanies a new failure isn't listed separately, unless that failure is accepted", async (t) => {
   const { workers } = shared.session;
   const run = workers.run.bind(workers);
   const lead = { id: "log-errors: sequel", kind: "error", expectation: "log-errors", text: "", count: 1 };

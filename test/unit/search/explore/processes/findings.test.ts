@@ -93,7 +93,7 @@ for (const [file, shrunk] of [
   });
 }
 
-test("a run keeps the state of the node at fault, and of all nodes if they disagree", (t) => {
+test("a finding's saved run keeps the state of the node at fault, and of all nodes if they disagree", (t) => {
   const keptAfter = (expectation: string) => {
     const folder = scratch(t);
     const homes = plan.topology.nodes.map(({ name }) => nodeFolder(folder, name));
@@ -194,7 +194,7 @@ test("failures that begin together after a restart share a page, and a .fail mar
   );
 });
 
-test("a .fail mark covers no other panic of the same line", async (t) => {
+test("a .fail mark covers no other panic of the same source line", async (t) => {
   const { begin } = await searches(t);
   const panic = (rest: string) => failing("1", [failure("panic", { role: "crash", rest })]);
   begin().add(panic("InsufficientBalance"), 1);
@@ -204,7 +204,7 @@ test("a .fail mark covers no other panic of the same line", async (t) => {
   assert.ok(second.isNew(failing("2", both)), "not even in the same run");
 });
 
-test("two panics of one line share a finding, which has the symptoms of both", async (t) => {
+test("two panics of one source line share a finding, which has the symptoms of both", async (t) => {
   const crash = (node: string, rest: string) => failure("panic", { role: "crash", node, rest, atMs: 5_000 });
   const after = (node: string, check: string) => failure(check, { node, atMs: 6_000 });
   const trial = failing("1", [crash("a", "Balance"), crash("b", "Proof"), after("a", "ledger"), after("b", "growth")]);
@@ -215,7 +215,7 @@ test("two panics of one line share a finding, which has the symptoms of both", a
   );
 });
 
-test("a rule that breaks soon after another is a finding of its own once the other has broken without it", async (t) => {
+test("a rule violation that follows another becomes a separate finding once the other has occurred alone", async (t) => {
   const [lead, alongside, follower] = [
     afterRestart("ledger", 6_000),
     afterRestart("growth", 6_000),
@@ -244,7 +244,7 @@ test("findings of one run link to each other, but no page names a private findin
   ]);
 });
 
-test("a page takes its text and its harm from one run, and only names what other runs add", async (t) => {
+test("a finding's page takes its description and severity from one run, and only lists other runs' failures", async (t) => {
   const { begin, read } = await searches(t);
   const findings = begin();
   findings.add(failing("1", [afterRestart("ledger", 6_000)]), 1);
@@ -259,7 +259,7 @@ test("a page takes its text and its harm from one run, and only names what other
   assert.doesNotMatch(read("ledger.md"), /validator-7|private/);
 });
 
-test("a finding that an earlier version split off for lacking a restart stays apart from the marked one", async (t) => {
+test('a finding that an earlier version saved as "without a restart" stays separate from the one marked .fail', async (t) => {
   const { begin, saved } = await searches(t);
   const restarted = afterRestart("ledger", 6_000);
   begin().add(failing("1", [restarted], RESTARTING), 1);
@@ -277,7 +277,7 @@ test("a finding that an earlier version split off for lacking a restart stays ap
   );
 });
 
-test("the index lists the worst findings first, as new, known or gone, until the user edits it", async (t) => {
+test("the index of findings lists the worst first, as new, known or gone, until the user edits it", async (t) => {
   const { begin, read, saved } = await searches(t);
   const crash = failure("no-unexpected-exit", { role: "crash" });
   begin().add(failing("1", ["logs", "growth", crash]), 1);
@@ -298,7 +298,7 @@ test("the index lists the worst findings first, as new, known or gone, until the
   assert.equal(read("index.md"), "mine");
 });
 
-test("a bug that returns after its scenario has passed has one row in the index", async (t) => {
+test("a bug that returns after its scenario has passed has one row in the index of findings", async (t) => {
   const { begin, read } = await searches(t);
   begin().add(failing("1"), 1);
   begin({ ledger: { ...failing("1", []), verdict: "passed" } }).add(failing("2"), 1);
@@ -315,7 +315,7 @@ test("a scenario that the user edits during a search is neither replaced nor shr
   assert.equal(read("ledger.scenario.ts"), "// mine");
 });
 
-test("shrinking names the user's edit as the reason why it stopped", async (t) => {
+test("shrinking says that it stopped because the user edited the scenario", async (t) => {
   const { begin, shrink, saved } = await searches(t);
   const findings = begin();
   findings.add(failing("1"), 1);
@@ -328,7 +328,7 @@ test("shrinking names the user's edit as the reason why it stopped", async (t) =
   assert.equal(second[1].shrunk?.end, "edited");
 });
 
-test("an earlier finding doesn't absorb a new failure as a symptom, and its mark doesn't hide a bug with its own file", async (t) => {
+test("an earlier finding doesn't absorb a new failure as a symptom, and its .fail mark doesn't hide a bug with its own file", async (t) => {
   const { begin } = await searches(t);
   const [lead, follower] = [afterRestart("ledger", 6_000), afterRestart("logs", 6_500)];
   const first = begin();
@@ -380,7 +380,7 @@ test("findings that an earlier version merged stay merged, and the page keeps th
   assert.deepEqual(second.mainFailures(failing("2", [CRASH, elsewhere])), [CRASH, elsewhere]);
 });
 
-test("a run that another failure ended early doesn't prove that a removed part is necessary", () => {
+test("in shrinking, a run that another failure ended early doesn't prove that a removed part is necessary", () => {
   const experiments = new Experiments(afterRestart("ledger", 6_000));
   const { run, ...cut } = failing("calm", ["agreement"]);
   experiments.add({ ...cut, ...(run && { run: { ...run, coverage: { ...run.coverage, isCut: true } } }) });
@@ -411,7 +411,7 @@ test("a saved bug is renamed after the node's error message only if an earlier v
   assert.deepEqual(bugs(), ["closed"]);
 });
 
-test("a saved symptom follows its new name if its warning is usual now, or if it has gained one", async (t) => {
+test("a saved finding is renamed if the warning in its name is now routine, or if its name now includes a warning", async (t) => {
   const { saved, ...search } = await secondSearch(t);
   const stuck = failing("old", [failure("keep-up", { bug: 'late after "loop"', formerBug: "late", role: "symptom" })]);
   const nameAfter = (bug: string) => {
@@ -445,7 +445,7 @@ test("the index lists the findings of two searches that share a folder", async (
   assert.match(readFileSync(join(opened.saved, "index.md"), "utf8"), /agreement\.md.*ledger\.md/s);
 });
 
-test("a saved finding follows its panic to another line, unless the message could come from any line", async (t) => {
+test("a saved finding still matches its panic on another source line, unless the panic's message is generic", async (t) => {
   const search = await openSearch(t, written);
   const isFollowed = (message: string) => {
     const saved = scratch(t);
@@ -461,7 +461,7 @@ test("a saved finding follows its panic to another line, unless the message coul
   ]);
 });
 
-test("a saved symptom gets the name of its cause once a run shows the node at fault", async (t) => {
+test("a finding that was saved under its symptom is renamed after its cause once a run shows the node at fault", async (t) => {
   const { saved, memory, ...search } = await secondSearch(t);
   const astray = failing("old", [failure("ledger", { bug: "a node goes astray", role: "symptom" })]);
   const { bugs } = savedRun(join(saved, "ledger.scenario.ts"), astray, { ...search, saved, memory });

@@ -60,7 +60,7 @@ async function search(t: TestContext) {
   return { options, findings, finish, read, names: () => [...findings.groups.keys()] };
 }
 
-test("failures with one key are one finding, which starts from the cheapest trial and keeps the other names", async (t) => {
+test("failures with the same grouping key form one finding, which uses the cheapest trial and keeps all their names", async (t) => {
   const { findings, names } = await search(t);
   for (const [i, durationMs] of [240_000, 120_000, 180_000].entries())
     findings.add(ran([failure(`late ${i}`, { key: "late" })], { ...written.document, durationMs }), i + 1);
@@ -69,7 +69,7 @@ test("failures with one key are one finding, which starts from the cheapest tria
   assert.ok(findings.has("late 2"));
 });
 
-test("two findings join if their small scenarios show each other, until a trial shows only one", async (t) => {
+test("two findings merge if each one's shrunk scenario shows both, until a trial shows only one", async (t) => {
   const { findings, finish, names, read, options } = await search(t);
   const both = [failure("a"), failure("b")];
   await finish((document) => (has(document, "kill") ? both : []));
@@ -89,13 +89,13 @@ test("two findings join if their small scenarios show each other, until a trial 
   assert.doesNotMatch(read("keep-up-a.md"), /This scenario shows/);
 });
 
-test("bugs of different faults stay apart, and so do those of a calm network", async (t) => {
+test("bugs that different faults trigger stay separate findings, and so do bugs in a network without faults", async (t) => {
   const { finish, names } = await search(t);
   await finish((document) => ["a", "b", ...faultsOf(document).map(({ kind }) => kind)].map((bug) => failure(bug)));
   assert.deepEqual(names(), ["a", "b", "kill", "pause"]);
 });
 
-test("a crash that only shrinking meets becomes a finding, and a broken rule doesn't", async (t) => {
+test("a crash that appears only during shrinking becomes a finding, but a rule violation doesn't", async (t) => {
   const { finish, names, read } = await search(t);
   await finish((document) =>
     has(document, "kill") ? [failure("a")] : [failure("panic", { role: "crash" }), failure("b")],
@@ -104,7 +104,7 @@ test("a crash that only shrinking meets becomes a finding, and a broken rule doe
   assert.doesNotMatch(read("keep-up-panic.scenario.ts"), /kill/);
 });
 
-test("a .fail mark covers the names on its finding's page, and no other name of that key", async (t) => {
+test("a .fail mark covers the bugs listed on its finding's page, and no other bug of the same group", async (t) => {
   const { findings, options } = await search(t);
   const late = (name: string) => ran([failure(name, { key: "late" })]);
   findings.add(late("a"), 1);
@@ -115,7 +115,7 @@ test("a .fail mark covers the names on its finding's page, and no other name of 
   assert.deepEqual([next.isNew(late("b")), next.isNew(late("c"))], [false, true]);
 });
 
-test("a finding gets only the rest of its search's budget", async (t) => {
+test("work on a finding gets only what remains of the search's time budget", async (t) => {
   const { options } = await search(t);
   const wholeSearch = { ...options, budgetMs: 600_000 };
   const findings = new Findings(wholeSearch);
@@ -126,7 +126,7 @@ test("a finding gets only the rest of its search's budget", async (t) => {
   assert.deepEqual([queue.table.rows.length, findings.named("a")?.shrunk?.end], [0, "budget"]);
 });
 
-test("a symptom with another error gets its own finding if its trial lacks a fault that the small scenario needs", async (t) => {
+test("a symptom with another error gets its own finding if its trial lacks a fault that the shrunk scenario needs", async (t) => {
   const { findings, finish, names } = await search(t);
   const astray = (warning: string) =>
     failure(`astray after ${warning}`, { key: "astray", role: "symptom", warning, signs: [warning] });

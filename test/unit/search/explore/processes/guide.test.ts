@@ -81,14 +81,14 @@ async function jobsOf(guide: Guide, lanes: number): Promise<TrialJob[]> {
   return jobs;
 }
 
-test("simulated trials avoid a trigger, in the same way with any number of workers", async (t) => {
+test("a simulated search avoids a fault that keeps triggering a bug, in the same way with any number of workers", async (t) => {
   const guide = guideAfter(await optionsFor(t));
   const jobs = await jobsOf(guide, 1);
   assert.deepEqual([...guide.avoided.keys()], ["fault kill"]);
   assert.deepEqual(await jobsOf(guideAfter(await optionsFor(t)), 6), jobs);
 });
 
-test("without guidance, and in a shard, every trial is generated from scratch", async (t) => {
+test("without coverage guidance, and in a shard, every trial is generated from scratch", async (t) => {
   for (const more of [{ isUnguided: true }, { shard: { index: 1, count: 2 } }]) {
     const jobs = await jobsOf(guideAfter({ ...(await optionsFor(t)), ...more }), 1);
     assert.ok(jobs.every((job) => job.type === "draw" && !job.avoid));
@@ -103,7 +103,7 @@ test("a search first reruns the corpus trials that have the wanted coverage sign
   assert.equal(two?.type, "draw");
 });
 
-test("a search leaves out kept trials that had other settings, or that need the fast clock", async (t) => {
+test("a search leaves out corpus trials that had other settings, or that need the fast clock", async (t) => {
   const options = await optionsFor(t);
   const fast = { ...options, space: { ...options.space, isOnFastClock: true } };
   const long = outcomeOf(2);
@@ -117,7 +117,7 @@ test("a search leaves out kept trials that had other settings, or that need the 
   );
 });
 
-test("the opening trials keep their traffic, although trials with that workload have ended early", async (t) => {
+test("a search's first trials keep their traffic, although trials with that workload have ended early", async (t) => {
   const options = await optionsFor(t);
   const carried = { themes: [{ ...restarts, openings: [0, 1, 2, 3, 4, 5, 6, 7] }], leftOut: {} };
   const guide = guideAfter({ ...options, carried, space: { ...options.space, isSimulated: false } });

@@ -30,11 +30,11 @@ async function concluded(t: TestContext, expectation: string, role: Trace["role"
   return conclusion?.bug ?? conclusion?.state;
 }
 
-test("a lead belongs to a new finding of its own check, or to one that disturbs its repeat", async (t) => {
+test("a search attributes an anomaly to a new finding of the same check, or to one that disturbs its rerun", async (t) => {
   assert.equal(await concluded(t, "ledger", "proof", []), "ledger");
   assert.equal(await concluded(t, "keep-up", "symptom", [lead]), "keep-up");
 });
 
-test("a lead stays open if its repeat happens to break an unrelated rule", async (t) => {
+test("an anomaly stays unexplained if its rerun happens to violate an unrelated rule", async (t) => {
   assert.equal(await concluded(t, "chain-rules", "proof", [lead]), "open");
 });

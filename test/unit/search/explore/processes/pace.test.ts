@@ -12,7 +12,7 @@ const SMALL = scenario("small")
   .exploreWith({ nodes: 2, faultCount: 0 })
   .build();
 
-test("only one trial waits for room, however many jobs a search may have", async (t) => {
+test("only one trial waits for machine capacity at a time, however many jobs a search may have", async (t) => {
   const parts = await openSearch(t, SMALL);
   const room = { isTaken: false, waiting: 0, mostWaiting: 0, changes: new Changes() };
   const admit = async () => {
@@ -34,7 +34,7 @@ test("only one trial waits for room, however many jobs a search may have", async
   assert.deepEqual([search.trials, room.mostWaiting], [4, 1]);
 });
 
-test("work without a time limit ends when its search is closed", async (t) => {
+test("closing a search ends its work, even work that has no time limit", async (t) => {
   const { session } = await openSearch(t, SMALL);
   const signal = session.within(Infinity);
   await session[Symbol.asyncDispose]();

@@ -40,7 +40,7 @@ async function shrunk(
   return { ...result.shrunk, file, runs: queue.table.rows.length };
 }
 
-test("a file goes back to a form that fails, if the budget ends just after a lucky run", async (t) => {
+test("shrinking reverts to a scenario that fails if its time runs out just after a chance failure", async (t) => {
   const { end, to, rate } = await shrunk(t, ({ durationMs }, { type }, endBudget) => {
     if (durationMs !== 240_000) endBudget();
     return durationMs === 240_000 || type === "document";
@@ -48,7 +48,7 @@ test("a file goes back to a form that fails, if the budget ends just after a luc
   assert.deepEqual([end, to.durationMs, rate], ["budget", 240_000, { failed: 4, runs: 4 }]);
 });
 
-test("a file that goes back to an earlier form also takes that form's evidence", async (t) => {
+test("when shrinking reverts to an earlier scenario, it also restores that scenario's evidence", async (t) => {
   const { file } = await shrunk(t, ({ durationMs }, { type }, endBudget) => {
     if (durationMs !== 240_000) endBudget();
     return type === "document" && { ...failure, summary: `in ${durationMs} ms` };
@@ -56,7 +56,7 @@ test("a file that goes back to an earlier form also takes that form's evidence",
   assert.deepEqual([file.written?.document.durationMs, file.evidence.failure.summary], [240_000, "in 240000 ms"]);
 });
 
-test("the smallest file runs once to its end, and its other runs end at the failure", async (t) => {
+test("the fully shrunk scenario runs to its end once, and its other runs stop at the failure", async (t) => {
   const ends: boolean[] = [];
   const { end, rate, rateOverSeeds } = await shrunk(t, (_, job) => {
     if (job.type === "file") ends.push(job.endsAt !== undefined);
@@ -66,7 +66,7 @@ test("the smallest file runs once to its end, and its other runs end at the fail
   assert.deepEqual(ends, [false, ...Array<boolean>(7).fill(true)]);
 });
 
-test("a change gets a second run if the crash of another bug ends its first", async (t) => {
+test("shrinking runs a candidate again if an unrelated crash ended its first run", async (t) => {
   const crash: Failure = { ...failure, expectation: "no-unexpected-exit", trace: { bug: "panic", role: "crash" } };
   const ran = new Set<WrittenDocument>();
   const { end, to } = await shrunk(t, (document) => {
@@ -77,21 +77,21 @@ test("a change gets a second run if the crash of another bug ends its first", as
   assert.deepEqual([end, to.nodes], ["smallest", 1]);
 });
 
-test("a failure isn't lost if no repeat can be judged", async (t) => {
+test("shrinking doesn't call a failure unreproducible if none of its reruns can be judged", async (t) => {
   assert.equal((await shrunk(t, () => "undecided")).end, "undecided");
 });
 
-test("a scenario isn't the smallest if no smaller one can be judged", async (t) => {
+test("shrinking doesn't call a scenario the smallest if no smaller one can be judged", async (t) => {
   assert.equal((await shrunk(t, (document) => document === written.document || "undecided")).end, "undecided");
 });
 
-test("a search finishes a finding within ten runs, and measures it with six more", async (t) => {
+test("a search shrinks a finding within ten runs, and measures its failure rate with six more", async (t) => {
   const { end, to, rate, rateOverSeeds, runs } = await shrunk(t, () => true, true);
   assert.deepEqual([end, to.nodes, rate.runs, rateOverSeeds.runs], ["small", 1, 4, 2]);
   assert.ok(runs <= 16, `it took ${runs} runs`);
 });
 
-test("a scenario that fails only with its own seed gives way to one that fails with any", async (t) => {
+test("shrinking prefers a scenario that fails with any seed to one that fails only with its own", async (t) => {
   const { to, rateOverSeeds } = await shrunk(t, ({ seed, durationMs }, job) => {
     const hasOwnSeed = seed === written.document.seed && (job.type !== "file" || job.round === 1);
     return hasOwnSeed || Number(durationMs) >= 25_000;

@@ -28,14 +28,14 @@ test("a simulated search names the themes that its budget left out, unless --tri
   assert.equal((await lineOf(t, { trials: 1 })).line(), "no failure in 1 trial");
 });
 
-test("a search that the user interrupts asks for no larger budget", async (t) => {
+test("a search that the user interrupts doesn't suggest a larger time budget", async (t) => {
   const { search, line } = await lineOf(t, {}, [restarts, badTime].map(placed));
   assert.match(line(), /the first round needs about --budget/);
   Object.defineProperty(search.options.session, "interrupted", { value: AbortSignal.abort() });
   assert.equal(line(), "no failure in 1 trial");
 });
 
-test("a theme that the build turns out not to carry is left out, and needs no larger budget", async (t) => {
+test("a search skips a theme that the build turns out not to support, and doesn't suggest a larger budget for it", async (t) => {
   const { search, line } = await lineOf(t, {});
   search.coverage.leftOut[badTime.name] = "no clock";
   assert.deepEqual([line(), exploreResult(search).leftOut], ["no failure in 1 trial", { "bad-time": "no clock" }]);

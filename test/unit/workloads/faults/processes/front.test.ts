@@ -7,7 +7,7 @@ import { Relay } from "../../../../../lib/host/relay/relay.ts";
 
 const host = "127.0.0.1";
 
-test("a cut stops the packets to a node's front from that side only, and answers find their way back", async (t) => {
+test("a cut blocks packets to a node's shared relay port only from the other side, and replies reach their senders", async (t) => {
   const sockets = [createSocket("udp4"), createSocket("udp4"), createSocket("udp4")] as const;
   const [a, b, c] = sockets;
   const relay = new Relay();

@@ -217,7 +217,7 @@ test("the embedded node serves every route of the HTTP API", async (t) => {
     await assert.rejects(call(validator, ROUTES.pay, { ...keys, amount: 1 }), /404/);
   });
 
-  await t.test("the tests above cover every route", () => {
+  await t.test("the route tests cover every route of the embedded node", () => {
     const all = Object.values(ROUTES).map(({ method, path }) => `${method} ${path}`);
     assert.deepEqual([...called].sort(), all.sort());
   });
