@@ -10,6 +10,7 @@ import { contentDigest, linkDigest } from "./digest.ts";
 import { type InputFiles, readInputFiles, touchedBetween } from "./input-files.ts";
 import { type Build, hasAliases, isForeignLink, isRealFolder, type Origin, readRecord } from "./outputs.ts";
 import type { PreparedTask } from "./prepare.ts";
+import { slowDigest } from "./task-code.ts";
 import type { TaskRunner } from "./task-context.ts";
 
 /** The result of checking whether a task's outputs are up to date. */
@@ -135,13 +136,14 @@ export async function freshnessOf(prepared: PreparedTask, runner: TaskRunner): P
   return { fresh: true, why: "its outputs are up to date", inputs, makings };
 }
 
-/** Returns the options that affect the outputs. Secrets don't, and they are never recorded. */
-export function countedOptions({ task, given }: PreparedTask): Readonly<Record<string, string | undefined>> {
-  return Object.fromEntries(
-    Object.entries(given.options).filter(
-      ([name, value]) => value !== undefined && !isSecret(name, task.options[name] ?? { summary: "" }),
-    ),
-  );
+/** Returns the options that affect the outputs. A declared secret doesn't, but an option named `token` may be a currency. */
+export function countedOptions({ task, given, code }: PreparedTask): Readonly<Record<string, string>> {
+  const counted: Record<string, string> = {};
+  for (const [name, value] of Object.entries(given.options)) {
+    const option = task.options[name] ?? { summary: "" };
+    if (value !== undefined && !option.secret) counted[name] = isSecret(name, option) ? slowDigest(value, code) : value;
+  }
+  return counted;
 }
 
 function foreign(task: string, path: string): CodedError {

@@ -19,6 +19,11 @@ function textsOf(file: string, definedIn: readonly string[]): ReadonlyMap<string
   return new Map([...readWithImports(loaded.size === 0 ? [file] : lateImports(loaded)), ...loaded]);
 }
 
+/** Digests are stored, so guessing a secret from one must be slow. */
+export function slowDigest(secret: string, salt: string): string {
+  return scryptSync(secret, salt, 16).toString("hex");
+}
+
 /** Returns a digest of the files that define a task, of their imports, and of the variables that they name. */
 export function codeDigest(task: Task, env: Readonly<Record<string, string | undefined>>): string {
   const [file] = task.definedIn;
@@ -26,13 +31,12 @@ export function codeDigest(task: Task, env: Readonly<Record<string, string | und
   const texts = getOrMake(firstSeen, task.definedIn.join("\0"), () => textsOf(file, task.definedIn));
   const own = [...texts].flatMap(([path, text]) => (isInPackage(path) ? [] : [text]));
   const ofOptions = Object.values(task.options).map(({ variable }) => variable);
-  const variables = [...new Set([task.recipe, ...own].join("\n").match(WORD))].filter(
+  const code = [task.recipe, ...own].join("\n").replaceAll(/\\[nrt0]/g, " ");
+  const variables = [...new Set(code.match(WORD))].filter(
     (name) => typeof env[name] === "string" && !ofOptions.includes(name),
   );
   const files = digestOfSources(texts, dirname(file));
-  // The digest is stored, so guessing a secret from it must be slow.
-  const valueOf = (name: string) =>
-    isSecretName(name) ? scryptSync(env[name] ?? "", files, 16).toString("hex") : env[name];
+  const valueOf = (name: string) => (isSecretName(name) ? slowDigest(env[name] ?? "", files) : env[name]);
   return digestOf({
     recipe: task.recipe,
     files,

@@ -348,3 +348,19 @@ test("a variable counts even if it is named like a secret, unless a secret optio
   const options = { token: { summary: "a token", variable: "GAS_TOKEN" } };
   assert.deepEqual([digests({}), digests({ options })], [2, 1]);
 });
+
+test("an option counts even if it is named like a secret", async (t) => {
+  const folder = project(t, "true");
+  const outcomes = [];
+  for (const token of ["USDC", "USDC", "WETH"]) {
+    const options = { token: { summary: "the token to pay with", default: token } };
+    outcomes.push((await run(folder, [script("echo > $made", { options })])).outcome);
+  }
+  assert.deepEqual(outcomes, ["done", "skipped", "done"]);
+});
+
+test("a variable counts if its name follows an escape in the task's code", () => {
+  const [, name = ""] = "printenv\tAFTER_TAB".split("\t");
+  const digests = ["a", "b"].map((value) => codeDigest(script("true"), { [name]: value }));
+  assert.notEqual(digests[0], digests[1]);
+});
