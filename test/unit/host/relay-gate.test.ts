@@ -33,7 +33,7 @@ async function gateBefore(t: TestContext, serve: (socket: Socket) => void) {
 }
 
 test(
-  "the TCP relay delivers a large delayed stream intact, and the response after the client has finished sending (slow)",
+  "the TCP proxy delivers a large delayed stream intact, and the response after the client has finished sending (slow)",
   onLinux,
   async (t) => {
     const { lines, dial } = await gateBefore(t, (socket) => socket.pipe(socket));
@@ -59,7 +59,7 @@ test("cutting a relayed link stalls open and new TCP connections, and both resum
   assert.deepEqual((await answers).map(String), ["old", "new"]);
 });
 
-test("the TCP relay resets the client if the server resets the connection or isn't listening", onLinux, async (t) => {
+test("the TCP proxy resets the client if the server resets the connection or isn't listening", onLinux, async (t) => {
   const { server, dial } = await gateBefore(t, (socket) => socket.once("data", () => socket.resetAndDestroy()));
   const caller = dial();
   caller.write("hello");
@@ -68,7 +68,7 @@ test("the TCP relay resets the client if the server resets the connection or isn
   await assert.rejects(buffer(dial()), { code: "ECONNRESET" });
 });
 
-test("a relayed port carries UDP too, and drops it while the link is cut", onLinux, async (t) => {
+test("a proxyed port carries UDP too, and drops it while the link is cut", onLinux, async (t) => {
   const [a, b] = [createSocket("udp4").bind(0, "127.0.0.2"), createSocket("udp4").bind(0, "127.0.0.3")];
   await Promise.all([once(a, "listening"), once(b, "listening")]);
   const relay = new Relay();
@@ -89,7 +89,7 @@ test("a relayed port carries UDP too, and drops it while the link is cut", onLin
   assert.equal(String((await once(b, "message"))[0]), "kept");
 });
 
-test("the relay keeps forwarding to a UDP client that only receives", async (t) => {
+test("the proxy keeps forwarding to a UDP client that only receives", async (t) => {
   const open = () => createSocket("udp4").bind(0, HOST);
   const sockets = [open(), open(), open(), open()] as const;
   await Promise.all(sockets.map((socket) => once(socket, "listening")));
@@ -148,7 +148,7 @@ test("a closed TCP client's data neither crosses a cut link nor counts as the cu
   assert.deepEqual(heard.toSorted(), ["held", "later"]);
 });
 
-test("a server behind the relay sees the loopback address that its client has bound", onLinux, async (t) => {
+test("a server behind the proxy sees the loopback address that its client has bound", onLinux, async (t) => {
   const { server } = await gateBefore(t, (socket) => socket.end(socket.remoteAddress ?? ""));
   const caller = connect({ host: GATE, port: (server.address() as AddressInfo).port, localAddress: "127.0.8.4" });
   assert.equal(String(await buffer(caller)), "127.0.8.4");
