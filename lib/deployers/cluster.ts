@@ -94,7 +94,7 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
       };
       this.#events.emit("node.stopped", { node: exit.node, start: exit.start, ...stop, ...(panic && { panic }) });
     }
-    // No node chooses to be killed by its backend, or to lose its port.
+    // A kill by the backend or a lost port never counts as an allowed exit, because the node didn't cause it.
     const mayExit = this.#mayExit.has(exit.node) || this.#disks.get(exit.node) === "full";
     const expected = mayExit && exit.cause === undefined;
     const panics = exit.expected ? [] : this.#finalPanics(exit.node, this);

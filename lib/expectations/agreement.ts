@@ -34,7 +34,10 @@ import { inWindow, listed, notJudged, undecided } from "./judging/judgements.ts"
 import { lateIn, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
-/** Fitting raises the security parameter to at most this. Beyond it, the wait for finality would dwarf the run. */
+/**
+ * The planner raises the security parameter to at most this value. Beyond it, the wait for finality would dwarf the
+ * run.
+ */
 const MOST_FITTED_K = 40;
 /** The summary counts nodes instead of naming them if there are more than this. */
 const MOST_NAMED = 3;
@@ -110,7 +113,7 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
       return {
         outcome: "failed",
         summary: `${text}; in a healthy network this happens with probability ${natural.toExponential(1)}`,
-        // Healthy nodes part for good if blocks are late for long enough, but none gives up a final block.
+        // Healthy nodes can fork permanently if blocks are late for long enough, but they never revert a final block.
         violations: [
           reverter === undefined
             ? violation("final-blocks-conflict", text, lateIn(span))
@@ -156,7 +159,10 @@ function reverterIn({ blocks }: Divergence, events: readonly RunEvent[]): string
   return holders.find((node, i) => holders.indexOf(node) < i && !restarted.has(node));
 }
 
-/** Returns the final height that all these nodes have. If some are further, it also names those that hold it down. */
+/**
+ * Returns the final height that all these nodes have. If some nodes are further, the text also names the nodes that
+ * lag.
+ */
 function reachText(chains: FinalityEvidence["chains"], nodes: ReadonlySet<string>): string {
   const heights = finalHeights(chains);
   const own = new Map(chains.map(({ node }, i) => [node, heights[i] ?? 0]));

@@ -37,7 +37,7 @@ import { transactionLimit } from "./transaction-limit.ts";
 import { transactionThroughput } from "./transaction-throughput.ts";
 import { includedIn, inclusionSamples } from "./transactions/inclusion-time.ts";
 
-/** A plan gets its standing checks in this order. */
+/** A plan gets its default checks in this order. */
 const CHECKS = {
   agreement,
   coverage,

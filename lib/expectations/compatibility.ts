@@ -58,7 +58,7 @@ export const compatibility: BuiltInExpectation<typeof schema> = {
   options: schema,
   comes: "with-programs",
   needsChain: true,
-  // The machine's trouble explains no exit, so `judge` weighs it itself.
+  // A busy machine can't explain an exit, so `judge` decides for itself which defects the machine excuses.
   dependsOnPace: false,
   traits: ["namesStates"],
 

@@ -109,7 +109,7 @@ function judge({ events }: Evidence): Judgement {
   };
 }
 
-/** Names the lawful ways in which the total has changed. */
+/** Names the legitimate ways in which the total has changed. */
 function flowsText({ totals: { fees, deposited, minted } }: RecordedLedger, start: bigint): string {
   const flows = Object.entries({ fees, deposits: deposited, rewards: minted - start }).filter(([, sum]) => sum > 0n);
   return flows.length === 0 ? "" : `, after ${names(flows.map(([name, sum]) => `${name} of ${sum}`))}`;

@@ -37,7 +37,7 @@ const schema = v.strictObject({
 });
 type Options = v.InferOutput<typeof schema>;
 
-/** All nodes have stalled if a healthy chain is without a block for so long with at most this probability. */
+/** The chain counts as stalled if a healthy chain has such a long gap between blocks with at most this probability. */
 const STANDSTILL = 1e-9;
 /** A run that ends in a gap with at most this probability waits for another block. */
 const SUSPECT_GAP = 1e-3;
@@ -158,7 +158,7 @@ function healOf(events: readonly RunEvent[]) {
   return events.filter((event) => event.type === "stage.ended").find(({ stage }) => stage === "heal")?.outcome;
 }
 
-/** If all nodes stall, or the only one, none is behind another. Only the lottery shows it then. */
+/** If all nodes stall, no node is behind another. Only an improbably long gap between blocks shows the stall then. */
 function hasStalled(evidence: Evidence, window: Window, { grewAt, excusedUntil, running }: Lags, options: Options) {
   const from = Math.max(grewAt + options.withinMs, excusedUntil);
   return running.size > 0 && chanceOfNoBlock(evidence, window, from) <= STANDSTILL;

@@ -109,7 +109,7 @@ function judge(evidence: Evidence, window: Window, falseAlarm: number): Judgemen
   });
 }
 
-/** A shorter gap may only seem to last, because the run has ended within it. In ms. */
+/** A shorter gap, in ms, may seem permanent only because the run ended during it. */
 const FOR_GOOD_MS = 30_000;
 
 function gapViolation(gap: LeadingGap, events: readonly RunEvent[], window: Window): Violation {
@@ -137,14 +137,14 @@ function gapViolation(gap: LeadingGap, events: readonly RunEvent[], window: Wind
   return {
     kind: "stopped-leading",
     node,
-    // A starved node skips turns, but it doesn't stop for good.
+    // A node that lacks CPU time skips slots, but it doesn't stop leading permanently.
     ...(isForGood ? { atMs } : { lateSinceMs: atMs, atMs: slotStart(window, toSlot) }),
     text: `${node} made no block ${since[after]}${until}, while it followed the chain and others won ${counted(slots, "slot")} (by chance: ${chance(gap.chance)})`,
     fields: { after, slots, recovered: !isOpen },
   };
 }
 
-/** A shortfall of this chance is a warning. */
+/** A node gets a warning if its low number of blocks is as improbable as this. */
 const ODD = 1e-4;
 
 function shortfallViolation(shortfall: Shortfall, window: Window): Violation {
@@ -153,7 +153,7 @@ function shortfallViolation(shortfall: Shortfall, window: Window): Violation {
   return {
     kind: "leads-too-rarely",
     node,
-    // A starved node skips turns.
+    // A node that lacks CPU time skips slots that it has won.
     lateSinceMs: slotStart(window, fromSlot),
     atMs: slotStart(window, toSlot),
     text: `${node} made a block in only ${led} of the ${slots} won slots in which it followed the chain, but its stake should win about ${expected} (by chance: ${chance(shortfall.chance)})`,

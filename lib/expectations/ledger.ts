@@ -93,7 +93,7 @@ function unknownWarning({ operation, block, height, touches, t }: EventOf<"ledge
   };
 }
 
-/** It is no violation, because the neighbour may rightly have refused or removed the transaction. */
+/** A stuck transaction is only a warning, because the neighbour may rightly have refused or removed it. */
 function stuckWarning({ node, peer, tx, ms, t }: EventOf<"ledger.stuck">, events: readonly RunEvent[]): Violation {
   const [, ...restarts] = events.filter((event) => event.type === "node.started" && event.node === node);
   const restart = restarts.at(-1);

@@ -35,7 +35,7 @@ export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
   options: schema,
   comes: "always",
   needsChain: false,
-  // The machine's trouble can explain silence, but no exit, so `judge` weighs it itself.
+  // A busy machine can explain an unresponsive node but not an exit, so `judge` decides what the machine excuses.
   dependsOnPace: false,
   traits: ["forbidsExits", "seesSymptoms"],
 

@@ -51,7 +51,7 @@ function judge(evidence: Evidence): Judgement {
     (one) => isWronglyAccepted(one) || !mayFailRequests(timeline, { from: one.sentAt, to: one.t }, one.node),
   );
   if (judged.length === 0) return undecided(`all ${counted(all.length, "odd request")} met a node under a fault`);
-  // Only a request that is known to end a node gets an exit that names its panics. It is the last of that start.
+  // An exit lists its panics only if a known fatal request caused it. That request is the node's last before the exit.
   const allowed = new Map(
     ends
       .filter(({ panics }) => panics)

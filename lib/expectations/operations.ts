@@ -227,7 +227,7 @@ function misanswered(
   }
   if (isExcused) return [];
   if (isEarly && answer === "refused" && t === life.offers[0]?.t) return [];
-  // A node may refuse what its chain already has, or has ruled out.
+  // A node may refuse a transaction that its chain already has, or that conflicts with its chain.
   const isOpen = role === "valid" && !life.blocks.some((block) => block.t <= t);
   if (isOpen && again && (answer === "refused" || answer === "failed")) {
     return on("resend-refused", `had accepted the valid ${named(life)}, but refused it ${reason}`);

@@ -75,7 +75,8 @@ function judge(evidence: Evidence, window: Window, kinds: ReadonlyMap<string, Ex
   if (found.length + blocks.length + slots.length === 0) {
     return notJudged("nothing was due while the network was calm", figures);
   }
-  // A node that has left the others neglects every duty, and a search would count each as a bug of its own.
+  // A node that has left the others' chain breaks every rule of this check, and a search would count each as a separate
+  // bug.
   const graver = plan.expectations
     .filter((component) => builtInKind(component, kinds)?.traits?.includes("seesSymptoms"))
     .find(({ name }) => found.length > 0 && evidence.judgementOf(name)?.outcome === "failed");

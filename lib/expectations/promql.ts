@@ -152,7 +152,7 @@ function recorded({ samples, warnings, stale }: PrometheusAnswer): Omit<EventDat
     const numbers = own.map(({ value }) => Math.max(-Number.MAX_VALUE, Math.min(Number.MAX_VALUE, value)));
     const [lowest, highest] = [worstValue(numbers, ">") ?? 0, worstValue(numbers, "<") ?? 0];
     if (numbers.length === 1) return [[name, lowest]];
-    // If any sample of a range breaks a limit, one of these two does.
+    // If any sample of a range breaks a limit, then its minimum or its maximum does.
     return [
       [`${name} at its lowest`, lowest],
       [`${name} at its highest`, highest],

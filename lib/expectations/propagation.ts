@@ -22,7 +22,10 @@ import type { Sample } from "./judging/percentiles.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { restartFinder } from "./transactions/transaction-spread.ts";
 
-/** A suspect is watched for the mean time of this many blocks. That is enough to convict one of five nodes. */
+/**
+ * A suspected node is watched for the mean time of this many blocks. That gives enough evidence against one of five
+ * nodes.
+ */
 const WATCHED_BLOCKS = 100;
 
 /** Options for checking that every node's blocks reach the chain. */
@@ -126,7 +129,7 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   const blocks = { ...chain, fates, arrivals: () => arrivals };
   const faults = new KnownFaults(evidence);
   const all = judgeLostBlocks(evidence, window, blocks, options).unheard;
-  // An unheard node explains its own links.
+  // If no peer receives a node's blocks, its links aren't reported separately.
   const allDead = judgeLinks(evidence, window, blocks, options).dead.filter(
     ({ from, to }) => !all.some(({ node }) => node === from || node === to),
   );

@@ -36,7 +36,7 @@ export const steps: BuiltInExpectation<typeof noOptions> = {
         violations: [violation("step-failed", text, failed.ended.isProof ? {} : late)],
       };
     }
-    // byHand cancels a line with a mistake, goes on, and passes.
+    // `byHand` cancels a mistyped line and goes on, so an ended step counts as settled if its parent has passed.
     const settled = new Set(passed.map(({ step }) => step));
     for (const { step, parent, ended } of all) if (ended && parent && settled.has(parent)) settled.add(step);
     const open = all.findLast(({ step }) => !settled.has(step));

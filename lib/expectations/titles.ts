@@ -13,8 +13,8 @@ import type { Violation } from "../model/verdict.ts";
 export interface Named {
   readonly title: string;
   /**
-   * Tells bugs apart that break one rule. It is part of a bug's stored name, so never reword it. Give a kind only such
-   * ways as one mistake in a node rarely causes together, because each becomes a finding.
+   * Tells bugs apart that break one rule. It is part of a bug's stored name, so never reword it. Each way becomes a
+   * separate finding, so define only ways that a single bug rarely causes together.
    */
   readonly way?: string | undefined;
   /** Set if the rule is judged only at fixed moments, so that the time of a violation says nothing about its cause. */
@@ -82,7 +82,7 @@ function offBy(said: unknown, due: unknown): "too high" | "too low" | "wrong" {
   return Number(said) > Number(due) ? "too high" : Number(said) < Number(due) ? "too low" : "wrong";
 }
 
-/** Gives a whole kind one way, for a check whose findings aren't named after their kinds. */
+/** Gives all violations of a kind the same `way`, for a check whose findings aren't named after their kinds. */
 const apart = (way: string, title: string) => (): Named => ({ title, way });
 
 const CONSENSUS = {

@@ -12,7 +12,7 @@ export interface Fact {
 export interface Disagreement {
   readonly topic: "flaw" | "status" | "fields" | "type" | "value" | "figure";
   readonly subject: string;
-  /** True if it fails a comparison once it is confirmed. */
+  /** True if the disagreement fails the comparison once it is confirmed. */
   readonly fails: boolean;
   /** True if both nodes ran the old build. Otherwise the first did, and the second ran the new one. */
   readonly isNoise: boolean;

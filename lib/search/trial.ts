@@ -36,9 +36,9 @@ export interface Trial {
     readonly coverage: Coverage;
     /** The probability that healthy nodes of this plan disagree about a final block. */
     readonly naturalConflict: number;
-    /** The nodes that it tested, in words. */
+    /** The nodes that the run tested, in words. */
     readonly build: string;
-    /** The programs that it started. Empty for this program's own embedded nodes. */
+    /** The programs that the run started. Empty for this program's own embedded nodes. */
     readonly programs?: readonly TestedProgram[];
     /** Set if the search compares two builds. */
     readonly observed?: Observed | undefined;
@@ -63,7 +63,7 @@ export interface Rate {
   readonly runs: number;
 }
 
-/** `tries` also counts the runs that had no chance. */
+/** `tries` also counts the runs that had no chance to show the symptom. */
 export interface Tally extends Rate {
   readonly tries: number;
 }

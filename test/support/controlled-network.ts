@@ -16,7 +16,7 @@ export default scenario("net")
   .build();
 `;
 
-/** Leaves a network up, and returns the means to call it. */
+/** Starts a network that stays up, and returns helpers that call its control API. */
 export async function held(t: TestContext, scenario = network(), ...flags: string[]) {
   let run = "";
   t.after(() => cleanRun({ runId: run, clock: systemClock, graceMs: 0 }));

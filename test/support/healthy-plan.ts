@@ -7,7 +7,9 @@ import { RefusedPlan } from "../../lib/plan/written.ts";
 import type { ChaosBuilder } from "../../lib/scenario/builder/chaos.ts";
 import { registryOf } from "./simulate.ts";
 
-/** The numbers of rates, layouts and faults have no common divisor, so a series mixes them all. */
+/**
+ * The lists of rates, layouts and faults have lengths without a common divisor, so a series of plans mixes them all.
+ */
 const RATES = [0.03, 0.9, 0.1, 1, 0.3, 0.8, 0.6, 0.9];
 const LAYOUTS = ["networkFull", "networkChain", "networkStar"] as const;
 const SIZES = [5, 3, 8, 4, 12, 6, 4, 3, 7, 5, 4];

@@ -6,7 +6,7 @@ export const FEW = "FEW_TEST_ROUNDS";
 
 interface Counts {
   readonly few?: number;
-  /** For the gate and `node --test`. It must be enough to try each of the experiment's variants. */
+  /** The count for CI and `node --test`. It must be enough to try each of the experiment's variants. */
   readonly usual: number;
   readonly thorough?: number;
 }
@@ -18,7 +18,7 @@ export function repeats({ usual, few = usual, thorough = usual }: Counts): numbe
 }
 
 interface Variants<T> {
-  /** For the gate and `node --test`. They must reach each path of the code that the series tests. */
+  /** The variants for CI and `node --test`. They must reach each path of the code that the series tests. */
   readonly usual: readonly T[];
   /** Further releases, versions or inputs that take the same paths. */
   readonly thorough: readonly T[];

@@ -1,4 +1,4 @@
-/** A real queue and table whose runs a function makes, so that a test can try thousands of outcomes. */
+/** A real queue and table, with a function in place of real runs, so that a test can try thousands of outcomes. */
 import type { WrittenDocument } from "../../lib/plan/written.ts";
 import { measure, scenarioOf } from "../../lib/search/runs/measure.ts";
 import { Queue, type QueueOptions } from "../../lib/search/runs/queue.ts";

@@ -22,7 +22,10 @@ export function childSeconds(): number {
   return (Number(fields[13]) + Number(fields[14])) / 100;
 }
 
-/** Writes a scenario whose workload never gives way. It writes the id of its process into the file `stuck` first. */
+/**
+ * Writes a scenario whose workload never yields to the event loop. It writes the id of its process into the file
+ * `stuck` first.
+ */
 export function writeStuck(folder: string): string {
   const source = `import { writeFileSync } from "node:fs";
 import { scenario } from "nomos-run";

@@ -44,7 +44,7 @@ export function createAttachedDeployer(options: AttachOptions): Deployer {
 function open(context: DeployContext, options: AttachOptions): Deployment {
   const { runId, plan, nodeKind, genesis, clock } = context;
   const lost = Promise.withResolvers<CodedError>();
-  // Until the chain is found, the checks of the addresses say better what is wrong.
+  // Until the chain is found, the address checks give better error messages.
   const access = nodeKind.program.attach(options.own === null, (error) => chain && lost.resolve(error));
   const nodes = plan.topology.nodes.map((planned) => {
     const bound = must(

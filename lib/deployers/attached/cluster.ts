@@ -30,7 +30,7 @@ export interface OwnRun {
   readonly folder: string;
   /** True if its nodes are local processes, which can be checked directly. Other nodes are polled over HTTP. */
   readonly hasProcesses: boolean;
-  /** Set if its runner takes calls, and so can inject faults. */
+  /** Set if its runner serves the control API, and so can inject faults. */
   readonly control?: RemoteControl | undefined;
 }
 
@@ -41,7 +41,7 @@ export interface RemoteControl {
   readonly countsPackets: boolean;
 }
 
-/** Asks a network what it can do for an attached run. Returns undefined if it takes no calls. */
+/** Asks a network what it can do for an attached run. Returns undefined if it has no control API. */
 export async function remoteControlOf(folder: string): Promise<RemoteControl | undefined> {
   const url = controlUrlOf(folder);
   if (url === null) return undefined;

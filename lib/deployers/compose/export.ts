@@ -34,7 +34,7 @@ export async function composeFiles(network: Exported): Promise<readonly Rendered
     const known = images.get(key);
     const image = known ?? (await exportedImage(rendered.program, `images/${images.size + 1}`, network, runId));
     images.set(key, image);
-    // Compose would build an image once for each service that says how.
+    // Compose would build an image once for each service that has a `build` section.
     const build = !known && image.files.length > 0 && { buildFolder: `./${image.folder}` };
     nodes.push({
       ...rendered,

@@ -29,7 +29,7 @@ export function* abandonedTransactionsReturn(facts: Facts): Iterable<Violation> 
       // The log gives only the number of removed transactions, so any of the abandoned ones may be among them.
       const removed = since.reduce((sum, { evicted = Infinity }) => sum + evicted, 0);
       if (abandoned.length <= removed) continue;
-      // Another change of branch may have taken them out again, and only just given them back.
+      // Another change of branch may have removed the transactions from the mempool again, and only just returned them.
       const settled = life.views.findLast(({ t }) => t <= next.at - RETURN_MS) ?? after;
       if (onlyBelow(facts, settled.tip, made.block).length > 0) continue;
       facts.tally();

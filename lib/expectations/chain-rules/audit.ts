@@ -50,7 +50,7 @@ export class Auditor {
     const branches = await this.ask(node, signal, () => client.branches?.(call));
     const info = await this.ask(node, signal, () => client.info(call));
     const tip = info && this.#ctx.feed.block(info.tip);
-    // The feed hasn't read this tip yet, or `no-contradiction` has something to say about it.
+    // Either the block feed hasn't read this tip yet, or its height is wrong, which `no-contradiction` reports.
     if (!info || tip?.height !== info.height) return 0;
     const chain = chainOf(this.#ctx.feed, tip);
     const found = [
@@ -103,7 +103,7 @@ export class Auditor {
     }
   }
 
-  /** Warns of a node that withholds only a block. Other checks report one that answers nothing. */
+  /** Warns about a node that fails to answer only for a block. Other checks report a node that answers nothing. */
   async #warnOfSilence(node: RunningNode, { id, height }: SeenBlock, call: Call): Promise<void> {
     if (!(await this.ask(node, call.signal, () => node.client.info(call)))) return;
     const text = `${node.planned.name} didn't serve its final block ${short(id)} at height ${height}, so its old blocks are unchecked`;
@@ -209,7 +209,7 @@ export class Auditor {
     return [...new Set(Array.from({ length: count }, () => this.#random.pick(blocks)))];
   }
 
-  /** Records the use and the prices of the blocks that are new, and this node's prices at its tip. */
+  /** Records the gas use and the prices of new blocks, and this node's prices at its tip. */
   async #market(node: RunningNode, { lib }: ChainInfo, chain: readonly SeenBlock[], call: Call): Promise<void> {
     const { market } = node.client;
     if (!market) return;
@@ -238,7 +238,7 @@ export class Auditor {
 
 type Call = CallOptions & { readonly signal: AbortSignal };
 
-/** One audit reads the use of at most this many blocks. A long chain that the run found is read bit by bit. */
+/** One audit reads the gas use of at most this many blocks. A long existing chain is read over several audits. */
 const MOST_PRICED = 20;
 
 /** At the end, each node is asked for at most this many of its final blocks. */

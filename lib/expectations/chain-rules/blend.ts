@@ -118,8 +118,8 @@ export function* membersMatchLedger(facts: Facts): Iterable<Violation> {
 }
 
 /**
- * Returns the least standing that providers had when Blend took its members. The genesis counts its own as active in
- * epoch 2, but a proof in epoch 1 takes that back to 1.
+ * Returns a lower bound on the providers' activity when Blend chose its members. The providers of the genesis count as
+ * active in epoch 2, but a proof in epoch 1 lowers that to 1.
  */
 function atLeast(facts: Facts, earlier: Sample | undefined, now: Sample): readonly Standing[] {
   if (earlier && epochsOf(facts).ofTip(earlier.slot) >= DELAY_EPOCHS) return earlier.providers;
@@ -128,7 +128,7 @@ function atLeast(facts: Facts, earlier: Sample | undefined, now: Sample): readon
   return known.map((one) => ({ ...one, active: 1 }));
 }
 
-/** The moment of the ledger from which Blend took its members lies between two looks, so there are two bounds. */
+/** Blend chose its members from a ledger state between two samples, so the result has a lower and an upper bound. */
 function membersIn(epoch: number, earlier: readonly Standing[], now: readonly Standing[], blend: BlendSettings) {
   const active = (all: readonly Standing[]) =>
     all

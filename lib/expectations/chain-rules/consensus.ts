@@ -75,7 +75,7 @@ export function* restartsKeepBlocks(facts: Facts): Iterable<Violation> {
     const [first] = life.views;
     if (!stored || !first) continue;
     facts.tally();
-    // A node may get the lost blocks from its peers before it is first asked. Only its log shows the loss then.
+    // A node may get its lost blocks back from its peers before it is first asked. Only its log shows the loss then.
     const { height = first.height, refusedFor = null } = loadOf(facts, life) ?? {};
     const to = Math.min(first.height, height);
     if (to >= stored.height) continue;
@@ -94,7 +94,7 @@ export function* restoredStatesLoad(facts: Facts): Iterable<Violation> {
     if (!stored || !life || !first || life.isAltered) continue;
     if (renewals.some((later) => later.node === node && seq < later.seq && later.seq < first.seq)) continue;
     facts.tally();
-    // Beside running peers, only the log may show that the node began with less.
+    // If peers are running, the node catches up at once, so only its log may show that it started with fewer blocks.
     const { height = first.height, refusedFor = null } = loadOf(facts, life) ?? {};
     const to = Math.min(first.height, height);
     const when = `from the snapshot ${snapshot} ${atTime(first.t)}`;

@@ -16,13 +16,13 @@ export interface Life {
   readonly node: string;
   readonly start: number;
   readonly views: View[];
-  /** The last start before it that showed a chain, if this one must go on from that state. */
+  /** The node's last earlier start that showed a chain. Set only if this start must continue from that state. */
   readonly previous: Life | undefined;
   /** The pauses of its node, also those of other starts. */
   readonly pauses: readonly Span[];
   online?: EventOf<"node.online">;
   ended?: EventOf<"node.ended">;
-  /** The time from which a power cut took its writes. */
+  /** The time from which the node's writes were lost in a power cut. */
   volatileFrom?: number | undefined;
   isAltered: boolean;
 }

@@ -1,4 +1,7 @@
-/** A wallet sends a lost transaction again, which would hide a leader that drops it once. This rule sees the first loss. */
+/**
+ * A wallet sends a lost transaction again, which would hide a leader that drops it once. The rule in this file sees the
+ * first loss.
+ */
 import { slotStart } from "../../model/evidence/folds/window.ts";
 import { atTime } from "../../model/evidence/text.ts";
 import type { Violation } from "../../model/verdict.ts";
@@ -10,7 +13,10 @@ const SLACK_MS = 100;
 /** A node sets its clock by a time server, so a late answer can make it begin a slot this early, in ms. */
 const EARLY_MS = 500;
 
-/** The next block of a node that has accepted a valid transaction has it, if its chain has what that one spends. */
+/**
+ * A node that has accepted a valid transaction includes it in its next block, if its chain has the transaction's
+ * inputs.
+ */
 export function* leadersTakeWhatTheyHold(facts: Facts): Iterable<Violation> {
   const { all, blocks, protocol, slots, timeline } = facts;
   if (!protocol.isPlanned) return;
@@ -23,7 +29,7 @@ export function* leadersTakeWhatTheyHold(facts: Facts): Iterable<Violation> {
   const blocksWith = (tx: string) => places.get(tx)?.map(({ block }) => block) ?? [];
   for (const { tx, after, role, twinOf, what, n, t: madeAt } of all("operation.made")) {
     const [offer] = offers.get(tx) ?? [];
-    // A twin can have the id of its wrong transaction, which the node has removed before.
+    // The valid counterpart of an invalid transaction can have the same id, which the node has already removed once.
     if (role !== "valid" || twinOf || after === undefined || offer?.answer !== "accepted") continue;
     const { node } = offer;
     const next = proposals.get(node)?.find(({ t, at = t }) => at >= madeAt - SLACK_MS);
@@ -33,7 +39,7 @@ export function* leadersTakeWhatTheyHold(facts: Facts): Iterable<Violation> {
     // A leader reads its mempool after its slot has begun, and before it logs its block.
     if (Math.min(slotStart(slots, made.slot), atMs) < offer.t + EARLY_MS) continue;
     if (timeline.explains("stale-state", { from: madeAt, to: atMs }, node)) continue;
-    // A block of another leader takes it out of the mempool, on whichever branch.
+    // Another leader's block, on any branch, removes the transaction from the mempool.
     if (blocksWith(tx).some(({ block, slot }) => block !== made.block && slot <= made.slot)) continue;
     if (!blocksWith(after).some(({ block, height }) => ancestorAt(facts, made.block, height) === block)) continue;
     facts.tally();

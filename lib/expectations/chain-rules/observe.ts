@@ -15,7 +15,7 @@ const PAUSE_MS_PER_TRANSACTION = 50;
 const BLOCKS = { usual: 1, thorough: 8 } as const;
 /** In a large network, only so many nodes are streamed from, or audited at the end. */
 const MOST_NODES = 8;
-/** The pause between two looks at whether a stream can be opened, or has caught up. */
+/** The interval for polling whether a stream can be opened, or has caught up. */
 const LOOK_MS = 250;
 /** A stream that broke while its node ran on is opened again after this time. */
 const REOPEN_MS = 5_000;
@@ -24,7 +24,7 @@ const REOPEN_MS = 5_000;
  */
 const MOST_ODD_LINES = 1_000;
 
-/** What observing and collecting share. */
+/** The state that `observeAnswers` and `collectAnswers` share. */
 interface Watch {
   readonly auditor: Auditor;
   /** The height that each open stream has reached. */
@@ -61,7 +61,7 @@ async function auditInTurn(ctx: RunContext, { auditor }: Watch): Promise<void> {
     const node = restarted ?? nodes[turn % Math.max(1, nodes.length)];
     if (node) audited.set(node.planned.name, node.start);
     const read = node ? await auditor.audit(node, restarted ? BLOCKS.thorough : BLOCKS.usual, signal) : 0;
-    // An audit that keeps step with the slots would always come at the same moment of one.
+    // Vary the pause, or every audit would come at the same point of a slot.
     const slots = 2 + ((turn * Math.SQRT2) % 1);
     await pause(clock, Math.max(LEAST_PAUSE_MS, slots * pollUnitMs(plan)) + read * PAUSE_MS_PER_TRANSACTION, signal);
   }
@@ -78,7 +78,8 @@ async function followFinals(ctx: RunContext, watch: Watch, name: string): Promis
   while (!signal.aborted) {
     const node = cluster.node(name);
     if (node.state === "running") {
-      // A stream through a cluster's API server would cost what watching the node from inside its pod saves.
+      // Skip a node that is watched from inside its pod: a stream through the cluster's API server would undo that
+      // saving.
       if (!node.client.finalBlocks || node.client.transport.changed) return;
       if (feed.views().some((view) => view.node === name && view.start === node.start)) {
         if ((await readFinals(ctx, watch, node)) === "flooded") {
@@ -137,7 +138,7 @@ async function readFinals({ events, feed, signal: over }: RunContext, { auditor,
 /** The last reading of old blocks gets this time, in ms. */
 const REREAD_MS = 3_000;
 
-/** Audits a node that the last audit won't find in its present state. */
+/** Audits a node before it stops, because the final audit won't see its present state. */
 export async function auditBeforeStop(ctx: RunContext, node: RunningNode): Promise<void> {
   if (!answering(ctx).some(({ planned }) => planned.name === node.planned.name)) return;
   await watches.get(ctx.feed)?.auditor.audit(node, BLOCKS.thorough, ctx.signal);

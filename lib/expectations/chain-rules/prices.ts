@@ -1,4 +1,4 @@
-/** Rules for the prices of gas. They rest on the use of earlier blocks, so what isn't known widens a range. */
+/** Rules for gas prices. Prices depend on the gas use of earlier blocks, so unknown use widens the allowed range. */
 
 import type { HeaderId } from "../../model/chain/types.ts";
 import type { EventOf } from "../../model/events/events.ts";
@@ -19,7 +19,7 @@ const SIZE_DOUBT = 0.05;
 const ANY_GAS: Range = [0, 2 * TARGET_GAS];
 const ANY_BYTES: Range = [0, Number.MAX_SAFE_INTEGER];
 
-/** The use that the prices after a block rest on. */
+/** The use of gas and storage that determines the prices after a block. */
 interface Use {
   /** The moving average of the gas of a block. */
   readonly gas: Range;
@@ -102,7 +102,9 @@ function usesOf({ all, blocks, protocol }: Facts): ReadonlyMap<HeaderId, Use> {
   return uses;
 }
 
-/** The price of storage changes as the epoch's bytes compare to their average. It stays while that is 0. */
+/**
+ * The storage price follows the ratio of the epoch's bytes to their average. It is unchanged while the average is 0.
+ */
 function endEpoch({ gas, bytes, averageBytes, factors }: Use): Use {
   const average = both((end) => Math.floor((bytes[end] + averageBytes[end]) / 2));
   const factor = both((end) => {

@@ -53,7 +53,7 @@ export function* routesAgree(facts: Facts): Iterable<Violation> {
   }
 }
 
-/** A node doesn't blame itself for a valid request. */
+/** A node doesn't answer a valid request with a server error. */
 export function* noServerErrors(facts: Facts): Iterable<Violation> {
   for (const erred of facts.all("node.erred")) {
     const { route, status, text, t } = erred;
@@ -68,7 +68,7 @@ export function* noServerErrors(facts: Facts): Iterable<Violation> {
 
 /** A node keeps its stream of final blocks open for as long as it runs. */
 export function* streamsStayOpen(facts: Facts): Iterable<Violation> {
-  // The way to other nodes may break too.
+  // The network path to attached nodes can break a stream too.
   if (facts.isAttached) return;
   for (const closed of facts.all("finals.closed")) {
     if (wasEnding(lifeOf(facts, closed), closed)) continue;

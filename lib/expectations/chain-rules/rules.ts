@@ -104,8 +104,9 @@ export function judgeRules(evidence: Evidence, falseAlarm: number, isPaceReporte
 }
 
 /**
- * A sick node breaks a rule with every block, so only the first of like findings is kept. Findings are alike if they
- * differ only in numbers and ids. One that a known bug or the machine explains is never like one that they don't.
+ * A faulty node breaks a rule with every block, so only the first of similar findings is kept. Findings are similar if
+ * they differ only in numbers and ids. Findings that a known bug or the machine explains are grouped apart from the
+ * rest.
  */
 function firstOfLike(found: readonly Violation[], evidence: Evidence): readonly Violation[] {
   const known = new KnownFaults(evidence);

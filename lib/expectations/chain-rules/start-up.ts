@@ -47,7 +47,8 @@ export function* downloadsComeFirst({ all, lives, plan, tally, timeline }: Facts
     const life = lives.find((one) => one.node === node && one.start === start);
     const until = Math.min(healedAt - RECORDED_WITHIN_MS, life?.ended?.t ?? Infinity);
     const led = all("block.proposed").find((one) => one.node === node && (one.at ?? 0) > t);
-    // A node that has final blocks calls itself online even while it downloads, so only a block of its own tells.
+    // A node that has final blocks calls itself online even while it downloads, so only a block that it makes shows
+    // that it is online.
     const online = life?.views[0]?.libHeight === 0 ? life.online : undefined;
     const atMs = Math.min(online?.t ?? Infinity, led?.at ?? Infinity);
     if (!life || atMs >= until) continue;

@@ -47,7 +47,7 @@ export function* tipsAreNotAhead(facts: Facts): Iterable<Violation> {
   }
 }
 
-/** Lets the machine's trouble explain a finding, if a clock that is so far ahead would. */
+/** Lets an overloaded machine explain a finding, if a delayed time request could have put the clock this far ahead. */
 function orDelayedRequest(finding: Violation, t: number, aheadMs: number): Violation {
   if (aheadMs > DELAYED_REQUEST.aheadMs) return finding;
   return { ...finding, lateSinceMs: t - DELAYED_REQUEST.forMs, lateByMs: 2 * aheadMs };
@@ -114,7 +114,7 @@ const BUSY_MS = 5_000;
 /** Nodes that estimate the total stake win at least this share of their slots while the estimate is too high. */
 const LEAST_PACE = 0.5;
 
-/** While stake is up, some chain grows before chance runs out. */
+/** While nodes with stake are running, no gap between blocks is longer than chance explains. */
 export function* chainMoves(facts: Facts): Iterable<Violation> {
   const { events, lives, plan, slots } = facts;
   const search = findWindow(events);

@@ -54,7 +54,7 @@ export function samplesUnder({ over, node }: MetricLimit, metric: MetricHistory)
 /** Returns the samples that broke a limit, each with what was going on at its time. */
 export function badSamples(broken: BrokenMetric, history: History): readonly Victim[] {
   const { metric, limit, isTooHigh } = broken;
-  // No single sample makes a total too low, and the way to the last value may well lie beyond the limit.
+  // No single sample makes a total too low. And a limit on the last value allows earlier samples beyond it.
   if (limit.over === "last" || (limitsTotal(limit) && !isTooHigh)) return [];
   const op = limit.op === "==" ? (isTooHigh ? "<=" : ">=") : limit.op;
   const isBad = (value: number) => (limitsTotal(limit) ? value > 0 : !keepsTo(value, op, limit.limit));
@@ -84,7 +84,7 @@ function causeOf(span: Span, nodes: readonly string[], suspects: History["faults
   const isAtItsTime = ({ inForce }: FaultHistory) => inForce !== null && touch(inForce, span);
   const fault = faultBehind(span, nodes, { faults: suspects }, 0) ?? suspects.find(isAtItsTime);
   if (fault) return blameFault(fault, span);
-  // A node that an innocent fault took down is innocent too.
+  // If the fault that took a node down isn't to blame, neither is the node.
   const trouble = history.faults.some(isAtItsTime) ? undefined : troubleOf(span, nodes, history);
   return trouble ?? blame("unknown", span.to);
 }

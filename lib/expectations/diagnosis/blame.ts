@@ -5,7 +5,7 @@ type Known = Pick<History, "nodes" | "faults" | "slotMs" | "chainStart">;
 
 /** A fault that is less likely than this to lose or hold up a message is harmless. */
 const HARMLESS = 0.01;
-/** After a fault was undone, it weighs this much beside a fault that is still active. */
+/** The weight of a fault that was already undone, relative to a fault that is still active. */
 const AFTERMATH = 0.25;
 /** A node has stalled if it stays behind for this many slots, and no fault explains that. */
 const STALLED_SLOTS = 5;
@@ -116,7 +116,7 @@ export function blameForLoss({ slot, leader, seenBy, isShared }: BlockHistory, k
   if (trouble?.fault && fork && fork.t <= from && !known.faults.some(isHarmed)) return blame("forked", from, node);
   if (trouble) return trouble;
   if (known.nodes.length === 1) {
-    // A lone node has neither rivals nor listeners, so only the end of its process can cost it a block.
+    // The only node of a network can lose a block only when its process ends.
     const ended = known.faults.find(
       ({ inForce, harm }) => inForce && inForce.from >= from && (harm.effect === "down" || harm.effect === "wiped"),
     );

@@ -28,7 +28,7 @@ const badSamples: Headline = (count, { broken }) => {
   return `${count} of ${all} of ${metric.name}${where} ${was(count)} ${side} ${sampleText(limit.limit, metric)}`;
 };
 
-/** Null where there is nothing to count. */
+/** The headline for each topic; null for a topic that has nothing to count. */
 const HEADLINES: Readonly<Record<Tally["topic"], Headline | null>> = {
   "slow-transactions": took("transaction"),
   "slow-blobs": took("blob"),
@@ -49,7 +49,7 @@ const HEADLINES: Readonly<Record<Tally["topic"], Headline | null>> = {
 /** Maximum number of causes in a sentence. */
 const MAX_CAUSES = 4;
 
-/** Words a tally: one sentence that counts by cause, and one about the worst victim of the first cause. */
+/** Describes a tally: one sentence that counts by cause, and one about the worst victim of the first cause. */
 export function tallyText(tally: Tally, history: History): readonly string[] {
   const { topic, margin, healthyMs, culprits } = tally;
   const headline = HEADLINES[topic];

@@ -37,7 +37,10 @@ export interface Tally {
   readonly healthyMs: number | null;
   /** The worst comes first. */
   readonly culprits: readonly Culprit[];
-  /** The one victim whose size is the metric, as for a maximum. It is the example to show, whatever its cause. */
+  /**
+   * The victim that determines the metric, such as the slowest one for a maximum. It is the example to show, whatever
+   * its cause.
+   */
   readonly extreme?: string | undefined;
 }
 
@@ -116,7 +119,7 @@ function sampleTallies(judged: Judged, history: History): readonly Tally[] {
   const hadFaults = history.faults.some(({ inForce }) => inForce !== null);
   return brokenMetrics(judged, history).flatMap((broken) => {
     const culprits = culpritsAmong(badSamples(broken, history));
-    // Without faults, it is no news that nothing explains the samples.
+    // In a run without faults, it isn't worth reporting that the samples have no known cause.
     const isNews = hadFaults || culprits.some(({ cause }) => cause !== "unknown");
     return isNews ? { topic: "samples" as const, broken, margin: null, above: null, healthyMs: null, culprits } : [];
   });
@@ -150,10 +153,10 @@ const LUCK = 3;
 
 /** Behaviour that a healthy node also shows now and then. */
 const CIRCUMSTANTIAL: ReadonlySet<Cause> = new Set(["dropped", "unheard", "slow"]);
-/** Such evidence names a node only if it has at least this share of the worst cause's victims. */
+/** Circumstantial evidence blames a node only if the node has at least this share of the worst cause's victims. */
 const TELLING = 0.1;
 
-/** Takes the blame from nodes against which there is next to no evidence. */
+/** Clears the nodes against which there is almost no evidence. */
 function acquitted(victims: readonly Victim[]): readonly Victim[] {
   const groups = [...Map.groupBy(victims, keyOf).values()];
   const least =

@@ -188,7 +188,7 @@ function whyLeftOut(
   const madeAt = history.chainStart + next.slot * history.slotMs;
   if (next.transactions >= history.blockCapacity) return blame("full-blocks", madeAt);
   const leader = next.leader === null ? [] : [next.leader];
-  // A delay can make it miss one block, but not several.
+  // A delay can make a transaction or blob miss one block, but not several.
   const lateMs = madeAt - t + (without.length - 1) * history.slotMs;
   const trouble =
     troubleOf(forwarding(t, history), [node], history, lateMs) ??
@@ -199,7 +199,7 @@ function whyLeftOut(
   if (without.some((block) => block.leader !== next.leader)) {
     return rival ? blameForLoss(rival, history) : blame("dropped", t, node);
   }
-  // It may have been too late for that block.
+  // The transaction or blob may have arrived too late for that block.
   if (lateMs < forwarding(0, history).to) return blame("slots", t);
   return next.transactions === 0 && next.leader !== null ? blame("dropped", madeAt, next.leader) : blame("unknown", t);
 }

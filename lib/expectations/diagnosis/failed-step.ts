@@ -7,7 +7,7 @@ import type { History } from "./history.ts";
 import type { Victim } from "./victims.ts";
 import { few } from "./words.ts";
 
-/** Finds what concerned the nodes of the failed step while it ran. A node that nothing concerned is to blame itself. */
+/** Finds what affected the nodes of the failed step while it ran. A node that nothing affected is itself to blame. */
 export function stepTroubles(history: History): readonly Victim[] {
   const { failedStep: step } = history;
   if (!step) return [];

@@ -127,7 +127,7 @@ function byLottery(found: Case): Explained {
   return byMissingStake(found) ?? byProver(found) ?? afterLateBlock(found, byLength(found));
 }
 
-/** Takes from chance the slots in which the block before the gap still lacked its proof. */
+/** Blames the late proof, instead of chance, for the slots in which the block before the gap still lacked its proof. */
 function afterLateBlock({ unready, starts }: Case, explained: Explained): Explained {
   if (unready === 0 || explained.cause !== "chance") return explained;
   const blames = starts.map((t, i) => blame(i < unready ? "prover" : "chance", t));
@@ -147,7 +147,7 @@ function byProver({ proving, starts }: Case): Explained | undefined {
 function byMachine(found: Case): Explained | undefined {
   const { trouble, starts } = found;
   if (trouble === undefined) return undefined;
-  // Busy provers are what starves such a machine.
+  // On an overloaded machine, busy provers are the likely cause.
   const prover = byProver(found);
   if (prover) return { ...prover, text: `${prover.text}, and ${trouble}` };
   return { cause: "machine", text: trouble, blames: starts.map((t) => blame("machine", t)) };

@@ -30,7 +30,7 @@ export interface History {
   /** The periods in which the runner couldn't reach the pods of a cluster. */
   readonly blindTimes: readonly Span[];
   readonly failedStep: FailedStep | null;
-  /** The HTML report leaves them out, because it has their charts. */
+  /** The HTML report leaves the metrics out, because it has their charts. */
   readonly metrics?: readonly MetricHistory[];
 }
 
@@ -93,9 +93,9 @@ export interface NodeHistory {
   readonly reorganisations: readonly (readonly [t: number, depth: number])[];
   /** The longest period in which the node was below a height that the network had reached. */
   readonly lag: (Span & { readonly height: number }) | null;
-  /** The times in which it followed the chain but made no block, for longer than chance explains. */
+  /** The times in which the node followed the chain but made no block, for longer than chance explains. */
   readonly leadingGaps?: readonly Span[];
-  /** The times in which it made proofs for transactions. Absent if those take no time to speak of. */
+  /** The periods in which the node made proofs for transactions. Absent if proofs take negligible time. */
   readonly proving?: readonly Span[];
   /** Set if the node ended on a branch of its own. `t` is when the first block of that branch was made. */
   readonly fork?: { readonly t: number; readonly height: number };
@@ -180,7 +180,7 @@ export interface Harm {
   readonly nodes: readonly string[];
   /** From 0 to 1: roughly the probability that it lost or held up a message of these nodes. */
   readonly severity: number;
-  /** The most that it added to a message's way through the network; null if messages can get lost. */
+  /** The longest delay that the fault added to a message's path through the network; null if messages can get lost. */
   readonly delayMs: number | null;
   /** The time at which it was undone. */
   readonly until: number;

@@ -167,7 +167,7 @@ function lostBlocks(history: History): readonly Victim[] {
     .map((block) => ({ ...blameForLoss(block, history), subject: shortId(block.id), size: 0 }));
 }
 
-/** A fault can't heal while a node has stalled. If the fault didn't cause that, it is innocent. */
+/** A fault can't heal while a node has stalled. If the fault didn't cause the stall, it isn't blamed. */
 function unhealed(history: History): readonly Victim[] {
   const stalls = history.nodes.flatMap((node) => stallOf(node, history) ?? []);
   return history.faults.flatMap((fault) => {

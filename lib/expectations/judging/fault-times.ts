@@ -32,9 +32,9 @@ const RESEND_BLOCKS = 6;
 const MOST_HELD_UP = 1 / 3;
 
 interface Sends<Send> {
-  /** All but those that were left out. */
+  /** The sends that are judged: all except those that were left out. */
   readonly judged: readonly Send[];
-  /** Those that could start on time, because they weren't due in an outage, and no fault held them up. */
+  /** The sends that could start on time, because they weren't due in an outage, and no fault held them up. */
   readonly paced: readonly Send[];
   /** A fact for the summary, if any were left out. */
   readonly facts: readonly string[];

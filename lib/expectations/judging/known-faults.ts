@@ -94,7 +94,7 @@ function isOneOf(builds: readonly string[], { release, commit }: Build): boolean
   return builds.some((name) => name === release || isCommit(name));
 }
 
-/** A candidate of a release may lack the fix, and a build from source has no place in the order of releases. */
+/** A release candidate may lack the fix, and a build from source has no place in the order of releases. */
 function isFixed({ fixedIn, onlyInReleases }: KnownFault, { release }: Build): boolean {
   if (onlyInReleases && release === "0.0.0") return true;
   if (fixedIn === undefined || release.startsWith(`${fixedIn}-`)) return false;

@@ -10,7 +10,7 @@ export function lateIn({ from, to }: Span, lateByMs?: number): Lateness {
   return { lateSinceMs: from, atMs: Math.max(from, to), ...(lateByMs !== undefined && { lateByMs }) };
 }
 
-/** Returns a finding about something late. Without a period, it is a proof. */
+/** Returns a finding about something late. Without a period, a busy machine can't excuse the finding. */
 export function violation(kind: string, text: string, late: Lateness = {}, node?: string): Violation {
   return { kind, text, ...(node !== undefined && { node }), ...late, fields: {} };
 }

@@ -56,7 +56,7 @@ function fundedWallets({ genesis, accounts }: ChainLedger): EventData<"wallets.f
 async function emptied(ctx: RunContext, ledger: ChainLedger, node: RunningNode): Promise<number | null> {
   const { clock, feed, nodeKind, plan, signal } = ctx;
   const { height } = feed.head();
-  // Only a block empties it.
+  // Only a block empties the mempool.
   const until =
     clock.now() + Math.max(PATIENCE_SLOTS * plan.consensus.slotMs, PATIENCE_BLOCKS * blockIntervalMs(plan, nodeKind));
   if (!ledger.readerOf(node).pending) return null;

@@ -7,7 +7,9 @@ export function hasStoppedLooking(events: readonly RunEvent[], expectation: stri
   return events.some((event) => event.type === "warning" && event.observer === expectation);
 }
 
-/** Withdraws the pass of an expectation that stopped looking, because what it missed may have failed it. */
+/**
+ * Withdraws the pass of an expectation that stopped recording, because the missing evidence might have shown a failure.
+ */
 export function unlessBlind(judgement: Judgement, events: readonly RunEvent[], expectation: string): Judgement {
   if (judgement.outcome !== "passed" || !hasStoppedLooking(events, expectation)) return judgement;
   const { notJudged: _notJudged, ...rest } = judgement;

@@ -32,23 +32,23 @@ import { lookForStuck } from "./spread.ts";
 import type { Doubt, Visit } from "./visit.ts";
 
 const TIMEOUT_MS = 5_000;
-/** The last look begins no more requests for balances after this time. */
+/** The final audit sends no more balance requests after this time. */
 const LAST_LOOK_MS = 8_000;
 /** A node gets this many slots to correct a doubtful answer. */
 const SECOND_VISIT_SLOTS = 2;
 /** A node is visited again if its tip moves during a visit, at most this often. */
 const ATTEMPTS = 3;
-/** Between faults, there is a look after this many blocks. With a small k, it is sooner. */
+/** Between faults, the nodes are audited every this many blocks, or more often if k is small. */
 const BLOCKS_PER_LOOK = 5;
 /** A look during the run visits at most this many nodes in turn, and as many that a fault has hit. */
 const NODES_PER_LOOK = 8;
 /** The model keeps the states of this many blocks beyond k. */
 const SPARE_STATES = 64;
-/** The samples of a visit during the run. */
+/** The sample sizes for a visit to a node during the run. */
 const GLANCE = { accounts: 12, txs: 32, channels: 2 };
-/** The samples of a visit before a stop. */
+/** The sample sizes for a visit to a node that is about to stop. */
 const FAREWELL = { accounts: 64, txs: 128, channels: 8 };
-/** The samples of the last look, for all nodes together. */
+/** The sample sizes of the final audit, for all nodes together. */
 const SURVEY = { accounts: 1_300, txs: 2_000, channels: 100 };
 /** The embedded node reads every note for a balance, so a large genesis allows fewer requests. */
 const NOTES_READ = 10_000_000;
@@ -59,19 +59,19 @@ function auditOf(ctx: RunContext, ledger: ChainLedger): Audit {
   return getOrMake(audits, ctx.feed, () => new Audit(ctx, ledger));
 }
 
-/** Looks at the nodes in turn and after each fault, until the last look begins. */
+/** Audits the nodes in turn and after each fault, until the final audit begins. */
 export async function watchLedger(ctx: RunContext): Promise<void> {
   const ledger = await ctx.nodeKind.chainLedger?.();
   if (ledger) await auditOf(ctx, ledger).watch(ctx.signal);
 }
 
-/** Looks at a node that a step is about to stop. */
+/** Audits a node that a step is about to stop. */
 export async function compareBeforeStop(ctx: RunContext, node: RunningNode, stop: StopKind): Promise<void> {
   const ledger = await ctx.nodeKind.chainLedger?.();
   if (ledger) await auditOf(ctx, ledger).beforeStop(node, stop, ctx.signal);
 }
 
-/** Takes the last look, at every running node. */
+/** Makes the final audit, of every running node. */
 export async function closeLedger(ctx: RunContext): Promise<void> {
   const ledger = await ctx.nodeKind.chainLedger?.();
   if (ledger) return await auditOf(ctx, ledger).close(ctx.signal);
@@ -142,7 +142,7 @@ class Audit {
     // The first start of a node is no fault.
     let lastSeq = recorded.at(-1)?.seq ?? 0;
     for (let turn = 0; !this.#foreign; ) {
-      // Looks that always came just after a block would only see empty mempools.
+      // Vary the pause, because audits that always came just after a block would see only empty mempools.
       await pause(clock, Math.round(pollUnitMs(plan) * (0.5 + this.#random.float())), signal);
       if (signal.aborted) return;
       const recovered = new Timeline({ events: recorded, plan }).recoveredAfter(lastSeq);
@@ -198,7 +198,9 @@ class Audit {
     });
   }
 
-  /** A node that blames itself for a failed request, and does so again, must not pass as one that wasn't compared. */
+  /**
+   * Asks the nodes that gave a server error again. A repeated error must not count as a node that just wasn't compared.
+   */
   async #askAgain(signal: AbortSignal): Promise<void> {
     const { clock, plan, recorded = [] } = this.#ctx;
     const before = new Map(this.#erred);
@@ -267,7 +269,7 @@ class Audit {
     for (const doubt of second) if (before.has(identity(doubt))) this.#record.violation(doubt.finding);
   }
 
-  /** Visits a node. Its doubts are void if its tip has moved meanwhile. */
+  /** Visits a node, and returns its unconfirmed differences. They are discarded if its tip has moved meanwhile. */
   async #doubtsOf(node: RunningNode, scopeOf: (visit: Visit) => Scope, signal: AbortSignal): Promise<readonly Doubt[]> {
     let scope: Scope | undefined;
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
@@ -331,7 +333,7 @@ class Audit {
     return { ...sizes, accounts: [...chosen] };
   }
 
-  /** A second visit asks about only so many, so the doubts of known bugs come last. */
+  /** A second visit rechecks a limited number of differences, so those that match known bugs come last. */
   #subjectsOf(doubts: readonly Doubt[]): ReadonlySet<string> {
     const rank = ({ finding }: Doubt) => Number(this.#record.isKnown(finding));
     return new Set(doubts.toSorted((a, b) => rank(a) - rank(b)).map(({ subject }) => subject));
@@ -341,7 +343,7 @@ class Audit {
     return [...subjects].flatMap((key) => this.#accounts.get(key) ?? []).slice(0, GLANCE.accounts);
   }
 
-  /** Only an abandoned block may ever show the notes of a payment that it had. */
+  /** Reads abandoned blocks, because they may be the only place that shows which notes a payment has spent. */
   async #readAbandoned({ line, finalHeight, activity, reader, options }: Visit): Promise<void> {
     const rivals = line.flatMap(({ block }) => (block.height > finalHeight ? activity.rivalsOf(block) : []));
     for (const { block, txs } of rivals) {
@@ -370,5 +372,5 @@ class Audit {
   }
 }
 
-/** How much one visit asks. A hurried one can't wait for a second, so only its proofs count. */
+/** How much one visit asks. A hurried visit has no time for a second one, so only its proven differences count. */
 type Sizes = typeof GLANCE & { readonly isLate?: () => boolean; readonly isHurried?: boolean };

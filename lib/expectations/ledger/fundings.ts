@@ -1,4 +1,4 @@
-/** What a node's wallet funds must get in. */
+/** Checks that the payments which a node's wallet funds get into the chain. */
 
 import type { HeaderId } from "../../model/chain/types.ts";
 import type { Funding } from "../../model/node/chain-ledger.ts";

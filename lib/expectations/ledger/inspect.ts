@@ -11,7 +11,7 @@ import type { Doubt, Visit } from "./visit.ts";
 const READERS = 8;
 /** The search for the first wrong block follows this many of the wrong keys at a time. */
 const MOST_EXPLAINED = 8;
-/** A second visit asks about at most this many of the first one's doubts. */
+/** A second visit rechecks at most this many unconfirmed differences from the first visit. */
 const MOST_DOUBTS = 200;
 
 /** What a visit asks: a sample, or the subjects of earlier doubts. */

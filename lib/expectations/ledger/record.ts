@@ -39,7 +39,7 @@ export class AuditRecord {
   /** Records the first violation of its kind and way on its node. */
   violation(finding: Violation): void {
     const { kind, node, text, fields } = finding;
-    // A known bug must not use up the room of an unknown one.
+    // A known bug must not use up the limit on recorded violations, and so hide an unknown bug.
     const known = this.#listed.map((fault) => recognises(fault, finding));
     const key = `${kind} ${nameViolation(finding)?.way} ${fields["after"]} ${known.join()}`;
     const nodes = this.#accused.get(key) ?? new Set();

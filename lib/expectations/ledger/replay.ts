@@ -13,7 +13,7 @@ export interface BlockSource {
   /** Returns a block's parent if that is known without asking the node. */
   parentOf(id: HeaderId): HeaderId | undefined;
   read(id: HeaderId): Promise<DecodedBlock>;
-  /** Hears of each block that wasn't replayed before. */
+  /** Called for each block that wasn't replayed before. */
   replayed(result: Replayed): void;
 }
 
@@ -23,7 +23,10 @@ export class Replay {
   /** The number of blocks below a tip whose states are kept. */
   readonly depth: number;
   readonly #states = new Map<HeaderId, ModelState>();
-  /** A node that is far behind makes the model start again, but its blocks aren't news. */
+  /**
+   * The blocks that were already replayed. A node that is far behind makes the model replay them, but they count only
+   * once.
+   */
   readonly #seen = new Set<HeaderId>();
   #queue: Promise<unknown> = Promise.resolve();
 

@@ -26,7 +26,7 @@ export class Reservations {
   readonly #report: (finding: Violation) => void;
   /** The payments whose notes only a block can show. */
   readonly #unread = new BoundedMap<TxHash, Reservation>(REMEMBERED);
-  /** By node, start and note. */
+  /** The reservations by node, start and note. */
   readonly #known = new BoundedMap<string, Reservation>(REMEMBERED);
 
   /** @param reservedBlocks the number of blocks after which a reservation may end */

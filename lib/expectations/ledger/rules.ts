@@ -135,7 +135,7 @@ class Draft {
       case "unknown":
         this.#unknownOperations.push(operation);
         this.#unknown = new Set([...this.#unknown, ...operation.touches]);
-        // It may be the one that frees a note.
+        // The unknown operation may have unlocked a note.
         if (operation.touches.includes("declarations")) this.#locked = this.#locked.clear();
     }
   }

@@ -1,4 +1,7 @@
-/** Traffic traces its own transactions. Those of steps are only seen where they got stuck: in a mempool, at the end. */
+/**
+ * Traffic workloads trace their own transactions. This file finds those of steps that are stuck in a mempool at the
+ * end.
+ */
 
 import { CodedError } from "../../core/errors.ts";
 import { isLinked, type RunningNode } from "../../model/backend/cluster.ts";
@@ -8,7 +11,7 @@ import type { ChainLedger } from "../../model/node/chain-ledger.ts";
 import type { RunContext } from "../../model/run-context.ts";
 
 const TIMEOUT_MS = 2_000;
-/** So many nodes are asked, each about so many transactions, and so many of its neighbours. */
+/** Limits on the nodes to ask, and on the transactions and neighbours to check for each node. */
 const MOST = { nodes: 8, txs: 4, peers: 3 };
 
 interface Stuck {

@@ -30,7 +30,7 @@ export interface ModelChannel {
 
 export interface ModelDeclaration {
   readonly note: NoteId;
-  /** Null until an operation names one. */
+  /** Null until an operation gives a nonce. */
   readonly nonce: number | null;
   readonly isWithdrawn: boolean;
   readonly changedIn: BlockPlace;

@@ -36,7 +36,7 @@ export interface Doubt {
   readonly finding: Violation;
 }
 
-/** @param block the first block at which model and node part */
+/** @param block the first block at which the model and the node differ */
 export function findingOn(
   { name }: Pick<Visit, "name">,
   kind: string,

@@ -60,7 +60,7 @@ class Errors {
   /** Each known bug by itself, without the conditions that only a whole group can meet. */
   readonly #ofLines: readonly KnownFaults[];
   readonly #usualGroups = new Map<string, LineGroup>();
-  /** Both have the known bugs that their lines fit as the outer key. */
+  /** In both maps, the outer key lists the known bugs that the lines match. */
   readonly #otherGroups = new Map<string, Map<string, LineGroup>>();
   readonly #panics = new Map<string, Map<string, Panicked>>();
   readonly #cut: string[] = [];

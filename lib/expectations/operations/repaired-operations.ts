@@ -32,7 +32,7 @@ export function unexplainedResends(evidence: Evidence, window: Window): Violatio
     .flatMap(({ tx, role, after, twinOf, what, n }): Violation[] => {
       const [first, ...others] = offers.get(tx) ?? [];
       const last = others.find(({ handedOver }) => handedOver) ?? others.at(-1);
-      // A twin can have the id of its wrong transaction, which gossip has seen before.
+      // The valid counterpart of an invalid transaction can have the same id, which gossip has already seen.
       if (role !== "valid" || twinOf || first?.answer !== "accepted" || !last) return [];
       // A neighbour that lacks its input may refuse it, and gossip offers it only once.
       if (after === undefined || (includedAt.get(after) ?? Infinity) > first.t - window.slotMs) return [];

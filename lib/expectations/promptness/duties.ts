@@ -1,4 +1,4 @@
-/** The duties of a node whose surroundings are calm. */
+/** What a node must do promptly while no fault disturbs the network. */
 
 import { foldLeaders } from "../../model/evidence/folds/leaders.ts";
 import { viewAt } from "../../model/evidence/folds/leading.ts";
@@ -16,7 +16,7 @@ export interface Scene extends Evidence {
   readonly calms: readonly Calm[];
 }
 
-/** One time that a duty was due. Null if the node did it. */
+/** The result of one case in which a node had to act: a violation, or null if the node did act. */
 type Kept = Violation | null;
 
 /** A simulated message takes 25 ms. This is enough for a neighbour to fetch a thousand blocks. */
@@ -68,7 +68,7 @@ export function* transactionsPassedOn({ plan, events, calms }: Scene): Iterable<
     const calm = calms.find(({ from, to }) => from + spreadMs(plan) <= t && t < to);
     if (!calm || acceptedAt < calm.soundSince) continue;
     const kind = acceptedAt < calm.from ? "transaction-not-sent-again" : "transaction-not-passed-on";
-    // A neighbour that is behind can't apply it yet, and may refuse it if its mempool is half full.
+    // A neighbour that is behind can't apply the transaction yet, and may refuse it if its mempool is half full.
     if (kind === "transaction-not-sent-again" && burst && burst.t < t) continue;
     for (const node of pending) {
       const peer = calm.peers.get(node)?.find((one) => unknown.includes(one));

@@ -54,7 +54,7 @@ interface Dropper {
   readonly summary: string;
   /** One finding for each dropped transaction. */
   readonly findings: readonly string[];
-  /** For each of them, the period from its acceptance until it was missed. */
+  /** For each dropped transaction, the period from its acceptance until it was missed. */
   readonly spans: readonly Span[];
 }
 

@@ -24,7 +24,9 @@ export const SPREAD_FALSE_ALARM = 1e-9;
 /** A transaction that didn't cross a working link. */
 interface Stuck {
   readonly tx: string;
-  /** The node at fault: the one that had it, or the one that took it from none of several neighbours. */
+  /**
+   * The node at fault: the node that held the transaction, or the node that took it from none of several neighbours.
+   */
   readonly node: string;
   readonly isDeaf: boolean;
   /** The other end of the link. */

@@ -3,7 +3,7 @@ interface Grace {
   readonly ms: number;
 }
 
-/** All graces. No profile scales them. */
+/** All grace periods. No profile scales them. */
 export const GRACES = {
   /**
    * Excuses a node, before its silence is recorded. A request times out after 2 s, and nodes are polled every 0.4 s.

@@ -30,7 +30,7 @@ const genesisSchema = v.object({
   mantle_tx: v.object({ ops: v.array(v.object({ opcode: v.number(), payload: v.unknown() })) }),
 });
 
-/** A block's prices are asked once, although its children need them too. */
+/** Prices are cached for this many blocks, because a block's children need its prices too. */
 const PRICED_BLOCKS = 64;
 
 interface Network {
@@ -95,7 +95,9 @@ function accountsOf(plan: Plan, rule: KeyRule): Account[] {
   return [...wallets, ...own];
 }
 
-/** An unknown build may derive the ids of notes differently. Then it lists none of the genesis that we compute. */
+/**
+ * An unknown build may derive the ids of notes differently. Then it lists none of the genesis notes that we compute.
+ */
 async function whyForeign(
   reader: LedgerReader,
   own: readonly Account[],

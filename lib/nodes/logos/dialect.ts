@@ -25,7 +25,7 @@ interface Layout {
    * Set for early builds with uncle blocks: the name of their setting for the uncle window, or null if they have none.
    */
   readonly earlyWindow?: "uncle_reference_window_in_block" | "window_absorption_parameter" | null;
-  /** Work can be rewarded. Other settings of Blend came with that. */
+  /** Set if proofs of work can earn rewards. The same builds also changed the settings of Blend. */
   readonly hasRewards?: true;
   /** Each era has its own parameters. */
   readonly hasEras?: true;
@@ -43,7 +43,9 @@ export interface Dialect extends NodeDialect {
   readonly layout: Layout;
 }
 
-/** A public key is the hash of its secret. Since November 2026, a nullifier key stands between the two. */
+/**
+ * A public key is the hash of its secret. Since November 2026, a nullifier key is an intermediate step between them.
+ */
 export const KEY_RULES = ["direct", "nullifier"] as const;
 export type KeyRule = (typeof KEY_RULES)[number];
 

@@ -84,8 +84,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "after a quick restart, a node believes that no peer wants its transactions and blocks, and publishes none",
     expectation: "transaction-inclusion",
     kind: "mute-after-restart",
-    // Its peers must still have the old connection, which QUIC keeps for 10 s. It is mute from the start, so it
-    // takes transactions in only a few slots before one is seen stuck.
+    // The node's peers must still have the old connection, which QUIC keeps for 10 s. The node gossips nothing from its
+    // start on, so it accepts transactions in only a few slots before one is seen to be stuck.
     where: { downMs: { atMost: 10_000 }, slotsBefore: { atMost: 10 } },
     upstream: "libp2p/rust-libp2p#5097",
     confirmedIn: AUGUST_2026,
@@ -105,7 +105,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
       "if all its peers restart quickly, they send a node no more blocks, so it builds on old ones and loses its own",
     expectation: "propagation",
     kind: "unheard",
-    // It still polls for tips, and gets a few fresh blocks that way.
+    // The node still polls for tips, and gets a few fresh blocks that way.
     where: { peersDownMs: { atMost: 10_000 }, receivedPercent: { atMost: 30 } },
     upstream: "libp2p/rust-libp2p#5097",
     confirmedIn: AUGUST_2026,
@@ -204,7 +204,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "a dial that can't succeed gets no answer until the request times out",
     expectation: "odd-requests",
     kind: "no-answer",
-    // Only these two requests name an address that the node tries to dial. It says nothing, not even with its 408.
+    // Only these two requests name an address that the node tries to dial. The node gives no error message, not even
+    // with its status 408.
     where: {
       route: "POST /network/dial_peer",
       oddity: { pattern: "^(?:as it is|empty)$" },

@@ -85,7 +85,7 @@ export async function findProgram(
       const metricsForm = await metricsFormOf(check);
       return { ...withProviders(definition, check), ...untried, path, version, fullVersion, ask, sample, metricsForm };
     }
-    // What a program says about the files of distant releases tells nothing.
+    // A program's refusal of the files of distant releases isn't worth reporting.
     if (untried.treatedAs === guesses[0]?.treatedAs) refusals.add(refusal);
   }
   const nearest = settings.version === undefined && guesses[0]?.treatedAs;

@@ -123,7 +123,8 @@ function* genesisValidationErrors(plan: Plan): Iterable<ValidationError> {
 }
 
 /**
- * Objects if the wallets weigh too much in the lottery. All stakes may be raised, since a test only needs their ratio.
+ * Reports an error if the wallets hold too much of the lottery's stake. All stakes may be raised, since a test only
+ * needs their ratio.
  */
 function* fundsValidationErrors(tokens: number, stake: number): Iterable<ValidationError> {
   const weight = (tokens * UNITS_PER_TOKEN) / UNITS_PER_STAKE;

@@ -27,7 +27,10 @@ export const DECLARATIONS = get(
   "/mantle/sdp/declarations",
   v.lazy((answer) => (Array.isArray(answer) ? unnamedSchema : namedSchema)),
 );
-/** A node that is no core node says null. If the field could be missing, a new name for it would count against every provider. */
+/**
+ * A node that isn't a core node reports null. The field is required, because otherwise a renamed field would make every
+ * provider fail.
+ */
 const coreSchema = v.object({ current_epoch_peers: v.fallback(v.optional(v.array(v.unknown())), undefined) });
 export const BLEND_INFO = get("/blend/info", v.nullable(v.object({ core_info: v.nullable(coreSchema) })));
 /** Older releases name no phase. */

@@ -9,7 +9,10 @@ const seconds = (form: RegExp) =>
     v.transform((text) => 1_000 * Number.parseFloat(text)),
   );
 
-/** A duration in ms. The sources don't show its form, so it is null for any that could have another unit. */
+/**
+ * A duration in ms. The node's sources don't show the format, so any value that could have another unit is read as
+ * null.
+ */
 const durationSchema = v.fallback(
   v.nullable(
     v.union([

@@ -1,4 +1,7 @@
-/** Checks whether the old build also shows what a search finds in the new build. Its runs go on beside the trials. */
+/**
+ * Checks whether the old build also shows what a search finds in the new build. The comparison's runs are made in
+ * parallel with the search's trials.
+ */
 
 import { CodedError } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
@@ -53,7 +56,7 @@ interface Options extends FindingsOptions {
 
 /** A larger sample would mostly have trials that the old build never runs, which prove nothing. */
 const MAX_SAMPLED = 11;
-/** One of this many trials is repeated with an upgrade and a rollback of one node. */
+/** One in this many trials is repeated with an upgrade and a rollback of one node. */
 const UPGRADE_EVERY = 6;
 /** Each build is timed up to this often, while a metric seems to have changed. */
 const MAX_PAIRS = 8;
@@ -84,7 +87,10 @@ export class Comparison {
   readonly #timed: Scenario;
   readonly #suspects = new Map<string, Suspect>();
   readonly #investigations = new Map<Suspect, Promise<void>>();
-  /** The queue asks thousands of suspects again and again, but their answers change only with a run. */
+  /**
+   * Caches each suspect's next round. The queue asks thousands of suspects repeatedly, but only a run changes the
+   * answer.
+   */
   readonly #rounds = new Map<Suspect, Round | null>();
   readonly #sample: FirstRun[] = [];
   readonly #background: Background;
@@ -155,7 +161,7 @@ export class Comparison {
     return old?.sha256 !== undefined && old.sha256 === mine?.sha256 && old.genesisDigest === mine.genesisDigest;
   }
 
-  /** False if the builds have to be searched apart. */
+  /** False if the builds can't share a network, so that each must run alone. */
   get sharesChain(): boolean {
     return this.#leastValidators > 1 && this.together?.canMix !== false;
   }
@@ -220,7 +226,7 @@ export class Comparison {
     ) {
       const { sighting, purpose, runs } = round;
       const { scenario, first } = sighting;
-      // The new build alone tells whose failure it is, and gives the finding's file.
+      // A run of the new build alone shows which build causes the failure, and provides the finding's scenario file.
       if (suspect.side === "mixed" && suspect.observation.failure && scenario.trial !== undefined)
         await Promise.all(ALONE.map((side) => this.#measure(purpose, scenario, side, times(1))));
       const isCurrent = (now = this.#nextRoundOf(suspect)) => now?.sighting === sighting && now.purpose === purpose;
@@ -228,7 +234,7 @@ export class Comparison {
         (count: number): StoppingRule =>
         (tally) =>
           isCurrent() ? times(count)(tally) : 0;
-      // The run that first showed it is no repeat.
+      // The run that first showed the observation doesn't count as a repeat.
       const own = runs.own + Number(this.queue.table.resultsOf(scenario, suspect.side).includes(first));
       await Promise.all([
         this.#measure(purpose, scenario, suspect.otherSide, until(runs.other)),
@@ -266,7 +272,7 @@ export class Comparison {
     this.queue.spawn(investigation);
   }
 
-  /** Every run tells about all suspects, so each of them reads its own tally from the table. */
+  /** Every run is evidence for all suspects, so each suspect reads its own counts from the table of runs. */
   #measure(purpose: Purpose, scenario: Scenario, side: Side, until: StoppingRule): Promise<readonly Trial[]> {
     const isUnseen = (one: Observation) => one.failure && !Object.values(this.seen.by).some((shown) => shown.has(one));
     const keeps = (trial: Trial) =>
@@ -322,20 +328,20 @@ export class Comparison {
     // The new build never runs the control of an upgrade.
     const isControl =
       side === "old" && scenario.trial === undefined && this.queue.table.resultsOf(scenario, "mixed").length > 0;
-    // Answers on one chain tell more than the facts of separate runs, and in fewer runs.
+    // Comparing answers on a shared chain finds more than comparing separate runs does, and needs fewer runs.
     const needsFacts = !this.sharesChain && side !== "mixed";
     for (const observation of observationsOf(trial)) {
-      // One suspect covers a changed value, so the old build's value needs none.
+      // The suspect for the new build's value already covers the change, so the old build's value needs no suspect.
       if (isControl || (side === "old" && observation.value !== "")) continue;
       if (!isFault(observation) && !needsFacts) continue;
       // The control of an upgrade has other faults, so it can't show that the run has skipped these.
       if (side === "mixed" && !swapOf(scenario) && observation.lead?.expectation === coverage.kind) continue;
-      // A lead that is gone is no fix, and runs of the new build for it would only keep the trials waiting.
+      // A lead that only the old build shows doesn't count as a fixed bug, so checking it would only delay the trials.
       if (side === "old" && observation.lead && this.sharesChain) continue;
       const key = keyOf(side, observation);
       getOrMake(this.#suspects, key, () => new Suspect(observation, side, this.#background)).add(sighting);
     }
-    // A run of one side can give a suspect of the other a reason for more runs.
+    // A run of one build can make a suspect of the other build need more runs.
     for (const suspect of this.#suspects.values()) this.#investigate(suspect);
   }
 
@@ -346,7 +352,7 @@ export class Comparison {
   /** Waits until a failure is decided as far as the budget allows. Returns true if it isn't the new build's. */
   async isOld(failure: Failure): Promise<boolean> {
     const observation = findingOf(failure);
-    // The run that shows the failure may not have been taken yet.
+    // The run that shows the failure may not have been processed yet.
     await Promise.resolve();
     const suspect = this.#suspects.get(keyOf("new", observation));
     // Shrinking may rewrite a saved file that other suspects are still tested with.

@@ -18,7 +18,7 @@ interface Case {
   readonly swapped: Scenario | undefined;
 }
 
-/** A scenario is to have this many runs on a side. */
+/** The number of runs that a scenario needs on one side. */
 interface Wanted {
   readonly scenario: Scenario;
   readonly side: Side;
@@ -29,13 +29,16 @@ type Ruling =
   | { readonly is: "confirmed"; readonly evidence: string }
   /** The builds aren't the cause. */
   | { readonly is: "noise" }
-  /** It didn't repeat, but old nodes didn't show it either. */
+  /** The disagreement didn't repeat, but old nodes didn't show it among themselves either. */
   | { readonly is: "rare" }
   | { readonly is: "open"; readonly wanted: readonly Wanted[] };
 
-/** A disagreement is tested in at most this many scenarios. One that fails gets another for each in which it was rare. */
+/**
+ * A disagreement is tested in at most this many scenarios. If it would fail the comparison, it gets one more for each
+ * scenario in which it was rare.
+ */
 const MAX_CASES = 4;
-/** Without the swap's support, it needs this many repeats and runs of the old build. */
+/** Unless swapping the builds confirms a disagreement, it needs this many repeats and runs of the old build. */
 const REPEATS = 2;
 /** A scenario gets this many further runs in place of those that couldn't be judged. */
 const SPARE_RUNS = 2;
@@ -56,7 +59,7 @@ export class Dispute {
     if (!isKnown && spent.length < MAX_CASES && this.#rulingOf(found).is !== "noise") this.#cases.push(found);
   }
 
-  /** The most telling case, with its ruling. Undefined if all are noise. */
+  /** The case with the strongest evidence, and its ruling. Undefined if all cases are noise. */
   get best(): (Case & Ruling) | undefined {
     const ruled = this.#cases.map((found) => ({ ...found, ...this.#rulingOf(found) }));
     return (
@@ -73,7 +76,7 @@ export class Dispute {
     const { fails, topic } = best.disagreement;
     if (best.is === "confirmed") return fails ? "new" : "differs";
     if (best.is === "open" && fails) return "undecided";
-    // The new nodes have more work, so a higher cost says nothing before the swap.
+    // The new nodes have more work, so a higher cost proves nothing until the builds have swapped places.
     return topic === "figure" ? null : "unconfirmed";
   }
 

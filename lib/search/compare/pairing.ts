@@ -9,7 +9,7 @@ import { OLD_NAME } from "./old-build.ts";
 import type { Mismatch } from "./same-chain.ts";
 import { statusMismatch } from "./same-chain.ts";
 
-/** What one node has said or used. */
+/** One node's answer or resource usage. */
 export interface OfNode {
   readonly node: string;
   readonly isNew: boolean;

@@ -13,11 +13,11 @@ export interface Usage extends OfNode {
 interface Resource {
   readonly name: string;
   readonly unit: string;
-  /** Returns NaN if the backend can't measure it. */
+  /** Returns NaN if the backend can't measure this resource. */
   of(usage: Usage): number;
-  /** Healthy nodes of one build differ by less than this, beyond `FACTOR`. */
+  /** The difference that healthy nodes of one build may have, in addition to `FACTOR`. */
   readonly slack: number;
-  /** Set if more of it is a leak, which ends a node sooner or later. */
+  /** Set if a higher use of this resource means a leak, which eventually crashes a node. */
   readonly fails?: true;
 }
 

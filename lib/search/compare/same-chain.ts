@@ -58,7 +58,10 @@ function distinct(all: readonly Mismatch[]): Mismatch[] {
 
 type Reply = Pick<Answer, "status" | "text">;
 
-/** Builds fail if one takes a request that the other refuses. Another code, or a route that one lacks, only differs. */
+/**
+ * The comparison fails if one build accepts a request that the other refuses. A different status code or a missing
+ * route is only reported as a difference.
+ */
 export function statusMismatch(subject: string, first: Reply, second: Reply): Mismatch[] {
   if (first.status === second.status || !isDecision(first) || !isDecision(second)) return [];
   const lacksRoute = [first, second].some(({ status, text }) => status === 404 && text === "");

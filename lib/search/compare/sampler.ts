@@ -19,7 +19,9 @@ const ANSWER_MS = 5_000;
 const MAX_TIMEOUTS = 3;
 /** The first rounds are this many blocks apart. Later ones get rarer, so that a long run isn't mostly questions. */
 const ROUND_BLOCKS = 8;
-/** A disagreement is asked about up to this often, until no block comes in between. */
+/**
+ * The maximum number of times to repeat a request on which nodes disagreed, to get answers with no block in between.
+ */
 const SECOND_LOOKS = 3;
 /** A request with a longer answer waits for the last round before it is sent again. */
 const LONG_ANSWER = 200_000;
@@ -104,14 +106,15 @@ export class Sampler {
         const after = found.length > 0 ? await peersAmong(ctx, steady.nodes) : steady;
         const isSteady =
           after?.tip === steady.tip && after.nodes.length === steady.nodes.length && slotOf(ctx) === slot;
-        // A timeout outlasts most blocks, but doesn't depend on them.
+        // A timeout counts even if a block arrived meanwhile: it lasts longer than most blocks, and doesn't depend on
+        // them.
         this.#pairing.record(found.filter(({ values }) => values.includes(NO_ANSWER)));
         if (!isSteady) {
-          // The others go first, because this question may be too slow for any slot.
+          // Ask the other questions first, because this question may always take longer than a slot.
           doubted.push(question);
           break;
         }
-        // A node that has left the branch of the question may have pruned it.
+        // A node that has switched branches may have pruned the blocks that the question is about.
         if (ctx.feed.isCanonical(peers.tip)) this.#pairing.record(found);
         misses = 0;
       }

@@ -41,7 +41,7 @@ const MIXED_BLOCKS = 30;
 const TURN_BLOCKS = 5;
 /** The upgrade starts after at most this many blocks, because waiting for finality takes too long with a large k. */
 const MAX_BLOCKS_BEFORE = 30;
-/** The later guesses are hardly smaller than their scenario. */
+/** Only this many of the shrinker's guesses are tried, because later ones are hardly smaller than the original. */
 const MAX_GUESSES = 3;
 
 export class Scenarios {

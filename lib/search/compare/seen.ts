@@ -1,4 +1,4 @@
-/** Remembers what each build has shown, and decides which runs of the old one speak for other scenarios too. */
+/** Remembers what each build has shown, and decides which runs of the old build also count for other scenarios. */
 
 import { isConfirmedIn } from "../../expectations/judging/known-faults.ts";
 import type { KnownFault } from "../../model/node/known-fault.ts";
@@ -22,7 +22,7 @@ export class Seen {
   readonly knownFaults: readonly KnownFault[];
   /** The observations of each side in this search. Those of the old build in saved files are left out. */
   readonly by: Readonly<Record<Side, Shown>> = { new: new Shown(), old: new Shown(), mixed: new Shown() };
-  /** The names of the bugs with a single cause that the old build has shown. They excuse other shards too. */
+  /** The names of the bugs with a single cause that the old build has shown. Other shards treat them as old too. */
   readonly oldFaults = new Set<string>();
   /** The old build's observations in the saved files that have the variables of this search. */
   readonly #inSaved = new Shown();

@@ -54,7 +54,7 @@ export interface Test extends Counts {
   readonly sighting: FirstRun;
   /** All runs of each side, including those that had no chance to show the observation. */
   readonly tries: { readonly own: number; readonly other: number };
-  /** True if the other build has shown it in this scenario too. */
+  /** True if the other build has shown the observation in this scenario too. */
   readonly isShared: boolean;
 }
 
@@ -75,7 +75,9 @@ const MAX_BLIND = 3;
 const MISSED_REPEATS = 3;
 /** A symptom with many causes counts as old once both builds have shown it in this many scenarios. */
 const ENOUGH_SHARED = 3;
-/** Limits the memory of a long search, where one scenario can decide for all. */
+/**
+ * A suspect keeps at most this many scenarios, to limit the memory of a long search. One scenario can decide for all.
+ */
 const MAX_SIGHTINGS = 4;
 
 /** Names the suspect of an observation. Within one build, the line tells two generic panics of a file apart. */
@@ -104,7 +106,7 @@ export class Suspect {
   /** The build that showed the observation, and the build that it is compared with. */
   readonly side: Side;
   readonly otherSide: Side;
-  /** The number of scenarios that have shown it on this side. */
+  /** The number of scenarios that have shown the observation on this side. */
   scenarios = 0;
   readonly #sightings: FirstRun[] = [];
   readonly #background: Background;
@@ -119,7 +121,7 @@ export class Suspect {
   add(sighting: FirstRun): void {
     if (this.#sightings.some(({ scenario }) => scenario.id === sighting.scenario.id)) return;
     this.scenarios++;
-    // A saved file can't decide for other scenarios, so it takes no room from them.
+    // Saved files don't count towards the limit, because their results don't apply to other scenarios.
     const general = this.#sightings.filter(({ scenario }) => !isSaved(scenario));
     const isNeeded = this.#isPerScenario
       ? this.#sharedTests < this.#enoughShared
@@ -127,7 +129,9 @@ export class Suspect {
     if (isNeeded) this.#sightings.push(sighting);
   }
 
-  /** `observation` comes from the first of them. */
+  /**
+   * The first run of each kept scenario that showed the observation. `observation` comes from the first of these runs.
+   */
   get sightings(): readonly FirstRun[] {
     return this.#sightings;
   }
@@ -149,10 +153,10 @@ export class Suspect {
     return this.#background.hasShown(this.otherSide, this.observation);
   }
 
-  /** True if the other build has shown it too. */
+  /** True if the other build has shown the observation too. */
   get isShared(): boolean {
     if (!this.#isPerScenario) return this.#isSharedAnywhere || this.#sharedTests === this.#sightings.length;
-    // Other scenarios can't excuse one in which it repeats on this side alone.
+    // If the observation repeats only on this side in one scenario, results of other scenarios don't make it shared.
     const isUneven = ({ isShared, hits, controls }: Test) => !isShared && hits > 0 && controls > 0;
     if (this.#tests.some(isUneven)) return false;
     return this.#sharedTests >= Math.min(this.#enoughShared, this.#sightings.length);
@@ -176,13 +180,13 @@ export class Suspect {
     });
   }
 
-  /** The scenarios in which only this side has shown it, the most telling first. */
+  /** The scenarios in which only this side has shown the observation, the strongest evidence first. */
   get openTests(): Test[] {
     if (this.isShared) return [];
     const { observation } = this;
     const isOpen = (test: Test) =>
       !test.isShared && !(this.side === "mixed" && this.#background.isExplained(test.sighting, observation));
-    // A scenario whose repeats all miss it makes room for the others.
+    // A scenario whose repeats never show the observation ranks behind the others.
     const rankOf = (test: Test) =>
       isBeyondChance(test) ? 0 : test.hits > 0 ? 1 : test.repeats < MISSED_REPEATS ? 2 : 3;
     return this.#tests.filter(isOpen).sort((a, b) => rankOf(a) - rankOf(b) || a.sighting.seconds - b.sighting.seconds);
@@ -214,7 +218,7 @@ export class Suspect {
     return counts.findLast((some) => isBeyondChance(some, MAX_CHANCE.sometimes));
   }
 
-  /** True if at least half of the sample's other trials showed it too, and only on the new build. */
+  /** True if at least half of the sample's other trials showed the observation too, and only on the new build. */
   get #isFrequent(): boolean {
     const paired = this.#paired;
     const hits = paired.filter(({ mine }) => mine).length;
@@ -250,7 +254,7 @@ export class Suspect {
     return isLikely && best.controls > 0 ? "unconfirmed" : null;
   }
 
-  /** The runs that can tell more; undefined if it is decided, or if none can help. */
+  /** The runs to make next; undefined if the suspect is decided, or if more runs can't help. */
   get nextRound(): Round | undefined {
     const tests = this.openTests;
     if (!tests[0] || isBeyondChance(tests[0]) || this.provingTrials) return undefined;
@@ -272,7 +276,7 @@ export class Suspect {
     const maxBlind = isDecisive ? MAX_BLIND : 1;
     if ((controls === 0 && tries.other >= maxBlind) || (repeats === 0 && tries.own >= MAX_BLIND)) return undefined;
     if (observation.value !== "" && !isFault(observation) && !this.#mayProve(test)) return undefined;
-    // Healthy builds have dozens of answers that come and go, and those must not hold up a steady one.
+    // Healthy builds have dozens of intermittent answers, which must not delay the test of a consistent difference.
     const isOtherAnswer =
       observation.value !== "" && controls > 0 && controls === tries.other && test.hits === tries.own;
     const isUrgent = isDecisive ? isPromising(test) || repeats < MISSED_REPEATS : isOtherAnswer;
@@ -283,7 +287,7 @@ export class Suspect {
     const willRepeat = this.side !== "mixed" && observation.failure && observation.failure.trace?.role !== "symptom";
     if (repeats === 0 && !(isDecisive && (willRepeat || this.#isFrequent)))
       return round({ own: tries.own + 1, other: 0 });
-    // A presumption needs as many misses as the budget allows.
+    // A bug that is only presumed to be old still gets a few repeats, which may disprove that.
     if (!isDecisive && !isPromising(test)) {
       const isUntested = this.#background.isPresumedOld(observation) && tries.own < MISSED_REPEATS;
       return isUntested ? round({ own: MISSED_REPEATS, other: 0 }) : undefined;

@@ -105,7 +105,7 @@ export class Together {
     return this.#scenarios["mixed network"] !== null && MIXING.every((way) => this.resultOf(way).is !== "broken");
   }
 
-  /** The mixed networks whose failures no suspect reports. */
+  /** The ways of mixing the builds whose failures are reported as incompatibilities, and not by a suspect. */
   get splits(): Way[] {
     return MIXING.filter((way) => {
       const scenario = this.#scenarios[way];

@@ -9,7 +9,9 @@ export class EarlierFindings {
    * The bugs whose saved scenarios are marked with `.fail`, each with its file's name. They don't count as findings.
    */
   readonly known = new Map<string, string>();
-  /** The further words of the marked panics, by their bugs. Undefined if they weren't stored. */
+  /**
+   * For each bug marked with `.fail`, the words of its panics that its name omits. Undefined if they weren't stored.
+   */
   readonly #markedRests = new Map<string, (string | undefined)[]>();
   /** The bugs of earlier searches, each with its record. */
   readonly records = new Map<string, StoredFinding | undefined>();
@@ -39,7 +41,9 @@ export class EarlierFindings {
     return withFormerName(failure).some((named) => this.records.has(bugOf(named)));
   }
 
-  /** Returns the bugs with this failure's key whose pages list its name. Their user has read of no other name. */
+  /**
+   * Returns the bugs with this failure's key whose pages list its name. The user knows only the names on those pages.
+   */
   listing(failure: Failure): readonly string[] {
     if (this.has(failure)) return [];
     return [...this.records].flatMap(([bug, stored]) =>

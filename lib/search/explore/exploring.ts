@@ -111,7 +111,7 @@ export class Exploration {
     return this.#families().next().done === true;
   }
 
-  /** True if it has made as many trials as `--trials` asks for. */
+  /** True if the search has made as many trials as `--trials` asks for. */
   get hasAllTrials(): boolean {
     for (const family of this.#families()) if (family.some((number) => !this.verdictOfTrial.has(number))) return false;
     return true;
@@ -126,7 +126,7 @@ export class Exploration {
     const { session, space } = this.options;
     const runs = await runSavedScenarios(this.options, this.queue, !space.base.failOnKnownFaults);
     this.findings.addSaved(runs);
-    // Findings are taken only from now on, when it is known which of them a saved file already covers.
+    // Record findings only from here on, because it is now known which bugs the saved files already cover.
     this.queue.listeners.unshift((ended) => this.#takeRepeat(ended));
     this.comparison?.start(runs);
     for (const run of runs) {
@@ -202,7 +202,7 @@ export class Exploration {
       const scenario = ({ run: ran }: Trial) =>
         scenarioOf({ type: "document", document: ran?.document ?? this.options.space.base }, number);
       const onRefusal = (thrown: unknown) => {
-        // One mix that finds no room says nothing about the others.
+        // One mix of themes may have no valid plan while other mixes do, so the search goes on.
         if ((job.type !== "draw" || job.mix) && thrown instanceof RefusedPlan) return undrawn(thrown);
         throw thrown;
       };
@@ -224,7 +224,7 @@ export class Exploration {
     this.#investigate();
   }
 
-  /** A node dies at its start within seconds, while the networks that did start need minutes to say so. */
+  /** A failed start shows within seconds, but a trial whose network did start needs minutes to report that. */
   async #awaitDoubtfulStarts(): Promise<void> {
     if (this.#unstarted.size < MAX_ERRORS) return;
     const isRunning = () => this.queue.running.some(({ purpose }) => purpose === "trial");
@@ -251,9 +251,10 @@ export class Exploration {
     // An earlier trial may still show the bug, and a seed must give the same findings with any number of workers.
     const isFirst = () => [...this.#underWay].every((number) => number >= (groupOf().trial ?? 0));
     if (queue.isSimulated) await this.#changes.until(isFirst);
-    // Another scenario may yet prove it new, so it is asked again after later runs.
+    // Another scenario may still prove that the bug is new, so check again after later runs.
     if (await comparison?.isOld(groupOf().file.failure)) return void this.#shrinking.delete(bug);
-    // The finding begins only when its turn comes, because other runs may give it a cheaper scenario until then.
+    // Shrinking begins only when the finding's turn comes, because other runs may give it a cheaper scenario until
+    // then.
     const rank = findings.rankOf(groupOf());
     (await queue.turn("shrink", { rank, signal: queue.budget }))?.[Symbol.dispose]();
     // Candidates that run ahead are often wasted, so on real nodes the next finding gets the spare workers.
@@ -319,7 +320,7 @@ export class Exploration {
     if (trial.verdict === "error") this.firstError ??= this.#saveError(trial, number);
     if (trial.run) this.#cover(trial, trial.run.coverage);
     else if (trial.verdict === "inconclusive") count(this.coverage.reasons, trial.why);
-    // A finding's file runs one build, so it waits until the new one has shown the failure alone.
+    // A finding's file runs only one build, so record the finding only once the new build has failed alone.
     if (!trial.run?.observed?.isMixed) this.findings.add(trial, number);
     const isWhole = isDecided(trial) && !(this.comparison && hasEndedEarly(trial));
     const judged = (isWhole && trial.run?.coverage.themes) || [];
@@ -353,7 +354,7 @@ export class Exploration {
     const known = [...coverage.known, ...marked];
     this.coverage.add({ ...coverage, themes, known, reasons: trial.verdict === "inconclusive" ? reasons : [] });
     if (!carried || (!isDecided(trial) && !isRepeat)) return;
-    // The next search tries the themes again that one of their companions may have cut short.
+    // One theme may have ended the trial before the others were tested, so the next search tries them again.
     if (!hasEndedEarly(trial) || coverage.themes.length === 1) memory?.addTrial(coverage.themes, isRepeat);
     if (this.#adapts) this.guide.mixes?.note(coverage.themes, isRepeat);
   }

@@ -210,7 +210,7 @@ export class Findings {
     if ("number" in origin && failure.trace?.warning && !group.byError.has(bugOf(failure)))
       group.byError.set(bugOf(failure), { bundle, trial, number: origin.number });
     const before = { kept: group.kept, symptoms: group.symptoms.size };
-    // Two names of one key can come in the same run.
+    // One run can show the same finding under two names, and must count only once.
     if (group.lastRun !== trial) group.runs++;
     for (const symptom of [failure, ...symptoms].filter((other) => bugOf(other) !== bugOf(group.file.failure))) {
       if (isFirst || !group.symptoms.has(bugOf(symptom))) group.symptoms.set(bugOf(symptom), symptom);

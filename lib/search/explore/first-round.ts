@@ -7,14 +7,14 @@ import { families } from "../generate/families.ts";
 /** The themes that no trial has judged. */
 export interface Untried {
   readonly themes: readonly string[];
-  /** The budget in which the first round would probably have ended. Absent if it has. */
+  /** The budget in which the first round would probably have ended. Absent if the round did end. */
   readonly neededMs?: number | undefined;
 }
 
 /** A trial that judged too little is drawn again, with another seed, up to this often. */
 const RETRIES = 2;
 const MINUTE_MS = 60_000;
-/** The later trials of the round are the longer ones. */
+/** A safety factor for the estimated budget, because the later trials of the round take longer. */
 const MARGIN = 1.5;
 
 export class FirstRound {
@@ -34,7 +34,7 @@ export class FirstRound {
     this.#untried = new Set([...this.#due.values()].flatMap(({ mix }) => mix));
   }
 
-  /** True while one of its trials waits to begin. */
+  /** True while a trial of the first round waits to begin. */
   get isWaiting(): boolean {
     return this.#again.length > 0 || [...this.#due.keys()].some((number) => number > this.#latest);
   }

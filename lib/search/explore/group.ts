@@ -44,7 +44,9 @@ export interface Group {
   lastRun?: Trial;
   isShrinking?: true;
   shrunk?: Shrunk;
-  /** The keys that its small scenario shows, less those that a later run has shown it without. */
+  /**
+   * The keys of the bugs that the shrunk scenario shows, except those missing from a later run that showed this bug.
+   */
   companions?: Set<string>;
 }
 
@@ -93,12 +95,17 @@ export function takeStrangers({ file, shrunk, byError, symptoms, kept }: Group, 
   });
 }
 
-/** Returns the keys of a small scenario's run. A bug of a calm network comes with every other, so it has none. */
+/**
+ * Returns the keys of the bugs in a shrunk scenario's run. Returns no keys for a bug that needs neither traffic nor
+ * faults, because such a bug accompanies every other.
+ */
 export function companionsIn(small: WrittenDocument, failures: readonly Failure[]): Set<string> {
   return new Set(small.workloads.length > 0 ? failures.map(keyOf) : []);
 }
 
-/** Returns true if the small scenario of each shows the other. A new bug never hides behind an old one. */
+/**
+ * Returns true if each group's shrunk scenario also shows the other's bug. A new bug is never merged into an old one.
+ */
 function showEachOther(first: Group, second: Group): boolean {
   const shows = (own: Group, other: Group) => own.companions?.has(keyOf(other.file.failure)) === true;
   const differ = keyOf(first.file.failure) !== keyOf(second.file.failure);

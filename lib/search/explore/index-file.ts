@@ -16,7 +16,7 @@ interface Found {
   readonly title: string;
   readonly harm: Harm;
   readonly isNew: boolean;
-  /** True if it is part of another finding. */
+  /** True if this finding was merged into another. */
   readonly isJoined: boolean;
   /** The path of its scenario. */
   readonly path: string;

@@ -1,4 +1,4 @@
-/** Makes the runs that the ways of `follow-ups.ts` ask for. */
+/** Makes the runs that the strategies in `follow-ups.ts` ask for. */
 import { counted } from "../../model/evidence/text.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { withMoreBefore, withSeed } from "../generate/variations.ts";
@@ -52,7 +52,7 @@ export class Inquirer {
   readonly #findings: Findings;
   readonly #queue: Queue;
   readonly #hasNewLeads: (trial: Trial) => boolean;
-  /** Is told of a finding that comes from judging a run again, because the queue knows nothing of it. */
+  /** Called when judging a run again produces a finding, because the queue doesn't report such findings. */
   readonly #onFinding: (() => void) | undefined;
   /** Describes each repeated scenario for the log, by its id. */
   readonly #words = new Map<string, string>();

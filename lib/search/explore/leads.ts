@@ -32,7 +32,7 @@ const WAITING: Conclusion = { state: "open", why: "its scenario hasn't run again
 const NO_FAILURE = { expectation: "no check, but has leads", finding: "", summary: "" };
 
 interface KeptLead extends Pick<LeadEntry, "lead" | "trial" | "file" | "folder" | "hasHarm"> {
-  /** It has placeholders for its secrets if it comes from an earlier search. */
+  /** The trial's scenario. If it comes from an earlier search, it has placeholders for its secrets. */
   readonly document: WrittenDocument;
   conclusion: Conclusion;
   /** Absent if an earlier search made the trial. */

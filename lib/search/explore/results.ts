@@ -64,7 +64,10 @@ export function shrunkRows({ from, to, end, rate, rateBefore, rateOverSeeds, und
   ];
 }
 
-/** These make no findings, because a smaller scenario may lie outside the bounds in which healthy nodes pass. */
+/**
+ * Returns the bugs that only shrinking has met. They don't become findings, because healthy nodes may also fail a
+ * smaller scenario.
+ */
 function bugsOnlyOfShrinking({ queue, findings }: Exploration): string[] {
   const { shrinking = [], other = [] } = Object.groupBy(queue.table.rows, ({ purpose }) =>
     FINISHING.includes(purpose) ? "shrinking" : "other",

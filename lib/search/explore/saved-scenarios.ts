@@ -27,7 +27,7 @@ import { asError, isDecided, type Trial } from "../trial.ts";
 import type { Job } from "../workers/protocol.ts";
 import type { Means } from "./context.ts";
 
-/** The end of a saved scenario that doesn't count as its verdict says. */
+/** The outcomes of a saved scenario that replace its run's verdict. */
 export type SavedState = "failed as expected" | "passed unexpectedly" | "skipped" | "undecided";
 
 const PROBE_MS = 1_000;
@@ -38,14 +38,14 @@ export interface SavedRun {
   readonly trial: Trial;
   /** The bugs that the file stands for, whether or not this run shows them. */
   readonly bugs: readonly string[];
-  /** Those of them that its mark of `fail` covers. */
+  /** The bugs that the file's `.fail` mark covers. */
   readonly known: readonly string[];
   readonly state?: SavedState;
   /** Says why the run proves nothing about the bug. The text follows the name of the file. */
   readonly doubt?: string;
 }
 
-/** The budget ends only runs that are stuck, or a failure that was found before could go unseen. */
+/** The budget stops only stuck runs of saved scenarios. Otherwise a failure that was found before could go unseen. */
 export async function runSavedScenarios(
   options: FindingsOptions,
   queue: Queue,
@@ -166,6 +166,8 @@ export interface FindingsOptions extends Means {
   /** The folder of the saved scenarios. */
   readonly saved: string;
   readonly memory?: Memory | undefined;
-  /** Set in a comparison. It groups only by whole names, because just one of a key's names may be new. */
+  /**
+   * Set in a comparison. Failures are then grouped by full name, because only one of the names with a key may be new.
+   */
   readonly against?: object | undefined;
 }

@@ -42,11 +42,14 @@ export interface ShrinkMeans extends Means {
   /** The time for all runs of this finding. By default, it is the rest of the queue's budget. */
   readonly budgetMs?: number;
   readonly rank?: number;
-  /** True if other findings wait. Outside the simulation, this one then gets about ten runs, and four for its rate. */
+  /**
+   * True if other findings wait. Outside the simulation, this finding then gets about ten runs to shrink it, and four
+   * to measure its failure rate.
+   */
   readonly isRough?: boolean;
   /** Takes the runs that also show other bugs. */
   readonly others?: { wants(trial: Trial): boolean; add(trial: Trial): void };
-  /** Is told what the shrinking is doing. */
+  /** Receives a function that describes the current step of the shrinking. */
   readonly onStatus?: (status: () => string) => void;
 }
 
@@ -54,7 +57,7 @@ export interface ShrinkMeans extends Means {
 const RELIABLE = 0.8;
 /** A single pass or failure says too little about a rate. */
 const TELLING_RUNS = 2;
-/** The cuts end before this last part of the budget, in which their result is measured. */
+/** The last part of the budget, which is reserved for measuring how often the shrunk scenario fails. */
 const MEASURING = { share: 0.2, maxMs: 10 * 60_000 };
 /** A simulation measures within seconds, so it may exceed its budget by this. */
 const SIMULATED_SEEDS_MS = 10_000;
@@ -167,7 +170,9 @@ class Shrinking {
     return this.#file.isEdited ? UNMEASURED : (await this.#measureFile(({ failed, runs }) => failed < runs)).rate;
   }
 
-  /** If the cuts have ended just after a lucky run, the file goes back to a form that does show the failure. */
+  /**
+   * If shrinking ended just after a run that failed by luck, restores an earlier scenario that does show the failure.
+   */
   async giveUpLuckyForm(): Promise<void> {
     const { proven } = this.#shrinker;
     if (!proven || this.#file.isEdited) return;
@@ -183,7 +188,7 @@ class Shrinking {
     const { isRough } = this.#options;
     const few: Measurement["until"] = ({ failed, tries }) =>
       (isRough && failed === tries ? TELLING_RUNS : ENOUGH_FAILURES) - tries;
-    // A failure that comes and goes with its own seed does so with any.
+    // A failure that is intermittent with its own seed is intermittent with any seed.
     if (this.best === smallest && own.rate.failed === own.rate.runs && needsItsSeed(await this.#measureSeeds(few))) {
       const steadier = await steadierForm(smallest, this.#forms, this.#options);
       if (steadier) this.#take(steadier);

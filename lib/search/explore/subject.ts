@@ -51,7 +51,7 @@ export async function buildMark(
   // A program that can't run is refused before the first trial.
   await prepared;
   if (nodeKindHas(plan.nodeKind, "isEmbedded")) return BUILD;
-  // Nothing has looked into an image yet, so its name stands for it.
+  // The image hasn't been inspected yet, so its name identifies the build.
   if (!program) return [BUILD, JSON.stringify(nodeKind.program.source?.(plan))].join(" ");
   const file = attempt(() => statSync(program.program));
   return [program.version, file?.size, file?.mtimeMs].join(" ");

@@ -14,11 +14,11 @@ import { THEMES } from "./themes/themes.ts";
 
 /** The faults and states that one trial has tested. */
 export interface Coverage {
-  /** The themes that it had. One that is about faults counts only if one took effect. */
+  /** The trial's themes. A theme about faults counts only if a fault took effect. */
   readonly themes: readonly string[];
-  /** The themes that the build turned out not to carry, each with the reason. */
+  /** The themes that the build turned out not to support, each with the reason. */
   readonly leftOut?: Readonly<Record<string, string>>;
-  /** The known bugs that it met. */
+  /** The known bugs that the trial met. */
   readonly known: readonly string[];
   /** The trial's warnings, without numbers and names. */
   readonly warnings: readonly string[];
@@ -30,7 +30,7 @@ export interface Coverage {
   readonly operations: Readonly<Record<string, boolean>>;
   /** For each check and rule, whether it had anything to judge. */
   readonly rules: Readonly<Record<string, boolean>>;
-  /** True if a failure ended it early, or one of its workloads. */
+  /** True if a failure ended the trial or one of its workloads early. */
   readonly isCut: boolean;
   /** The kind of each fault that took effect. */
   readonly faults: readonly string[];
@@ -40,7 +40,7 @@ export interface Coverage {
   readonly sometimes: Readonly<Record<string, boolean>>;
   /** The other expectations that couldn't decide. */
   readonly undecided: readonly string[];
-  /** Why they couldn't, without numbers and names, so that equal reasons add up. */
+  /** Why those expectations couldn't decide, without numbers and names, so that equal reasons add up. */
   readonly reasons: readonly string[];
   /** The code of each problem for which a drawn plan was refused. */
   readonly refused: readonly string[];
@@ -64,7 +64,7 @@ function isAboutStates({ kind, expectation }: JudgedExpectation, customs: Custom
 export function leavesTrialDecided(judged: JudgedExpectation, customs: Customs): boolean {
   const testedLess =
     judged.outcome === "inconclusive" && BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.testedLess?.(judged);
-  // A failure that the machine excuses isn't just a test that was left out.
+  // A failure that is blamed on the machine doesn't count as a test that was merely left out.
   return (testedLess === true && !isExcused(judged)) || isAboutStates(judged, customs);
 }
 

@@ -24,7 +24,7 @@ import { searched } from "./workloads.ts";
 
 /** A trial gives up after this many networks. */
 const MAX_NETWORKS = 50;
-/** A theme is left out of a real trial only if it finds no room in this many further networks. */
+/** A theme is left out of a real trial only if it also doesn't fit this many further networks. */
 const SPARE_NETWORKS = 2;
 /** A network gets this many spare draws, because it may have no room for the drawn kinds. */
 const SPARE_EPISODES = 8;

@@ -76,7 +76,7 @@ export class Episodes {
     const { slotMs } = this.#plan.consensus;
     const from = this.#nextStart(earlier, most);
     const until = from + this.#safeSlots * slotMs;
-    // A node can't join after a fault has hit it, so a join gets half of the first places.
+    // A node can't join after a fault has hit it, so a possible join is drawn as the first fault half the time.
     const { early = [], later = [] } = Object.groupBy(this.#kinds, (kind) =>
       kindOf({ kind }).joins ? "early" : "later",
     );

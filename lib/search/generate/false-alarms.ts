@@ -9,7 +9,7 @@ import type { WrittenComponent, WrittenDocument } from "../../plan/written.ts";
 export const SEARCH_FALSE_ALARM = 0.01;
 /** The probability for one statistical test of a trial. It leaves room for a few 100,000 trials. */
 export const TRIAL_FALSE_ALARM = 1e-9;
-/** The probability that such a test has in an ordinary run. */
+/** The false-alarm probability of one statistical test in an ordinary run. */
 const USUAL = 1e-6;
 
 function isStatistical({ kind, custom }: Pick<WrittenComponent, "kind" | "custom">): boolean {

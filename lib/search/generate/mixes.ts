@@ -9,7 +9,7 @@ import type { Theme } from "./themes/theme.ts";
 export interface Covered {
   /** The decided trials with each theme, on this build of the nodes. */
   readonly themes: Readonly<Record<string, number>>;
-  /** Those of them that only met a fault again which was known or found before. */
+  /** The decided trials with each theme that only met a bug which was known or found before. */
   readonly repeats: Readonly<Record<string, number>>;
   /** The decided trials with both of two themes, on any build. */
   readonly pairs: Readonly<Record<string, number>>;
@@ -17,7 +17,7 @@ export interface Covered {
 
 export const NOTHING_COVERED: Covered = { themes: {}, repeats: {}, pairs: {} };
 
-/** A mix is the best of this many. */
+/** Each mix of themes is the best of this many random candidates. */
 const CANDIDATES = 8;
 /** More themes than this get in each other's way. */
 const MAX_THEMES = 6;
@@ -102,7 +102,7 @@ export class Mixes {
     const isWanted = (theme: Theme) => random.float() < this.#weight(theme);
     const order = random.shuffle(this.#themes);
     const wanted = order.filter(isWanted);
-    // A theme that is spared still comes with those that build on it.
+    // A theme that is being drawn less often is still added if a chosen theme builds on it.
     return (wanted.length > 0 ? wanted : order).reduce<readonly Theme[]>(
       (mix, theme) => (mix.length < size ? this.#joined(mix, theme) : mix),
       [],
@@ -122,7 +122,8 @@ export class Mixes {
   #novelty(mix: readonly Theme[]): number {
     const pairs = pairsOf(namesOf(mix));
     const rarity = pairs.reduce((sum, pair) => sum + 1 / (1 + (this.#pairs.get(pair) ?? 0)), 0);
-    // A spared theme has the rarest pairs, which must not bring it back. As a foundation, it doesn't count.
+    // A theme that is drawn less often has the rarest pairs, which must not favour it again. So themes that others in
+    // the mix build on don't count.
     const chosen = mix.filter(({ name }) => !mix.some(({ buildsOn }) => buildsOn?.includes(name)));
     return (rarity / Math.max(1, pairs.length)) * Math.min(...chosen.map((theme) => this.#weight(theme)));
   }

@@ -53,7 +53,7 @@ export interface SearchedWorkload {
 const SEARCHED: Readonly<Record<WorkloadName, SearchedWorkload>> = {
   chaos: {
     about: "inject faults",
-    // Faults have their own draws and cuts.
+    // Faults are generated and shrunk by separate code.
     draw: (options) => options,
     print: (options) => closureCall("chaosWith", "chaos", chaosCalls(options)),
     cut: () => [],

@@ -65,7 +65,10 @@ function coverageCurve(trials: Trials, whole: number): Content {
 /** Fewer passed trials can't show that coverage has stopped growing. */
 const MIN_FOR_TREND = 20;
 
-/** Says whether the last quarter of the passed trials still reached new coverage. Only those without any bug record it. */
+/**
+ * Says whether the last quarter of the passed trials still reached new coverage. Only trials without any bug record
+ * their coverage.
+ */
 export function trendOf({ trials, bugs }: History): {
   readonly is: "unknown" | "rising" | "flat";
   readonly text: string;

@@ -33,7 +33,7 @@ const RowSchema = v.object({
   /** The number of the trial that the run is, or follows up. */
   trial: v.optional(v.number()),
   side: v.picklist(SIDES),
-  /** These four decide the result. The first three are digests. */
+  /** These four fields determine a run's result. The first three are digests. */
   scenario: v.string(),
   program: v.string(),
   settings: v.string(),
@@ -45,9 +45,9 @@ const RowSchema = v.object({
   themes: names,
   /** The kinds of fault that took effect. */
   faults: names,
-  /** The bugs that it showed, without their symptoms. */
+  /** The bugs that the run showed, without their symptoms. */
   bugs: names,
-  /** Its failures, known bugs and leads, by the names that hold across builds. */
+  /** The run's failures, known bugs and leads, under names that are the same for every build. */
   seen: names,
   /** The coverage signals that no earlier trial of this program had reached. Only a trial that passed has them. */
   signals: v.optional(names),
@@ -61,7 +61,7 @@ const LeadEntrySchema = v.object({
   type: v.literal("lead"),
   subject: v.string(),
   lead: LeadSchema,
-  /** The trial that showed it: its number, scenario, file and run folder. */
+  /** The trial that showed the lead: its number, scenario, file and run folder. */
   trial: v.number(),
   scenario: v.string(),
   file: LeadFileSchema,
@@ -70,9 +70,9 @@ const LeadEntrySchema = v.object({
   hasHarm: v.boolean(),
   state: v.picklist(LEAD_STATES),
   why: v.string(),
-  /** The finding that it belongs to. */
+  /** The finding that the lead belongs to. */
   bug: v.optional(v.string()),
-  /** The part of its scenario that explains it. */
+  /** The part of the scenario that explains the lead. */
   needs: v.optional(v.picklist(["faults", "wrong input"])),
 });
 export type LeadEntry = v.InferOutput<typeof LeadEntrySchema>;

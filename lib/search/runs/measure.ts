@@ -58,7 +58,7 @@ export function scenarioOf(job: Extract<Job, { document: WrittenDocument }>, tri
   return { id: idOf(job), jobFor: () => job, trial };
 }
 
-/** Wants this many runs, whatever they show. */
+/** Returns a stopping rule that asks for this many runs, whatever they show. */
 export const times =
   (count: number): StoppingRule =>
   ({ tries }) =>

@@ -20,7 +20,7 @@ const ORDER: readonly (readonly (Purpose | "first round" | "further proof" | "ov
   // The verdict depends on these: whether a bug is new, or a lead is a bug.
   ["confirm"],
   ["first round"],
-  // The verdict stands by then, and a frequent bug's proofs would keep the other themes from their only trial.
+  // Further proofs can't change the verdict, and those of a frequent bug would keep other themes from their only trial.
   ["further proof"],
   ["difference"],
   FINISHING,
@@ -30,7 +30,10 @@ const ORDER: readonly (readonly (Purpose | "first round" | "further proof" | "ov
 ];
 /** Trials never run out, so the leads get one run for this many trials after the first round. */
 const TRIALS_PER_LEAD = 4;
-/** A comparison begins no later trial without time for this many runs of the usual length, because it must decide what that shows. */
+/**
+ * A comparison starts a later trial only if time remains for this many runs of the usual length. It needs those runs to
+ * decide whether the trial's failures are new.
+ */
 const DECIDING = { runs: 4, maxShare: 0.4 };
 
 export interface QueueOptions {
@@ -59,7 +62,7 @@ export interface Request {
   onRefusal(thrown: unknown): Trial;
 }
 
-/** Room for one run. */
+/** Permission to start one run. */
 export interface Turn extends Disposable {
   run(request: Request): Promise<Trial>;
 }
@@ -69,13 +72,13 @@ interface Waiter {
   readonly signal: AbortSignal;
   /** Within a row of the order, the lowest rank goes first, and then the run that has waited longest. */
   readonly rank: number;
-  /** Is asked again whenever a run starts or ends. */
+  /** Called again whenever a run starts or ends. */
   readonly wants: () => "now" | "later" | "no";
   resolve(turn: Turn | null): void;
 }
 
 interface OpenTurn extends Pick<Waiter, "purpose"> {
-  /** The search's time at its start. */
+  /** The search's elapsed time when the run started. */
   readonly since: number;
   request?: Request;
 }
@@ -95,7 +98,7 @@ export class Queue {
   readonly table: Table;
   readonly jobs: number;
   readonly isSimulated: boolean;
-  /** Each is told of every run that counts, before the caller that asked for it. */
+  /** Each listener is called for every run that counts, before the run's caller gets the result. */
   readonly listeners: ((ended: EndedRun) => void)[] = [];
   /** Aborts when the budget ends. */
   readonly budget: AbortSignal;
@@ -197,7 +200,10 @@ export class Queue {
     if (this.#failure) throw this.#failure.thrown;
   }
 
-  /** The next choice waits for callers to ask again. Otherwise a trial would take the place of each sequence of runs. */
+  /**
+   * Defers choosing the next run until callers have asked again. Otherwise a trial would interrupt each sequence of
+   * runs.
+   */
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;

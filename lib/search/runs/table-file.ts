@@ -15,9 +15,12 @@ export const TABLE_FILE = "runs.ndjson";
 /** The first line of the file. Two searches that begin together may both write it. */
 const HEADING = '{"nomos-run":"runs 1"}';
 const ENTRY_START = '{"type":';
-/** A longer file loses the entries that no view uses. */
+/** A file that grows beyond this size is compacted: entries that nothing reads are dropped. */
 const MAX_CHARACTERS = 8 * 2 ** 20;
-/** It then keeps this many of the newest trials with new coverage, and as many rows of old builds, for each subject. */
+/**
+ * A compacted file keeps this many of the newest trials with new coverage, and as many rows of old builds, for each
+ * subject.
+ */
 const MAX_KEPT_ROWS = 200;
 
 export class TableFile {

@@ -60,7 +60,10 @@ export class Table {
   readonly #documents = new Map<string, WrittenDocument>();
   /** The scenarios of leads that this search has written. */
   readonly #written = new Set<string>();
-  /** The whole results of the measured runs. Trials are too many for that, and were chosen for what they showed. */
+  /**
+   * The full results of the measured runs. Trials are left out: they are too many, and would bias a measurement because
+   * they were chosen for what they showed.
+   */
   readonly #results = new Map<string, Trial[]>();
   readonly #digests = new Map<string, string>();
   /** The coverage signals of all rows, by program. */

@@ -22,7 +22,7 @@ export function accepting(original: ResolvedPlan, failure: Failure, planner: Pla
   const fits = ({ plan }: ResolvedPlan) => plan.fitted?.length ?? 0;
   return (document) => {
     const resolved = checked(() => planner.resolve(document), original);
-    // Fitting would undo the change.
+    // Reject a candidate whose plan needs more automatic adjustments, because those would undo the change.
     if (resolved instanceof RefusedPlan || fits(resolved) > fits(original)) return null;
     const { expectations, workloads } = resolved.plan;
     const isChecked = [...expectations, ...workloads].some(({ name }) => name === failure.expectation);

@@ -20,7 +20,10 @@ export interface ShrinkOptions {
   /** Tells how often a scenario shows the failure. Its earlier runs count too. */
   measure(document: WrittenDocument, until: StoppingRule, signal: AbortSignal): Promise<Tally>;
   onSmaller(document: WrittenDocument): void;
-  /** Is told of each candidate whose result counts. Those that only ran ahead depend on the number of workers. */
+  /**
+   * Called for each candidate whose result counts. Speculative runs are left out, as they depend on the number of
+   * workers.
+   */
   onTried?(document: WrittenDocument): void;
   /** True to stop after about ten runs, and leave the details as they are. */
   readonly isRough?: boolean;
@@ -29,7 +32,9 @@ export interface ShrinkOptions {
 /** A measurement ends when it has seen the failure this often, or after this many runs. */
 export const ENOUGH_FAILURES = 4;
 const MAX_MEASURED = 20;
-/** Rough shrinking tries this many candidates. The cuts get some even if the guesses have needed all. */
+/**
+ * Rough shrinking tries this many candidates. The cuts get a few even if the initial guesses have used up the total.
+ */
 const ROUGH_CANDIDATES = { all: 8, cuts: 4 };
 /** A simulation tries each cut with so many seeds that it misses the failure in only 2 % of the cases. */
 const SEEDS_CONFIDENCE = 0.98;
@@ -42,7 +47,9 @@ const REPEATED_RATE = 0.95;
 /** An idle network can also fail before and after its drive, and makes about this many blocks then. */
 const BLOCKS_AROUND_DRIVE = 15;
 
-/** Most cuts have fewer candidates than there are workers. Together they keep all busy. */
+/**
+ * Combines cuts into one list to keep all workers busy, because most cuts have fewer candidates than there are workers.
+ */
 function inOneList(cuts: readonly Cut[]): Cut {
   return function* (...now) {
     yield* fewerKinds(...now);
@@ -69,7 +76,10 @@ interface Step {
   readonly rejected: Set<string>;
 }
 
-/** Wants enough runs for a rate. A seed repeats a simulation exactly, so one run is enough there. */
+/**
+ * Returns a stopping rule that asks for enough runs to measure a failure rate. A seed repeats a simulation exactly, so
+ * one run is enough there.
+ */
 export function forRate(isExact: boolean): StoppingRule {
   return ({ failed, runs, tries }) => {
     // More runs than the rate so far calls for would only keep other work waiting.
@@ -120,8 +130,8 @@ export class Shrinker {
   }
 
   /**
-   * Measures how often the unchanged scenario fails. A simulation that doesn't gets other seeds. In real time, a guess
-   * that fails makes this needless, and the rate is that of the one run which found the failure.
+   * Measures how often the unchanged scenario fails. If a simulation doesn't fail, other seeds are tried. In real time,
+   * the measurement is skipped if a smaller guess fails, and the rate is that of the run that found the failure.
    */
   async reproduce(): Promise<Rate> {
     const { signal, isExact, isRough, failure, measure } = this.#options;
@@ -217,7 +227,7 @@ export class Shrinker {
     return document && this.#accept(document) && document;
   }
 
-  /** One pass doesn't rule a candidate out, so those of this work get their full number of runs later. */
+  /** One pass doesn't rule a candidate out, so the candidates that `work` tries get their full number of runs later. */
   async #tryOnce<T>(work: () => Promise<T>): Promise<T> {
     const result = await work();
     this.#tried.clear();
@@ -334,12 +344,15 @@ export class Shrinker {
     this.#promising.add(change);
     if (failures === 1) return true;
     const second = await measure(document, failsOnceMore(first, passes), signal);
-    // If the original has failed only once too, it needn't stay when there is no time for a second run.
+    // If the original has also failed only once, accept the candidate when there is no time for a second run.
     return second.failed > 1 || (this.#isUnproven && this.#options.signal.aborted && second.runs === first.runs);
   }
 }
 
-/** Wants one run after the other, until one fails or `passes` have passed. As many may be undecided. */
+/**
+ * Returns a stopping rule that asks for one run at a time, until a run fails or `passes` runs have passed. The same
+ * number of runs may be undecided.
+ */
 function failsOnceMore(before: Tally, passes: number): StoppingRule {
   return ({ failed, runs, tries }) =>
     Number(failed <= before.failed && runs - before.runs < passes && tries - before.tries < 2 * passes);

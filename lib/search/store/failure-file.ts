@@ -150,7 +150,7 @@ export class FailureFile {
   readonly path: string;
   /** Records every run that shrinking makes. */
   readonly experiments: Experiments;
-  /** Whoever writes another scenario must replace this too. */
+  /** The run that the page describes. Code that writes another scenario must replace it too. */
   evidence: DescribedRun;
   /** Set if the failure doesn't come from the clock of the search. */
   readonly #clock: ClockName | undefined;
@@ -174,7 +174,7 @@ export class FailureFile {
     this.#found = this.#text();
   }
 
-  /** A search can leave the fast clock with its first run. */
+  /** The clock is read on each use, because a search can give up the fast clock at its first run. */
   get clock(): ClockName {
     return this.#clock ?? this.#session.workers.clock;
   }

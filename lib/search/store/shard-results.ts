@@ -124,7 +124,7 @@ function pathOf(out: string, name: string, shard: Shard): string {
 
 /**
  * Removes an earlier result, so that it isn't mistaken for the result of this search if that is killed. Returns the
- * names of the runs that it had weighed, because they stay in the folder.
+ * names of the runs that the earlier search had judged, because they stay in the folder.
  */
 export function forgetShardResult(out: string, name: string, shard: Shard): readonly string[] {
   const path = pathOf(out, name, shard);

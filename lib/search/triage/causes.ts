@@ -19,7 +19,7 @@ import { busyBefore, cluesOf } from "../generate/actions.ts";
 import { type Failure, identityOf, type Trace, violationsOf } from "./failure.ts";
 import { storyOf } from "./story.ts";
 
-/** What a failed run has left. */
+/** The evidence from a failed run. */
 export interface Remains {
   readonly expectations: readonly JudgedExpectation[];
   readonly plan: Plan;
@@ -142,7 +142,8 @@ function tracesOf(
       own?.(judged, { plan: remains.plan, events: [exit] }).includes(failure.finding),
     );
     const traces = ofKind.map((exit) => exitTrace(bug, exit, remains));
-    // A node can exit before it has logged its panic. Then one that ended with it speaks for both.
+    // A node can exit before it has logged its panic. The panic of a node that exited at the same time then explains
+    // both.
     const isEcho = ({ atMs = 0 }: Trace) =>
       traces.some((other) => other.bug !== bug && !other.known && Math.abs((other.atMs ?? 0) - atMs) <= DYING_MS);
     if (traces.length > 0) return traces.filter((trace) => trace.bug !== bug || !isEcho(trace));
@@ -230,7 +231,7 @@ function panicTrace(node: string | undefined, atMs: number | undefined, location
   const start = wholeWords(fingerprint(message), NAME_CHARACTERS);
   const inName = plainWords(start);
   const further = plainWords(message).filter((word) => !inName.includes(word));
-  // A chain of errors ends with its cause. A message that was cut off ends wherever the length of its ids has it end.
+  // A chain of errors ends with its cause. But the end of a truncated message varies with the length of its ids.
   const last = message.endsWith("...") ? [] : further.slice(REST_WORDS.first).slice(-REST_WORDS.last);
   const rest = [...further.slice(0, REST_WORDS.first), ...last].join(" ");
   return {
@@ -245,13 +246,16 @@ function panicTrace(node: string | undefined, atMs: number | undefined, location
   } satisfies Trace;
 }
 
-/** Returns the distinct words of a message's first line. Numbers, ids and paths differ between runs, so they are none. */
+/**
+ * Returns the distinct words of a message's first line. Numbers, ids and paths differ between runs, so they are left
+ * out.
+ */
 function plainWords(message: string): readonly string[] {
   const parts = message.replace(/\n.*/s, "").split(/[^\w/+-]+/);
   return [...new Set(parts.filter((part) => /^[a-z_]+$/i.test(part) && !/^[a-f]+$/i.test(part)))];
 }
 
-/** An exit has the name of the panic that ended this life of the node, and is known if that panic is. */
+/** An exit is named after the panic that ended the node's process. It counts as a known bug if that panic does. */
 function exitTrace(bug: string, exit: EventOf<"node.ended">, { events, expectations }: Remains): Trace {
   const { node, t: atMs } = exit;
   const born = events.find((one) => one.type === "node.started" && one.node === node && one.start === exit.start);

@@ -38,7 +38,7 @@ export interface Trace {
   readonly formerBug?: string;
   /** The failure in one sentence that is the same in every run. */
   readonly title?: string | undefined;
-  /** The next words of a panic whose name is cut short. They tell it from others where line numbers can't. */
+  /** The words of a panic that its shortened name omits. They distinguish panics where line numbers can't. */
   readonly rest?: string | undefined;
   /** A proof is a broken rule. A symptom, such as a late node, can follow from a crash or from another symptom. */
   readonly role: "crash" | "proof" | "symptom";
@@ -55,7 +55,7 @@ export interface Trace {
   readonly signs?: readonly string[];
   /** Distinguishes bugs with the same identity: the node's error message, the way of a breach, or a custom check's rule. */
   readonly variant?: string | undefined;
-  /** The way of the breach, if the variant is one. */
+  /** The way in which the rule was broken, if that is what `variant` holds. */
   readonly way?: string | undefined;
   /** The flaw of the invalid transaction that caused the failure. */
   readonly flaw?: string | undefined;
@@ -231,7 +231,9 @@ export function failuresOf(
 
 const namesKinds = ({ kind }: JudgedExpectation) => BUILT_IN_EXPECTATIONS.get(kind)?.results?.hasKnownFaults === true;
 
-/** One proof fails a judgement. Its other violations may still be the machine's doing, and so no bugs. */
+/**
+ * One proven violation fails a check. The machine may still have caused the other violations, which then aren't bugs.
+ */
 function unexplained(
   { violations = [] }: JudgedExpectation,
   { events }: Pick<Evidence, "events">,

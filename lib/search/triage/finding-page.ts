@@ -50,7 +50,7 @@ export interface FindingFacts {
   /** The shell commands that reproduce the bug with HTTP requests. Empty if requests alone aren't enough. */
   readonly requests: readonly string[];
   readonly folder: string | null;
-  /** The folders of the trials that showed it too. */
+  /** The folders of the trials that showed the bug too. */
   readonly otherRuns: readonly string[];
   /** The folder of the snapshot from which the scenario starts. */
   readonly snapshot?: string | undefined;

@@ -8,20 +8,20 @@ import { provocationIn, unprovoked } from "./provocation.ts";
 
 /** The outcome of a lead's follow-up. */
 export interface Conclusion extends Pick<LeadResult, "state" | "why"> {
-  /** The finding that it belongs to. */
+  /** The finding that the lead belongs to. */
   readonly bug?: string | undefined;
-  /** The part of its scenario that explains it. */
+  /** The part of the scenario that explains the lead. */
   readonly needs?: "faults" | "wrong input" | undefined;
 }
 
 export interface Repeating {
   /** Names the repeat in the log, such as `without faults and wrong input`. */
   readonly words: string;
-  /** It runs until one run shows the lead, or this many don't. One by default. */
+  /** The scenario is repeated until one run shows the lead, or this many runs don't. The default is 1. */
   readonly misses?: number;
-  /** True to give each run another lottery. */
+  /** True to give each run another seed. */
   readonly isReseeded?: boolean;
-  /** True if it will probably give a finding, so that it needn't wait for other leads. */
+  /** True if the repeat will probably give a finding, so that it needn't wait for other leads. */
   readonly isUrgent?: boolean;
 }
 
@@ -37,10 +37,10 @@ export interface Repeated {
 /** One lead, and the means to follow it up. */
 export interface Inquiry {
   readonly lead: Lead;
-  /** The scenario of the trial that showed it, and whether that trial had harm. */
+  /** The scenario of the trial that showed the lead, and whether that trial had a delay or an undecided check. */
   readonly document: WrittenDocument;
   readonly hasHarm: boolean;
-  /** That scenario with more of what came just before its leads. */
+  /** The same scenario, extended with repeats of the actions and faults that came just before its leads. */
   readonly longer: WrittenDocument;
   /** Runs a scenario, unless this search already has. If the budget ends first, the lead stays open. */
   repeat(document: WrittenDocument, how: Repeating): Promise<Repeated>;
@@ -50,7 +50,7 @@ export interface Inquiry {
   steadyCompanion(): string | undefined;
 }
 
-/** Returns undefined to leave the lead to the next way. */
+/** One strategy for following up a lead. It returns undefined to pass the lead on to the next strategy. */
 type FollowUp = (inquiry: Inquiry) => Promise<Conclusion | undefined>;
 
 const open = (why: string): Conclusion => ({ state: "open", why });
@@ -76,7 +76,7 @@ async function failOnError(
   return bug === undefined ? undefined : belongsTo(bug);
 }
 
-/** A frequent error is a bug if it comes with harm, or if nothing provokes it. */
+/** A frequent error is a bug if it comes with a delay or an undecided check, or if nothing provokes it. */
 const failOnFrequentError: FollowUp = async (inquiry) => {
   const { lead, hasHarm, document } = inquiry;
   const isSuspect = isFrequentError(lead) && (hasHarm || provocationIn(document) === null);
@@ -88,7 +88,7 @@ const matchWithFinding: FollowUp = async ({ steadyCompanion }) => {
   return bug === undefined ? undefined : belongsTo(bug);
 };
 
-/** Says what one longer repeat without a lead proves, if it is enough. */
+/** Returns why one longer repeat without the lead is enough to close it; undefined if it isn't enough. */
 function plainReason({ kind, wasBusy }: Lead): string | undefined {
   if (kind === "undecided") return "a longer repeat decided all its checks";
   if (kind === "chance") return "a longer repeat with another lottery didn't show it";
@@ -100,7 +100,7 @@ function repeatLonger({ lead, longer, repeat }: Inquiry): Promise<Repeated> {
   return repeat(longer, { words, misses: plainReason(lead) ? 1 : MISSES, isReseeded: lead.kind === "chance" });
 }
 
-/** More of what came before a lead may break a rule. If the lead doesn't even come again, it is closed. */
+/** Repeats the actions and faults that preceded a lead, which may break a rule. Closes the lead if it doesn't recur. */
 const amplify: FollowUp = async (inquiry) => {
   const { lead, longer } = inquiry;
   const { count, hasHarm, bug } = await repeatLonger(inquiry);
@@ -136,7 +136,7 @@ const removeProvocation: FollowUp = async (inquiry) => {
   return passes ? { ...explained(why), needs } : open(why);
 };
 
-/** They are tried in this order, until one concludes. */
+/** The strategies are tried in this order, until one concludes. */
 const FOLLOW_UPS: readonly FollowUp[] = [matchWithFinding, failOnFrequentError, amplify, removeProvocation];
 
 export async function followUp(inquiry: Inquiry): Promise<Conclusion> {

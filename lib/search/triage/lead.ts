@@ -26,7 +26,7 @@ export const LEAD_KINDS = ["error", "undecided", "tolerance", "repair", "chance"
 export interface Lead {
   /** A description without numbers, ids or node names, which identifies the lead across runs and builds. */
   readonly id: string;
-  /** One short sentence for readers. Absent if the id is one. */
+  /** One short sentence for readers. Absent if the id is already such a sentence. */
   readonly title?: string | undefined;
   readonly kind: (typeof LEAD_KINDS)[number];
   /** The check that noticed it, if one did. */

@@ -15,7 +15,7 @@ export interface Trigger {
   readonly of: "node" | "peer" | "traffic";
   /** The part of the name that a symptom may have too, such as a route. */
   readonly subject?: string;
-  /** Set if it also happens by chance, so that one run says nothing about it. */
+  /** Set if the event also happens by chance, so that one run can't show that it is a cause. */
   readonly isCommon?: true;
 }
 
@@ -46,7 +46,9 @@ interface Trouble {
   readonly role: "crash" | "proof" | "symptom";
   readonly node?: string | undefined;
   readonly atMs?: number | undefined;
-  /** Set if it can show only at fixed moments, such as a change of epoch. All that came before may then be chance. */
+  /**
+   * Set if the failure can show only at fixed moments, such as a change of epoch. Earlier events may then be unrelated.
+   */
   readonly isPeriodic?: true | undefined;
 }
 
@@ -96,7 +98,10 @@ export function storyOf(
   };
 }
 
-/** No chain grows while all nodes are down. So if such an outage begins a delay, their return is its cause. */
+/**
+ * No chain grows while all nodes are down. So if a delay begins with such an outage, the nodes' restart counts as its
+ * cause.
+ */
 function latestCauseOf(lateSinceMs: number, { faults, nodes }: History): number {
   const noticedAt = lateSinceMs + NOTICE_MS;
   const outages = faults.filter(

@@ -7,7 +7,7 @@ import { NOTICE_MS } from "./story.ts";
 
 /** The failures of one bug in one run. */
 export interface Bundle {
-  /** The most direct one, which names the bug. */
+  /** The failure that shows the cause most directly. The bug is named after it. */
   readonly main: Failure;
   readonly symptoms: Failure[];
 }
@@ -33,7 +33,7 @@ const isAcceptance = ({ trace }: Failure) => trace?.rule === "wrong-accepted";
 
 const isUnanswered = ({ trace }: Failure) => trace?.rule === "no-answer";
 
-/** Requests wait until the node restarts for a service that has ended, or has never begun to lead. */
+/** If a node's service has ended, or has never begun to lead, requests to that service hang until the node restarts. */
 function waitsForService(failure: Failure, { trace: other }: Failure): boolean {
   const { story, atMs = 0 } = failure.trace ?? {};
   if (!other || !isUnanswered(failure)) return false;
@@ -46,7 +46,7 @@ function waitsForService(failure: Failure, { trace: other }: Failure): boolean {
 export function beginsWith(failure: Failure, main: Failure): boolean {
   const [own, other] = [failure.trace, main.trace];
   if (own?.atMs === undefined || other?.atMs === undefined || own.role === "crash") return false;
-  // A way to make money must not hide on the page of a lesser bug.
+  // A bug that creates money must not be listed as a mere symptom of a lesser bug.
   if (harmOf([failure], [], true) === "money" && harmOf([main], [], true) !== "money") return false;
   // A block can take a wrong transaction only after a node has accepted it.
   if (isAcceptance(failure) && other.rule === "wrong-included") return own.flaw === other.flaw;

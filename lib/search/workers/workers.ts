@@ -28,11 +28,14 @@ import {
 
 /** A worker that hasn't ended its run this long after it was told to is killed. Its guardian then removes the nodes. */
 const GRACE_MS = 60_000;
-/** So is one that computes for this long meanwhile. A busy machine doesn't change this measure. */
+/**
+ * A worker that uses this much CPU time after it was told to stop is killed too. A busy machine doesn't affect this
+ * limit.
+ */
 const GRACE_CPU_SECONDS = 10;
 const LOOK_MS = 500;
 const KILLED = "and was killed; look for an endless loop in the scenario's code";
-/** A run that is lost this often is probably the cause, for example by its memory. */
+/** If a run's worker is lost this often, the run is probably the cause, for example because it uses too much memory. */
 const MAX_LOSSES = 3;
 
 const ENDED: Trial = { verdict: "interrupted", why: "the search has ended", failures: [] };
@@ -46,9 +49,9 @@ export class Workers implements AsyncDisposable {
   runs = 0;
   /** The names of the run folders that were kept as evidence. */
   readonly keptRuns: string[] = [];
-  /** Is told why a run is made again. */
+  /** Called with the reason when a run is made again. */
   onLost: (why: string) => void = () => undefined;
-  /** Is told why the search has left the fast clock. */
+  /** Called with the reason when the search gives up the fast clock. */
   onRealTime: (refusal: string) => void = () => undefined;
   /** Set if the search collects line coverage. */
   lines: SearchLines | undefined;
@@ -99,7 +102,8 @@ export class Workers implements AsyncDisposable {
       const { trial, isLost } = reply;
       unfetched ??= reply.unfetched;
       if (!isLost || losses === MAX_LOSSES) {
-        // A run in real time may not fail twice, and the budget may end first.
+        // Keep the failure of a lost attempt, because a run in real time may not fail again, and the budget may end
+        // first.
         const counted = trial.verdict === "failed" ? trial : (unfetched ?? trial);
         if (counted.verdict !== "interrupted") this.runs++;
         return counted;
@@ -228,7 +232,7 @@ function errorTrial(why: string): Trial {
 class Worker {
   readonly process: WorkerProcess;
   readonly ended: Promise<void>;
-  /** The scenario files that it has loaded. */
+  /** The scenario files that the worker has loaded. */
   readonly files = new Set<string>();
   /** True if one of those files has changed since. */
   isOutdated = false;

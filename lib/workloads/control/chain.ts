@@ -46,7 +46,9 @@ export class ChainCalls {
     this.#wallets = new Map(wallets.map((wallet) => [wallet.name, wallet]));
   }
 
-  /** @param waiting the tools for the time before it is sent. A client that gives up then must not have paid */
+  /**
+   * @param waiting the tools to use until the payment is sent. If the client gives up before that, nothing must be paid
+   */
   async pay(waiting: StepTools, { from, to, amount, via: named, replaces }: BodyOf<"pay">) {
     const sender = this.#wallet(from);
     const recipient = HEX_32.test(to) ? to : this.#wallet(to);
@@ -59,7 +61,7 @@ export class ChainCalls {
       this.#payments.set(transaction.id, { ...asked, transaction });
       return { transaction: transaction.id, fee: transaction.fee };
     };
-    // A rival needs no free notes, so it doesn't queue behind a payment that waits for some.
+    // A replacement reuses the notes of its payment, so it doesn't queue behind a payment that waits for free notes.
     return await (replaces === undefined ? this.#inTurn(sender, waiting, send) : send());
   }
 
@@ -80,7 +82,7 @@ export class ChainCalls {
         new KnownTransaction(tools, transaction, `transaction ${transaction.slice(0, 8)}`);
       return transactionWaits(tools, [known], check, true)[final ? "toBeFinal" : "toBeIncluded"]({ ...options, on });
     };
-    // Other calls stop and start nodes meanwhile, so each look chooses its nodes anew.
+    // Other calls stop and start nodes meanwhile, so each poll chooses its nodes anew.
     const look = async () => {
       let sights: readonly Sight[] = [];
       await waitWith(async (present) => void (sights = await present.look()));
@@ -100,7 +102,7 @@ export class ChainCalls {
       const message = `${kindName(ctx.nodeKind.name)} nodes have no epochs`;
       throw refusal("STATE", message, "Skip a duration, or run real nodes.");
     }
-    // Skips at the same time would share the time that passes.
+    // Queue the skips, because concurrent skips would both count the same elapsed time.
     await this.#inTurn(fastTime, tools, () => this.#skip(tools, fastTime, body));
   }
 
@@ -119,7 +121,7 @@ export class ChainCalls {
     if (duration !== undefined) return await sleep(`skip ${duration}`, durationMs(duration));
     if (transaction !== undefined) {
       if (!this.#payments.has(transaction)) await this.#requireSeen(tools, transaction);
-      // Frequent looks would slow the clock down.
+      // Frequent polls would slow the clock down.
       return await skipping(() => this.wait({ ...tools, lookMs: pollUnitMs(plan) }, { transaction, final: true }));
     }
     const nodes = this.#members.answering("ask").map(({ name }) => name);
@@ -129,7 +131,7 @@ export class ChainCalls {
     await timeWaits(tools, nodes, checker(tools, true)).toReachEpoch(epoch);
   }
 
-  /** Skipped time can't be had back, so a mistyped hash must not start a skip. */
+  /** A skip can't be undone, so a mistyped hash must not start a skip. */
   async #requireSeen(tools: StepTools, hash: string): Promise<void> {
     const { clock, plan, signal } = tools.ctx;
     requireChain(tools, "skip");
@@ -141,7 +143,7 @@ export class ChainCalls {
       const answers = await Promise.all(this.#members.answering("ask").map(has));
       return doneIf(answers.includes(true), "no mempool or chain has it");
     };
-    // A block that has just taken it from the mempools is seen only with the next poll.
+    // A block that has just taken the transaction from the mempools is seen only with the next poll.
     const limit = { timeoutMs: 2 * pollUnitMs(plan), intervalMs: tools.lookMs, code: "NR-CONTROL-UNKNOWN" } as const;
     await waitFor({ clock, signal, what: `a node to know ${name}`, look, ...limit });
   }

@@ -119,7 +119,7 @@ export class Controller {
     return {
       ...tools,
       ctx: Object.create(tools.ctx, { signal: { value: signal } }),
-      // Another call can change anything at any time, so no wait is hopeless.
+      // Another call can change anything at any time, so a wait must not give up early.
       ownsNodes: false,
       step: (about, work) => tools.step({ call, ...about }, work),
     };

@@ -68,7 +68,7 @@ export interface Turn {
   readonly program?: string;
 }
 
-/** The place that `explore` has for one more fault. */
+/** The targets and the time that `explore` has available for one more fault. */
 export interface FaultRoom {
   readonly random: Random;
   readonly plan: Plan;
@@ -93,7 +93,7 @@ export type FaultEffect =
 
 /** The properties of a fault that other code reads, instead of comparing its name. */
 export type FaultTrait =
-  /** It acts only on processes, so it can hit services too. */
+  /** The fault acts only on processes, so it can hit services too. */
   | "hitsProcesses"
   | "restartsAtOnce"
   | "kills"
@@ -103,7 +103,7 @@ export type FaultTrait =
   | "asksProvider"
   /** Its `Act.during` runs for the time of `for`, so the steps that run meanwhile can't make it longer. */
   | "endsByItself"
-  /** It leaves a node's process and disk alone, so the node still answers requests. */
+  /** The fault leaves a node's process and disk alone, so the node still answers requests. */
   | "sparesRequests";
 
 /** Defines a kind of fault: its options, its checks and how to inject it. */

@@ -4,9 +4,9 @@ import * as v from "valibot";
 import { nearestOrAll } from "../../plan/nearest.ts";
 import { isNot, type Read } from "../../plan/read.ts";
 
-/** A fault waits for one of these. */
+/** The moments that a fault can wait for. */
 const AWAITED = ["downloading", "proposed", "finalized", "epoch-change"] as const;
-/** A kill brings these about by itself. */
+/** The moments that a kill causes by itself. */
 const OF_KILLS = ["stopping", "writing"] as const;
 export const MOMENTS = [...AWAITED, ...OF_KILLS];
 

@@ -127,7 +127,7 @@ function entryStream(seed: string, entry: number): Random {
 export function occurrence(options: FaultOptions, id: string, at: number, network: Network, random: Random): Drawn[] {
   const { nodes, absent, programs = firstPrograms(nodes) } = network;
   const done = upgraded(options, network);
-  // If no other node is left, the choice is among these, so that the checks can name one.
+  // If all possible targets are already upgraded, choose among them anyway, so that the plan's checks can name one.
   const spared = new Set(done.isAll ? [] : done.names);
   const total = stakeOf(nodes);
   const present = stakeOf(nodes.filter(({ name }) => !absent.has(name)));

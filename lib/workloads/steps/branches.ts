@@ -7,7 +7,7 @@ export interface Branch {
   readonly isGroup?: boolean;
 }
 
-/** The members of the context with which the user's code can act on the network, or learn of its changes, unseen. */
+/** The context's members through which the user's code can change or watch the network without a recorded step. */
 const FAR_REACHING = ["$", "cluster", "feed", "health", "wallets"] as const;
 
 /** Knows which step the present code belongs to, and whether any branch of the steps can still act. */
@@ -28,7 +28,7 @@ export class Branches<Step extends Branch = Branch> {
     return this.#present.run(step, work);
   }
 
-  /** Runs work whose timers are not the steps' own. */
+  /** Runs work whose timers don't count as activity of the steps. */
   apart<T>(work: () => T): T {
     return this.#present.run(undefined, work);
   }
@@ -51,7 +51,10 @@ export class Branches<Step extends Branch = Branch> {
     else if (step) this.#stuck.delete(step);
   }
 
-  /** Notes that the present code asks a node. A loop of such calls is a branch that goes on without any step. */
+  /**
+   * Notes that the current code queries a node. A loop of such queries counts as an active branch, although it has no
+   * step.
+   */
   noteRead(): void {
     if (this.isInOwnCode()) this.#acts++;
   }
@@ -61,7 +64,7 @@ export class Branches<Step extends Branch = Branch> {
     this.#isShared = true;
   }
 
-  /** Returns null while some branch can act. Otherwise it returns a number that stays the same until one has. */
+  /** Returns null while some branch can act. Otherwise it returns a number that stays the same until a branch acts. */
   standstill(): number | null {
     if (this.#isShared || this.#sleeping > 0) return null;
     const held = new Set<Branch>();
@@ -72,7 +75,7 @@ export class Branches<Step extends Branch = Branch> {
     return [...this.open].every((step) => held.has(step)) ? this.#acts : null;
   }
 
-  /** Returns the context for the user's code, which tells what that code may be doing between steps. */
+  /** Returns the context for the user's code, wrapped to track what that code may be doing between steps. */
   lend(ctx: RunContext): RunContext {
     const clock: RunContext["clock"] = {
       now: () => ctx.clock.now(),

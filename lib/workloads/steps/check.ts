@@ -38,16 +38,16 @@ export interface Condition {
   /** The user's options. Keys other than those of {@link WaitOptions} must be in `ownOptions`. */
   readonly options: WaitOptions | undefined;
   readonly ownOptions?: readonly string[];
-  /** All sights must hold, or with `not`, none may. If a node doesn't answer, the next look tries again. */
+  /** All observations must hold, or with `not`, none may. If a node doesn't answer, the next poll tries again. */
   look(): readonly Sight[] | Promise<readonly Sight[]>;
 }
 
 /** Waits for a condition as a step. `expect(...).not` passes one that waits for the opposite. */
 export type Check = (condition: Condition) => Promise<void>;
 
-/** The text of a failure describes at most this many sights. */
+/** The text of a failure describes at most this many observations. */
 const MOST_SEEN = 4;
-/** A look that is under way at the deadline gets this long to end, in ms. */
+/** A poll that is under way at the deadline gets this long to end, in ms. */
 const LAST_LOOK_MS = 5_000;
 
 /** @param isWanted false for `not` */
@@ -91,7 +91,7 @@ export function checkKeys(call: string, options: unknown, known: readonly string
   throw wrongUse(`${call} has no option ${shown(unknown)}`, `${didYouMean(unknown, known)}${list}`);
 }
 
-/** Looks at one condition again and again. */
+/** Polls one condition. */
 class Watch {
   readonly #tools: StepTools;
   readonly #condition: Condition;
@@ -121,7 +121,7 @@ class Watch {
     }
   }
 
-  /** A node may miss an answer meanwhile, but the last look must be certain. */
+  /** A node may miss an answer meanwhile, but the last poll must give a definite result. */
   async during(stay: Stay, expected: string): Promise<void> {
     const { clock, signal } = this.#tools.ctx;
     const { nodes } = this.#condition;
@@ -178,7 +178,7 @@ class Watch {
     return watched.length === 0 ? feed.head().height : Math.max(...watched.map(({ height }) => height));
   }
 
-  /** Returns the sights that are not as wanted. */
+  /** Returns the observations that don't match what the step expects. */
   async #wrong(deadline: number): Promise<readonly Sight[]> {
     const { clock, signal } = this.#tools.ctx;
     try {

@@ -10,14 +10,17 @@ import type { StepHost } from "./tools.ts";
 
 /** Time for a busy machine to answer and pass blocks on, in ms. Five slots are added to this. */
 const BUSY_MS = 15_000;
-/** Real nodes lose slots while they prove, and blocks to forks, so only this share of their wins is counted on. */
+/**
+ * Real nodes lose slots while they make proofs, and lose blocks to forks. So deadlines expect only this share of their
+ * wins.
+ */
 const REAL_PACE = 0.5;
 /** The time for the proofs of work and of quota that a node makes before it sends a transaction through Blend. */
 const BLEND_WORK_MS = 120_000;
 /** Beyond this many blocks, the deadline is simply twice the mean time. A node may report such a huge height. */
 const MANY_BLOCKS = 1_000_000;
 
-/** Returns the smallest number of slots that all but surely have this many blocks. */
+/** Returns the smallest number of slots that almost certainly have this many blocks. */
 export function slotsForBlocks(blocks: number, occupancy: number): number {
   if (blocks <= 0 || occupancy <= 0) return 0;
   if (blocks > MANY_BLOCKS) return Math.ceil((2 * blocks) / occupancy);
@@ -34,7 +37,7 @@ export function slotsForBlocks(blocks: number, occupancy: number): number {
 }
 
 /**
- * Returns the time in which these nodes all but surely get this many more blocks, in ms. Only the stake that they can
+ * Returns the time in which these nodes almost certainly get this many more blocks, in ms. Only the stake that they can
  * reach now counts. For no blocks, it is the time that the nodes get to answer and to tell each other what they know.
  */
 export function timeForBlocks(host: StepHost, nodes: readonly string[], blocks: number): number {

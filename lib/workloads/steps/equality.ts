@@ -77,7 +77,7 @@ function membersOf(value: object): readonly PropertyKey[] {
   return Reflect.ownKeys(value).filter((key) => Object.prototype.propertyIsEnumerable.call(value, key));
 }
 
-/** The key under which a copy has what its original holds besides members. */
+/** The key under which a copy stores its original's content other than properties. */
 const CONTENT = Symbol("content");
 
 /**

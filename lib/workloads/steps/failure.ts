@@ -33,7 +33,7 @@ export function argument<T>(read: Read<T>): T {
   return read.value;
 }
 
-/** Turns an error of the language into a wrong use, because the nodes are not to blame for a typo. */
+/** Turns a JavaScript error into a usage error, because the nodes are not to blame for a typo. */
 export function asWrongUse(thrown: unknown, { topology, wallets }: Plan): unknown {
   if (!(thrown instanceof TypeError || thrown instanceof ReferenceError)) return thrown;
   const named = [...new Set(wallets.named?.map(({ name, copyOf }) => copyOf ?? name))];

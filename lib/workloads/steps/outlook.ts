@@ -29,7 +29,7 @@ export class Outlook {
     this.#askedAt = tools.ctx.clock.now();
   }
 
-  /** Reports what the wait sees. Returns false instead if its last turn was only a moment ago. */
+  /** Reports what the wait sees. Returns false instead if it last reported only a moment ago. */
   note(seen: string): boolean {
     const now = this.#tools.ctx.clock.now();
     if (now - this.#askedAt < ASK_MS) return false;

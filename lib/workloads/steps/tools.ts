@@ -10,7 +10,7 @@ export type Source = NonNullable<EventData<"step.started">["source"]>;
 
 /** The facts that are recorded when a step begins. */
 export interface StepTitle {
-  /** An order in lower case, such as `start validator-1`. */
+  /** An imperative in lower case, such as `start validator-1`. */
   readonly title: string;
   /** The user's own description of what the step checks. */
   readonly label?: string | undefined;
@@ -20,9 +20,9 @@ export interface StepTitle {
   readonly isGroup?: boolean;
   /** True for a group that does nothing itself. */
   readonly isTitle?: boolean;
-  /** Its place, if that isn't the present call. */
+  /** The step's source location, if that isn't the current call. */
   readonly source?: Source | undefined;
-  /** The place of this step and of all its parts. */
+  /** The source location of this step and of all its parts. */
   readonly sourceOfAll?: Source | undefined;
   /** True if a mistake in this step, or in one of its parts, cancels only that step. */
   readonly forgivesMistakes?: boolean;
@@ -66,7 +66,7 @@ export interface StepHost {
   readonly dead: ReadonlySet<string>;
   /** The capabilities that the network was prepared for. */
   readonly needs: readonly Capability[];
-  /** Those, and all that need no preparation on this backend. */
+  /** The capabilities in `needs`, and all that need no preparation on this backend. */
   readonly able: readonly Capability[];
   /** Only on a fast clock. */
   readonly fastTime?: FastTime | undefined;
@@ -76,7 +76,7 @@ export interface StepHost {
   readonly isPaused?: boolean;
   /** Begins to watch the timers, sockets and processes of the user's code. Absent in a simulation, which allows none. */
   readonly watchOwnWork?: (isOwnCode: () => boolean) => OwnWork;
-  /** Pause between two looks at a condition, in ms. */
+  /** The interval for polling a condition, in ms. */
   readonly lookMs: number;
   /** Does work on real files or processes. In a simulation, no time passes meanwhile. */
   outside<T>(work: () => Promise<T>): Promise<T>;

@@ -10,7 +10,9 @@ export function withOwnWallets(wallets: Plan["wallets"], own: OwnWallets): Plan[
   return { ...wallets, named: [...named, ...own.filter((wallet) => !named.some(({ name }) => name === wallet.name))] };
 }
 
-/** Objects if a workload's wallets are missing, which only a change of the finished plan can cause. */
+/**
+ * Returns a validation error if a workload's wallets are missing, which only a change of the finished plan can cause.
+ */
 export function missingWallets(
   { wallets: { named = [] } }: Plan,
   own: OwnWallets,

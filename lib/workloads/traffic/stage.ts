@@ -42,7 +42,7 @@ export function untilOver({ signal }: RunContext): Promise<void> {
 
 /** The part of the settle stage's spare minute that a workload may use. Expectations collect evidence in the rest. */
 const SPARE_MS = 20_000;
-/** More than all of that minute. */
+/** A timeout that is longer than the settle stage's whole spare minute. */
 const SAFETY_MS = 120_000;
 
 /**
@@ -61,7 +61,7 @@ export function allIncluded(
   const { k, slotMs } = plan.consensus;
   const awaitsFinality = nodeKind.chain?.keptWallets !== undefined;
   const settleMs = 2 * settleSlots(k, healthyNetwork(plan, nodeKind).occupancy) * slotMs;
-  /** The chain's height when it last came to have everything. */
+  /** The chain's height at the last moment when nothing was missing any more. */
   let completeAt: number | null = null;
   return waitFor({
     clock,

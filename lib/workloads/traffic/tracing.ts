@@ -6,7 +6,7 @@ import type { RunContext } from "../../model/run-context.ts";
 import type { Offered } from "./scheduled.ts";
 import type { WorkloadStage } from "./stage.ts";
 
-/** These limits keep the questions from adding to an overload. */
+/** These limits keep the tracing requests from adding to an overload. */
 const MOST_TRANSACTIONS = 64;
 const MOST_NODES = 12;
 /** In a larger network, this many neighbours of a transaction's node are asked. */
@@ -65,7 +65,7 @@ async function trace(ctx: RunContext, txs: readonly TxHash[], nodes: readonly Ru
     nodes.map(({ client }) =>
       client.txStatus(txs, { timeoutMs: CALL_TIMEOUT_MS, signal }).catch((thrown: unknown) => {
         signal.throwIfAborted();
-        // Faults make nodes unreachable, and a node without an answer is no witness.
+        // Faults make nodes unreachable, and a node that doesn't answer gives no evidence.
         if (thrown instanceof CodedError) return [];
         throw thrown;
       }),

@@ -50,7 +50,7 @@ export interface TrackerRules<Tx> {
 export class Tracker<Tx extends Tracked> {
   readonly #rules: TrackerRules<Tx>;
   readonly #missing = new Set<Tx>();
-  /** Those in blocks that a reorganisation can still remove. */
+  /** The transactions in blocks that a reorganisation can still remove. */
   readonly #included = new Set<Tx>();
 
   constructor(rules: TrackerRules<Tx>) {

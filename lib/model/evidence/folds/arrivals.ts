@@ -7,7 +7,7 @@ import { foldLeaders } from "./leaders.ts";
 import { foldStakeAlive } from "./reach.ts";
 import { slotStart, type Window } from "./window.ts";
 
-/** The way of one block to one node. Times are on the run's clock. */
+/** The arrival of one block at one node. Times are on the run's clock. */
 export interface Arrival {
   readonly block: SeenEvent;
   /** The nodes that made the block. If they are unknown, the one that showed it first. */

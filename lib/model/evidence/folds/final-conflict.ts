@@ -24,7 +24,7 @@ export function conflictSpan(events: readonly RunEvent[], blocks: ChainEvidence[
   return { from, to: events.at(-1)?.t ?? from };
 }
 
-/** Returns the period in which the nodes' final chains parted; null if they never did. */
+/** Returns the period in which the nodes' final chains diverged; null if they never did. */
 export function foldFinalConflict(events: readonly RunEvent[]): Span | null {
   const found = findDivergence(foldFinality(events).chains);
   return found && conflictSpan(events, foldChain(events, Number.POSITIVE_INFINITY).blocks, found);

@@ -28,7 +28,7 @@ export const foldFinality = shared((events, untilSeq): FinalityEvidence => {
     if (event.type === "node.ended") stopped.add(event.node);
     if (event.type === "node.started") stopped.delete(event.node);
     if (event.type === "node.restored") {
-      // Only running nodes are held to their final blocks. The others show theirs again when they start.
+      // Only running nodes must keep their final blocks. Stopped nodes report theirs again when they start.
       era++;
       for (const node of stopped) current.delete(node);
       for (const [node, known] of current) {

@@ -71,7 +71,7 @@ export function neverStarted(node: string): Interval[] {
 
 class IntervalReader {
   readonly #closed: Interval[] = [];
-  /** By cause and subject, such as `paused validator-0`. */
+  /** The open intervals by cause and subject, such as `paused validator-0`. */
   readonly #open = new Map<string, Interval>();
   readonly #nodes = new Set<string>();
   readonly #ineffective = new Set<string>();
@@ -168,7 +168,10 @@ class IntervalReader {
     this.#open.delete(key);
   }
 
-  /** Nobody waits for a recovery from a fault without an effect. It is harmless once it is also undone, in either order. */
+  /**
+   * A fault without an effect needs no recovery. It is harmless once it is both ineffective and undone, in either
+   * order.
+   */
   #noteHarmless({ fault, t }: EventOf<"fault.ineffective" | "fault.ended">, faults: Set<string>): void {
     faults.add(fault);
     if (!this.#ineffective.has(fault) || !this.#undone.has(fault)) return;

@@ -8,13 +8,15 @@ import { type Group, groupFinder, impairedLinks, type Obstacle } from "./reach.t
 import { Timeline, withCatchUp } from "./timeline.ts";
 import type { Window } from "./window.ts";
 
-/** A period in which a node lacked blocks that nodes in its reach had long built on, and didn't gain on them. */
+/**
+ * A period in which a node lacked blocks that reachable nodes had long built on, and didn't catch up with those nodes.
+ */
 export interface Lag extends Span {
   readonly node: string;
   /** The node's height when the lag began, and when it ended. */
   readonly fromHeight: number;
   readonly height: number;
-  /** The greatest height in its reach when the lag ended. */
+  /** The greatest height among the reachable nodes when the lag ended. */
   readonly othersHeight: number;
   /** True if it lasted until the window closed. */
   readonly isOpen: boolean;
@@ -40,14 +42,14 @@ export interface Lags {
   readonly running: ReadonlyMap<string, number>;
   /** The last time at which a node's chain grew. */
   readonly grewAt: number;
-  /** The time until which the last fault that has ended still excuses. */
+  /** The time until which the last ended fault still excuses a lag. */
   readonly excusedUntil: number;
 }
 
 /**
  * Measures how long nodes lagged within the window. Once a slot, each node is compared with the highest node that it
- * can reach over nodes and links that no fault affects. Silence excuses nothing: only what the run did counts, and
- * exits.
+ * can reach over nodes and links that no fault affects. Only the run's own faults and a node's exit excuse a lag; being
+ * unresponsive doesn't.
  */
 export function foldLags({ events, plan }: Evidence, window: Window, rules: LagRules): Lags {
   const forked = forkedNodes(events, window);

@@ -23,7 +23,7 @@ export interface LeadingGap {
   readonly toSlot: number;
   /** The number of such slots. */
   readonly slots: number;
-  /** The chance that a healthy node is among the winners of a slot that has one. */
+  /** The chance that a healthy node is among the winners of a slot that has any winner. */
   readonly share: number;
   /** The chance that a healthy network has a gap this long anywhere in the run. */
   readonly chance: number;
@@ -61,7 +61,10 @@ export const PROVEN = 1e-6;
 /** A node that is further below a new block is catching up or stalled. Other checks judge that. */
 const FOLLOWS_WITHIN = 4;
 
-/** A healthy node takes at least this share of its turns. Less is sure where the pace follows an estimate of the stake. */
+/**
+ * A healthy node makes a block in at least this share of the slots that it should win. The share is lower if the
+ * lottery depends on an estimate of the stake.
+ */
 const TURNS_TAKEN = { steady: 0.9, withEpochs: 0.6 };
 
 type View = EventOf<"chain.view">;

@@ -9,7 +9,9 @@ import { counted, duration } from "../text.ts";
 export const COSTLY_PROOF_MS = 100;
 /** Proofs may take this share of a node's time, and of the machine's cores. */
 export const MOST_PROVING = 0.5;
-/** The load is fitted to {@link MOST_PROVING} on average, so only a clear excess is trouble. */
+/**
+ * The load is lowered so that proofs take {@link MOST_PROVING} on average, so only a clear excess counts as overload.
+ */
 const TOO_BUSY = 0.6;
 
 /**

@@ -49,8 +49,8 @@ export function groupFinder(nodes: Group, obstacles: readonly Obstacle[]): (span
 /** The nodes that could extend the main chain in each slot. */
 export interface StakeAlive {
   /**
-   * Returns the stakes from which blocks are expected in this slot. They include those of nodes that were silent
-   * without a fault, or a sick network would lower its own bar.
+   * Returns the stakes from which blocks are expected in this slot. They include those of nodes that were unresponsive
+   * without a fault. Otherwise fewer blocks would be expected of a broken network.
    */
   stakes(slot: number): readonly number[];
   /** Returns whether the node could extend the chain in this slot. A silent node never could. */

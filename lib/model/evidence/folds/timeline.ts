@@ -163,7 +163,7 @@ function staleTimes(one: Interval): StaleTime[] {
     case "ending":
       return [{ from, to, cause: one, nodes: [one.node] }];
     case "stopped":
-      // The first start is no fault.
+      // A node's first start doesn't count as a fault.
       return from === -Infinity ? [] : [{ from: to, to: answersAt, cause: one, nodes: [one.node] }];
     default:
       return [];

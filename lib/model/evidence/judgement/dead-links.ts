@@ -10,7 +10,7 @@ import { slotStart, type Window } from "../folds/window.ts";
 import { unexplainedMs, wasClockSet } from "./excuses.ts";
 import { LEAST_TIE_MS, type Limits, TIE_MEDIANS } from "./lost-blocks.ts";
 
-/** A link can die late in a run, so these last shares of its turns are each tested. */
+/** A link can fail late in a run, so the test also looks at only the last half and the last quarter of its samples. */
 const LAST_SHARES = [1, 1 / 2, 1 / 4];
 /** A link is worth watching if a healthy one misses as much with at most this probability. */
 const SUSPECT_CHANCE = 0.01;
@@ -27,7 +27,7 @@ export interface DeadLink {
   readonly to: string;
   readonly turns: number;
   readonly missed: readonly Turn[];
-  /** True if it missed too many even while the machine was well. */
+  /** True if the link missed too many blocks even while the machine had no trouble. */
   readonly isCertain: boolean;
 }
 
@@ -122,7 +122,10 @@ function forkOf({ sent, next }: Turn, blocks: ChainEvidence["blocks"], k: number
   return undefined;
 }
 
-/** Returns the median way in a quick direction. The median of all ways would let dead links excuse each other. */
+/**
+ * Returns the median arrival time over a fast link direction. A median over all links would let dead links excuse each
+ * other.
+ */
 function workingWayMs(arrivals: readonly Arrival[]): number {
   const directions = [...Map.groupBy(arrivals, ({ from, node }) => `${from.join()}>${node}`).values()];
   const medians = directions.flatMap(

@@ -8,7 +8,7 @@ import type { Silence } from "../folds/timeline.ts";
 import { GRACES, NOTICE_MS } from "../graces.ts";
 import { joined, type Span, touch } from "../span.ts";
 
-/** Limits leave healthy nodes ample time, so trouble must take at least this share of a wait to explain its end. */
+/** Limits leave healthy nodes ample time, so trouble must take at least this share of a wait to explain a timeout. */
 const LEAST_SHARE = 0.25;
 
 /** The part of a finding that says when something was late. */
@@ -53,8 +53,8 @@ export class Excuses {
   }
 
   /**
-   * Returns the case that breaks a limit which allows for some. The machine explains that case exactly if the limit
-   * holds without the cases that it explains.
+   * Returns the case that exceeds a limit of `allowed` cases. It is chosen so that the machine explains it exactly if
+   * the limit holds without the cases that the machine explains.
    */
   decisive<Case extends Lateness>(cases: readonly Case[], allowed: number): Case | undefined {
     const unexplained = cases.filter((one) => !this.explains(one));
@@ -87,7 +87,7 @@ function troubledTimes(events: readonly RunEvent[]): readonly Span[] {
     ...(isUndated ? [{ from: -Infinity, to: Infinity }] : []),
     ...(foldProverTrouble(events)?.spans ?? []),
   ]);
-  // Nodes that trouble has split below their final blocks never meet again.
+  // If the machine's trouble has made nodes finalise different blocks, they never converge again.
   const conflict = foldFinalConflict(events);
   if (!conflict || !covers(spans, conflict)) return spans;
   return joined([...spans, { from: conflict.from, to: Infinity }]);

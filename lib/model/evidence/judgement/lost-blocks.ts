@@ -10,12 +10,14 @@ import { aggregate } from "../folds/samples.ts";
 import { slotStart, type Window } from "../folds/window.ts";
 import { unexplainedMs, wasClockSet } from "./excuses.ts";
 
-/** Two blocks tie if their slots are at most this far apart, or this many times the median way of other blocks. */
+/**
+ * Two blocks tie if their slots are at most this far apart, or this many times the median arrival time of other blocks.
+ */
 export const LEAST_TIE_MS = 1_000;
 export const TIE_MEDIANS = 2;
 /** A node is suspect if it lost this many blocks outside ties and faults, and none got in since. */
 const SUSPECT_LOSSES = 2;
-/** The same for losses that include ties. A healthy node wins about every second one. */
+/** Like `SUSPECT_LOSSES`, but including blocks lost in ties. A healthy node wins about every second tie. */
 const SUSPECT_TIES = 15;
 
 /** A restarted node is judged by its last blocks alone if it has lost this many in a row. */
@@ -29,18 +31,18 @@ export interface Unheard {
   readonly made: number;
   readonly inChain: number;
   readonly unexplained: readonly Lost[];
-  /** Set if only its last blocks prove it: none of them got in from this slot on. */
+  /** Set if only the node's last blocks are evidence: none of them reached the chain from this slot on. */
   readonly sinceSlot: number | null;
   /** Gossip brings a block to other nodes within this time after the start of its slot. */
   readonly gossipMs: number;
-  /** True if it lost too many even while the machine was well. */
+  /** True if the node lost too many blocks even while the machine had no trouble. */
   readonly isCertain: boolean;
 }
 
 interface Blocks {
   readonly canonical: readonly SeenEvent[];
   readonly fates: readonly BlockFate[];
-  /** A function, because most runs don't need them here. */
+  /** A function, because most runs don't need the arrival times here. */
   readonly arrivals: () => readonly Arrival[];
 }
 

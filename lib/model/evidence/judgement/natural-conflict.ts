@@ -85,7 +85,8 @@ function unmergedByDepth(network: HealthyNetwork, most: number): number[] {
   if (tieBreak === "smaller-id") return Array.from({ length: most + 1 }, (_, j) => lateSlots ** j);
   const each = 1 - (1 - occupancy) ** (1 / nodes);
   if (!network.twinSlots) return unmergedBranches(nodes, each, most);
-  // Each twin extends its own branch, so branches surely merge only in a slot with one winner that isn't a twin.
+  // Nodes that share a stake each extend their own branch. So branches surely merge only in a slot whose single winner
+  // is another node.
   const others = 1 - (1 - occupancy) / (1 - network.twinSlots);
   const alone = (1 - occupancy) * -Math.log1p(-Math.max(0, others));
   return Array.from({ length: most + 1 }, (_, j) => (1 - alone / occupancy) ** j);

@@ -22,7 +22,10 @@ import { BLOCK_EVENTS, SERVICE_ROUTES, servicesOf } from "./service-client.ts";
 
 /** Added to the fee, because the price may rise while the transaction waits for a block. */
 const PRIORITY_PERCENT = 12;
-/** Releases 0.2 take that reserve in units. One for each byte covers a rise by one; this is for all but the message. */
+/**
+ * Releases 0.2 take the fee reserve in units instead of percent. One unit per byte covers a price rise of 1. This
+ * constant covers the bytes other than the message.
+ */
 const PRIORITY_UNITS = 500;
 /** Accepts block events in any format, because they are only compared with each other. */
 const RAW_EVENTS = get(BLOCK_EVENTS.path, v.unknown());
@@ -43,7 +46,7 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
     ...finalStreamOf(caller),
     async blockNews(signal) {
       const { method, path, port: server } = SERVICE_ROUTES.accepted;
-      // A refusal is a stream that ends at once.
+      // If the node refuses the request, return a stream that ends at once.
       return (await caller.transport.open?.({ server, method, path, timeoutMs: DEFAULT_TIMEOUT_MS, signal }))?.chunks;
     },
     market: marketOf(caller),
@@ -149,7 +152,7 @@ function walletOf(caller: Caller): NodeWallet {
       const op = inscribeOp({ channel, parent, inscription });
       const fund = {
         ...fundRequest({ from, ops: [op], outputs: [], reservePercent: PRIORITY_PERCENT }),
-        // Each release reads either this reserve or the one in percent, and ignores the other.
+        // Releases 0.2 read the fee reserve in units, and later ones read it in percent. Each ignores the other field.
         priority_fee: PRIORITY_UNITS + inscription.length,
       };
       const funded = (await probeFees(caller, options?.signal)).isFree

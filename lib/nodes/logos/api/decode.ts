@@ -39,7 +39,7 @@ const transferSchema = v.object({ inputs: ids, outputs: v.array(noteSchema) });
 const depositSchema = v.object({
   channel_id: v.fallback(hex32Schema, ZERO_ID),
   inputs: ids,
-  // With another form of these fields, only the id inside the channel is wrong.
+  // If a build formats these fields differently, only the note's id inside the channel comes out wrong.
   metadata: v.fallback(bytesSchema(), new Uint8Array()),
 });
 const payOutSchema = v.object({ channel_id: hex32Schema, outputs: v.array(noteSchema), withdraw_nonce: u64Schema });
@@ -142,7 +142,10 @@ export function decodeGenesis(ops: readonly RawOp[]): Operation[] {
   });
 }
 
-/** Returns the rewards of a transaction, or of the header if `tx` is null. Their amounts are the node's word. */
+/**
+ * Returns the rewards of a transaction, or of the header if `tx` is null. Their amounts are taken from the node
+ * unchecked.
+ */
 function rewardsOf(events: readonly LedgerEvent[], tx: TxHash | null): Operation[] {
   return events
     .filter((event) => event.tx === tx && !REDUNDANT_EVENTS.has(event.type))

@@ -1,10 +1,10 @@
-/** A node whose API has another form hasn't failed. A run that can't speak to it ends with an error instead. */
+/** An unknown API format isn't a failure of the node. A run that can't talk to the node ends with an error instead. */
 
 import { CodedError } from "../../../core/errors.ts";
 import type { NodeResponse, Transport } from "../../../model/node/node-client.ts";
 import { overlaid } from "../files/overlaid.ts";
 
-/** The node's router answers for a route that it lacks. A route that finds nothing says so in its body. */
+/** Returns true if the node has no such route. An existing route that finds nothing says so in its response body. */
 export function lacksRoute({ status, text }: NodeResponse): boolean {
   return status === 405 || (status === 404 && text === "");
 }
@@ -31,7 +31,7 @@ const PAYING = new Set([
   "POST /wallet/sign/zk",
   "POST /mempool/add/tx",
 ]);
-/** Without these, it would take blocks, rewards, notes and messages for lost. */
+/** Without these routes, a run would count blocks, rewards, notes and messages as lost. */
 const READING = new Set([
   "GET /cryptarchia/blocks/{id}",
   "GET /cryptarchia/blocks/{id}/events",
@@ -46,7 +46,9 @@ interface Speaker {
   readonly explains404: boolean;
 }
 
-/** Returns a transport that gives up on an answer of an unknown form, and on a refusal that would mislead a judge. */
+/**
+ * Returns a transport that ends the run on an answer in an unknown format, or on a refusal that would mislead a check.
+ */
 export function givingUp(
   transport: Transport,
   node: string,

@@ -139,7 +139,7 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
       return "value" in reply ? { value: reply.value.tx_hash } : reply;
     },
 
-    // Each release reads one of the two names of the note, and ignores the other.
+    // Releases name the note's field differently, so send both names. A node ignores the name that it doesn't know.
     async declare(node, note) {
       const reply = await ask(SERVICE_ROUTES.join, {
         locator: blendAddressOf(node),

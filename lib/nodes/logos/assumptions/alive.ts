@@ -15,7 +15,7 @@ export const keepsRunning: Assumption = {
   ...assume("no node ends by itself", EVERY_RUN, [starts], async ({ exits: [first] }) => {
     if (first) throw differs(first);
   }),
-  // It must see the end of all trials before it.
+  // This check must wait until all earlier checks have ended.
   disturbs: true,
 };
 

@@ -22,7 +22,7 @@ export interface Exchange {
   readonly answer: string;
 }
 
-/** Several parts may read one route, each for other fields. */
+/** Several parts of nomos-run may read the same route, each for different fields. */
 const READERS: readonly AnswerForm[] = [
   ...Object.values(LOGOS_ROUTES),
   ...Object.values(SERVICE_ROUTES),
@@ -48,7 +48,7 @@ export function differenceIn({ method, path, status, answer: text }: Exchange): 
   return how ? { route: `${method} ${known}`, how } : null;
 }
 
-/** Returns a transport that tells of each exchange. */
+/** Returns a transport that passes each request and its answer to `tell`. */
 export function recording(transport: Transport, tell: (exchange: Exchange) => void): Transport {
   const told = ({ method, path, body: sent }: NodeRequest, status: number, answer: string) => {
     const body = sent instanceof Uint8Array ? new TextDecoder().decode(sent) : sent;

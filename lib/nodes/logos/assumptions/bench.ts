@@ -70,7 +70,7 @@ export function after020(assumption: Assumption): Assumption {
 }
 
 export interface Start {
-  /** Starts it in a new folder, with a copy of its state or with none. */
+  /** Starts the node in a new folder, with a copy of its state or with none. */
   readonly state?: "copy" | "none";
   readonly patch?: Json;
   /** Moves slot 0. */
@@ -81,10 +81,10 @@ export interface BenchProcess {
   readonly bound: BoundNode;
   readonly transport: Transport;
   start(start?: Start): Promise<void>;
-  /** Sends SIGINT, and kills it if that doesn't end it in time. */
+  /** Sends SIGINT, and kills the node if it doesn't exit in time. */
   stop(graceMs: number): Promise<Exit | null>;
   pause(ms: number): Promise<void>;
-  /** Returns how it ended; null while it runs. */
+  /** Returns how the node ended; null while it runs. */
   exit(): Exit | null;
   log(): Promise<string[]>;
 }
@@ -111,7 +111,7 @@ export interface Site<Node = BenchProcess> {
   readonly signal: AbortSignal;
 }
 
-/** The site as one trial sees it. */
+/** The test network, as the check of one assumption sees it. */
 export interface Bench extends Site<BenchNode> {
   /** The blocks that any trial has read. */
   readonly blocks: Map<HeaderId, v.InferOutput<typeof blockSchema>>;
@@ -128,13 +128,13 @@ export interface Assumption {
   readonly name: string;
   /** The features that rely on it. */
   readonly usedBy: string;
-  /** It is tried only if these hold, so that one difference shows only once. */
+  /** The assumption is checked only if these others hold, so that one difference is reported only once. */
   readonly needs: readonly Assumption[];
-  /** Set if it stops nodes. It then waits for all that stand before it. */
+  /** Set if the check stops nodes. It then waits for all checks that are listed before it. */
   readonly disturbs?: true;
   /** Absent if nomos-run assumes it of every release. */
   readonly appliesTo?: (site: Site) => boolean;
-  /** Throws what differs. */
+  /** Checks the assumption, and throws an error that describes any difference. */
   try(bench: Bench): Promise<unknown>;
 }
 
@@ -147,7 +147,7 @@ export function assume(
   return { name, usedBy, needs, try: attempt };
 }
 
-/** Creates the assumption about a route that the trial of another one calls. */
+/** Creates an assumption about a route that the check of another assumption already calls. */
 export function shownBy(other: Assumption, route: string, usedBy: string): Assumption {
   return assume(route, usedBy, [other], async () => undefined);
 }

@@ -43,7 +43,7 @@ function setting(name: string, usedBy: string, patchOf: (bench: Bench) => Json):
   });
 }
 
-/** A program that refuses them all gets no bench. */
+/** This always holds here: if a program refuses the files of all releases, no test network is started. */
 export const files = assume("the files of a known release", EVERY_RUN, [], async () => undefined);
 
 export const providers = assume("the setting of a Blend provider", "Blend", [], async ({ blendRefusal }) => {
@@ -52,7 +52,9 @@ export const providers = assume("the setting of a Blend provider", "Blend", [], 
 
 export const time = setting("a time server", EVERY_RUN, timeSettings);
 
-/** The other settings are only shown to the program's check, so they would all hold if that accepted anything. */
+/**
+ * The other settings are tested only with the program's configuration check, so that check must not accept everything.
+ */
 export const strictCheck = assume(
   "an unknown setting is refused",
   "all settings, nodeConfigPatch",

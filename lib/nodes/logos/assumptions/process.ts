@@ -24,7 +24,7 @@ async function goesOn(bench: Bench, start: Start = {}): Promise<void> {
   const { tip, height } = await leader.client.info();
   await Promise.all([follower.stop(0), clock.sleep(logosProtocol.storesWithinMs, signal)]);
   await leader.stop(0);
-  // A node refuses its own blocks if they lie ahead.
+  // A node refuses its own blocks if their slots are in the future.
   await clock.sleep(start.laterByMs ?? 0, signal);
   await leader.start(start);
   await answers(bench, leader);

@@ -51,7 +51,7 @@ const declares = assume(
 const withdraws = assume("a withdrawal", "withdraw", [declares], async (bench) => {
   const { id } = must(await declarationOf(bench, FOLLOWER), "the declaration");
   const { client, services } = bench.follower;
-  // The node drops the request without a word if its own ledger lacks the declaration.
+  // The node drops the request silently if its own ledger lacks the declaration.
   await until(bench, "it on its own node", async () => (await client.declarations?.())?.some((one) => one.id === id));
   valueOf(await services.withdraw(id));
   await included(bench, id, ["withdraw"]);

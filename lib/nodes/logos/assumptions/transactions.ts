@@ -205,7 +205,7 @@ export const OF_TRANSACTIONS: readonly Assumption[] = [
   ),
   status,
   view,
-  // The second node makes no blocks, so it keeps what the first one throws away.
+  // The second node makes no blocks, so its mempool keeps the transactions that the first node drops.
   paying(
     "a pending transaction",
     "transaction-inclusion, ledger",

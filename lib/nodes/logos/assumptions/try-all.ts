@@ -12,7 +12,7 @@ import { OF_PROCESS } from "./process.ts";
 import { OF_SERVICES } from "./services.ts";
 import { noteIds, OF_TRANSACTIONS } from "./transactions.ts";
 
-/** Each stands after those that it needs. The stand-in of the tests must meet them all too. */
+/** Each assumption is listed after those that it needs. The tests' stand-in node must meet them all too. */
 const ASSUMPTIONS = [
   ...OF_FILES,
   ...OF_CHAIN,
@@ -39,7 +39,7 @@ export type Tried = Pick<Assumption, "name" | "usedBy"> &
 
 export interface Trial {
   readonly assumptions: readonly Tried[];
-  /** The last answer to each request, or the first that differs. Waits repeat theirs many times. */
+  /** The last answer to each request, or the first that differs. Waits repeat their requests many times. */
   readonly exchanges: readonly Exchange[];
 }
 

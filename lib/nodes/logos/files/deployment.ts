@@ -13,8 +13,8 @@ import { LEARNING_RATE } from "../protocol.ts";
 import type { GenesisBlock } from "./genesis.ts";
 
 /**
- * The least that nodes accept; the public network has 12. A restarted node loads no blocks below its last final one, and
- * for good refuses a block whose uncle branches off down there. A short window makes that rare.
+ * The smallest uncle window that nodes accept; the public network has 12. A restarted node loads no blocks below its
+ * last final one, and permanently refuses a block whose uncle branches off below that. A short window makes that rare.
  */
 export const UNCLE_WINDOW = 1;
 
@@ -22,7 +22,10 @@ export const UNCLE_WINDOW = 1;
 export const NO_BLEND: BlendSettings = { ...DEFAULT_BLEND, minProviders: BLEND_FROM };
 const PUBLIC_MIN_STAKE = 1_000_000_000;
 
-/** Returns the least note that backs a declaration. The wallets of `operations` have less than the public network asks. */
+/**
+ * Returns the smallest note value that can back a declaration. The wallets of `operations` have less than the public
+ * network asks.
+ */
 export function minStakeOf({ chain, workloads = [] }: NetworkPlan): number {
   return chain?.publicNetwork && !workloads.some(isWorkloadThat("sendsOperations")) ? PUBLIC_MIN_STAKE : 1;
 }

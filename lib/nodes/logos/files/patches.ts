@@ -93,7 +93,10 @@ export async function logosChainValidationErrors(plan: Plan, build: Build): Prom
   return [{ code: "NR-PLAN-VALUE", path: "chain.deploymentPatch", message: `deploymentPatch: ${defect}`, hint }];
 }
 
-/** Asks a program whether it accepts the finished file of each node. The search for it has checked the first. */
+/**
+ * Asks a program whether it accepts the finished file of each node. The first node's file was already checked when the
+ * program was found.
+ */
 export async function finishedFileValidationErrors(plan: Plan, build: Build): Promise<readonly ValidationError[]> {
   if (plan.nodeFiles === undefined) return [];
   const { nodes } = plan.topology;

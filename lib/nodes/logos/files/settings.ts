@@ -94,7 +94,7 @@ export function settingsValidationErrors({ chain, deployer, nodeFiles, snapshot,
 /** Returns the settings of every start. */
 export function timersConfig(settings: NodeSettings, dialect: NodeDialect): Json {
   const { offlineGraceMs, peerSearchMs, timeRequestMs } = settings;
-  // A node measures its absence from its last note of the time, which it makes once a minute by default.
+  // A node measures its absence from its last saved timestamp, which it writes once a minute by default.
   const offline = offlineGraceMs && {
     grace_period: duration(offlineGraceMs, dialect),
     state_recording_interval: dialect.second,

@@ -86,7 +86,7 @@ export function encodeAct(act: Act, forms = USUAL_FORMS, listed?: Listed): Encod
         keys,
         ...turns,
         configuration_threshold: threshold,
-        // Each build reads one of these two names, and ignores the other.
+        // Builds name this threshold differently, so send both names. A node ignores the name that it doesn't know.
         transfer_threshold: transferThreshold,
         withdraw_threshold: transferThreshold,
       });
@@ -142,7 +142,7 @@ function encodeProvider(
   listed?: Listed,
 ): EncodedAct {
   const fields = { locators: [quic(at.host, at.testingPort)] as const, provider_id: provider.key, zk_id: note.pk };
-  // Each release reads one of the two names of the note, and ignores the other.
+  // Releases name the note's field differently, so send both names. A node ignores the name that it doesn't know.
   const locked = { locked_note_id: note.id, service_note_id: note.id };
   const owners = [note.pk, fields.zk_id];
   if (type === "declare") {

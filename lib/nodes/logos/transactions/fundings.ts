@@ -6,7 +6,7 @@ import { LOGOS_ROUTES } from "../api/routes.ts";
 import { overlaid } from "../files/overlaid.ts";
 
 const json = <T>(schema: v.GenericSchema<unknown, T>) => v.pipe(v.string(), v.parseJson(), schema);
-/** A payment at an older tip is the caller's own risk. */
+/** Payments that name a tip aren't checked, because at an older tip they are the caller's own risk. */
 const orderSchema = json(v.object({ tip: v.nullish(v.never()), funding_public_keys: v.array(hex32Schema) }));
 const paidSchema = json(v.object({ hash: hex32Schema }));
 const opSchema = v.object({ opcode: v.number(), payload: v.object({ inputs: v.optional(v.array(hex32Schema), []) }) });

@@ -32,7 +32,7 @@ const FILES: Readonly<Record<string, string>> = {
   template: TEMPLATE,
   deployment: TEMPLATE,
 };
-/** Each of these inputs adds a note that is no stake. The second has replaced the first. */
+/** Each of these inputs adds a note that is no stake. Newer tools have the second flag instead of the first. */
 const FAUCET_FLAGS = ["faucet", "consensus-excluded-keys"];
 const fileOf = (flag: string) => FILES[flag] ?? `${flag}.yaml`;
 

@@ -23,7 +23,7 @@ export const longChain: Theme = {
     return resolved.isUnmeasured ? "local processes are measured only on Linux" : null;
   },
   share: 0.5,
-  // Later trials with any theme start from its chain.
+  // Later trials with any theme start from this theme's chain, and may need the notes.
   needsFeeNotes: true,
   add(document, draw) {
     if (!draw.isGrown)

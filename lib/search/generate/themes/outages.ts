@@ -11,7 +11,7 @@ import { ANY, FaultSequence, FEW, possible } from "./fault-sequence.ts";
 import { lacksSetting, withChain, withSettings } from "./settings.ts";
 import type { Theme } from "./theme.ts";
 
-/** A node with a third of the stake that makes none of this many blocks is suspect, and the run then watches it. */
+/** If a node with a third of the stake makes none of this many blocks, the run suspects it and keeps watching it. */
 const LEADING_BLOCKS = 35;
 
 /** The range for how long a node stays cut off. It is wide, because nodes' timeouts range from seconds to minutes. */
@@ -72,7 +72,7 @@ export const blackout: Theme = {
   name: "blackout",
   about: "all nodes go down at once, for seconds or whole epochs, and must go on from their own disks",
   needs: ["node.stop", "node.kill"],
-  // With their settings, each node would wait for the others.
+  // With the settings of these themes, each node would wait for the others.
   excludes: ["initial-download", "bootstrap", "lone-start"],
   add(document, draw) {
     const { random, resolved } = draw;

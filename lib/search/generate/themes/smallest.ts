@@ -89,7 +89,7 @@ function eachOnce(kinds: readonly FaultName[]): Add {
   };
 }
 
-/** All faults hit one node, so that a comparison has a calm one of each build beside it. */
+/** All faults hit one node, so that a comparison still has an undisturbed node of each build. */
 function onLastNode(document: WrittenDocument, draw: ThemeDraw): FaultSequence {
   const isEqual = Object.keys(document.topology.stakes).length === 0;
   const last = roster(document.topology)
@@ -160,7 +160,7 @@ function faulting(hit: (sequence: FaultSequence, blockMs: number) => FaultSequen
 
 /** With the wait for finality that follows, a node that leads in none of these blocks is suspect. */
 const LEADING_BLOCKS = 20;
-/** A cut of more than a minute mustn't outlast finality. */
+/** A k so large that a partition of more than a minute ends before its blocks become final. */
 const LONG_CUT_K = 50;
 const BOTH_WAYS = { oneWay: false } as const;
 

@@ -40,19 +40,22 @@ export interface ThemeDraw extends Subject {
 export interface Theme {
   /** Lower-case words with hyphens. Coverage is remembered under this name. */
   readonly name: string;
-  /** What a trial with it does, in a few words for the docs. */
+  /** What a trial with this theme does, in a few words for the docs. */
   readonly about: string;
   /** What both the backend and the nodes must be able to do. */
   readonly needs?: readonly Capability[];
-  /** Returns why these nodes can't carry it, such as "these nodes have no Blend", or null if they can. */
+  /** Returns why these nodes can't run this theme, such as "these nodes have no Blend", or null if they can. */
   lacks?(subject: Subject): string | null;
   /** Like `lacks`, for a reason that only the events of a trial can show. */
   lackedIn?(events: readonly RunEvent[]): string | null;
-  /** Returns true if a trial has tested it. By default, a theme with `needs` or only `faults` needs a fault that took effect. */
+  /**
+   * Returns true if a trial has tested this theme. By default, a theme with `needs` or only `faults` needs a fault that
+   * took effect.
+   */
   tookEffect?(events: readonly RunEvent[]): boolean;
   /** The themes that a trial must have too. They stand before it in `THEMES`. */
   readonly buildsOn?: readonly string[];
-  /** The themes that can't share a trial with it. One of the two has to say so. */
+  /** The themes that can't share a trial with this theme. It is enough if one of two themes excludes the other. */
   readonly excludes?: readonly string[];
   /** Set if its trials would take hours in real time. */
   readonly needsFastClock?: true;
@@ -60,13 +63,13 @@ export interface Theme {
   readonly needsFeeNotes?: true;
   /** If set, no other themes than these can share a trial with it. */
   readonly onlyWith?: readonly string[];
-  /** The share of its usual mixes that it gets. Only a theme whose trials take very long has less than 1. */
+  /** Scales how often the theme is drawn for a mix. Only a theme whose trials take very long has less than 1. */
   readonly share?: number;
   /** The kinds of fault that are drawn for its trials, after all themes have added themselves. */
   readonly faults?: readonly FaultName[];
   /** Adds its settings, workloads, expectations or fixed faults (`withFaults`) to a trial. Drawn faults come after these. */
   add?(document: WrittenDocument, draw: ThemeDraw): WrittenDocument;
-  /** Takes its settings back, for `shrink`. Workloads, expectations and faults have their own cuts. */
+  /** Removes the theme's settings, for `shrink`. Workloads, expectations and faults have their own cuts. */
   readonly cut?: Cut;
 }
 

@@ -14,7 +14,7 @@ import { withOwnWallets } from "../../../workloads/traffic/own-wallets.ts";
 import { FaultSequence, FEW, possible } from "./fault-sequence.ts";
 import { type Subject, type Theme, type ThemeDraw, withDrive, withExpectation, withWorkload } from "./theme.ts";
 
-/** In this many blocks, each of a theme's kinds has some turns. */
+/** Enough blocks for each of a theme's kinds of operation to be sent several times. */
 const DRIVE_BLOCKS = 40;
 /**
  * The size of a trial's longest message, as a power of two; null means the chain's limit. A size limit in gossip,
@@ -49,7 +49,7 @@ function withKinds(
   const kinds = carriedKinds.filter((kind) => all.includes(kind));
   const funded = { ...document, wallets: withOwnWallets(document.wallets, OPERATION_WALLETS) };
   const longer = withDrive(funded, DRIVE_BLOCKS * draw.resolved.forecast.blockIntervalMs);
-  // Real trials are few, so a kind must not get fewer turns for sharing its trial.
+  // Real trials are few, so raise the rate when themes share one. Otherwise each kind would be sent less often.
   const shared = earlier && !draw.isSimulated && { rate: Math.min(MAX_RATE, before.rate + (own.rate ?? 1)) };
   const uneven = !earlier && draw.random.int(0, 1) === 0 && { uneven: true };
   return withWorkload(longer, "operations", { kinds, ...own, ...shared, ...uneven });
@@ -58,7 +58,10 @@ function withKinds(
 /** A debug build can need this long for a full block, in ms. */
 const DIGESTION_MS = 180_000;
 
-/** Lets real nodes be slow under megabytes. A chain that stops, or a node that stays behind, still fails `keep-up`. */
+/**
+ * Lets real nodes be slow while they process megabytes of traffic. A chain that stops, or a node that stays behind,
+ * still fails `keep-up`.
+ */
 export function withPatience(document: WrittenDocument, { nodeKind }: ThemeDraw): WrittenDocument {
   if (!hasOwnPace(nodeKind)) return document;
   const unpaced = { ...document, expectations: document.expectations.filter(({ kind }) => kind !== liveness.kind) };
@@ -123,7 +126,7 @@ export const nodeWallets: Theme = {
   },
 };
 
-/** A short cut ends before the wallets give their transactions to other nodes. */
+/** A short partition ends before the wallets give their transactions to other nodes. */
 const CUT_BLOCKS = [5, 9] as const;
 const CUTS = 3;
 

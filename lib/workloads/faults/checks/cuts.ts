@@ -19,7 +19,7 @@ type Sides = readonly (readonly PlannedNode[])[];
 
 /** How long a node may take to restart and respond on a busy machine, in ms. Profiles don't scale it. */
 export const RETURN_MS = 3_000;
-/** Fitting raises the security parameter by at most this factor. */
+/** The planner raises the security parameter by at most this factor. */
 const MOST_K_FACTOR = 2;
 /** Messages list the size of each side only if a split has at most this many sides. */
 const COUNTED_SIDES = 6;

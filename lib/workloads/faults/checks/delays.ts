@@ -27,7 +27,7 @@ interface PlannedDelay extends PlannedFault {
 interface Overlap {
   readonly latest: PlannedDelay;
   readonly open: readonly PlannedDelay[];
-  /** The most that they add to one link, in ms. */
+  /** The longest total delay that they add to one link, in ms. */
   readonly most: number;
   /** Equal for overlaps that have the same effect. */
   readonly key: string;
@@ -107,7 +107,7 @@ export function delaysOverHops(planned: PlannedChaos, plan: Plan, nodeKind: Node
     const { at, options, entry } = overlap.latest;
     const until = at + heldMs(options);
     const last = times.at(-1);
-    // Forks outlast a short break.
+    // A short break between two delays isn't enough for forks to resolve.
     if (last && at < last.until + HEALING_SLOTS * slotMs) {
       last.until = Math.max(last.until, until);
       if (crossing.ms > last.crossing.ms) last.crossing = crossing;

@@ -40,7 +40,7 @@ export const clockOffset: FaultKind<OptionsOf<typeof fields>> = {
 
   size: ({ offsetMs }) => `${formatDuration(Math.abs(offsetMs))} ${offsetMs > 0 ? "ahead" : "behind"}`,
   draw: ({ random, plan: { consensus }, targets, forMs }) => {
-    // The offset acts for its own length after the fault has ended.
+    // After the fault ends, its effect lasts for as long again as the offset.
     const offMs = consensus.slotMs * random.int(1, Math.max(1, Math.floor(forMs / consensus.slotMs / 2)));
     return { targets, forMs: Math.max(consensus.slotMs, forMs - offMs), offsetMs: random.pick([offMs, -offMs]) };
   },

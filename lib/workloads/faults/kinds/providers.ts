@@ -96,7 +96,7 @@ function check({ verb }: Change, { targets, everyMs, minDelayMs }: Options, plan
   return refuse(`the genesis already declares ${early}`, "Lower blend.providers, or name a later node.");
 }
 
-/** The node may lack something that later blocks bring, so each look asks it again until it has taken the request. */
+/** The node may lack something that later blocks bring, so each poll asks it again until it has taken the request. */
 function changeAct(change: Change, targets: readonly string[]): Act {
   const answers = new Map<string, Reply<unknown>>();
   /** The requests that each node took. */

@@ -19,7 +19,7 @@ const NOT_IN_TIME = "the drive ended before any effect was seen";
 /** Steps that run while a fault is in force. */
 export interface Meanwhile {
   run(): Promise<unknown>;
-  /** True if the fault ends with them, and has no duration of its own. */
+  /** True if the fault ends with the steps, and has no duration of its own. */
   readonly isOpen: boolean;
 }
 

@@ -6,7 +6,7 @@ const WRITE_SLOTS = 5;
 /** A kill follows the request to stop within this time, in ms. Nodes take a little longer to stop. */
 const STOPPING_MS = 30;
 
-/** Kills a node, at its moment if the kill has one. Returns the words that say where it fell. */
+/** Kills a node, at the moment that `when` names, if any. Returns a description of when the kill happened. */
 export async function killNode(ctx: RunContext, target: string, when: Moment | undefined): Promise<string> {
   const { cluster, plan, signal } = ctx;
   if (when === "stopping") return await killWhileStopping(ctx, target);

@@ -12,7 +12,9 @@ interface Watch {
   look(): Promise<Look<string>> | Look<string>;
 }
 
-/** Each gets the names of the nodes to watch. The first of them that reaches the state starts the fault. */
+/**
+ * Each function gets the names of the nodes to watch. The fault starts when the first of these nodes reaches the state.
+ */
 const WATCHES: Readonly<Record<AwaitedMoment, (ctx: RunContext, nodes: readonly string[]) => Watch>> = {
   downloading,
   proposed,
@@ -45,7 +47,7 @@ export async function awaitMoment(
 /** A node that is fewer blocks behind may only be waiting for gossip. */
 const BEHIND_BLOCKS = 2;
 
-/** A download can be over within one look of the feed, so a node that may be behind is asked directly. */
+/** A download can be over between two polls of the block feed, so a node that may be behind is asked directly. */
 function downloading({ cluster, feed, signal }: RunContext, nodes: readonly string[]): Watch {
   const call = { timeoutMs: CALL_TIMEOUT_MS, signal };
   const isBehind = (height: number) => height + BEHIND_BLOCKS <= feed.head().height;

@@ -70,7 +70,8 @@ export class ChaosWorkload implements Workload {
   }
 
   async #runOne(ctx: RunContext, foreseen: ForeseenFault): Promise<void> {
-    // Faults that are due at the same time must see each other, so one without a moment doesn't wait even for a turn.
+    // Faults that are due at the same time must see each other, so a fault that awaits no moment must not yield to the
+    // event loop.
     const missed = foreseen.skipped ?? (awaitedBy(foreseen.options) && (await this.#missedMoment(ctx, foreseen)));
     const leader = foreseen.targets.length > 0 ? null : await newestLeader(ctx);
     const planned = leader === null ? foreseen : { ...foreseen, targets: [leader] };

@@ -33,7 +33,7 @@ export function blockReads(tools: StepTools, name: string): BlockReads {
   return {
     async gasPrices(...given) {
       const at = servicesFor(tools, "gasPrices");
-      // A block that the user looked up in vain must not stand for the tip.
+      // If the user's lookup of a block returned undefined, that must not default to the tip.
       const id = given.length === 0 ? undefined : idOf("gasPrices", given[0]);
       const seen = "it has no ledger for that block; a node keeps none below its last final block";
       return found(await at(name).gasPrices(id), "gas prices", id, seen);

@@ -133,7 +133,7 @@ function haveSplit({ ctx: { feed } }: StepTools, views: readonly NodeView[]): bo
   });
 }
 
-/** Looks whether all nodes show the same block. Those that differ from the most are to blame. */
+/** Checks whether all nodes show the same block. The nodes that differ from the majority are blamed. */
 function sharing(shown: readonly { node: string; id: string; height: number }[], minHeight: number): Sight {
   const groups = [...Map.groupBy(shown, ({ id }) => id).values()].sort((a, b) => b.length - a.length);
   const texts = groups.map((group) => {

@@ -105,7 +105,7 @@ function chainOf(tools: StepTools, node: string) {
   return { blocks, final: finalHeight(tools, view) };
 }
 
-/** The inscriptions of each block that was read. A wait looks many times, and blocks can be large. */
+/** The inscriptions of each block that was read. A wait polls many times, and blocks can be large. */
 const contents = new WeakMap<StepTools, Map<string, readonly Inscribed[]>>();
 
 async function messagesOn(tools: StepTools, node: string, channel: string): Promise<readonly ChannelMessage[]> {

@@ -5,7 +5,7 @@ interface Moment {
   readonly slot: number;
   readonly tipSlot: number;
   readonly epochSlots: number;
-  /** The time in which a transaction is all but surely included. */
+  /** The time in which a transaction is almost certainly included. */
   readonly slotsToInclude: number;
 }
 

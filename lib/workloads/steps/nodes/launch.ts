@@ -53,14 +53,14 @@ export class Launch {
     const { settingsOf } = startsOf(this.#tools, "start");
     const dialledBy = (node: string) => settingsOf(node).peers ?? cluster.node(node).planned.neighbours;
     events.emit("node.dialled", { node: name, peers: [...dialledBy(name)], atStart: true });
-    // The nodes that dialled it before do so again.
+    // The nodes that dialled this node before will dial it again.
     for (const { planned } of cluster.running()) {
       if (!dialledBy(planned.name).includes(name) || dialledBy(name).includes(planned.name)) continue;
       events.emit("node.dialled", { node: planned.name, peers: [name], atStart: false });
     }
   }
 
-  /** Looks whether the node answers and, if it has a chain, has shown it. */
+  /** Checks whether the node answers and, if it has a chain, has shown it. */
   async answers(): Promise<Sight> {
     const { nodeKind, signal } = this.#tools.ctx;
     const { service } = nodeKind;

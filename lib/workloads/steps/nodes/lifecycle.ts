@@ -131,7 +131,7 @@ function connect(tools: StepTools, name: string, other: unknown, options: Pick<S
   });
 }
 
-/** Looks until a sight holds. Returns the last one if the time is up, or if one of the nodes is down. */
+/** Polls until an observation holds. Returns the last observation if the time is up, or if one of the nodes is down. */
 async function until(
   tools: StepTools,
   nodes: readonly string[],

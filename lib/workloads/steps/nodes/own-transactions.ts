@@ -98,7 +98,10 @@ function badTimeToClaim(tools: StepTools, name: string): NotYet | null {
   return why === null ? null : new NotYet(why);
 }
 
-/** The node must make a block, whose reward it can claim at most two epochs later. That epoch may be too far gone. */
+/**
+ * The node must make a block, whose reward it can claim at most two epochs later. That epoch may already be too near
+ * its end for a claim.
+ */
 function timeForReward(tools: StepTools, name: string): number {
   const { cluster, nodeKind, plan } = tools.ctx;
   // Half of its blocks may be lost to forks.
@@ -152,7 +155,7 @@ function fund(
   });
 }
 
-/** A node refuses alike whether the money is missing or only reserved, and doesn't say how much it has. */
+/** A node gives the same refusal whether the money is missing or only reserved, and doesn't say how much it has. */
 async function lackOfMoney(tools: StepTools, node: string, payers: readonly Account[], amount: number, said: string) {
   const notes = await Promise.all(payers.map(({ key }) => notesOn(tools, node, key))).catch(() => undefined);
   // Without the notes, the node's own answer is all that is known.

@@ -53,7 +53,7 @@ export function startWaits(tools: StepTools, nodes: readonly string[], check: Ch
   };
 }
 
-/** Returns a look at one node's start. The first look makes that start. */
+/** Returns a function that polls one node's start. Its first call starts the node. */
 function attempt(tools: StepTools, name: string, options: RefusedStartOptions): () => Promise<Sight> {
   const { cluster } = tools.ctx;
   const starts = startsOf(tools, "toRefuseToStart");

@@ -30,7 +30,7 @@ export function serviceReads(tools: StepTools, name: string): ServiceReads {
       const { client } = runningNode(tools, name);
       const key = bound.identityOf?.(name).keys.blend;
       if (!key || !client.declarations) throw lacking("blendBalance");
-      // A node doesn't tell an empty key from one that it doesn't know.
+      // A node gives the same answer for a key without notes as for an unknown key.
       return (await client.balance(key, { signal })) ?? 0n;
     },
   };

@@ -38,7 +38,7 @@ export function settingsWith(tools: StepTools, call: string, name: string, optio
     option in options ? peerNames(tools, option, name, options[option]) : undefined;
   const apart = ctx.plan.topology.startedBySteps && known.includes("peers") ? [] : undefined;
   const dialled = given("peers") ?? earlier.peers ?? apart;
-  // Earlier sources would be peers again, so new peers replace them too.
+  // New peers also replace the earlier download sources, which would otherwise become peers again.
   const downloadFrom = given("downloadFrom") ?? (options.peers === undefined ? sources : undefined);
   return {
     ...earlier,

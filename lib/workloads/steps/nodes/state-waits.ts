@@ -67,7 +67,7 @@ export function stateWaits(tools: StepTools, nodes: readonly string[], check: Ch
   };
 }
 
-/** Asks all nodes at once. A node that is down or doesn't answer gives a sight that says so. */
+/** Asks all nodes at once. A node that is down or doesn't answer gives an observation that says so. */
 export function askEach(
   tools: StepTools,
   nodes: readonly string[],
@@ -96,7 +96,7 @@ function logSearch({ ctx, outside }: StepTools, node: string, matches: (line: st
   const { clock, cluster, plan } = ctx;
   const { log } = cluster;
   if (!log) throw wrongUse(`the backend ${plan.deployer} has no logs of its nodes`, "Remove the call to toLog.");
-  /** The number of lines that don't count. With `fromNow`, the first look sets it. */
+  /** The number of lines that don't count. With `fromNow`, the first poll sets it. */
   let ignored = fromNow ? undefined : 0;
   let readAt = Number.NEGATIVE_INFINITY;
   let sight: Sight = { holds: false, seen: "", nodes: [node] };

@@ -35,7 +35,7 @@ function downText(name: string, why: string | undefined): string {
   return why === undefined ? `${name} was never started` : `${name} has ended: ${why}`;
 }
 
-/** Returns a node's present view of its chain, or the sight that says why there is none. */
+/** Returns a node's present view of its chain, or an observation that says why there is none. */
 export function viewOf({ ctx: { cluster, feed } }: StepHost, name: string): NodeView | Sight {
   const node = cluster.node(name);
   const unknown = (seen: string) => ({ holds: null, seen, nodes: [name] });

@@ -45,7 +45,7 @@ export function fundChained(
   // These fees include a note of change, so the last transaction needs a unit to put into it.
   const lastChange = costs.at(-1)?.fee ? 1 : 0;
   const reserve = later.length > 0 ? [{ pk, value: total(costs) + lastChange }] : [];
-  // This only chooses the inputs, so a small rest must not spoil it as it would spoil an exact fee.
+  // This only chooses the inputs, so it must accept a small remainder, which an exact fee would refuse.
   const fee = terms.fee === "exact" ? { reservePercent: 0 } : terms.fee;
   const whole = fund({ ...terms, fee, outputs: [...first, ...reserve] }, free, price);
   if ("needs" in whole) return whole;

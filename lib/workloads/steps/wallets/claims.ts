@@ -47,7 +47,9 @@ export class Claims {
     return result;
   }
 
-  /** Asks a node without waiting for a turn. Returns undefined instead if it has enough such requests already. */
+  /**
+   * Asks a node without waiting for a turn. Returns undefined instead if the node already has too many such requests.
+   */
   async outOfTurn<T>(node: string, ask: () => Promise<T>): Promise<T | undefined> {
     const racing = getOrMake(this.#racing, node, () => new Set<Promise<unknown>>());
     if (racing.size >= MOST_RACING) return undefined;
@@ -92,7 +94,7 @@ export class Claims {
         lost.map(({ sealed }) => sealed.id),
         options,
       );
-      // If a block has come meanwhile, it may have taken them from the mempool.
+      // If a block has come meanwhile, it may have taken the transactions from the mempool.
       if ((await client.info(options)).tip !== view.tip) return;
       lost = lost.filter((_, index) => statuses[index]?.type === "unknown");
     }

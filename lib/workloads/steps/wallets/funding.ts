@@ -48,7 +48,7 @@ export function fund(order: Order, free: readonly OwnedNote[], price: (draft: Tx
     const due = feeFor(fee, fees);
     if (left > due) return { draft: withOutput(draft, { value: left - due, pk }), fee: due, minFee: fees.least };
     const without = price(draft);
-    // A rest that is too small to pay for its own note goes to the fee, unless the fee has to be exact.
+    // A remainder that is too small to pay for its own note goes to the fee, unless the fee has to be exact.
     const fits = left === feeFor(fee, without) || (left > feeFor(fee, without) && !isExact(fee));
     return fits && !mustKeep ? { draft, fee: left, minFee: without.least } : undefined;
   };
@@ -73,7 +73,9 @@ export function fund(order: Order, free: readonly OwnedNote[], price: (draft: Tx
   return funded ?? { owner: payer, needs: dueFor(balanced, payer, notesOf(payer)) };
 }
 
-/** Returns the fees at the lowest prices that the chain can fall to. What they can't fund, no waiting can. */
+/**
+ * Returns the fees at the lowest prices that the chain can fall to. If a wallet can't pay these, waiting won't help.
+ */
 export function lowest(price: (draft: TxDraft) => Fees): (draft: TxDraft) => Fees {
   return (draft) => {
     const fees = price(draft);

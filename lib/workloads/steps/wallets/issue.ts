@@ -24,7 +24,7 @@ export interface Account {
 
 /** The purpose of a transaction. */
 export interface Purpose {
-  /** Completes "alice ..." as an order, such as `pay 10 units to bob`. */
+  /** Completes "alice ..." as an imperative, such as `pay 10 units to bob`. */
   readonly verb: string;
   /** Completes "alice's ...", such as `payment of 10 units to bob`. */
   readonly noun: string;
@@ -60,7 +60,8 @@ export function issue(tools: StepTools, request: Request): Promise<StepTransacti
   const claims = claimsOf(tools);
   const turns = [sender.key, ...(payer ? [payer.key] : []), ...(message ? [message.channel] : [])];
   const work = async () => {
-    // The time begins with its turn, so that many payments from one note each get their blocks.
+    // The deadline starts when the transaction's turn comes, so that each of many payments from one note gets its full
+    // time.
     const withinMs = request.withinMs ?? timeForBlocks(tools, [node], blocksToInclude(tools));
     const expected = `${sender.name} to be able to ${verb} within ${formatDuration(withinMs)}`;
     const tx = await patiently(tools, { node, expected, withinMs }, async (): Promise<Issued | NotYet> => {

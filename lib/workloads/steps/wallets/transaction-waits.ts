@@ -136,7 +136,7 @@ export function transactionWaits(
   };
 }
 
-/** Refuses to blame nodes for a mempool that they were never meant to keep. */
+/** Refuses to blame nodes for losing a mempool that isn't meant to survive a restart. */
 function checkKept(tools: StepTools, txs: readonly Watched[]): void {
   const haveOutlived = txs.every(({ issued }) => issued && hasOutlivedNodes(tools, issued));
   if (!haveOutlived || walletChain(tools).keepsMempool) return;

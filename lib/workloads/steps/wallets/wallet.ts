@@ -183,7 +183,7 @@ export class StepWallet extends Spender {
   /** @internal */
   constructor(tools: StepTools, name: string, keyOf: () => string, keeper?: string) {
     let made: Account | undefined;
-    // A key costs time, and most steps use no node's wallet.
+    // Deriving a key takes time, and most steps never use a node's wallet, so derive it on first use.
     const account = () => (made ??= { name, key: keyOf(), keeper });
     super(tools, account, true);
     this.name = name;

@@ -30,7 +30,7 @@ export const dataAvailability: WorkloadKind<DataAvailabilityOptions> = {
   checkWritten: (_options, { nodes }) => checkExecutors(nodes),
 
   check(options, plan, nodeKind) {
-    // The kind objects itself if its nodes store no blobs.
+    // The node kind reports its own error if its nodes store no blobs.
     if (nodeKind.program.storesBlobs === false) return [];
     return [
       ...checkExecutors(plan.topology.nodes),

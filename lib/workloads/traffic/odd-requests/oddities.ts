@@ -26,7 +26,7 @@ const REPEATS = [2, 33, 256];
 
 const isList = (value: Value): value is readonly Value[] => Array.isArray(value);
 
-/** An address only ever becomes text that is no address, so no request can send a node elsewhere. */
+/** An address is only ever changed into invalid text, so no request can make a node dial another host. */
 function changesOf(value: Value, unknown: string): readonly Change[] {
   if (typeof value === "number") {
     const beyond: Change[] = [-1n, 2n ** 64n].map((number) => [String(number), number, true]);

@@ -15,7 +15,10 @@ import { ownNotes } from "./payments.ts";
 const SMALL_BYTES = 4_096;
 const MOST_KEYS = 64;
 const MOST_SEQUENCERS = 4;
-/** Turns are short, in slots, so that the first key's has usually ended before the messages come. */
+/**
+ * The longest turn of a channel's key, in slots. It is short, so that the first key's turn has usually ended before the
+ * messages come.
+ */
 const LONGEST_TURN = 2;
 /** A burst has at most this many transactions, so a small `maxBytes` makes it smaller than a block. */
 const LONGEST_BURST = 64;

@@ -35,7 +35,8 @@ export function drawOperations(
   return () => {
     const kind = nextKind();
     const flaw = kind === "wrong" && nextFlaw();
-    // An earlier twin spends the note for the fee. Only a flaw that a node must refuse at once still shows then.
+    // A valid copy that is sent first spends the fee note. After that, only a flaw that nodes must refuse at once can
+    // be tested.
     const isAfter = flaw && oneIn(4) && FLAW_KINDS[flaw].mustRefuse;
     return {
       kind,

@@ -218,7 +218,7 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
   "zero-threshold": configuring({ threshold: 0, transferThreshold: 1 }),
   "zero-transfer-threshold": configuring({ transferThreshold: 0 }),
   "no-keys": configuring({ keys: [] }),
-  // No signature at all meets other code than one that is enough for the new threshold, but not for the present one.
+  // A node handles no signature in different code from too few signatures that would still meet the new threshold.
   async "too-few-signatures"(action, types) {
     const opened = await twoOfThree(action);
     return await inEach(action, opened, types, async (right) =>
@@ -254,7 +254,7 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
   "spend-deposit": async (action) => forgery(action, { inputs: await otherChannelsNotes(action) }, ownInput(action)),
   "no-notes": withNotes(async () => [[]]),
   "note-twice": withNotes(async ({ inputs }) => [[...inputs, ...inputs]]),
-  // A node may look only at the first note of a list, or be content with one right note.
+  // A node may wrongly check only the first note of a list, or accept a list in which just one note is valid.
   "foreign-notes": withNotes(async ({ type, inputs }, action) => {
     const foreign = await otherChannelsNotes(action);
     return [foreign, [...inputs, ...foreign], ...(type === "deposit" ? [] : [await ownNotes(action, 1, 2)])];

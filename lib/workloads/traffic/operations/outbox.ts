@@ -65,10 +65,10 @@ export function nodeOfRound<Node extends { planned: { stake: number } }>(
   return running.reduce((most, node) => (node.planned.stake > most.planned.stake ? node : most), next);
 }
 
-/** An entry has several transactions if they are rivals. One of them is enough. */
+/** An entry has several transactions if they conflict with each other. The chain needs to include only one of them. */
 interface Entry extends Tracked {
   readonly rivals: readonly Posted[];
-  /** How often it has become the oldest missing one. That happens again whenever its block loses. */
+  /** How often the entry has become the oldest missing one. That happens again whenever its block is abandoned. */
   misses: number;
 }
 
@@ -81,7 +81,7 @@ export class Outbox {
   readonly #tracker: Tracker<Entry>;
   #added = 0;
   readonly #wrong: TxHash[] = [];
-  /** The oldest missing entry, and what has happened since it became that. */
+  /** The oldest missing entry, and what has happened since it became the oldest. */
   #wait: { entry: Entry; from: number; since: number; rounds: number; taken: number } | undefined;
 
   /** @param k the chain's security parameter */
@@ -133,9 +133,10 @@ export class Outbox {
     }
     this.#wait = entry && { entry, from: height, since: ctx.clock.now(), rounds: 0, taken: 0 };
     if (!entry) return;
-    // It couldn't get in before the earlier ones, so its wait begins now.
+    // The entry couldn't be included before the earlier entries, so its wait begins now.
     entry.sentAt = height;
-    // A node that nobody hears puts a transaction into one losing block after another, so that it never becomes overdue.
+    // A node whose blocks reach no peer puts a transaction into one abandoned block after another, so it never becomes
+    // overdue.
     const losses = entry.misses++;
     if (losses > OWN_ROUNDS) await this.#resendAll(ctx, missing, losses);
   }

@@ -61,7 +61,7 @@ export function checkWallets(
     const message = "every stage has the rate 0, so nothing would be sent";
     return [{ code: "NR-PLAN-VALUE", path: "options.stages", message, hint: "Set at least one rate above 0." }];
   }
-  // A rate that is too high may be fitted, which needs the resolved plan.
+  // A rate that is too high may be lowered automatically, which needs the resolved plan.
   return blockIntervalMs === null ? [] : stages.flatMap((stage) => tooFast(stage, perBlock(stage), options, wallets));
 }
 

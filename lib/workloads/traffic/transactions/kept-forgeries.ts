@@ -28,7 +28,7 @@ export function keptForgeries(workload: string, options: TransactionsOptions, ke
       "double-spend": [note, note],
       "unknown-note": [{ ...note, id: unknownId(random) }],
     };
-    // The rest pays the fee, and the key that nothing else uses makes the id unique.
+    // The remainder pays the fee. The recipient is a key that nothing else uses, which makes the id unique.
     const outputs = [{ value: kind === "overspend" ? note.value + 1 : 1, pk: unknownId(random) }];
     return await chain.at(node).build([{ type: "transfer", inputs: inputs[kind], outputs }], signal);
   }

@@ -13,7 +13,7 @@ import { groupedShares, type TransactionsOptions } from "./options.ts";
 /** Amount of each transfer. It exceeds the fee, so that the recipient can spend it. */
 const AMOUNT = 10_000n;
 
-/** A fault holds up some transactions for many blocks, so a rate is fitted to this many times the wallets. */
+/** A fault holds up some transactions for many blocks, so with faults, a rate needs this many times as many wallets. */
 const FAULT_FACTOR = 2;
 
 /**
