@@ -34,7 +34,7 @@ export function checkClock(plan: Plan): readonly ValidationError[] {
 
 /**
  * Returns the unit of time in which a run polls its nodes. It is a slot. But polling slows a fast clock down, so there
- * it is a fifth of the time between blocks if that is longer. That gives each block as many looks as at the usual pace.
+ * it is a fifth of the time between blocks if that is longer. That gives each block as many polls as at the usual pace.
  */
 export function pollUnitMs({ clock, consensus: { slotMs, f } }: Plan): number {
   return clock ? slotMs * Math.max(1, Math.round(0.2 / f)) : slotMs;

@@ -57,12 +57,12 @@ function fittable(
   const judgesThroughput = () =>
     knownExpectations(plan, registry).some(({ kind, options }) => kind.planning?.judgesThroughput?.(options));
   const isAllowed = ({ path, onlyDefault, onlyImplied, changesLoad }: Fit) => {
-    // The chain of an attached network is a fact, and it can be so slow that a longer run would take hours.
+    // An attached network's chain can't be changed, and it can be so slow that a longer run would take hours.
     if (deployer.attaches && (path === "durationMs" || path.startsWith("consensus."))) return false;
     if (path === "durationMs") return settings.lengthens || (hasOwnPace(nodeKind) && !sources.overrideOf(path));
     if (onlyImplied) return !sources.isSet(path);
     if (onlyDefault) return hasOwnPace(nodeKind) && !sources.isSet(path) && !writtenOptions.includes(path);
-    // A flag or a variable is about this very run, so its value is meant as it stands.
+    // A flag or a variable is given for this particular run, so its value is never adjusted.
     return sources.overrideOf(path) === undefined && !(changesLoad && judgesThroughput());
   };
   return validationErrors.filter(({ fits }) => fits?.every(isAllowed));

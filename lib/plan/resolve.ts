@@ -53,7 +53,7 @@ export interface ResolvedPlan {
   readonly writtenMs: ReadonlyMap<string, number>;
   /** Maps each part of the plan to the `file:line`, flag or variable that set it. */
   readonly sources: Sources;
-  /** Set if the run may fit nothing either. */
+  /** Set if the run, like the planner, may not adjust any setting. */
   readonly isStrict?: true;
   /** The changes made to suit this machine. They are listed outside the plan, because a flag reproduces them. */
   readonly fittedToMachine?: readonly Fitted[];

@@ -40,7 +40,7 @@ export function changeRows(comparison: Comparison): string[][] {
   });
 }
 
-/** Words a change: `p50 latency went from 1.36s to 1.67s (+23 %, tolerance 10 %)`. */
+/** Describes a change: `p50 latency went from 1.36s to 1.67s (+23 %, tolerance 10 %)`. */
 export function changeSentence({ name, before, after, unit, percent, tolerance, outcome }: Change): string {
   const details = [
     percentText(percent, tolerance),
@@ -51,7 +51,7 @@ export function changeSentence({ name, before, after, unit, percent, tolerance, 
   return details.length === 0 ? values : `${values} (${details.join(", ")})`;
 }
 
-/** Words each regression of a plan. */
+/** Describes each regression of a plan. */
 export function regressionsOf(comparison: Comparison): string[] {
   const { changes, failed, runs } = comparison;
   const failures = `${failed.after} of ${counted(runs.after.length, "run")} failed, and none in the baseline`;

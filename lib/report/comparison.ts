@@ -57,7 +57,10 @@ export const NOISE_CHANCE = 0.001;
 /** Fewer runs, on both sides together, say so little about the noise that it would excuse any change. */
 export const FEWEST_RUNS = 6;
 
-/** Compares the runs of each plan with the baseline's runs of the same scenario. Plans that only it has come last. */
+/**
+ * Compares the runs of each plan with the baseline's runs of the same scenario. Plans that only the baseline has come
+ * last.
+ */
 export function compareRuns(before: readonly Sample[], after: readonly Sample[], tolerances: Tolerances): Comparison[] {
   const [baselines, groups] = [byPlan(before), byPlan(after)];
   const matches = groups.map((group) =>
@@ -132,7 +135,8 @@ interface Group {
 
 function byPlan(samples: readonly Sample[]): readonly Group[] {
   const groups = new Map<string, Group[]>();
-  // Equal simulations would make the noise look smaller than it is. Their id is no proof: other builds have it too.
+  // Equal simulations would make the noise look smaller than it is. Equal run ids don't prove that, because runs of
+  // other builds get the same id.
   const isCopy = (a: Sample, b: Sample) =>
     a.runId === b.runId && a.verdict === b.verdict && JSON.stringify(a.figures) === JSON.stringify(b.figures);
   for (const sample of samples) {

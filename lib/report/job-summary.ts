@@ -24,7 +24,8 @@ export function openJobSummary(path: string | undefined, warn: (text: string) =>
     append: (markdown) => attempt(() => appendFileSync(path, markdown)),
     setNotice(markdown, isLast) {
       if (!isRewritable && !isLast) return;
-      // The new notice comes before the old one goes, so that the file has one whenever this process is killed.
+      // Append the new notice before removing the old one, so that the file has a notice even if this process is
+      // killed.
       attempt(() => appendFileSync(path, markdown));
       if (notice !== "") attempt(() => cutOut(path, notice));
       notice = markdown;

@@ -15,7 +15,7 @@ export class LastScrape {
   #scrapedAt: number | null = null;
   /** The longest time between two scrapes. A shorter one may be that between two scrapers. */
   #intervalMs: number | null = null;
-  /** Stands for the newest verdict, until a scrape has it. */
+  /** A token for the newest verdict. It is cleared once a scrape has seen that verdict. */
   #unseen: object | null = null;
 
   constructor(clock: Clock) {

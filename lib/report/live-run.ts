@@ -131,7 +131,7 @@ export class LiveRun {
   }
 }
 
-/** Words a time that is left, to the second: `about 1m05s left`. */
+/** Formats the remaining time, to the second: `about 1m05s left`. */
 export function leftText(ms: number): string {
   const whole = Math.ceil(ms / 1_000);
   const [h, m, s] = [Math.floor(whole / 3_600), Math.floor(whole / 60) % 60, whole % 60];

@@ -273,7 +273,7 @@ export function headlineLimits(judged: JudgedExpectation): readonly ShownLimit[]
   return hasTrait("limitsMetrics")(judged) && judged.details?.some(isOmitted) ? [] : broken;
 }
 
-/** Words a metric and its limit: `p95 latency was 7.67s, limit 6s`. */
+/** Describes a metric and its limit: `p95 latency was 7.67s, limit 6s`. */
 export function limitSentence(shown: ShownLimit): string {
   const { name, unit, side, limitText } = shown;
   const limit = `${side === "at most" ? "limit" : "minimum"} ${limitText}`;

@@ -33,7 +33,7 @@ export function caveatsOf(expectations: readonly JudgedExpectation[]): Caveats {
   ];
 }
 
-/** Words a remark for outputs that have no place for its kind. */
+/** Formats a remark for outputs that have no place for its kind. */
 export function remarkText({ kind, text }: Remark): string {
   return `${kind === "known" ? "known bug" : "warning:"} ${text}`;
 }

@@ -114,7 +114,7 @@ function judgementFailure(judged: JudgedExpectation, trouble: readonly string[])
   return { outcome, title: `${expectation}: ${headline}`, expectation, quoted, source, findings };
 }
 
-/** Words a finding with the name of its metric instead of the identifier. */
+/** Formats a finding with the name of its metric instead of the identifier. */
 function inWords({ figure, said }: Extract<Detail, { figure: string }>, judged: JudgedExpectation): string {
   return labelOf(figure, judged).name + said;
 }

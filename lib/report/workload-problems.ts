@@ -4,7 +4,7 @@ import { isSteps } from "../model/steps.ts";
 import type { Place } from "../plan/call-site.ts";
 import type { RunReport } from "../runner/record/run-report.ts";
 
-/** A workload that has a share in a run's verdict. */
+/** A workload that contributes to a run's verdict. */
 export interface WorkloadProblem {
   readonly workload: string;
   readonly outcome: "failed" | "inconclusive";

@@ -121,7 +121,10 @@ export const exploreCommand: CommandDetail = {
     }),
 };
 
-/** No earlier pass may stand in for a search that ends with an error. Earlier findings stay, so a typo loses none. */
+/**
+ * Removes an earlier pass, so that it isn't taken for the result of a search that ends with an error. Earlier findings
+ * stay, so that a typo loses none.
+ */
 function forgetSuccess(args: Arguments, context: CliContext): void {
   unlessRefused(() => {
     const out = outFolder(args, context);
@@ -280,7 +283,10 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
   return exit;
 }
 
-/** A search with a file can do without its memory, so it accepts a folder that has another coverage.json. */
+/**
+ * A search with a file can do without its stored coverage and findings, so it accepts a folder that has another
+ * coverage.json.
+ */
 function memoryIfPossible(saved: string, name: string, { errors }: CliContext): Memory | undefined {
   if (!hasForeignCoverage(saved)) return new Memory(saved, name, "");
   notesTo(errors).warn(

@@ -104,7 +104,7 @@ export const runCommand: CommandDetail = {
 
 const AS_COMMAND = { ...runCommand, name: "run", parameters: "<file>", summary: "" };
 
-/** Takes back the results of an earlier command, which would stand in for this one if it is refused. */
+/** Removes the results of an earlier command. Otherwise they would be taken for this command's if it is refused. */
 function forgetEarlier(args: Arguments, context: CliContext): void {
   forgetNamedReports(args, context);
   const out = unlessRefused(() => outFolder(args, context));

@@ -55,7 +55,7 @@ export const summaryCommand: CommandDetail = {
     // A run folder is evidence, so nothing is added to it.
     const pageFolder = folders.length === 1 && !isRunFolder(first) ? first : context.folder;
     const page = args.has("no-report") ? null : join(pageFolder, SUMMARY_FILE);
-    // If the folders are refused, no earlier success may stand in for them.
+    // Remove earlier reports, so that an old success isn't taken for the result if the folders are refused.
     forgetReports(requests);
     if (page) removeOwnFile(page, isSummaryPage);
     const weighedBy = (record: string) => {

@@ -46,7 +46,7 @@ export const whyCommand: CommandDetail = {
       const name = (!isUnfinished(report) && report.title) || lock.plan.name;
       const title = printable(`${isCopy ? "INCOMPLETE" : verdict.toUpperCase()}  ${name}, run ${runId}`);
       const decidedBy = isUnfinished(report) ? [] : (report.decidedBy ?? []);
-      // The reasons already cover the expectations, so the head has only what else has a share in the verdict.
+      // The reasons already cover the expectations, so the head has only what else contributes to the verdict.
       const rest = decidedBy.length > 0 ? worstOf([], events) : { verdict, why };
       const hasHead = rest.verdict === verdict && (decidedBy.length === 0 || history.failedStep === null);
       const head = hasHead ? `${title}\n${wrap(printable(rest.why), output.columns(), "  ")}\n` : `${title}\n`;

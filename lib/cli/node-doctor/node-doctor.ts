@@ -85,7 +85,7 @@ export async function examineNode(
   }
 }
 
-/** What holds shares rows, and what differs comes last, so that it is still on the screen. */
+/** Assumptions that hold share rows. Those that differ come last, so that they are still on the screen. */
 function text(title: string, assumptions: readonly Tried[], file: string, screen: Output): string {
   const paint = paintFor(screen);
   const width = Math.max(...assumptions.map(({ name }) => name.length));

@@ -11,14 +11,17 @@ import type { SupervisedPod } from "./pods/supervised-pod.ts";
 import { HEARTBEAT_MS } from "./supervisor/protocol.ts";
 import type { SupervisorClient } from "./supervisor-client.ts";
 
-/** A supervisor is silent after this many looks without an update. Looks don't pass while this process is busy. */
+/**
+ * A supervisor counts as silent after this many polls without an update. No polls are counted while this process is
+ * busy.
+ */
 const SILENT_LOOKS = 3;
 /** A slow exchange can hide an offset, so each clock is read this often. */
 const CLOCK_READS = 3;
 
 type Pod = Pick<SupervisedPod, "machine" | "supervisor" | "runsProgram">;
 
-/** A supervisor's state at the last look. */
+/** A supervisor's state at the last poll. */
 interface Heard {
   updates: number;
   missed: number;
@@ -27,7 +30,7 @@ interface Heard {
 
 /** Watches the machines of a run's pods, so that their trouble isn't blamed on the nodes. */
 export class Machines {
-  /** The machines with a silent supervisor at the last look. */
+  /** The machines with a silent supervisor at the last poll. */
   silent: readonly string[] = [];
   readonly #api: KubeApi;
   readonly #events: EventSink;
@@ -72,7 +75,10 @@ export class Machines {
     }
   }
 
-  /** Checks the way to a pod after a request to its node has failed, and records it if that is broken. */
+  /**
+   * Checks the network path to a pod after a request to its node has failed, and records an outage if the path is
+   * broken.
+   */
   async isCutOff(pod: Pod): Promise<boolean> {
     const { machine, supervisor, runsProgram } = pod;
     if (!supervisor || !runsProgram || this.#signal.aborted) return false;

@@ -180,7 +180,10 @@ export class Tenancy {
     return left.map(({ what, remove }) => ({ kind: "kubernetes", id: what, remove }));
   }
 
-  /** In a Job, returns the Job's Lease, or the worker's pod. It owns the network, which so ends even if the pod is killed. */
+  /**
+   * In a Job, returns the Job's Lease, or the worker's pod. It owns the network, so the network is removed even if the
+   * pod is killed.
+   */
   async #jobOwners(): Promise<V1OwnerReference[]> {
     const worker = this.#options.env[JOB_OWNER];
     if (worker !== undefined) return [JSON.parse(worker) as V1OwnerReference];

@@ -6,7 +6,7 @@ import type { NodeRequest, NodeResponse, OpenResponse, Transport } from "../../m
 import type { WatchedAnswer } from "./supervisor/protocol.ts";
 import type { SupervisorClient } from "./supervisor-client.ts";
 
-/** Time for the way to the supervisor and back, on top of the node's own time limit. */
+/** Time for the round trip to the supervisor, on top of the node's own time limit. */
 const DETOUR_MS = 3_000;
 /** A gateway or the API server may answer with these statuses in place of the node. */
 const DOUBTFUL = [429, 502, 503, 504];
@@ -17,7 +17,7 @@ interface Watched {
   /** Carries the requests that aren't watched. */
   readonly direct: Transport;
   readonly supervisor: SupervisorClient;
-  /** Called after a request has failed. Returns true if the way to the pod is broken. */
+  /** Called after a request has failed. Returns true if the network path to the pod is broken. */
   isCutOff(): Promise<boolean>;
 }
 

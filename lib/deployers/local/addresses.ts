@@ -78,7 +78,10 @@ export const SYSTEM_ADDRESSES =
     ? { candidates: loopbackCandidates, mostNodes: MOST_NODES_IN_BLOCK }
     : { candidates: portCandidates, mostNodes: CELLS * NODES_PER_CELL };
 
-/** Returns the host of a node's gates: its twin in the other half of the run's block. Only Linux has such addresses. */
+/**
+ * Returns the host of the relay in front of a node's ports: the matching address in the other half of the run's block.
+ * Only Linux has such addresses.
+ */
 export function gateHost(host: string): string {
   const n = host.split(".").reduce((sum, byte) => ((sum << 8) | Number(byte)) & 0xff_ff_ff, 0);
   return loopback(n ^ (BLOCK_SIZE / 2));

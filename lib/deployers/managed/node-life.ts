@@ -101,7 +101,7 @@ export class NodeLife {
     const { at, isOverdue } = this.#request;
     const { signal: asked, code: cleanCode } = this.#options.stopping;
     const seen = { asked, ms: Math.round(endedAt - at), code, signal };
-    // Some containers get SIGKILL at once, because their program can't be asked.
+    // Some containers get SIGKILL at once, because their program can't be asked to stop.
     if (signal === "SIGKILL" || code === shellCode("SIGKILL"))
       return isOverdue ? { ...seen, outcome: "killed" } : undefined;
     const isClean = signal === asked || code === 0 || code === cleanCode || code === shellCode(asked);

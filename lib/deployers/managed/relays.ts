@@ -7,11 +7,14 @@ import { isService } from "../../model/service.ts";
 
 /** The tasks of a run's relays. */
 export interface RelayTasks {
-  /** True if they carry all packets between nodes, and so make all faults of links. */
+  /** True if the relays carry all packets between nodes, and so inject all link faults. */
   readonly links: boolean;
-  /** True if they tell each node its own time. */
+  /** True if the relays serve each node its own time. */
   readonly clocks: boolean;
-  /** Set if they carry the connections of services and custom nodes. Returns the host that stands for a member's own. */
+  /**
+   * Set if the relays carry the connections of services and custom nodes. Returns the host that stands for a member's
+   * own.
+   */
   readonly gateOf?: ((host: string) => string) | undefined;
 }
 

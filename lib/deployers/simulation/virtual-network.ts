@@ -176,7 +176,10 @@ export class VirtualNetwork {
     this.#node(name).recordsLeft = records;
   }
 
-  /** Lets a node die between its next write and the messages that follow, and calls back then. Without a callback, it lives. */
+  /**
+   * Lets a node die between its next write and the messages that follow, and calls back then. A call without a callback
+   * cancels the kill.
+   */
   killAtWrite(name: string, onKilled?: () => void): void {
     this.#node(name).onLastWrite = onKilled;
   }

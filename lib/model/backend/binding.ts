@@ -31,7 +31,7 @@ const boundNodeSchema = v.object({
   relay: v.optional(
     v.object({ from: v.string(), to: v.record(v.string(), addressSchema), front: v.optional(addressSchema) }),
   ),
-  /** Set if a relay stands before its ports: the host at which services and custom nodes reach them. */
+  /** Set if a relay is in front of the node's ports: the host at which services and custom nodes reach them. */
   gate: v.optional(v.string()),
   /** The node's own time server, as `HOST:PORT`. Set if faults shift its clock. */
   timeServer: v.optional(v.string()),

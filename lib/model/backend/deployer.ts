@@ -103,9 +103,14 @@ export interface Deployer {
   capabilities(): readonly Capability[];
   /** The capabilities that work only if the nodes can apply the fault themselves. */
   readonly needsNodes: readonly Capability[];
-  /** The faults that it makes with relays, for nodes that work with those. These need nothing else from the nodes. */
+  /**
+   * The faults that the backend injects with relays, for nodes that support relays. The nodes need no other support for
+   * them.
+   */
   readonly relayed?: readonly Capability[];
-  /** True if a relay can stand before the ports of any program, which gives it all faults of links. */
+  /**
+   * True if the backend can put a relay in front of any program's ports, which makes all link faults possible for it.
+   */
   readonly hasGates?: boolean;
   /** The only node kinds that it can run; absent when it can run all. */
   readonly nodeKinds?: readonly string[];

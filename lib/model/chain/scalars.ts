@@ -1,4 +1,4 @@
-// Node 20.0 has no `hash`, and must load the library to hear that it is too old.
+// Node 20.0 has no `hash`, and must still load this module so that the user is told that Node is too old.
 import crypto from "node:crypto";
 
 /** The order of the group that Ed25519's base point generates (RFC 8032, section 5.1). */

@@ -106,7 +106,10 @@ export type Funding = { readonly node: string } & (
   | { readonly type: "submitted"; readonly tx: TxHash; readonly payers: readonly NotePublicKey[] }
 );
 
-/** Asks one node. Methods throw as those of its client do. An absent method or a null means that it can't tell. */
+/**
+ * Queries one node. Methods throw the same errors as the node's client. An absent method or a null result means that
+ * the node can't provide the information.
+ */
 export interface LedgerReader {
   /**
    * Returns null if the node lacks the block.
@@ -146,7 +149,7 @@ export interface ChainLedger {
   readonly hasRewards?: boolean;
   /** True if nodes forget declarations that were never withdrawn. */
   readonly declarationsLapse?: boolean;
-  /** A node's wallet keeps the notes of a payment from other payments for this many blocks. Absent if that is unknown. */
+  /** A node's wallet reserves the notes of a payment for this many blocks. Absent if that is unknown. */
   readonly reservedBlocks?: number;
   /** Says what these nodes can't be asked, for the verdict. */
   readonly limits?: string;

@@ -32,7 +32,7 @@ export interface KnownFault extends v.InferOutput<typeof KnownFaultSchema> {
   readonly confirmedIn?: readonly string[];
   /** Alternative sets of conditions, of which at least one must also hold. Only a node kind's table can use this. */
   readonly anyOf?: readonly KnownFault["where"][];
-  /** The first release without it. There and later, the same finding is a new fault. */
+  /** The first release without the bug. From that release on, the same finding counts as a new bug. */
   readonly fixedIn?: string;
   /** Set if only old releases have the fault. In a build from source, it counts as a new fault. */
   readonly onlyInReleases?: true;

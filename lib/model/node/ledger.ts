@@ -48,7 +48,7 @@ export interface Inscribed {
   readonly bytes: Uint8Array;
 }
 
-/** The ledger as one node shows it. Its methods throw as those of the node's client do. */
+/** The ledger as one node shows it. Its methods throw the same errors as the node's client. */
 export interface LedgerClient {
   /** Returns the notes of a key at the node's tip. */
   notes(owner: NotePublicKey, signal: AbortSignal): Promise<readonly OwnedNote[]>;

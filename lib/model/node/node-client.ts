@@ -65,9 +65,11 @@ export interface Transport {
    * Absent if the backend can't watch nodes.
    */
   changed?(): Promise<void> | null;
-  /** Is told of an answer that lacks a field, or has it with another type. Set if the node's version may explain that. */
+  /**
+   * Called for an answer that lacks a field, or has it with another type. Set if the node's version may explain that.
+   */
   onUnknownForm?(route: string, difference: string): void;
-  /** Is told of an answer whose status isn't 2xx, because the node's version may explain that too. */
+  /** Called for an answer whose status isn't 2xx, because the node's version may explain that too. */
   onRefusal?(route: string, response: NodeResponse): void;
   /** Closes the connections to the node. */
   close(): Promise<void>;

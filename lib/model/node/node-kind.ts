@@ -22,7 +22,7 @@ interface NamedProgram {
   readonly knownFaults?: readonly BuildFault[];
   /** Finds settings that nodes of this kind don't support. Paths start at the plan's root. */
   validationErrors?(plan: Plan): readonly ValidationError[];
-  /** Finds settings that suit these nodes badly. Each is fitted if that is allowed, and otherwise left alone. */
+  /** Finds settings that suit these nodes badly. Each is adjusted if that is allowed, and otherwise left alone. */
   suggestions?(plan: Plan): readonly ValidationError[];
   /** Returns the secrets in files that the user gives the nodes. They are hidden like variables with these names. */
   secretsOf?(plan: Plan): Promise<Readonly<Record<string, string>>>;
@@ -51,7 +51,7 @@ export type NodeKind = ChainKind | ServiceKind;
 
 /**
  * Returns true if a kind's chain has other defaults than the embedded one. The durations of a scenario were probably
- * not chosen for it, so they are fitted.
+ * not chosen for it, so the planner adjusts them.
  */
 export function hasOwnPace({ chain }: NodeKind): boolean {
   return chain?.consensus !== undefined;
@@ -67,7 +67,7 @@ export function lotteryOf({ chain }: NodeKind, plan: Plan): (alive: readonly num
   const delay = blendDelaySlots(plan);
   return (alive, total) => {
     const won = chain?.occupancy(plan.consensus, alive, total) ?? 0;
-    // While Blend holds a block back, other leaders only make rivals of it.
+    // While Blend delays a block, other leaders can only make competing blocks, which don't extend the chain further.
     return won / (1 + won * delay);
   };
 }

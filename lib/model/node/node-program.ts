@@ -179,7 +179,7 @@ export interface NodeProgram {
   readonly fast?: FastProfile;
   /** Set if a node starts at the genesis after every restart, so that only its peers keep the chain. */
   readonly forgetsChain?: true;
-  /** Set if a node goes on from a copy of a state. */
+  /** Set if a node can start from a copy of a saved state. */
   readonly snapshots?: SnapshotSupport;
   /** The sources that a plan's named programs may have. Absent if the kind can't run programs by name. */
   readonly programSources?: readonly NonNullable<PlannedProgram["source"]>["type"][];

@@ -74,7 +74,7 @@ export interface MiningState {
   readonly claimsByItself: boolean;
 }
 
-/** Requests to a node's own wallet and services. Its methods throw as those of the node's client do. */
+/** Requests to a node's own wallet and services. Its methods throw the same errors as the node's client. */
 export interface ServiceClient {
   fund(order: FundingOrder): Promise<Reply<NodeFunded>>;
   /** Claims the reward for one of the node's blocks. */

@@ -16,10 +16,10 @@ const int = v.pipe(v.number(), v.integer());
 export const nodeStop = v.object({
   node: v.string(),
   start: int,
-  /** The signal that asked it. */
+  /** The signal that asked the node to stop. */
   asked: v.string(),
   ms: v.number(),
-  /** `crashed` if it ended by itself, but not as a healthy node of its kind does. */
+  /** `crashed` if the node ended by itself, but not as a healthy node of its kind does. */
   outcome: v.picklist(["clean", "crashed", "killed"]),
   code: v.nullable(int),
   signal: v.nullable(v.string()),

@@ -6,7 +6,7 @@ export interface StartSettings {
   readonly peers?: readonly string[];
   /** The peers from which it downloads the chain before it goes online. */
   readonly downloadFrom?: readonly string[];
-  /** Set if the node gives up the plan's initial download as soon as an operator's node does. */
+  /** Set if the node gives up the plan's initial download as quickly as a node with default settings. */
   readonly isImpatient?: true;
   /** Further arguments for its program. */
   readonly args?: readonly string[];

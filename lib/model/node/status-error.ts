@@ -30,7 +30,7 @@ export class LongAnswerError extends CodedError {
   }
 }
 
-/** Returns the answer in which a node blames itself for a failure; null for all other errors. */
+/** Returns the node's answer if the error is a server error (status 500 or more); null for all other errors. */
 export function serverErrorOf(thrown: unknown): StatusError["answer"] | null {
   return thrown instanceof StatusError && thrown.answer.status >= 500 ? thrown.answer : null;
 }

@@ -22,7 +22,10 @@ import { createNodeClient } from "../client/node-client.ts";
 import { outlineOf, wholeTx } from "../client/outline.ts";
 import { namedKey } from "./named-keys.ts";
 
-/** The feed reads each block before the model does. So many wait, decoded, for the model's next look. */
+/**
+ * The block feed fetches each block before the ledger check needs it. This many decoded blocks are cached for that
+ * check.
+ */
 const WAITING_BLOCKS = 32;
 
 /** Connects to embedded nodes, and describes their chain to the model of the ledger. */
@@ -104,7 +107,7 @@ function accountsOf({ seed, topology, wallets }: Plan, { tx, leaders }: Genesis)
 }
 
 function decoder(): (block: Block) => DecodedBlock {
-  // A few wallets send many transactions, and a key's owner costs a hash.
+  // Caches each key's owner, because computing it costs a hash, and a few wallets send many transactions.
   const owners = new BoundedMap<string, NotePublicKey>(1_024);
   const decodeTx = ({ tx, ledgerProof }: SignedTx): DecodedTx => {
     const hash = ledgerHash(tx.ledger);

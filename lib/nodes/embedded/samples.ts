@@ -21,7 +21,7 @@ const SAMPLES: Partial<Record<RouteName, Omit<RouteSample, "method" | "path">>> 
   blacklistedPeers: { ownFields: "all" },
   libStream: { onlyMalformed: true, lines: "endless" },
   block: { sample: ({ tip }) => ({ body: tip }), probes: (material) => blockProbes(material, (body) => ({ body })) },
-  // A valid one would open a channel, and one with a wrong parent would wait in the mempool for ever.
+  // A valid inscription would open a channel, and one with a wrong parent would wait in the mempool for ever.
   submit: {
     onlyMalformed: true,
     sample({ unknown }) {
@@ -48,7 +48,10 @@ const SAMPLES: Partial<Record<RouteName, Omit<RouteSample, "method" | "path">>> 
   balance: { refusesWith, sample: ({ key, tip }) => ({ url: { pk: key, tip } }) },
 };
 
-/** The routes of the embedded node's main API, but for payments, which only `up` enables. Those of its testing API are the runner's own controls. */
+/**
+ * The routes of the embedded node's main API, except payments, which only `up` enables. Those of its testing API are
+ * the runner's own controls.
+ */
 export const EMBEDDED_SAMPLES: readonly RouteSample[] = Object.entries(ROUTES)
   .filter(([, route]) => route.port === "api" && route !== ROUTES.pay)
   .map(([name, { method, path }]) => ({ method, path, ...SAMPLES[name as RouteName] }));

@@ -8,7 +8,7 @@ import type { Common } from "./client.ts";
 import { NOMOS_ROUTES } from "./routes.ts";
 import { noteIds } from "./transaction.ts";
 
-/** Describes a chain of `nomos-node` to the model of the ledger. These nodes tell little about theirs. */
+/** Describes a chain of `nomos-node` to the model of the ledger. These nodes report little about their ledger. */
 export function nomosLedger({ notes, wallets }: Common): ChainLedger {
   const outputs = [...notes.created].map(([id, { pk, value }]) => ({ id, owner: pk, value: BigInt(value) }));
   return {

@@ -89,7 +89,7 @@ export async function missingTasks(settings: NomosSettings, env: Variables): Pro
   const isNamed = (validator ?? bundle ?? image) !== undefined;
   const builds = !isNamed && Boolean(env["NOMOS_NODE_PATH"]);
   const { name } = PROGRAMS.validator;
-  // Without a program or a checkout, circuits would be downloaded in vain.
+  // Without a program or a checkout, circuits would be downloaded for nothing.
   if (!isNamed && !builds && !findTool(name, env) && !findTool(join(BUNDLE, name), env)) return [];
   // The check of the program reports a broken bundle.
   const folder = bundle === undefined ? undefined : await unpacked(bundle, revision).catch(() => null);

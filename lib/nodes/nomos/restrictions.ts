@@ -12,7 +12,10 @@ export const REST_MS = 17_000;
 
 /** The usual time from the stop of a node until it follows the chain again: its rest, and 12 to 19 s to catch up. */
 const RESTART_MS = 40_000;
-/** Five healthy nodes lacked up to 4 of 45 copies. One of them that kept no shares would lack a fifth. */
+/**
+ * The share copies that may be missing. Five healthy nodes lacked up to 4 of 45, whereas one node that keeps no shares
+ * would make a fifth go missing.
+ */
 const MISSING_COPIES_PERCENT = 10;
 /** Each node's file lists every wallet, and the node reads it slowly. */
 const MAX_WALLETS = 10_000;

@@ -44,7 +44,7 @@ export async function patchValidationErrors(
   return validationErrors;
 }
 
-/** Returns what the program has against a patch, with the key that causes it; null if it accepts the patch. */
+/** Returns the program's error for a patch, with the key that causes it; null if it accepts the patch. */
 export async function defectOf(patch: Json, trial: PatchTrial): Promise<string | null> {
   const complain: Complain = (tried) => complaintOf(tried, trial);
   const complaint = await complain(patch);

@@ -25,7 +25,7 @@ import { tooShortToJudge } from "./window.ts";
 /** The result of all checks of a plan. */
 export interface Findings {
   readonly validationErrors: readonly ValidationError[];
-  /** Settings that suit the nodes badly. They are fitted if that is allowed, and otherwise left alone. */
+  /** Settings that suit the nodes badly. They are adjusted if that is allowed, and otherwise left alone. */
   readonly suggestions: readonly ValidationError[];
   readonly warnings: readonly ValidationError[];
   /** Absent if the plan has validation errors. */

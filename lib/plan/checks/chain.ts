@@ -52,7 +52,7 @@ function checkSharedStake({ plan, nodeKind, wrong }: CheckContext): ValidationEr
 function checkSettings({ plan, nodeKind, wrong }: CheckContext): ValidationError[] {
   if (!wrong.sound("nodeKind")) return [];
   const taken = (nodeKind.chain && nodeKind.variedSettings) ?? {};
-  // That option is refused itself, and the user didn't write the settings that it brings.
+  // `publicNetwork` is already refused, and the user didn't write the settings that it implies.
   if (plan.chain?.publicNetwork && Object.keys(taken).length === 0) return [];
   const lacking = Object.keys(plan.chain?.settings ?? {}).filter((setting) => !(setting in taken));
   return lacking.map((setting) => ({

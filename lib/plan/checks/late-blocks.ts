@@ -15,7 +15,7 @@ import type { CheckContext } from "./context.ts";
  */
 export const HOP_MS = 20;
 
-/** The way that takes a block longest. */
+/** The slowest path of a block through the network. */
 export interface Crossing {
   readonly from: string;
   readonly to: string;
@@ -35,7 +35,7 @@ export function slowestCrossing(
   const byName = new Map(nodes.map((node) => [node.name, node]));
   const mostHops = layout === "full" ? 1 : nodes.length;
   let slowest: Crossing = { from: "", to: "", hops: 0, ms: 0 };
-  // The slowest way ends at nodes that lead nowhere else.
+  // The slowest path ends at leaf nodes.
   for (const { name: from } of layout === "full" ? nodes : nodes.filter(isLeaf)) {
     const open = [{ to: from, via: from, hops: 0, ms: 0 }];
     for (let way = open.pop(); way; way = open.pop()) {

@@ -83,7 +83,7 @@ export function withInstalls(own: readonly PlannedTask[], programs: readonly Pla
   return tasks;
 }
 
-/** Objects to a name that none of the programs has. Returns nothing if one has it. */
+/** Returns a validation error if no program has this name, and nothing otherwise. */
 export function unknownProgram(name: string, programs: readonly { name: string }[] = [], path = ""): ValidationError[] {
   const known = programs.map((program) => program.name);
   if (known.includes(name)) return [];

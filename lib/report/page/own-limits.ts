@@ -11,7 +11,7 @@ export function ownLimitsOf(judged: JudgedExpectation): readonly ShownLimit[] {
   if (judged.outcome !== "failed" || BUILT_IN_EXPECTATIONS.has(judged.kind)) return [];
   const names = Object.keys(judged.limits);
   const bounds = names.map((name): Bound => {
-    // A single limit is the one that broke, which tells its side.
+    // If there is only one limit, it must be the broken one, which shows whether it is a minimum or a maximum.
     const isMinimum = names.length === 1 && Number(judged.figures[name]) < Number(judged.limits[name]);
     return [name, isMinimum ? "at least" : "at most", name];
   });

@@ -27,7 +27,7 @@ const COUNTED: Readonly<Partial<Record<Tally["topic"], string>>> = {
 
 /** The length of a sentence that fits on one line of the first screen. */
 const SENTENCE = 130;
-/** The section Why has all lines. */
+/** The first screen shows at most this many lines. The page's section "Why" has them all. */
 const MOST_LINES = 4;
 
 /** Returns the verdict's reason in one sentence. @param failures the most important first */
@@ -52,7 +52,7 @@ export function shownFailure(
   history: History,
 ): ShownFailure | null {
   const [worstFailure] = failures;
-  // A check that says nothing but its summary, which is the verdict's sentence, leaves the room to the next failure.
+  // Skip a check that has only its summary, which the verdict's sentence already shows, in favour of the next failure.
   const first = failures.find((one) => one.outcome === worstFailure?.outcome && !isBare(one)) ?? worstFailure;
   if (!first) return null;
   const { facts = [], quoted = [], source } = first;

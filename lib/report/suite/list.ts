@@ -113,7 +113,7 @@ export function createListReporter({ screen, isLive, clock, now }: Surroundings)
             isNews = !failures.has(key);
             if (isNews) failures.set(key, block);
           }
-          // The repeats of a test share one line at the end. Only news can't wait for that.
+          // The repeats of a test share one line at the end. Only a new kind of failure is printed at once.
           hasRepeats ||= !!test?.isRepeated;
           if (test?.isRepeated && !isNews) return;
           const detail =

@@ -61,7 +61,7 @@ export function allIncluded(
   const { k, slotMs } = plan.consensus;
   const awaitsFinality = nodeKind.chain?.keptWallets !== undefined;
   const settleMs = 2 * settleSlots(k, healthyNetwork(plan, nodeKind).occupancy) * slotMs;
-  /** The chain's height at the last moment when nothing was missing any more. */
+  /** The chain's height when it most recently came to contain everything that was sent. */
   let completeAt: number | null = null;
   return waitFor({
     clock,

@@ -53,7 +53,7 @@ export async function startRunnerJob(tenancy: Tenancy, job: RunnerJob): Promise<
   await pod.create([secretOf(release, shape, { token }), ...runnerObjects(tenancy, shape, terms, resources)]);
   await tieLeaseToJob(tenancy);
   await pod.answers();
-  // The runner has its place first, so that the workers can't use up a quota before it.
+  // The runner's pod is placed first, so that the workers can't use up a quota that it needs.
   const workers = job.workers === undefined ? [] : workerObjects(tenancy, job.workers, resources);
   for (const object of workers) await tenancy.apply(object);
   await job.onTakeOver();

@@ -29,13 +29,13 @@ export interface WorkerTerms {
 
 /** Tracks the pods of a search's workers. Their Job replaces each one that is lost. */
 export class WorkerPods {
-  /** Reports that a pod has become free, or that there is no hope for one. */
+  /** Reports that a pod has become free, or that no pod will become available. */
   readonly changes = new Changes();
   readonly #api: KubeApi;
   readonly #terms: WorkerTerms;
   readonly #token: string;
   readonly #note: (text: string) => void;
-  /** By their ids. A lost pod stays here while the cluster lists it, so that it isn't used again. */
+  /** The pods by their ids. A lost pod stays here while the cluster lists it, so that it isn't used again. */
   readonly #pods = new Map<string, WorkerPod>();
   readonly #over = new AbortController();
   #shortage: CodedError | null = null;
@@ -60,7 +60,7 @@ export class WorkerPods {
     for (const pod of this.#pods.values()) pod.lose("the search has ended");
     const { place, job } = this.#terms;
     const request = patchRequest("Job", place.namespace, job, { spec: { parallelism: 0 } });
-    // If this fails, they end together with the runner's Job.
+    // If this fails, the workers end together with the runner's Job.
     await this.#api.call("end the workers", request).catch(() => undefined);
   }
 
@@ -117,7 +117,7 @@ export class WorkerPods {
   async #remove(name: string): Promise<void> {
     const query = new URLSearchParams({ fieldSelector: `metadata.name=${name}`, gracePeriodSeconds: "0" });
     const path = `${objectPath("Pod", this.#terms.place.namespace)}?${query}`;
-    // The next look tries again.
+    // The next poll tries again.
     await this.#api.call("remove a lost worker", { method: "DELETE", path, headers: ONLY_METADATA }).catch(() => null);
   }
 

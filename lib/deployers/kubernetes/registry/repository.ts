@@ -71,7 +71,8 @@ export class Repository {
   async has(target: string, headers: Request["headers"] = {}): Promise<boolean> {
     const answer = await this.ask(target, { method: "HEAD", headers }, [200, 401, 403, 404]);
     if (answer.status === 200 || answer.status === 404) return answer.status === 200;
-    // Quay and Artifactory deny what doesn't exist yet, although they took the login. Only an upload tells then.
+    // Quay and Artifactory deny access to a repository that doesn't exist yet, even with a valid login. Only an upload
+    // then shows whether the user has access.
     const wasTaken = this.#login && (answer.status === 403 || this.#authorization?.startsWith("Bearer "));
     if (!wasTaken) throw this.#refusal(answer);
     this.wasDenied = true;

@@ -19,7 +19,7 @@ export const WIND_DOWN_MS = 5 * 60_000;
 const REMOVE_MS = 2_000;
 /** A Job replaces only a pod that has failed, so a worker always exits as if SIGTERM had ended it. */
 const WORKER_EXIT = 143;
-/** Stands in place of the terms in the pod of a search's worker. */
+/** The argument that replaces `JobTerms` in the pod of a search's worker. */
 export const AS_WORKER = "worker";
 
 /** The place of a Job's run, and the limits of the Job's three phases. */

@@ -25,7 +25,7 @@ export class SupervisedProgram {
   /** Reports new output and new states. */
   readonly changes = new Changes();
   state: ProgramState = { start: 0, exit: null };
-  /** It has no sockets until a launch asks for them. */
+  /** The relay has no sockets until a launch asks for them. */
   readonly relay = new Relay();
   #relayOpened: Promise<unknown> | undefined;
   readonly #context: SupervisorContext;

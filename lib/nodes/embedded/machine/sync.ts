@@ -16,7 +16,10 @@ const DEADLINE = { slots: 1 / 4, leastMs: 250 } as const;
  * again.
  */
 const MAX_ATTEMPTS = 8;
-/** This many announced blocks of a neighbour wait for their fetch. The latest one may be on a worse branch. */
+/**
+ * At most this many blocks that a neighbour announced are queued for fetching. The latest alone may be on a worse
+ * branch.
+ */
 const MAX_WAITING = 8;
 
 /** A block that is being fetched together with its ancestors. */

@@ -32,7 +32,7 @@ export function configOf(config: MachineConfig, misbehave?: Misbehaviour): Machi
 /** Returns what a node really loads from its disk. */
 export function snapshotOf(snapshot: Snapshot | null, misbehave?: Misbehaviour): Snapshot | null {
   if (misbehave?.kind === "stop-leading" && (!misbehave.afterRestart || snapshot?.tip)) {
-    // A node never proposes in or before the last slot in which it did.
+    // A node never proposes in or before the slot of its last proposal.
     const empty = { blocks: [], tip: null, lib: null, shares: [], sampled: [] };
     return { ...(snapshot ?? empty), lastProposedSlot: Number.MAX_SAFE_INTEGER };
   }
@@ -120,7 +120,7 @@ function inSlot(block: Block, slot: number): Block {
   return { ...block, header: { ...block.header, slot } };
 }
 
-/** A node whose stream of final blocks has some blocks never, or twice. */
+/** A node whose stream of final blocks skips or repeats some blocks. */
 export class GarblesFinalStream extends Disguise<MisbehaviourOf<"skip-final-blocks" | "repeat-final-blocks">> {
   timesStreamed(id: HeaderId): number {
     if (!this.active || !this.affects(id)) return 1;

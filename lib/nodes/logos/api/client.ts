@@ -46,7 +46,7 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
     ...finalStreamOf(caller),
     async blockNews(signal) {
       const { method, path, port: server } = SERVICE_ROUTES.accepted;
-      // If the node refuses the request, return a stream that ends at once.
+      // If the node refuses the request, the returned stream ends at once.
       return (await caller.transport.open?.({ server, method, path, timeoutMs: DEFAULT_TIMEOUT_MS, signal }))?.chunks;
     },
     market: marketOf(caller),

@@ -218,7 +218,8 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
   "zero-threshold": configuring({ threshold: 0, transferThreshold: 1 }),
   "zero-transfer-threshold": configuring({ transferThreshold: 0 }),
   "no-keys": configuring({ keys: [] }),
-  // A node handles no signature in different code from too few signatures that would still meet the new threshold.
+  // Send both no signature and one too few, because they reach different code in the node. One too few still meets the
+  // new threshold, but not the present one.
   async "too-few-signatures"(action, types) {
     const opened = await twoOfThree(action);
     return await inEach(action, opened, types, async (right) =>

@@ -16,7 +16,7 @@ export function nodeWallet({ config, loop, machine }: NodeParts) {
     const numbered = Array.from({ length: count }, (_, index) => walletOf(walletSecret(seed, index)));
     return new Map([...numbered, ...names.map((name) => walletNamed(seed, name))].map((wallet) => [wallet.pk, wallet]));
   };
-  // Keys cost time, and most runs never ask a node to pay.
+  // Deriving keys takes time, and most runs never ask a node to pay.
   let derived: ReturnType<typeof derive> | undefined;
   const byKey = () => (derived ??= derive());
   const spentBy = new Map<NoteId, TxHash>();
