@@ -120,7 +120,7 @@ export class ChainCalls {
     };
     if (duration !== undefined) return await sleep(`skip ${duration}`, durationMs(duration));
     if (transaction !== undefined) {
-      if (!this.#payments.has(transaction)) await this.#requireSeen(tools, transaction);
+      await this.#requireSeen(tools, transaction);
       // Frequent polls would slow the clock down.
       return await skipping(() => this.wait({ ...tools, lookMs: pollUnitMs(plan) }, { transaction, final: true }));
     }
@@ -131,7 +131,7 @@ export class ChainCalls {
     await timeWaits(tools, nodes, checker(tools, true)).toReachEpoch(epoch);
   }
 
-  /** A skip can't be undone, so a mistyped hash must not start a skip. */
+  /** A skip can't be undone, so neither a mistyped hash nor a lost payment may start a skip. */
   async #requireSeen(tools: StepTools, hash: string): Promise<void> {
     const { clock, plan, signal } = tools.ctx;
     requireChain(tools, "skip");
@@ -168,7 +168,8 @@ export class ChainCalls {
       if (total(notes) < amount) throw refusal("STATE", `${has} and can't pay ${amountOf(amount)}`);
       const holders = [...new Set(notes.flatMap(({ id }) => claims.holderOf(id) ?? []))];
       const free = total(notes.filter(({ id }) => !claims.holderOf(id)));
-      const seen = `${has}, but has promised ${amountOf(total(notes) - free)}`;
+      const promised = `${has}, but has promised ${amountOf(total(notes) - free)}`;
+      const seen = holders[0] ? `${promised}, first to payment ${holders[0].sealed.id}` : has;
       return { holds: free >= amount, seen, holders };
     };
     const { holders } = await look();
@@ -185,7 +186,7 @@ export class ChainCalls {
     if (holds) return;
     if (isOutOfReach) {
       const hint = "Heal the links first, or name that payment in replaces to spend its notes again.";
-      throw refusal("STATE", `${seen} to a payment on the other side of a cut`, hint);
+      throw refusal("STATE", `${seen} on the other side of a cut`, hint);
     }
     const wanted = { subject: sender.name, verb: `have free notes for ${amountOf(amount)}`, nodes: [on.name] };
     const blocks = blocksToInclude(waiting);

@@ -21,6 +21,17 @@ describe("calls of the control API", { concurrency: 2 }, () => {
     assert.equal(await slow("validator-0"), 200);
   });
 
+  it("a payment that only a killed node had can't be skipped for, and is named when it blocks its wallet", {
+    skip,
+  }, async (t) => {
+    const { ctl, post } = await held(t, network("", 3), "--clock", "fast");
+    await post("/links/cut", { nodes: ["validator-2"] });
+    const transaction = (await ctl("pay alice bob 7 --via validator-2")).stdout.trim();
+    await post("/nodes/validator-2/kill");
+    assert.match((await ctl("pay alice bob 8")).stderr, new RegExp(transaction));
+    assert.equal((await post("/skip", { transaction })).status, 404);
+  });
+
   it("the control API can control a service, and the run fails if the service doesn't come back", async (t) => {
     const cwd = scratch(t);
     const args = JSON.stringify(["-c", 'test -e "$0" && exit 3; echo hello; exec sleep 999', join(cwd, "broken")]);
