@@ -35,7 +35,7 @@ function rowsOf(index: string, text: string, folder: string): { topic: string; p
 }
 
 /** Derives the sidebar from the README's table of guides and from the reference's index, so that no third list is needed. */
-export function sidebar(): DefaultTheme.SidebarItem[] {
+export function sidebar(): DefaultTheme.SidebarMulti {
   const [, table = ""] = textOf("README.md").split(/^## Documentation$/m);
   const [first = [], ...guides] = rowsOf("README.md", table, "docs").map(({ pages }) => pages.map(itemOf));
   const topics = rowsOf(REFERENCE, textOf(REFERENCE), "docs/reference").map(({ topic, pages }) => ({
@@ -43,11 +43,13 @@ export function sidebar(): DefaultTheme.SidebarItem[] {
     collapsed: true,
     items: pages.map(itemOf),
   }));
-  return [
+  const groups = (hidesGuides: boolean) => [
     { text: "Get started", items: [{ text: "Overview", link: "/" }, ...first] },
-    { text: "Guides", collapsed: false, items: guides.flat() },
+    { text: "Guides", collapsed: hidesGuides, items: guides.flat() },
     { ...itemOf(REFERENCE), collapsed: false, items: topics },
     { text: "Background", collapsed: true, items: pagesIn("docs/background").map(itemOf) },
     { text: "Project", collapsed: true, items: [...PROJECT, ...pagesIn("docs/contributing")].map(itemOf) },
   ];
+  // The long list of guides would push the reader's page out of sight.
+  return { "/": groups(false), "/docs/reference/": groups(true), "/docs/background/": groups(true) };
 }
