@@ -5,37 +5,74 @@ import type { DefaultTheme } from "vitepress";
 
 /** These words form a question, but say nothing about its subject. */
 const STOP_WORDS = new Set(
-  `a about an and are as at be by can could d did do does for from get has have how i if in into is it its ll m me my of on
-  or our s should so t that the their there this to ve want was we what when where whether which will with would you your`.split(
-    /\s+/,
-  ),
+  `a about an and are as at be between by can could d did do does during for from get has have how i if in into is it its
+  ll m me mean my of on or our s should so t that the their there this to ve want was we what when where whether which
+  will with would you your`.split(/\s+/),
 );
 
+/** Most questions have one of these words. At full weight, a heading with such a word would outrank the real subject. */
+const WEAK_TERMS = new Set(
+  "add make network node nomos nomos-run own run scenario see set test use work".split(" ").map(stemmer),
+);
+
+/** The manual's words for what people often call otherwise. A question looks for both. */
+const SYNONYMS = new Map(
+  Object.entries({
+    binary: "bin",
+    crash: "kill",
+    custom: "own",
+    faster: "fast",
+    k8s: "kubernetes",
+    latency: "delay",
+    reproduce: "replay",
+    rerun: "replay",
+    split: "partition",
+    timeout: "deadline",
+  }).map(([asked, written]) => [stemmer(asked), stemmer(written)]),
+);
+
+const termsOf = (word: string) => (STOP_WORDS.has(word.toLowerCase()) ? [] : [stemmer(word)]);
+
+const TERMS = {
+  ofPage: termsOf,
+  ofQuestion: (word: string) => termsOf(word).flatMap((term) => [term, SYNONYMS.get(term) ?? []].flat()),
+  weight(term: string): number {
+    if (WEAK_TERMS.has(term)) return 0.25;
+    return term.includes("-") ? 3 : 1;
+  },
+};
+
 declare global {
-  var searchTermOf: (word: string) => string | null;
+  var searchTerms: typeof TERMS;
 }
 
 /**
- * VitePress sends the search's functions to the browser as text, so they can't use imports. They call this global
- * function instead, which the build and the theme both define.
+ * VitePress sends the search's functions to the browser as text, so they can't use imports or constants. They use this
+ * global object instead, which the build and the theme both define.
  */
 export function defineSearchTerms(): void {
-  globalThis.searchTermOf = (word) => (STOP_WORDS.has(word.toLowerCase()) ? null : stemmer(word));
+  globalThis.searchTerms = TERMS;
 }
 
 export const search: DefaultTheme.LocalSearchOptions = {
   detailedView: true,
   miniSearch: {
-    options: { processTerm: (word) => globalThis.searchTermOf(word) },
+    options: {
+      // A flag, a variable or an error code counts as a whole, and by its words.
+      tokenize: (text) => [...(text.match(/[a-z\d]+([-_][a-z\d]+)+/gi) ?? []), ...(text.match(/[a-z\d]+/gi) ?? [])],
+      processTerm: (word) => searchTerms.ofPage(word),
+    },
     searchOptions: {
-      boost: { title: 3, titles: 1, text: 1 },
+      processTerm: (word) => searchTerms.ofQuestion(word),
+      boost: { title: 2, titles: 0.5, text: 1 },
+      boostTerm: (term) => searchTerms.weight(term),
       // Only the last word can be unfinished.
-      prefix: (_term, at, terms) => at === terms.length - 1,
-      fuzzy: (term) => (term.length > 5 ? 0.2 : false),
-      // A guide answers a question better than the reference does, and users rarely look for the contributors' pages.
+      prefix: (term, at, terms) => at === terms.length - 1 && !/^\d+$/.test(term),
+      fuzzy: (term) => (term.length > 5 ? 1 : false),
+      // A guide answers a question best, and users rarely look for the background or the contributors' pages.
       boostDocument: (id: string) => {
-        if (/contributing|changelog/i.test(id)) return 0.4;
-        return /\/docs\/[^/]+$/.test(id) ? 1.5 : 1;
+        if (/\/(background|contributing|changelog|migration)\b/i.test(id)) return 0.6;
+        return /\/docs\/[^/]+$/.test(id) ? 1.4 : 1;
       },
     },
   },
