@@ -19,7 +19,8 @@ export interface Block extends Code {
 
 /** Every page of the documentation. */
 export function pages(): string[] {
-  return ["README.md", "CONTRIBUTING.md", ...globSync("docs/**/*.md", { cwd: ROOT }).toSorted()];
+  const atRoot = ["README.md", "CHANGELOG.md", "SECURITY.md", "CONTRIBUTING.md"];
+  return [...atRoot, ...globSync("docs/**/*.md", { cwd: ROOT }).toSorted()];
 }
 
 /** Fenced and indented blocks of a page. */
