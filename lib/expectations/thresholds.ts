@@ -79,7 +79,7 @@ export function createThresholds(
 ): BuiltInExpectation<typeof schema> {
   return {
     kind: "thresholds",
-    rule: "figures and metrics are within your limits",
+    rule: "metrics are within your limits",
     options: schema,
     comes: "on-request",
     needsChain: false,

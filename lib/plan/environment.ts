@@ -86,7 +86,7 @@ const VARIABLES = {
   out: path("NOMOS_RUN_OUT", "folder in which run folders are created (default: .nomos-run)"),
   unguided: toggle(
     "NOMOS_RUN_UNGUIDED",
-    "makes explore choose its trials without using the coverage of earlier ones (default: off)",
+    "makes explore choose its trials without using the results of earlier ones (default: off)",
   ),
   memoryMiB: {
     name: "NOMOS_RUN_MEMORY_MIB",

@@ -23,5 +23,5 @@ function violation({ expectation, kind }: BuildFault): string {
 }
 
 function builds(nodeKind: string, { confirmedIn, fixedIn, onlyInReleases }: BuildFault): string {
-  return `\`${nodeKind}\` ${confirmedIn.join(", ")}${fixedIn === undefined ? "" : `; fixed in ${fixedIn}`}${onlyInReleases ? ". In a build from source, this bug fails the run" : ""}`;
+  return `\`${nodeKind}\` ${confirmedIn.join(", ")}${fixedIn === undefined ? "" : `; fixed in ${fixedIn}`}${onlyInReleases ? ". In a build from source, this bug counts as new" : ""}`;
 }

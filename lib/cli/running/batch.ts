@@ -6,7 +6,7 @@ import { readSet } from "../planning/plan-flags.ts";
 
 export const TOLERANCE_OPTION: OptionSpec = {
   flags: "--tolerance <percent>",
-  summary: "Exit with 1 if a key figure is worse by more than this: 10%, or for one figure p99=30%",
+  summary: "Exit with 1 if a key metric is worse by more than this: 10%, or for one metric p99=30%",
   repeatable: true,
 };
 
@@ -39,7 +39,7 @@ export const BATCH_OPTIONS: readonly OptionSpec[] = [
   },
   {
     flags: "--baseline <run>",
-    summary: "Compare the key figures with a run or a folder of runs; the tolerance is 10% by default",
+    summary: "Compare the key metrics with a run or a folder of runs; the tolerance is 10% by default",
     repeatable: true,
   },
   TOLERANCE_OPTION,
