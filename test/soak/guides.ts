@@ -40,8 +40,12 @@ function provideFiles(cwd: string, has: readonly Need[]): void {
 
 type Variables = Readonly<Record<string, string>>;
 
-/** Starts a local node in place of the public network, if the page attaches to that. */
-async function withPublicNode(t: TestContext, page: string, work: (env: Variables) => Promise<unknown>): Promise<void> {
+/** Starts a local node in place of somebody else's, if the page attaches to such a node. */
+async function withForeignNode(
+  t: TestContext,
+  page: string,
+  work: (env: Variables) => Promise<unknown>,
+): Promise<void> {
   const file = "testnet.scenario.ts";
   const testnet = actionsOf(page).find((action) => action.kind === "save" && action.file === file);
   if (!testnet) return void (await work({}));
@@ -64,7 +68,7 @@ for (const page of GUIDES.filter((page) => needsOf(page).length > 0)) {
     const cwd = scratch(t);
     provideFiles(cwd, has);
     const follow = (base: Variables) =>
-      withPublicNode(t, page, (env) => followGuide(t, page, { cwd, has, env: { ...base, ...env } }));
+      withForeignNode(t, page, (env) => followGuide(t, page, { cwd, has, env: { ...base, ...env } }));
     if (!has.includes("cluster")) return await follow({});
     // The task load-image falls back to ctr, which takes its socket from this variable.
     const socket = IS_TEST_CLUSTER && { CONTAINERD_ADDRESS: join(TEST_CLUSTER.state, "containerd.sock") };
