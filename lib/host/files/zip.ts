@@ -1,11 +1,30 @@
-import { createWriteStream, mkdirSync } from "node:fs";
+import { createReadStream, createWriteStream, mkdirSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { crc32 } from "node:zlib";
 import yauzl from "yauzl";
 import { systemCode } from "../../core/errors.ts";
 
 const LINK_MODE = 0o12;
+/** The last record of an archive has this signature and size. Its last two bytes give the length of a comment. */
+const END = { signature: "PK\x05\x06", bytes: 22, mostCommentBytes: 0xffff };
+
+/** bsdtar pads an archive that it writes to a pipe. yauzl refuses padding, so it gets to see the file without that. */
+async function openZip(path: string): Promise<yauzl.ZipFile> {
+  const tailStart = Math.max(0, statSync(path).size - END.bytes - END.mostCommentBytes);
+  const tail = await buffer(createReadStream(path, { start: tailStart }));
+  const record = tail.lastIndexOf(END.signature, -END.bytes);
+  const recordEnd = record + END.bytes;
+  const tailBytes = record < 0 ? tail.length : Math.min(tail.length, recordEnd + tail.readUInt16LE(recordEnd - 2));
+  class FileReader extends yauzl.RandomAccessReader {
+    override _readStreamForRange(start: number, end: number) {
+      return createReadStream(path, { start, end: end - 1 });
+    }
+  }
+  // Many archivers write UTF-8 names without marking them, and yauzl would decode those as CP437.
+  return await yauzl.fromRandomAccessReaderPromise(new FileReader(), tailStart + tailBytes, { decodeStrings: false });
+}
 
 /**
  * Unpacks the files of a zip archive into a folder, and leaves out links.
@@ -13,8 +32,7 @@ const LINK_MODE = 0o12;
  * @throws Error if the archive is damaged, or a name leads out of the folder
  */
 export async function extractZip(path: string, folder: string, admit: (size: number) => void): Promise<void> {
-  // Many archivers write UTF-8 names without marking them, and yauzl would decode those as CP437.
-  const zip = await yauzl.openPromise(path, { decodeStrings: false }).catch((cause: unknown) => {
+  const zip = await openZip(path).catch((cause: unknown) => {
     throw systemCode(cause) ? cause : new Error("it is cut off, or its list of files is damaged", { cause });
   });
   for await (const entry of zip.eachEntry()) {

@@ -122,6 +122,12 @@ test("an archive with several runs lists their names, and each run can be opened
   assert.match((await ask(["why", choice], { cwd })).stdout, OPENED);
 });
 
+test("a run opens from a zip archive that is padded with zeros", async (t) => {
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, "padded.zip"), Buffer.concat([zipOf(filesIn("")), Buffer.alloc(512)]));
+  assert.match((await ask(["why", "padded.zip"], { cwd })).stdout, OPENED);
+});
+
 test("a damaged archive is refused with the reason, and leaves nothing behind", async (t) => {
   const cwd = scratch(t);
   const whole = zipOf(filesIn(""));
