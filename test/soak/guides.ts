@@ -64,7 +64,10 @@ async function withForeignNode(
 for (const page of GUIDES.filter((page) => needsOf(page).length > 0)) {
   test(`all commands of ${page} work as printed`, async (t) => {
     const has = needsOf(page).filter((need) => IS_AVAILABLE[need]());
-    if (has.length === 0) return t.skip(`left out: it needs ${needsOf(page).join(", ")}`);
+    const lacking = needsOf(page).filter((need) => !has.includes(need));
+    // The other blocks of the page still run, but the page must not look fully tested.
+    if (lacking.length > 0) await t.test(`the blocks that need ${lacking.join(", ")}`, { skip: true });
+    if (has.length === 0) return t.skip();
     const cwd = scratch(t);
     provideFiles(cwd, has);
     const follow = (base: Variables) =>
