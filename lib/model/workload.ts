@@ -73,8 +73,8 @@ export interface AttachMeans {
 }
 
 /**
- * Everything that planning and running need to know about one kind of workload. An {@link Validation error} to the workload
- * itself has an empty path.
+ * Everything that planning and running need to know about one kind of workload. A {@link ValidationError} about the
+ * workload itself has an empty path.
  */
 export interface WorkloadKind<Options = unknown> {
   readonly kind: string;

@@ -10,7 +10,7 @@ export const MAX_NOTES = 255;
 /** With fewer declared Blend providers than this, blocks spread by plain gossip, which needs no extra proofs. */
 export const BLEND_FROM = 30;
 
-/** Creates a validation error to a part of the plan that the node kind doesn't support. */
+/** Creates a validation error for a part of the plan that the node kind doesn't support. */
 export function unsupported(path: string, message: string, hint: string): ValidationError {
   return { code: "NR-PLAN-NODE-KIND", path, message, hint };
 }
