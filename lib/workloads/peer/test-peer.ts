@@ -42,14 +42,17 @@ export const testPeer: WorkloadKind<TestPeerOptions> = {
       const message = "the test peer cuts links itself, and can't tell a refusal from a fault of chaosWith";
       return [{ code: "NR-PLAN-IMPOSSIBLE", path: "", message, hint: "Put the faults into a scenario of their own." }];
     }
-    if (
-      [{}, ...actions].some(
-        (action) => plan.topology.sharedStake && sourcesFor(plan, nodeOf(action, plan)).length === 0,
-      )
-    ) {
+    const sources = [{}, ...actions].map((action) => sourcesFor(plan, nodeOf(action, plan))[0]);
+    if (plan.topology.sharedStake && sources.includes(undefined)) {
       const message =
         "the test peer takes its true blocks from another node with a stake of its own, but there is none";
       return [{ code: "NR-PLAN-IMPOSSIBLE", path: "", message, hint: "Add a validator, or remove sharedStake()." }];
+    }
+    const inner = plan.topology.layout === "chain" && sources.find((source) => source && source.neighbours.length > 1);
+    if (inner) {
+      const message = `the test peer must cut off ${inner.name} to take its true blocks, which would split the network`;
+      const hint = "Offer the blocks to another node, or use networkFull().";
+      return [{ code: "NR-PLAN-IMPOSSIBLE", path: "", message, hint }];
     }
     const rules = must(nodeKind.chain?.peer?.(plan), "the rules of the test peer");
     return [

@@ -144,6 +144,13 @@ test("the refusal of a final block's rival proves nothing", async () => {
   assert.match(tried.said, /final/);
 });
 
+test("a node that takes false signatures fails even if the newest block's parent is final", async () => {
+  const hasty = pair().topologyWith((t) => t.securityParam(2).stake(0, 1).activeSlotCoeff(0.5));
+  const plan = trusting(hasty).testPeerWith((peer) => peer.send("false-signature", { at: "12s" }));
+  const [tried] = triedIn(await simulate(plan.withRunDuration("30s").build(), { seed: "b" }));
+  assert.equal(tried?.outcome, "invalid-block-taken");
+});
+
 test("a node with a shared stake is no source, because the other node may make the same blocks", async () => {
   const shared = (size: number) => scenario("peer").topologyWith((t) => t.validators(size).networkFull().sharedStake());
   await assert.rejects(
@@ -152,6 +159,12 @@ test("a node with a shared stake is no source, because the other node may make t
   );
   const plan = shared(3).testPeerWith((peer) => peer.send("cut-off", { node: "validator-1" }));
   assertPassed(await simulate(plan.withRunDuration("60s").build(), { seed: "shared" }));
+});
+
+test("plan refuses a source in the middle of a chain, whose cut would split healthy nodes", async () => {
+  const chain = scenario("peer").topologyWith((t) => t.validators(5).networkChain().sharedStake());
+  const plan = chain.testPeerWith((peer) => peer.send("cut-off", { node: "validator-4" })).withRunDuration("20s");
+  await assert.rejects(async () => await simulate(plan.build(), { seed: "chain" }), /would split the network/);
 });
 
 test("steps take the true blocks from a node that runs", async () => {
@@ -223,4 +236,14 @@ test("no wrong transaction counts as kept out if the node takes none by gossip",
   );
   assert.deepEqual(gossipedIn(run), []);
   assert.equal(run.report.verdict, "inconclusive", run.report.why);
+});
+
+test("no wrong transaction counts as kept out if the node stops taking gossip after the first payment", async () => {
+  let gossiped = 0;
+  const run = await simulate(
+    gossiping(pair()),
+    dropping(({ type }) => type === "tx" && gossiped++ > 0),
+  );
+  assert.equal(run.report.verdict, "inconclusive", run.report.why);
+  assert.deepEqual(gossipedIn(run), ["accepted"]);
 });

@@ -72,7 +72,12 @@ export function embeddedPeer(
           leadership: { ...leadership, proof: flipped(leadership.proof, IN_PROOF) },
         })),
       ),
-      "false-signature": forge(({ block, parent }) => unsigned(rival(block, () => ({ parent: parent.parent })))),
+      // The valid message gives the block a new id, because an id doesn't cover the signature.
+      "false-signature": forge((material) => {
+        const { block } = material;
+        const txs = [messageTo(randomId(material))];
+        return unsigned(sealBlock(makerOf(block), electorate, block.parent, block.slot, txs));
+      }),
       "unknown-parent": forge((material) => rival(material.block, () => ({ parent: randomId(material) }))),
       "future-slot": forge(({ block }) => {
         const leader = makerOf(block);

@@ -11,7 +11,10 @@ const REFUSED_MS = 1_000;
 /** Sends a transaction to the action's node through the test peer. */
 export type Gossip = (tx: BuiltTx) => Promise<"accepted" | "refused">;
 
-/** Lends the test peer to `work`, once a valid payment has got into the node's mempool by that way. */
+/**
+ * Lends the test peer to `work`, once a valid payment has got into the node's mempool by that way. A lost message looks
+ * like a refused one, so refusals are recorded only after a second payment has got in.
+ */
 export async function withGossip(action: ActionRun, work: (gossip: Gossip) => Promise<void>): Promise<void> {
   let link: PeerLink | undefined;
   try {
@@ -19,7 +22,15 @@ export async function withGossip(action: ActionRun, work: (gossip: Gossip) => Pr
     link = open;
     action.ctx.events.emit("peer.joined", { node: action.node.planned.name });
     await prove(action, open);
-    await work(async (tx) => recorded(action, tx, await send(action, open, tx, REFUSED_MS)));
+    const refused: BuiltTx[] = [];
+    await work(async (tx) => {
+      if (await send(action, open, tx, REFUSED_MS)) return recorded(action, tx, true);
+      refused.push(tx);
+      return "refused";
+    });
+    if (refused.length === 0 || action.wallet.isSpoilt) return;
+    await prove(action, open);
+    for (const tx of refused) recorded(action, tx, false);
   } catch (thrown) {
     if (!isUntested(thrown) || action.ctx.signal.aborted) throw thrown;
     throw new Abandoned(errorText(thrown), "not-started");
