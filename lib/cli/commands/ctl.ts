@@ -1,7 +1,9 @@
-import { basename, join } from "node:path";
+import { realpathSync } from "node:fs";
+import { basename, join, resolve } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { argumentError, optionError } from "../../core/refusals.ts";
 import { type CallRequest, callControl, controlUrlOf } from "../../host/control-client.ts";
+import { attempt } from "../../host/files/attempt.ts";
 import { folderOfRun, listRuns } from "../../host/processes/runs.ts";
 import type { CallName, NetworkStatus } from "../../model/control-calls.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
@@ -151,13 +153,19 @@ function urlOf(written: string | undefined, { env, folder: here }: CliContext): 
       ? near
       : written === "latest"
         ? near.slice(-1)
-        : up.filter(({ runId }) => runId.startsWith(basename(written)));
+        : up.filter(({ runId }) => runId.startsWith(idIn(written, here)));
   const [first, second] = meant;
   if (first && !second) return first.url;
   const choose = `Choose one with --run: ${(first ? meant : up).map(({ runId }) => runId).join(", ")}.`;
   if (first) throw noNetwork(`${meant.length} networks are up`, choose);
   if (up.length > 0) throw noNetwork(`no network of run ${JSON.stringify(written)} takes calls`, choose);
   throw noNetwork("no network takes calls", "Start one with nomos-run up FILE. Those that --keep left up take none.");
+}
+
+/** Returns the run's id, or its start. A path may lead through a link, such as `.nomos-run/latest`. */
+function idIn(written: string, here: string): string {
+  const real = written.includes("/") ? attempt(() => realpathSync(resolve(here, written))) : null;
+  return basename(real ?? written);
 }
 
 function noNetwork(message: string, hint: string): CodedError {

@@ -40,6 +40,9 @@ export function withControl(resolved: ResolvedPlan, deployer: Deployer, kind: No
 /** The runner keeps every event. At this share of its heap, it leaves the network to the guardian. */
 const FULL_HEAP = 0.7;
 const HEAP_LOOK_MS = 10_000;
+/** The events of faults that stay in force until a call ends them. */
+const LASTING_FAULTS: readonly string[] = ["node.paused", "node.clock", "links.set"];
+const RELEASE_MS = 10_000;
 
 export interface Holding {
   /** Called once the nodes share a first block and the control API answers. */
@@ -72,6 +75,11 @@ export async function hold(run: Run, { onUp, letGo }: Holding): Promise<Conducte
   } finally {
     over.abort();
     await server.close(false);
+  }
+  // The nodes outlive the control API, and nothing could resume or reconnect them later. On a fast clock, they end.
+  if (!realTime && run.recorder.events.some(({ type }) => LASTING_FAULTS.includes(type))) {
+    // A backend that doesn't answer must not keep `down` from removing the network.
+    await Promise.allSettled([cluster.control.release(AbortSignal.any([run.signal, AbortSignal.timeout(RELEASE_MS)]))]);
   }
   run.signal.throwIfAborted();
   if (!letGo.aborted)

@@ -7,7 +7,7 @@ import { lifecycle } from "../steps/nodes/lifecycle.ts";
 import { viewOf } from "../steps/nodes/views.ts";
 import { stepService } from "../steps/service.ts";
 import type { StepTools } from "../steps/tools.ts";
-import type { Members } from "./members.ts";
+import { checkKnown, type Members } from "./members.ts";
 
 const EFFECT_MS = 60_000;
 const LOOK_MS = 10;
@@ -62,7 +62,11 @@ export class Processes {
     const { control } = ctx.cluster;
     const members = this.#members;
     members.stateOf(name);
-    if (typeof act === "object") members.requireAble("clock.offset");
+    if (typeof act === "object") {
+      // The backend keeps an offset that a service can't take, and every later change of links would fail on it.
+      checkKnown("node", name, members.nodes);
+      members.requireAble("clock.offset");
+    }
     const verb = typeof act === "object" ? "shift the clock of" : act;
     // An action that doesn't fit the node's state is the caller's mistake.
     const about = { title: `${verb} ${name} for an attached run`, nodes: [name], call: "asks" } as const;

@@ -4,7 +4,8 @@ import { existsSync, globSync, readFileSync, statSync, writeFileSync } from "nod
 import { request } from "node:http";
 import { join } from "node:path";
 import test, { describe, it } from "node:test";
-import { listRuns } from "../../../lib/host/processes/runs.ts";
+import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { endHolder, listRuns } from "../../../lib/host/processes/runs.ts";
 import { MAX_BODY_BYTES, type NetworkStatus } from "../../../lib/model/control-calls.ts";
 import { foldFaults } from "../../../lib/model/evidence/folds/faults.ts";
 import { foldSteps } from "../../../lib/model/evidence/folds/steps.ts";
@@ -223,6 +224,31 @@ test("a network that is up takes calls, and only from its owner", async (t) => {
   assert.ok(!(up.stdout + up.stderr).includes(secret));
   assert.match((await ask(["ctl", "status"], { cwd, env: { NOMOS_CONTROL: url } })).stderr, /NR-CONTROL-ENDED/);
   assert.equal((await nomosRun(t, ["recheck", run], { cwd })).code, 0);
+});
+
+test("a network with a service takes calls until its runner leaves", async (t) => {
+  const service = '.service("app", { program: "sh", input: "echo hello\\n", ready: { log: "hello" } })';
+  const { cwd, run, up, url, post } = await held(t, network(service));
+
+  await t.test("ctl --run follows a link to the run's folder", async () => {
+    assert.equal((await ask(["ctl", "url", "--run", ".nomos-run/latest"], { cwd })).stdout, `${url}\n`);
+  });
+
+  await t.test("a refused shift of a service's clock doesn't break later cuts", async () => {
+    const shift = await post("/backend/nodes/app/act", { act: { clockOffsetMs: 5 } });
+    const cut = await post("/links/cut", { nodes: ["validator-1"] });
+    assert.deepEqual([shift.status, cut.status], [404, 200]);
+  });
+
+  await t.test("a runner that leaves its network first ends the cuts and pauses of the control API", async () => {
+    assert.equal((await post("/nodes/validator-1/pause")).status, 200);
+    assert.ok(await endHolder(run, systemClock));
+    const { api } = JSON.parse(up.stdout).nodes[1];
+    await eventually("the node to have its peer", async () => {
+      const answer = await fetch(`${api}/network/info`, { signal: AbortSignal.timeout(2_000) });
+      assert.equal(((await answer.json()) as { n_peers: number }).n_peers, 1);
+    });
+  });
 });
 
 test("ctl refuses a wrong command line before it looks for a network", async (t) => {
