@@ -14,6 +14,7 @@ import { atTime, counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { bootstrapMs } from "../model/node/chain-definition.ts";
 import { fullOccupancy } from "../model/stake.ts";
+import { TWIN } from "../model/twins.ts";
 import type { Judgement, Violation } from "../model/verdict.ts";
 import { chance } from "../plan/shown.ts";
 import { notJudged, suspectsIn } from "./judging/judgements.ts";
@@ -88,13 +89,13 @@ function judge(evidence: Evidence, window: Window, falseAlarm: number): Judgemen
   );
   const rareViolation = (shortfall: Shortfall) => shortfallViolation(shortfall, window);
   const staked = evidence.plan.topology.nodes.filter(({ stake }) => stake > 0);
-  const without = staked.filter(({ name }) => !led.has(name)).length;
+  const without = staked.filter(({ name }) => !led.has(name)).map(({ name }) => name);
   const blocks = [...led.values()].reduce((sum, count) => sum + count, 0);
   return judgeViolations(evidence, {
     facts:
-      without === 0
+      without.length === 0
         ? `all ${counted(staked.length, "node")} with stake made blocks, ${blocks} in all`
-        : `${staked.length - without} of ${counted(staked.length, "node")} with stake made blocks; the others had too few chances to tell`,
+        : `${staked.length - without.length} of ${counted(staked.length, "node")} with stake made blocks; ${whyNoBlocks(evidence, without)}`,
     figures: { leaders: led.size, blocks },
     violations: [
       ...gaps.filter((one) => one.chance <= falseAlarm).map(findingOf),
@@ -107,6 +108,16 @@ function judge(evidence: Evidence, window: Window, falseAlarm: number): Judgemen
       ...(bootstrapMs(evidence.plan) > 0 ? [] : unready(leading)),
     ],
   });
+}
+
+/** Says why it is no violation that these nodes have no known block. */
+function whyNoBlocks({ plan: { topology } }: Evidence, without: readonly string[]): string {
+  const twins = topology.sharedStake ? topology.nodes.slice(0, TWIN.index + 1).map(({ name }) => name) : [];
+  const reasons: string[] = [];
+  if (without.some((name) => twins.includes(name)))
+    reasons.push(`${names(twins)} share a stake, which hides who leads`);
+  if (without.some((name) => !twins.includes(name))) reasons.push("the others had too few chances to tell");
+  return reasons.join("; ");
 }
 
 /** A shorter gap, in ms, may seem permanent only because the run ended during it. */

@@ -4,6 +4,7 @@ import type { HeaderId } from "../../model/chain/types.ts";
 import type { EventData } from "../../model/events/events.ts";
 import type { PeerLink, Way } from "../../model/peer.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import { linkFaultsOf } from "../faults/run/links.ts";
 import { Bridge, hasBlock, PeerEnd, sourcesFor, untested } from "./bridge.ts";
 import { CASE_KINDS, type PeerCase } from "./cases.ts";
 import type { Bench } from "./trials.ts";
@@ -64,7 +65,7 @@ export class Session {
 
   /** Shows that the node still takes true blocks, measures its memory, and looks once more for the invalid blocks. */
   async conclude(): Promise<void> {
-    const { cluster, events, signal } = this.#ctx;
+    const { events, signal } = this.#ctx;
     if (!this.#bench || this.#proofs.size === 0) return;
     const bench = await this.#bench;
     let doubt: string | undefined;
@@ -80,14 +81,16 @@ export class Session {
     const look = async (node: string) => {
       for (const block of this.#forged) if (await hasBlock(this.#ctx, node, block)) taken.push({ node, block });
     };
-    for (const { planned } of cluster.running()) await look(planned.name).catch(note);
+    for (const node of await this.#awake()) await look(node).catch(note);
     events.emit("peer.left", { node: this.#node, taken, ...(doubt !== undefined && { doubt }) });
     await bench.bridge.level(0).catch(note);
   }
 
   /** Heals the cut, and closes the links. */
   async end(): Promise<void> {
-    if (this.#isCut) await this.#ctx.cluster.control.setLinks([]);
+    const { cluster } = this.#ctx;
+    // The cut must also end if the run's signal has aborted.
+    if (this.#isCut) await linkFaultsOf(cluster).lift({ cluster, signal: new AbortController().signal }, this);
     // The teardown may have ended the peer's process already.
     await Promise.allSettled(this.#links.map((link) => link.close()));
   }
@@ -96,7 +99,8 @@ export class Session {
     const ctx = this.#ctx;
     const { clock, cluster, events, nodeKind, plan, signal } = ctx;
     const random = this.#random;
-    const from = sourcesFor(plan, this.#node).find(({ name }) => cluster.node(name).state === "running")?.name;
+    const awake = await this.#awake();
+    const from = sourcesFor(plan, this.#node).find(({ name }) => awake.includes(name))?.name;
     if (from === undefined) throw untested("no other node with a stake of its own is running");
     const endAt = async (name: string) => {
       const link = await joinPeer(ctx, name);
@@ -109,12 +113,13 @@ export class Session {
     const cut = { delayMs: 0, jitterMs: 0, loss: 1 };
     const others = plan.topology.nodes.filter(({ name }) => name !== from);
     this.#isCut = true;
-    await cluster.control.setLinks(
+    await linkFaultsOf(cluster).impose(
+      ctx,
+      this,
       others.flatMap(({ name }) => [
         { from, to: name, ...cut },
         { from: name, to: from, ...cut },
       ]),
-      signal,
     );
     await clock.sleep(CUT_MS, signal);
     const rules = must(nodeKind.peer?.(plan), "the rules of the test peer");
@@ -126,6 +131,14 @@ export class Session {
       bridge: new Bridge(ctx, target, source),
       join: () => joinPeer(ctx, this.#node),
     };
+  }
+
+  /** Returns the nodes that run and aren't paused. */
+  async #awake(): Promise<string[]> {
+    const { cluster } = this.#ctx;
+    const names = cluster.running().map(({ planned }) => planned.name);
+    const looks = await Promise.all(names.map((name) => cluster.observe(name)));
+    return names.filter((_, i) => !looks[i]?.paused);
   }
 
   /** A refusal counts only if a true block gets in by the same way. */

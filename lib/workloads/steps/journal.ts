@@ -16,8 +16,8 @@ interface OpenStep extends StepTitle {
 /** Stands for the user's code between two steps. */
 const BETWEEN: StepTitle = { title: "run the scenario's own code", nodes: [] };
 
-/** Errors of a call that was written wrongly, or that doesn't fit whether its node runs. */
-const MISTAKES = ["NR-STEP-USE", "NR-NODE-STATE"];
+/** Errors of a call that was written wrongly, that doesn't fit whether its node runs, or that could test nothing. */
+const MISTAKES = ["NR-STEP-USE", "NR-NODE-STATE", "NR-PEER-UNTESTED"];
 
 /** Records steps as events. The first failure ends all steps, even if the user's code catches it. */
 export class Journal {

@@ -1,4 +1,4 @@
-import { must } from "../../core/errors.ts";
+import { CodedError, must } from "../../core/errors.ts";
 import { WAYS, type Way } from "../../model/peer.ts";
 import { isWorkloadThat } from "../../model/traits.ts";
 import { available } from "../../plan/nearest.ts";
@@ -42,6 +42,14 @@ export interface PeerWaits {
 
 const OFFERS = new WeakMap<object, Tried>();
 
+const isShift = ({ offsetMs }: { readonly offsetMs: number }) => offsetMs !== 0;
+
+/** Healthy nodes refuse true blocks if their clocks differ. */
+function clockFault(what: string): CodedError {
+  const hint = "Offer blocks before the clock fault, or after it.";
+  return wrongUse(`the test peer can't tell a refusal from a clock fault, and ${what}`, hint);
+}
+
 export function stepPeer(tools: StepTools): TestPeer {
   const { ctx } = tools;
   const { nodeKind, plan } = ctx;
@@ -67,11 +75,17 @@ export function stepPeer(tools: StepTools): TestPeer {
       const other = isBusy ? "another offer" : "a fault of links";
       throw wrongUse(`the test peer cuts links itself, but ${other} is in force`, "Wait until that has ended.");
     }
+    const clocks = () => tools.recorded.filter((event) => event.type === "node.clock");
+    const before = clocks();
+    const shifted = [...new Map(before.map((event) => [event.node, event])).values()].find(isShift);
+    if (shifted) throw clockFault(`the clock of ${shifted.node} is shifted`);
     isBusy = true;
     const session = new Session(ctx, node, ctx.random(`forgeries ${offers++}`));
     try {
       const tried = await session.run(name, by);
       await session.conclude();
+      const since = clocks().slice(before.length).find(isShift);
+      if (since) throw clockFault(`the clock of ${since.node} was shifted during the offer`);
       return tried;
     } finally {
       await session.end();
@@ -108,7 +122,8 @@ export function peerWaits({ ctx }: StepTools, nodes: readonly string[], check: C
         throw wrongUse(`toRefuse: ${shown(offer)} is no offer`, "Pass the awaited result of peer.offer(...).");
       const { block, isCopy, outcome, said } = tried;
       if (outcome === "untested") {
-        throw wrongUse(`the case ${offer.case} was not tested: ${said}`, "See docs/reference/test-peer.md.");
+        const hint = "See docs/reference/test-peer.md.";
+        throw new CodedError("NR-PEER-UNTESTED", `the case ${offer.case} was not tested: ${said}`, { hint });
       }
       if (block === undefined) {
         throw wrongUse(`the case ${offer.case} has no invalid block`, "Leave it to the expectation test-peer.");

@@ -247,3 +247,80 @@ test("no wrong transaction counts as kept out if the node stops taking gossip af
   assert.equal(run.report.verdict, "inconclusive", run.report.why);
   assert.deepEqual(gossipedIn(run), ["accepted"]);
 });
+
+const trio = () => pair().topologyWith((t) => t.validators(3).networkFull().securityParam(40));
+
+test("steps refuse an offer during a clock fault", async () => {
+  const run = await simulateSteps(async ({ nodes: [a], testPeer, faults }) => {
+    const peer = await testPeer({ to: a });
+    await faults.clockOffset({ targets: a, offset: "-5s" }, () => peer.offer("false-signature"));
+  }, pair().allowTestPeer().allowFaults("clockOffset"));
+  assert.match(wrongUseIn(run).message, /the clock of validator-0 is shifted/);
+});
+
+test("steps refuse an offer if a clock fault begins in the middle of it", async () => {
+  const run = await simulateSteps(async ({ nodes: [a], testPeer, faults, sleep }) => {
+    const offer = (await testPeer({ to: a })).offer("false-signature");
+    await Promise.all([offer, sleep("1s").then(() => faults.clockOffset({ targets: a, offset: "-5s", for: "20s" }))]);
+  }, trio().allowTestPeer().allowFaults("clockOffset"));
+  assert.match(wrongUseIn(run).message, /the clock of validator-0 was shifted during the offer/);
+});
+
+for (const time of ["2s", "15s"] as const) {
+  test(`a partition of ${time} that begins during an offer and the peer's cut keep each other`, async () => {
+    const run = await simulateSteps(async ({ nodes: [a, , c], testPeer, faults, sleep }) => {
+      const offer = (await testPeer({ to: a })).offer("false-signature");
+      await Promise.all([offer, sleep("1s").then(() => faults.partition({ targets: c, for: time }))]);
+    }, trio().allowTestPeer().allowFaults("partition"));
+    assertPassed(run);
+    // Each cut has four directed links, and the two share those between validator-1 and validator-2.
+    const sizes = run.events.flatMap((event) => (event.type === "links.set" ? event.conditions.length : []));
+    assert.deepEqual(sizes.slice(0, 4), [4, 6, 4, 0]);
+  });
+}
+
+test("no check blames a leader for the blocks that the peer has signed with its key", async () => {
+  const { report } = await simulate(table(trusting(pair())).build(), { seed: "1" });
+  const failed = report.expectations.filter(({ outcome }) => outcome === "failed");
+  assert.doesNotMatch(JSON.stringify(failed), /validator-\d (signed|made block)/);
+});
+
+for (const index of [1, 2] as const) {
+  test(`an offer passes while validator-${index} is paused, and the other node is the source`, async () => {
+    const run = await simulateSteps(async ({ nodes, testPeer, faults }) => {
+      const peer = await testPeer({ to: nodes[0] });
+      await faults.pause({ targets: nodes[index] }, () => peer.offer("false-signature"));
+    }, trio().allowTestPeer());
+    assertPassed(run);
+    assert.equal(run.events.find((event) => event.type === "peer.joined")?.source, `validator-${3 - index}`);
+  });
+}
+
+test("the leadership check says that a shared stake hides who leads", async () => {
+  const twins = scenario("twins").topologyWith((t) => t.validators(4).slotDuration("1s").sharedStake());
+  const { report } = await simulate(twins.withRunDuration("30s").build(), { seed: "1" });
+  assert.equal(
+    report.expectations.find(({ kind }) => kind === "leadership")?.summary,
+    "2 of 4 nodes with stake made blocks; validator-0 and validator-1 share a stake, which hides who leads",
+  );
+});
+
+test("each forged block has an id of its own, so a node can't refuse it from memory", async () => {
+  const run = await simulate(table(pair()).build(), { seed: "ids" });
+  const forged = triedIn(run).filter(({ block, isCopy }) => block !== undefined && !isCopy);
+  assert.equal(forged.length, 16);
+  const repeated = forged.filter(({ block }, i) => forged.findIndex((other) => other.block === block) < i);
+  assert.deepEqual(
+    repeated.map((tried) => tried.case),
+    [],
+  );
+});
+
+test("toRefuse ends the run with NR-PEER-UNTESTED if the case wasn't tested", async () => {
+  const { report } = await simulateSteps(async ({ nodes: [a], testPeer, expect }) => {
+    const peer = await testPeer({ to: a });
+    await a.stop();
+    await expect(a).toRefuse(await peer.offer("false-signature"));
+  }, pair().allowTestPeer());
+  assert.deepEqual([report.verdict, report.errors[0]?.code], ["error", "NR-PEER-UNTESTED"]);
+});

@@ -35,6 +35,9 @@ function messageTo(channel: string): SignedTx {
   return signInscription({ channel, parent: ZERO_ID, inscription: Uint8Array.of(1) }, channelSigner());
 }
 
+/** Returns a valid body that gives a block a new id, so that no node can refuse the block from memory. */
+const newBody = (material: Material) => [messageTo(randomId(material))];
+
 export function embeddedPeer(
   { seed, topology, consensus }: Pick<Plan, "seed" | "topology" | "consensus">,
   genesis: Genesis,
@@ -48,13 +51,14 @@ export function embeddedPeer(
       `the leader of block ${block.id}`,
     );
   };
-  /** Returns an empty rival of the block, which its own leader signs. */
-  const rival = (block: TrueBlock, change: (header: Header) => Partial<Header>): Block => {
+  /** Returns a rival of the block, which its own leader signs. */
+  const rival = (material: Material, change: (header: Header) => Partial<Header>): Block => {
+    const { block } = material;
     const leader = makerOf(block);
-    const sealed = sealBlock(leader, electorate, block.parent, block.slot, []);
+    const sealed = sealBlock(leader, electorate, block.parent, block.slot, newBody(material));
     const header = { ...sealed.header, ...change(sealed.header) };
     const id = headerId(header);
-    return { id, header, signature: leader.sign(hexToBytes(id)), txs: [] };
+    return { id, header, signature: leader.sign(hexToBytes(id)), txs: sealed.txs };
   };
   const forge = (make: (material: Material) => Block) => ({ make: (material: Material) => encoded(make(material)) });
 
@@ -63,30 +67,30 @@ export function embeddedPeer(
     contactOf: ({ host, peerPort }) => ({ protocol: "embedded", host, port: peerPort, chain: genesis.id }),
     limits: [],
     forges: {
-      "false-leader-proof": forge(({ block, random }) => {
+      "false-leader-proof": forge((material) => {
+        const { block, random } = material;
         const loser = leaders.find((leader) => !leads(leader, electorate, consensus, block.slot));
-        return sealBlock(loser ?? leaderOf(random.bytes(32)), electorate, block.parent, block.slot, []);
+        return sealBlock(loser ?? leaderOf(random.bytes(32)), electorate, block.parent, block.slot, newBody(material));
       }),
-      "malformed-leader-proof": forge(({ block }) =>
-        rival(block, ({ leadership }) => ({
+      "malformed-leader-proof": forge((material) =>
+        rival(material, ({ leadership }) => ({
           leadership: { ...leadership, proof: flipped(leadership.proof, IN_PROOF) },
         })),
       ),
-      // The valid message gives the block a new id, because an id doesn't cover the signature.
       "false-signature": forge((material) => {
         const { block } = material;
-        const txs = [messageTo(randomId(material))];
-        return unsigned(sealBlock(makerOf(block), electorate, block.parent, block.slot, txs));
+        return unsigned(sealBlock(makerOf(block), electorate, block.parent, block.slot, newBody(material)));
       }),
-      "unknown-parent": forge((material) => rival(material.block, () => ({ parent: randomId(material) }))),
-      "future-slot": forge(({ block }) => {
+      "unknown-parent": forge((material) => rival(material, () => ({ parent: randomId(material) }))),
+      "future-slot": forge((material) => {
+        const { block } = material;
         const leader = makerOf(block);
         let slot = block.slot + FAR_SLOTS;
         while (slot < block.slot + 2 * FAR_SLOTS && !leads(leader, electorate, consensus, slot)) slot++;
-        return sealBlock(leader, electorate, block.id, slot, []);
+        return sealBlock(leader, electorate, block.id, slot, newBody(material));
       }),
-      "slot-of-parent": forge(({ block }) => rival(block, () => ({ parent: block.id }))),
-      "wrong-body-root": forge((material) => rival(material.block, () => ({ blockRoot: randomId(material) }))),
+      "slot-of-parent": forge((material) => rival(material, () => ({ parent: material.block.id }))),
+      "wrong-body-root": forge((material) => rival(material, () => ({ blockRoot: randomId(material) }))),
       "forged-transaction": forge((material) => {
         const { block } = material;
         const signed = messageTo(randomId(material));

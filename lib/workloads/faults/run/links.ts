@@ -85,7 +85,7 @@ export class LinkFaults {
     return this.#apply(ctx);
   }
 
-  lift(ctx: RunContext, fault: object): Promise<void> {
+  lift(ctx: Pick<RunContext, "cluster" | "signal">, fault: object): Promise<void> {
     this.#faults.delete(fault);
     return this.#apply(ctx);
   }
@@ -95,7 +95,7 @@ export class LinkFaults {
     return this.#inForce;
   }
 
-  #apply({ cluster: { control }, signal }: RunContext): Promise<void> {
+  #apply({ cluster: { control }, signal }: Pick<RunContext, "cluster" | "signal">): Promise<void> {
     const applied = this.#last.then(() => {
       this.#inForce = combined(this.#faults.values());
       return control.setLinks(this.#inForce, signal);
