@@ -145,7 +145,7 @@ function urlOf(written: string | undefined, { env, folder: here }: CliContext): 
   const up = listRuns().flatMap((run) => {
     const folder = run.runner && folderOfRun(run);
     const url = folder && controlUrlOf(folder);
-    return folder && url ? [{ runId: run.runId, url, isHere: folder.startsWith(join(here, "/")) }] : [];
+    return folder && url ? [{ runId: run.runId, folder, url, isHere: folder.startsWith(join(here, "/")) }] : [];
   });
   const near = up.some(({ isHere }) => isHere) ? up.filter(({ isHere }) => isHere) : up;
   const meant =
@@ -156,7 +156,9 @@ function urlOf(written: string | undefined, { env, folder: here }: CliContext): 
         : up.filter(({ runId }) => runId.startsWith(idIn(written, here)));
   const [first, second] = meant;
   if (first && !second) return first.url;
-  const choose = `Choose one with --run: ${(first ? meant : up).map(({ runId }) => runId).join(", ")}.`;
+  // The folder shows that a network belongs to another project.
+  const choices = (first ? meant : up).map(({ runId, folder, isHere }) => (isHere ? runId : folder));
+  const choose = `Choose one with --run: ${choices.join(", ")}.`;
   if (first) throw noNetwork(`${meant.length} networks are up`, choose);
   if (up.length > 0) throw noNetwork(`no network of run ${JSON.stringify(written)} takes calls`, choose);
   throw noNetwork("no network takes calls", "Start one with nomos-run up FILE. Those that --keep left up take none.");

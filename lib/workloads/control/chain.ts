@@ -53,11 +53,12 @@ export class ChainCalls {
     const sender = this.#wallet(from);
     const recipient = HEX_32.test(to) ? to : this.#wallet(to);
     const asked = { from, to: typeof recipient === "string" ? recipient : recipient.key, amount };
+    // Other calls may stop a node while the payment waits.
+    const chooseNode = () => this.#members.answering("pay through", named === undefined ? undefined : [named])[0];
     const send = async () => {
-      const [via] = this.#members.answering("pay through", named === undefined ? undefined : [named]);
-      const spend = replaces === undefined ? undefined : this.#notesOf(replaces, asked, via);
-      if (!spend) await this.#untilFree(waiting, sender, amount, via);
-      const transaction = await sender.pay(recipient, amount, { via, ...(spend && { spend }) });
+      const spend = replaces === undefined ? undefined : this.#notesOf(replaces, asked, chooseNode());
+      if (!spend) await this.#untilFree(waiting, sender, amount, chooseNode);
+      const transaction = await sender.pay(recipient, amount, { via: chooseNode(), ...(spend && { spend }) });
       this.#payments.set(transaction.id, { ...asked, transaction });
       return { transaction: transaction.id, fee: transaction.fee };
     };
@@ -159,9 +160,10 @@ export class ChainCalls {
   }
 
   /** Waits for the change of earlier payments. @throws CodedError NR-CONTROL-STATE if none can come */
-  async #untilFree(waiting: StepTools, sender: StepWallet, amount: number, on: NodeRef): Promise<void> {
+  async #untilFree(waiting: StepTools, sender: StepWallet, amount: number, chooseNode: () => NodeRef): Promise<void> {
     const claims = claimsOf(this.#tools);
     const look = async () => {
+      const on = chooseNode();
       await claims.dropForgotten();
       const notes = await sender.notes({ on });
       const has = `on ${on.name}, ${sender.name} has ${amountOf(total(notes))}`;
@@ -170,9 +172,9 @@ export class ChainCalls {
       const free = total(notes.filter(({ id }) => !claims.holderOf(id)));
       const promised = `${has}, but has promised ${amountOf(total(notes) - free)}`;
       const seen = holders[0] ? `${promised}, first to payment ${holders[0].sealed.id}` : has;
-      return { holds: free >= amount, seen, holders };
+      return { holds: free >= amount, seen, holders, on };
     };
-    const { holders } = await look();
+    const { holders, on } = await look();
     const statuses = () =>
       runningNode(waiting, on.name).client.txStatus(
         holders.map(({ sealed }) => sealed.id),

@@ -226,6 +226,23 @@ test("a network that is up takes calls, and only from its owner", async (t) => {
   assert.equal((await nomosRun(t, ["recheck", run], { cwd })).code, 0);
 });
 
+test("a payment that waits for change goes through another node if its node stops", async (t) => {
+  const { folder, ctl, post } = await held(t, network("", 3));
+  const pay = { from: "alice", to: "bob" };
+  // Only a stopped node has the payment that holds the wallet's note.
+  await post("/links/cut", { nodes: ["validator-2"] });
+  const lost = (await ctl("pay alice bob 7 --via validator-2")).stdout.trim();
+  await post("/nodes/validator-2/stop");
+  await post("/links/heal");
+  const waiting = post("/pay", { ...pay, amount: 8 });
+  await eventually("the payment to wait", () =>
+    assert.ok(foldSteps(readEvents(folder)).some(({ title }) => title.includes("free notes"))),
+  );
+  await post("/nodes/validator-0/stop");
+  assert.equal((await post("/pay", { ...pay, amount: 9, replaces: lost })).status, 200);
+  assert.equal((await waiting).status, 200);
+});
+
 test("a network with a service takes calls until its runner leaves", async (t) => {
   const service = '.service("app", { program: "sh", input: "echo hello\\n", ready: { log: "hello" } })';
   const { cwd, run, up, url, post } = await held(t, network(service));
