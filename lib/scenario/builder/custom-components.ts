@@ -38,7 +38,27 @@ export function addExpectation(draft: Draft, expectation: CustomExpectation, at:
     const message = `withExpectation: ${shown(expectation)} is not an expectation`;
     return draft.part("expectations", at).refuse(message, "An expectation has a name and judge(evidence).");
   }
+  const unused = whyUnused(expectation);
+  if (unused) {
+    const message = `withExpectation(${shown(expectation.name)}): ${unused.message}`;
+    return draft.part("expectations", at).refuse(message, unused.hint);
+  }
   if (addComponent(draft, "expectations", expectation, at)) draft.customExpectations.set(expectation.name, expectation);
+}
+
+/** Scenario files run without a type check, and a check whose method never runs would pass without having looked. */
+function whyUnused(expectation: CustomExpectation): { readonly message: string; readonly hint: string } | undefined {
+  const methodOf = (name: string): unknown => Reflect.get(expectation, name);
+  for (const [name, typo] of [
+    ["observe", "observer"],
+    ["collect", "collector"],
+  ] as const) {
+    if (methodOf(name) === undefined && typeof methodOf(typo) === "function")
+      return { message: `${typo} would never run`, hint: `Rename it to ${name}.` };
+    if (Object.prototype.toString.call(methodOf(name)).endsWith("GeneratorFunction]"))
+      return { message: `${name} is a generator, so its body would never run`, hint: "Remove the *." };
+  }
+  return undefined;
 }
 
 export function setNodeKind(draft: Draft, kind: CustomNodeKind, at: Site): void {

@@ -560,6 +560,18 @@ const cases: readonly Case[] = [
     ],
   },
   {
+    what: "expectations whose observers would never run",
+    calls: [
+      NODES,
+      ".withExpectation({ name: 'typo', async observer() {}, judge() {} } as never)",
+      ".withExpectation({ name: 'lazy', async *observe() {}, judge() {} } as never)",
+    ],
+    problems: [
+      ':4 NR-PLAN-VALUE withExpectation("typo"): observer would never run | Rename it to observe.',
+      ':5 NR-PLAN-VALUE withExpectation("lazy"): observe is a generator, so its body would never run | Remove the *.',
+    ],
+  },
+  {
     what: "workloads that need unknown capabilities",
     calls: [
       NODES,
