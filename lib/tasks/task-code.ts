@@ -32,8 +32,11 @@ export function codeDigest(task: Task, env: Readonly<Record<string, string | und
   const own = [...texts].flatMap(([path, text]) => (isInPackage(path) ? [] : [text]));
   const ofOptions = Object.values(task.options).map(({ variable }) => variable);
   const code = [task.recipe, ...own].join("\n").replaceAll(/\\[nrt0]/g, " ");
-  const variables = [...new Set(code.match(WORD))].filter(
-    (name) => typeof env[name] === "string" && !ofOptions.includes(name),
+  const words = new Set(code.match(WORD));
+  // A name such as `app.mode` has several words.
+  const isNamed = (name: string) => words.has(name) || (/\W/.test(name) && code.includes(name));
+  const variables = Object.keys(env).filter(
+    (name) => isNamed(name) && typeof env[name] === "string" && !ofOptions.includes(name),
   );
   const files = digestOfSources(texts, dirname(file));
   const valueOf = (name: string) => (isSecretName(name) ? slowDigest(env[name] ?? "", files) : env[name]);

@@ -30,7 +30,7 @@ export function importedFile(specifier: string, parent: string, settings: Settin
 }
 
 const ANY_IMPORT = /\b(?:from|import|require)\s*\(?\s*["'`](\.\.?\/[^"'`\n]*)["'`]/g;
-const LATE_IMPORT = /\bimport\s*\(\s*["'`](\.\.?\/[^"'`\n]*)["'`]/g;
+const LATE_IMPORT = /\b(?:import|require)\s*\(\s*["'`](\.\.?\/[^"'`\n]*)["'`]/g;
 
 function filesNamedIn(path: string, text: string, pattern: RegExp): string[] {
   const urls = [...text.matchAll(pattern)].flatMap(([, specifier = ""]) => fileByPath(specifier, path) ?? []);
@@ -50,7 +50,7 @@ export function readWithImports(paths: readonly string[]): ReadonlyMap<string, s
   return texts;
 }
 
-/** Returns the further files that `import("./file.ts")` may load during a run. @param loaded texts by their paths */
+/** Returns the further files that `import()` or `require()` may load during a run. @param loaded texts by their paths */
 export function lateImports(loaded: ReadonlyMap<string, string>): readonly string[] {
   const named = [...loaded].flatMap(([path, text]) => (isInPackage(path) ? [] : filesNamedIn(path, text, LATE_IMPORT)));
   return [...readWithImports(named).keys()].filter((path) => !loaded.has(path));

@@ -105,6 +105,23 @@ export default task("say", { outputs: { said: "said" },
   }
 });
 
+test("a task runs again after a change to a file that it requires late, or a variable with a dot in its name", async (t) => {
+  const cwd = scratch(t);
+  writeFileSync(
+    join(cwd, "nomos.tasks.ts"),
+    `import { createRequire } from "node:module";
+import { task } from "nomos-run";
+const require = createRequire(import.meta.url);
+export default task("say", { outputs: { said: "said" },
+  run: async ({ $, out, env }) => void (await $\`echo \${require("./word.cjs") + env["app.mode"]} > \${out.said}\`) });`,
+  );
+  for (const [word, mode] of ["aa", "ba", "bb"]) {
+    writeFileSync(join(cwd, "word.cjs"), `module.exports = "${word}";`);
+    const { stderr } = await runProgram(t, ["task", "say"], { cwd, env: { "app.mode": String(mode) } });
+    assert.equal(readFileSync(join(cwd, "said"), "utf8"), `${word}${mode}\n`, stderr);
+  }
+});
+
 test("an error names the command that failed, and not one that ran beside it", async (t) => {
   const { run } = project(t);
   assert.match((await run("piped")).stderr, /exit 5 exited with code 5:\s+the cause/);
