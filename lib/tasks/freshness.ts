@@ -88,18 +88,12 @@ export async function changedInput(
 }
 
 /**
- * Compares inputs and outputs with those of the task's last run.
- * @throws CodedError NR-TASK-INPUT; NR-TASK-ALTERED and NR-TASK-FOREIGN if a run would overwrite something that the
- *   task didn't make
+ * Returns the recorded builds, and the digests of the outputs that exist.
+ * @throws CodedError NR-TASK-ALTERED and NR-TASK-FOREIGN if a run would overwrite something that the task didn't make
  */
-export async function freshnessOf(prepared: PreparedTask, runner: TaskRunner): Promise<Freshness> {
-  const { task, outputs } = prepared;
+export async function checkOutputs({ task, outputs, asked }: PreparedTask, runner: TaskRunner) {
   const { signal } = runner;
-  const force = runner.force && prepared.asked;
-  const inputs = await fingerprint(prepared, runner);
-  const stale = (why: string, makings: readonly Build[] = []) => ({ fresh: false, why, inputs, makings });
-  if (Object.keys(outputs).length === 0) return stale("it has no outputs, so it always runs");
-
+  const force = runner.force && asked;
   const known = await readRecord(task.name, outputs);
   const present: Record<string, string> = {};
   for (const [name, path] of Object.entries(outputs)) {
@@ -114,6 +108,21 @@ export async function freshnessOf(prepared: PreparedTask, runner: TaskRunner): P
     present[name] = found;
     if (!isOurs && !force) throw known.length === 0 ? foreign(task.name, path) : altered(task.name, path);
   }
+  return { known, present };
+}
+
+/**
+ * Compares inputs and outputs with those of the task's last run.
+ * @throws CodedError NR-TASK-INPUT, and those of {@link checkOutputs}
+ */
+export async function freshnessOf(prepared: PreparedTask, runner: TaskRunner): Promise<Freshness> {
+  const { outputs } = prepared;
+  const force = runner.force && prepared.asked;
+  const inputs = await fingerprint(prepared, runner);
+  const stale = (why: string, makings: readonly Build[] = []) => ({ fresh: false, why, inputs, makings });
+  if (Object.keys(outputs).length === 0) return stale("it has no outputs, so it always runs");
+
+  const { known, present } = await checkOutputs(prepared, runner);
   const makings = known.filter((build) => Object.keys(present).some((name) => build.outputs[name] === present[name]));
   if (force) return stale("--force was given", makings);
   const missing = Object.keys(outputs).filter((name) => present[name] === undefined);
@@ -154,6 +163,6 @@ function foreign(task: string, path: string): CodedError {
 
 function altered(task: string, path: string): CodedError {
   return new CodedError("NR-TASK-ALTERED", `${path} has changed since task ${task} created it`, {
-    hint: `Back up any changes that you want to keep, then rebuild it with: nomos-run task ${task} --force`,
+    hint: `Back up your changes, for example with cp -RL, then rebuild it with: nomos-run task ${task} --force`,
   });
 }

@@ -136,7 +136,9 @@ class InputWalk {
     for (const inner of readdirSync(path).sort()) {
       const below = join(path, inner);
       if (isBookkeeping(below, inner) || isCurrentVersion(below) || this.#isOwnOutput(below)) continue;
-      if (!isMade && GENERATED.get(inner)?.some((proof) => existsSync(join(below, proof))) && existsSync(`${below}/`)) {
+      // The packages of a listed package are a part of it.
+      const counts = isMade || (inner === "node_modules" && name.split("/").includes(inner));
+      if (!counts && GENERATED.get(inner)?.some((proof) => existsSync(join(below, proof))) && existsSync(`${below}/`)) {
         const { ino, birthtimeMs } = lstatSync(below);
         this.leftOut.set(below, `${ino} ${birthtimeMs}`);
       } else await this.#add(below, `${name}/${inner}`, isMade);

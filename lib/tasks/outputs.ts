@@ -193,13 +193,17 @@ async function freeName(path: string, ending = ""): Promise<string> {
 }
 
 /**
- * Removes unused hidden folders of an output: those that it doesn't point to and whose processes have ended. Also removes
+ * Removes unused hidden folders of an output: those that no link points to and whose processes have ended. Also removes
  * links and records that a killed process was about to move into place; the task's lock keeps others from creating any.
  */
 async function sweep(path: string, kept: readonly string[]): Promise<void> {
-  const current = (await ifExists(lstat(path)))?.isSymbolicLink() ? await readlink(path) : null;
   const prefix = `.${basename(path)}.`;
-  for (const name of await readdir(dirname(path))) {
+  const entries = await readdir(dirname(path), { withFileTypes: true });
+  // A backup that was made with `cp -r` or `mv` is only another link to the hidden folder.
+  const linked = entries
+    .filter((entry) => entry.isSymbolicLink() && !isTemporary(entry.name, prefix))
+    .map(({ name }) => attempt(() => readlinkSync(join(dirname(path), name)), ["ENOENT", "EINVAL"]));
+  for (const { name } of entries) {
     if ([prefix, `.${prefix}task.json.`].some((start) => isTemporary(name, start))) {
       await rm(join(dirname(path), name), { force: true });
       continue;
@@ -207,7 +211,7 @@ async function sweep(path: string, kept: readonly string[]): Promise<void> {
     const mark = /^(\d+-\d+)(?:-\d+|(?:-\d+)?\.part)$/.exec(
       name.startsWith(prefix) ? name.slice(prefix.length) : "",
     )?.[1];
-    if (mark === undefined || name === current || kept.includes(name) || DATED.test(name.slice(prefix.length)))
+    if (mark === undefined || linked.includes(name) || kept.includes(name) || DATED.test(name.slice(prefix.length)))
       continue;
     if (mark === ownMark() || !markLives(mark)) await rm(join(dirname(path), name), { recursive: true, force: true });
   }

@@ -8,7 +8,7 @@ import { CodedError, errorText } from "../core/errors.ts";
 import { isInside } from "../host/files/paths.ts";
 import { names } from "../model/evidence/text.ts";
 import type { Task, TaskEvent, TaskInputs, TaskOutcome } from "../model/task.ts";
-import { changedInput, countedOptions, type Freshness, freshnessOf, placesOf } from "./freshness.ts";
+import { changedInput, checkOutputs, countedOptions, type Freshness, freshnessOf, placesOf } from "./freshness.ts";
 import { watchInputs } from "./input-watch.ts";
 import { isAbandoned, withLock } from "./lock.ts";
 import { commit, type Staging, stage, taskFile } from "./outputs.ts";
@@ -146,7 +146,10 @@ async function make(prepared: PreparedTask, runner: TaskRunner): Promise<Made> {
     runner.report({ type: "progress", task: task.name, text, done: null, total: null });
   const note = (text: string) => runner.report({ type: "note", task: task.name, text });
   const skipped = (found: Freshness) => {
-    const folders = [...found.inputs.files.leftOut.keys()].map((folder) => relative(runner.folder, folder));
+    const { leftOut, stamps } = found.inputs.files;
+    const folders = [...leftOut.keys()]
+      .filter((path) => !stamps.has(path))
+      .map((path) => relative(runner.folder, path));
     if (folders.length > 0) note(`generated folders count only if the inputs list them: ${names(folders)}`);
     return found;
   };
@@ -182,6 +185,8 @@ async function make(prepared: PreparedTask, runner: TaskRunner): Promise<Made> {
       if (changed !== null) note(`${changed} changed while the task ran, so it will run again next time`);
       const inputs = changed === null ? now.inputs.digest : "unknown";
       const origin = { inputs, places: placesOf(prepared, now.inputs), makings: now.makings };
+      // The user may have edited an old output while the task ran.
+      await checkOutputs(prepared, runner);
       await commit(prepared, staging, origin, signal, note);
       return { fresh: false, why: now.whyItRan ?? now.why };
     }),

@@ -272,6 +272,42 @@ test("a build keeps the user's hidden copies of its output, which are named by d
   sh(folder, `rmdir ${copies}`);
 });
 
+test("a build keeps an output folder that the user has renamed or copied, until that copy is deleted", async (t) => {
+  const folder = scratch(t);
+  const tasks = [script("mkdir $made; echo built > $made/a")];
+  await run(folder, tasks);
+  const count = fs.readdirSync(folder).length;
+  for (const backUp of ["cp -R", "mv"]) {
+    sh(folder, `echo edited > made/a; ${backUp} made backup`);
+    await run(folder, tasks, true);
+    assert.equal(sh(folder, "cat made/a backup/a; rm backup"), "built\nedited\n");
+  }
+  await run(folder, tasks, true);
+  assert.equal(fs.readdirSync(folder).length, count);
+});
+
+test("a task doesn't overwrite what was written to its output's path while it ran", async (t) => {
+  const folder = scratch(t);
+  const tasks = [script("echo built > $made; [ -e quiet ] || echo mine > made")];
+  await assert.rejects(run(folder, tasks), { code: "NR-TASK-FOREIGN" });
+  assert.equal(sh(folder, "cat made; rm made; touch quiet"), "mine\n");
+  await run(folder, tasks);
+  sh(folder, "rm made quiet");
+  await assert.rejects(run(folder, tasks), { code: "NR-TASK-ALTERED" });
+  assert.equal(sh(folder, "cat made"), "mine\n");
+  assert.equal((await run(folder, tasks, true)).outcome, "done");
+});
+
+test("a listed node_modules counts with the packages of its packages", async (t) => {
+  const inner = "app/node_modules/a/node_modules";
+  const folder = project(t, `mkdir -p ${inner}; touch app/package.json ${inner}/../package.json ${inner}/b`);
+  const tasks = [script("touch $made", { inputs: ["app", "app/node_modules"] })];
+  await run(folder, tasks);
+  sh(folder, `echo 2 > ${inner}/b`);
+  assert.equal((await run(folder, tasks)).outcome, "done");
+  assert.deepEqual(await run(folder, tasks), { outcome: "skipped", notes: "" });
+});
+
 test("a copy of a project runs a task again only if its output mentions the project's folder", async (t) => {
   const root = project(t, "mkdir first; echo 1 > first/source");
   const [first, second] = [join(root, "first"), join(root, "second")];
