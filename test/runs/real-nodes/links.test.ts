@@ -54,7 +54,30 @@ export default scenario("alone")
   .build();
 `;
 
+/** A node that comes back has no connections until the run dials it, so a cut has none of its packets to drop. */
+const CUT_AFTER_RESTART = `import { scenario } from "nomos-run";
+export default scenario("cut-after-restart")
+  .topologyWith((t) => t.networkFull().validators(3).activeSlotCoeff(0.5).securityParam(40))
+  .allowFaults("partition")
+  .steps(async ({ nodes: [, , c], faults }) => {
+    await c.restart();
+    await faults.partition({ targets: [c] }, async () => {});
+  })
+  .build();
+`;
+
 describe("real nodes behind relays", { concurrency: 3 }, () => {
+  it("a partition takes effect on a node that has restarted and isn't connected yet", (t) =>
+    undisturbed(t, async (cwd) => {
+      writeFileSync(join(cwd, "cut.scenario.ts"), CUT_AFTER_RESTART);
+      const { code, stdout, stderr } = await nomosRun(t, ["cut.scenario.ts", "--node-bin", STAND_IN], { cwd });
+      assert.equal(code, 0, stdout + stderr);
+      const effects = readEvents(latestRun(cwd)).flatMap((event) =>
+        event.type === "fault.effective" ? event.seen : [],
+      );
+      assert.match(effects.join(), /validator-0 has 1 of 2 peers/);
+    }));
+
   it("a node that starts while it is cut off may give up its download, and is started again", (t) =>
     undisturbed(t, async (cwd) => {
       writeFileSync(join(cwd, "alone.scenario.ts"), ALONE);

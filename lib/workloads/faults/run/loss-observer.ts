@@ -60,7 +60,8 @@ function chanceOfLoss(trip: Trip, pairs: Pairs): number {
 
 /**
  * Verifies cut or lossy links from packet counters. For every running node that receives over such links, a packet must
- * have been dropped at either end. Nodes whose peers are all down are ignored.
+ * have been dropped at either end. Nodes whose peers are all down are ignored. A cut link without a connection carries
+ * no packets, as after a restart, so the receiver's number of peers shows the cut instead.
  */
 async function lookAtFilters(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
   const { cluster } = ctx;
@@ -79,6 +80,12 @@ async function lookAtFilters(ctx: RunContext, conditions: readonly LinkCondition
   const sum = [...dropped.values()].reduce((total, packets) => total + packets, 0);
   const seen = `${sum} packets dropped by ${cluster.isRelayed ? "relays" : "the kernel"} over ${lossy.length} links`;
   if (without.length === 0) return { done: true, value: seen };
+  if (lossy.every(({ loss }) => loss === 1)) {
+    const incoming = lossy.filter(({ to }) => without.includes(to));
+    const reversed = incoming.map((link) => ({ ...link, from: link.to, to: link.from }));
+    const cut = await lookForCut(ctx, reversed);
+    if (cut.done) return { done: true, value: `${seen}; ${cut.value}` };
+  }
   return { done: false, seen: `${seen}, but none so far on the links to ${without.join(", ")}` };
 }
 
