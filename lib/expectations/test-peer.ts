@@ -102,9 +102,11 @@ function withoutHidden(all: readonly Tried[]): readonly Tried[] {
 function violationOf({ node, case: name, by, outcome, said, block, n, since, t }: Tried): Violation {
   // A stored run may have a case that this version lacks.
   const kind = Object.hasOwn(CASE_KINDS, name) ? CASE_KINDS[name as PeerCase] : undefined;
+  // A case without a block is about a download, and its words say so.
+  const way = block ? ` by ${by}` : "";
   return {
     kind: outcome,
-    text: `${node} got ${kind?.words ?? name} by ${by}, and ${said}${kind ? ` (the rule: ${kind.rule})` : ""}`,
+    text: `${node} got ${kind?.words ?? name}${way}, and ${said}${kind ? ` (the rule: ${kind.rule})` : ""}`,
     node,
     atMs: t,
     ...(outcome === "true-block-refused" && { lateSinceMs: since }),
