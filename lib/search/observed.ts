@@ -14,7 +14,7 @@ export interface Disagreement {
   readonly subject: string;
   /** True if the disagreement fails the comparison once it is confirmed. */
   readonly fails: boolean;
-  /** True if both nodes ran the old build. Otherwise the first did, and the second ran the new one. */
+  /** True if both nodes ran the old build. Otherwise the first node ran the old build, and the second the new one. */
   readonly isNoise: boolean;
   readonly nodes: readonly [string, string];
   readonly values: readonly [string, string];

@@ -57,7 +57,7 @@ export interface TestedProgram {
 /** Says whether a run shows something. It returns undefined if the run had no chance to. */
 export type Symptom = (trial: Trial) => boolean | undefined;
 
-/** Of `runs` runs that had a chance to show a symptom, `failed` did. */
+/** A failure rate: `runs` runs had a chance to show a symptom, and `failed` of them showed it. */
 export interface Rate {
   readonly failed: number;
   readonly runs: number;

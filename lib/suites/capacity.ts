@@ -1,8 +1,8 @@
 /**
- * Decides how many runs this machine carries at once. Nodes mostly wait for the next slot, so a CPU carries several
- * networks, but a network that has to wait for the CPU misses slots. So a run begins only if two sums leave room for it:
- * what the running ones are expected to need, which covers nodes that start late, and what the machine is measured to
- * do, which covers wrong expectations and other programs.
+ * Decides how many runs this machine can take at once. Nodes mostly wait for the next slot, so several networks can
+ * share a CPU, but a network that waits for the CPU misses slots. So a run begins only if two totals leave room for it.
+ * The estimated needs of the current runs cover nodes that start late. The machine's measured load covers wrong
+ * estimates and other programs.
  */
 
 import { availableParallelism } from "node:os";
@@ -17,7 +17,7 @@ import { nodeKindHas, runsIn } from "../model/traits.ts";
 /** What a run is expected to need. */
 export interface Demand {
   readonly cpus: number;
-  /** Set if it is expected to need fewer CPUs once its nodes are up, and measurements show all that it does. */
+  /** The CPUs that the run needs once its nodes are up. Set if that is fewer, and measurements show all its load. */
   readonly settledCpus?: number;
   readonly bytes: number;
   /** False for a simulation or a fast clock: a busy machine slows it down, but doesn't change its verdict. */
@@ -32,7 +32,7 @@ const MOST = 64;
 /** A run is still starting for this long: it needs more CPU than later, and measurements don't show all of it yet. */
 const START_MS = 2_000;
 const START_CPUS = 0.5;
-/** After this time, a network has its traffic. A real node then needs at least a third of what is reserved for its start. */
+/** After this time, a network is under load. A real node then needs at least a third of its start-up reservation. */
 const SETTLED_MS = 60_000;
 const SETTLED_SHARE = 1 / 3;
 /** A shorter measurement of the CPUs is mostly noise. */
@@ -87,10 +87,10 @@ export class Capacity {
   readonly #bytes: number;
   readonly #running = new Set<Running>();
   #measuring: { readonly since: number; readonly busyCpus: () => number };
-  /** The last two measurements. The higher one counts, so that one quiet second lets nothing in. */
+  /** The last two CPU measurements. The higher one counts, so that one quiet second doesn't admit a run. */
   #busy: readonly number[] = [];
   #freed = new AbortController();
-  /** The callers that wait, in order. Otherwise one that has just given room back would take it again at once. */
+  /** The waiting callers, in order. Without a queue, a caller that has just released room would retake it at once. */
   #turns: symbol[] = [];
 
   constructor(machine = thisMachine(), clock: Clock = systemClock) {

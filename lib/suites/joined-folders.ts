@@ -12,7 +12,7 @@ import { JOB_FILE, type JobRecord, readJobRecord } from "./job-record.ts";
 import { MOST_LEVELS, madeAt, skippedAmong, storedIn } from "./recorded/stored-runs.ts";
 import { absentShards, readShardRecord } from "./shard-record.ts";
 
-/** A run that has a verdict. Only the record of a shard has more than its folder. */
+/** A run that has a verdict. The fields other than `folder` are set only if they come from a shard's record. */
 export interface Listed extends Partial<Pick<Ended, "fields" | "command">> {
   readonly folder: string;
   readonly title?: string;
@@ -75,7 +75,7 @@ export function joinFolders(
   const isWeighed = (folder: string) => weighed.has(folder) && !named.has(folder);
   const others = all("runs").filter((folder) => !inShards.has(folder) && !isWeighed(folder) && !isRepeated(folder));
   const isEarlier = (folder: string) => {
-    // Nothing dates a shard without runs, so every run beside it counts.
+    // A shard without runs has no start time, so every run in its folder counts.
     const since = begunAt.get(dirname(folder)) ?? Infinity;
     return since !== Infinity && !named.has(folder) && madeAt(folder) < since;
   };

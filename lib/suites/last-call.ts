@@ -42,11 +42,11 @@ export interface OwedRun {
   readonly again: readonly string[];
   /** The settings that distinguish it from the command's other runs. */
   readonly fields: Fields;
-  /** Its name for build servers, if that isn't the plan's name with the fields. */
+  /** The run's name for CI servers; absent if it is just the plan's name with the fields. */
   readonly title?: string | undefined;
   /** The flags that compare it with the command's baseline again. */
   readonly compared?: readonly string[] | undefined;
-  /** Set if this stands for several repeats, which derive their seeds from that in `again`. */
+  /** Set if this entry covers several repeats. Their seeds derive from the seed in `again`. */
   readonly rounds?: readonly [first: number, last: number] | undefined;
   /** Absent in the records of earlier versions. */
   readonly origin?: Origin | undefined;
@@ -85,8 +85,8 @@ export function forgetLastFailed(out: string): void {
 }
 
 /**
- * Removes the files that could pass an earlier command's success off as that of a new one, which may be refused or
- * killed before it writes its own. A list of failed runs stays, so that a typing error doesn't lose it.
+ * Removes the files that record an earlier command's success, because the new command may be refused or killed before
+ * it replaces them. Keeps a list of failed runs, so that a mistyped command doesn't lose it.
  */
 export function forgetLastSuccess(out: string): void {
   removeOwnFile(join(out, SUMMARY_FILE), isSummaryPage);

@@ -15,7 +15,7 @@ export interface PreparedRun
   readonly proofMs?: number | undefined;
   /** Absent if the plan doesn't come from a scenario file. */
   readonly test?: Test;
-  /** Set if it is one of several rounds of its plan. */
+  /** Set if this run is one of several rounds of its plan. */
   readonly isRound?: true;
   readonly fields?: Fields;
   /** Resolves the same plan with another seed, for repeats. */

@@ -6,7 +6,7 @@ import type { Baseline } from "./baseline.ts";
 import type { OwedRun } from "./last-call.ts";
 import type { PreparedRun } from "./prepared-run.ts";
 
-/** A plan and its rounds that haven't begun. */
+/** A plan, and those of its rounds that haven't begun. */
 interface Waiting {
   readonly run: PreparedRun;
   readonly isRepeated: boolean;
@@ -92,13 +92,13 @@ export class Schedule {
     ];
   }
 
-  /** Returns the plans that have a run without a pass. */
+  /** Returns the plans with a run that hasn't passed. */
   notPassed(): readonly PreparedRun[] {
     return [...this.#begun.keys(), ...this.#notBegun().map(({ run }) => run)];
   }
 
   #notBegun(): readonly Waiting[] {
-    // An endless search owes the rest of its round, or the next round if that one is complete.
+    // An endless search counts the rest of the current round as pending, or the next round if this one is complete.
     const isComplete = this.#begun.size === 0 && this.#waiting.every(({ next }) => next > this.#round);
     const horizon = this.#round + Number(isComplete);
     return this.#waiting

@@ -12,7 +12,7 @@ export interface Shard {
   readonly count: number;
 }
 
-/** A shard, with the list of runs that it is a part of. */
+/** A shard, with the digest of the whole command's runs. */
 export interface ChosenShard extends Shard {
   /** The digest of the whole command's runs. Shards belong together only if it is equal. */
   readonly of: string;
@@ -81,7 +81,7 @@ export function balanced(times: readonly (number | undefined)[], rounds: number,
     Math.floor(rounds / count) * first + (withOneMore.get(plan) ?? []).filter((index) => index < first).length;
 }
 
-/** Each shard draws its own seed if the user gives none. This one stands for it when their plans are compared. */
+/** A placeholder seed for comparing the plans of shards, because each shard draws its own if the user gives none. */
 export const SHARED_SEED = "shared";
 
 /** Returns the digest of a plan without what may differ between the machines of its shards. */

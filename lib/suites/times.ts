@@ -33,7 +33,7 @@ type Entry = v.InferOutput<typeof entry>;
 /** The record forgets the oldest entries beyond this number, such as those of renamed tests. */
 const MOST_ENTRIES = 10_000;
 
-/** The features of the real node take about this long, and as long again for each node. */
+/** A feature test of the real node takes about this long, plus the same time for each node. */
 const STEPS_MS = 30_000;
 
 export interface Times {

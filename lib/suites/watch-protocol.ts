@@ -6,7 +6,7 @@ import type { PreparedRun } from "./prepared-run.ts";
 export interface Order {
   /** The command line of the watch. */
   readonly argv: readonly string[];
-  /** The seed of plans that have none. It stays, so that only an edit can turn a failure into a pass. */
+  /** The seed for plans without one. It is the same in every round, so only an edit can turn a failure into a pass. */
   readonly seed: string;
   /** The files to run; null for all. */
   readonly only: readonly string[] | null;
@@ -15,9 +15,9 @@ export interface Order {
 export type News =
   /** The scenario files of the whole command, and the files and folders that it names. */
   | { readonly type: "found"; readonly files: readonly string[]; readonly places: readonly string[] }
-  /** Files that a scenario file depends on. Without `file`, all depend on them. */
+  /** Files that a scenario file depends on. If `file` is absent, all scenario files depend on them. */
   | { readonly type: "uses"; readonly file?: string; readonly paths: readonly string[] }
-  /** Like `uses`, for programs. A linker takes a while to write one. */
+  /** Like `uses`, but for programs, which a linker takes a while to write. */
   | { readonly type: "runs"; readonly file?: string; readonly paths: readonly string[] }
   | ({ readonly type: "ended" } & RoundResult);
 
@@ -27,10 +27,10 @@ export interface RoundResult {
   readonly notPassed: readonly string[];
 }
 
-/** What the command `run` asks and tells while it makes a round. Files are named as on the command line. */
+/** The interface between the command `run` and the watch during one round. Files are named as on the command line. */
 export interface Round {
   readonly seed: string;
-  /** True if it runs only some of the command's files, which may have no selected test. */
+  /** True if the round runs only some of the command's files. Those may contain no selected test. */
   readonly isPartial: boolean;
   /** @param programs the nodes' programs that flags and variables name */
   begin(places: readonly string[], programs: readonly string[]): void;

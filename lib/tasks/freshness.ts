@@ -39,7 +39,7 @@ async function fingerprint(prepared: PreparedTask, { env, signal }: TaskRunner):
   const files = await readInputFiles(paths, prepared, signal);
   const contents: (string | null)[] = files.stamps.size === 0 ? [] : [files.digest];
   for (const tool of tools) {
-    // The same script in another installation starts other programs.
+    // Include the tool's path, because the same script in another installation starts different programs.
     const path = physicalFile(resolve(findTool(tool, env) ?? tool));
     const project = physicalFile(given.folder);
     contents.push(isInside(path, project) ? relative(project, path) : path);
@@ -64,9 +64,9 @@ function physicalFile(path: string): string {
   return attempt(() => realpathSync.native(path)) ?? path;
 }
 
-/** Returns the paths that a task's outputs may rely on, although its fingerprint lacks them. */
+/** Returns the paths that a task's outputs may depend on, but that its fingerprint doesn't include. */
 export function placesOf({ given: { folder }, outputs }: PreparedTask, { files }: Fingerprint): Origin["places"] {
-  // The first output stands for the project, because a task that writes elsewhere may be called from any folder.
+  // Identify the project by the first output, because a task that writes elsewhere may be called from any folder.
   const own = physicalPath(Object.values(outputs)[0] ?? folder);
   const versions = [...files.versions].map((path): [string, string[]] => [path, [basename(path)]]);
   return new Map([[own, [folder, physicalFile(folder)]], ...versions]);

@@ -11,7 +11,7 @@ import { TreeReader } from "./digest.ts";
 import { isBookkeeping, isCurrentVersion, isVersionOf } from "./outputs.ts";
 import type { PreparedTask } from "./prepare.ts";
 
-/** Folders that tools fill, each with files that prove it. A folder that only has such a name counts as a source. */
+/** Generated folders, each with the marker files that identify it. Without a marker, the folder counts as a source. */
 const GENERATED = new Map([
   [".git", ["HEAD"]],
   ["node_modules", ["../package.json"]],
@@ -28,7 +28,7 @@ export interface InputFiles {
   readonly stamps: ReadonlyMap<string, string>;
   /** The generated folders that don't count, each with a value that changes when it is created anew. */
   readonly leftOut: ReadonlyMap<string, string>;
-  /** The hidden folders behind the outputs of other tasks. Each build has another one. */
+  /** The hidden folders that the outputs of other tasks link to. Each build has a different folder. */
   readonly versions: ReadonlySet<string>;
 }
 
@@ -68,7 +68,7 @@ class InputWalk {
   readonly versions = new Set<string>();
   readonly #reader: TreeReader;
   readonly #outputs: readonly string[];
-  /** The first name of each folder. Links may lead to a folder again, or in a circle. */
+  /** The first name under which each folder was visited. Links may lead to a folder twice, or form a cycle. */
   readonly #visited = new Map<string, string>();
   readonly #parents = new Map<string, string | null>();
 

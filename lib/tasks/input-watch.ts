@@ -1,4 +1,4 @@
-/** Notices the changes that leave no trace on a list of input files once they are undone. */
+/** Detects changes to a task's input files that are undone again, and so wouldn't show in a later listing. */
 
 import { watch } from "node:fs";
 import { dirname, join, relative } from "node:path";

@@ -9,7 +9,7 @@ import { ifExists, makeFolder } from "../host/files/paths.ts";
 import { identify, lookAt } from "../host/processes/processes.ts";
 
 const POLL_MS = 200;
-/** Runs of one process have the same mark, but must wait for each other too. */
+/** The locks that this process holds. Its runs share one process mark, but must also wait for each other. */
 const held = new Set<string>();
 
 /** Returns `pid-start`, which identifies this process in locks and in the names of unfinished outputs. */

@@ -1,7 +1,7 @@
 /** Checks an option's value. Returns what is wrong with it, phrased to follow "it", or undefined if it is valid. */
 type Check = (value: string) => string | undefined;
 
-/** @param validation error the complaint about a value that doesn't match the pattern */
+/** @param validationError the message for a value that doesn't match the pattern */
 export function matching(pattern: RegExp, validationError: string): Check {
   return (value) => (pattern.test(value) ? undefined : validationError);
 }

@@ -37,8 +37,8 @@ const TASK_FILE = /^\..+\.task\.(json|lock)$/;
 /** Matches a temporary folder and all that lies in it. */
 const IN_PART = /(^|\/)\.[^/]+\.\d+-[1-9]\d{2,}(-\d+)?\.part(\/|$)/;
 /**
- * A user's copy with a date, such as `.out.2026-01-15` or `.out.20260115-1430-1`, has the form of a version. No process
- * starts that early, or has so long an id.
+ * Matches a user's dated copy, such as `.out.2026-01-15` or `.out.20260115-1430-1`, which looks like an output's hidden
+ * folder. No real process has such an early start time or such a long id.
  */
 const DATED = /^(\d+-(0\d*|\d{1,2})|\d{8,})-/;
 
@@ -79,7 +79,7 @@ export async function stage(task: string, outputs: Outputs): Promise<Staging> {
 export interface Origin {
   /** The digest of the inputs. */
   readonly inputs: string;
-  /** The paths that can change while that digest stays the same. Each has the texts by which an output mentions it. */
+  /** The paths that can change without changing that digest, each with the strings by which outputs may mention it. */
   readonly places: ReadonlyMap<string, readonly string[]>;
   /** The builds of the outputs that these replace. */
   readonly makings: readonly Build[];
@@ -229,7 +229,7 @@ const build = v.object({
   outputs: v.record(v.string(), v.string()),
   /** The temporary paths that the outputs' files mention, by name. Each stays as a link to its output. */
   aliases: v.optional(v.record(v.string(), v.string()), {}),
-  /** Those places of its {@link Origin} that the outputs mention. */
+  /** The `places` of the build's {@link Origin} that the outputs mention. */
   places: v.optional(v.array(v.string()), []),
 });
 /** One build of a task's outputs. */

@@ -34,7 +34,7 @@ export interface PreparedTask {
   /** Absolute paths by name. */
   readonly outputs: Readonly<Record<string, string>>;
   readonly tools: readonly string[];
-  /** A task that it needs, and whose result nothing describes. */
+  /** The name of a dependency that has neither inputs nor outputs, so that its result can't be tracked. */
   readonly untrackedNeed?: string | undefined;
   /** Removes the task's secrets, and passwords in URLs, from anything that is shown or recorded. */
   hide<T>(value: T): T;

@@ -66,14 +66,14 @@ function movedTarget(link: string, own: Move, moves: readonly Move[]): string {
   const written = readlinkSync(link);
   const spelled = resolve(dirname(link), written);
   if (!isAbsolute(written) && isInside(spelled, own.from)) return written;
-  // Links are resolved only on the way to a temporary folder, since one to another task's output changes later.
+  // Resolve links only if they lead into a temporary folder, because a link to another task's output changes later.
   const resolved = physicalPath(spelled);
   const isTemporary = (path: string) => moves.some(({ part }) => isInside(path, part));
   const target = !isTemporary(spelled) && isTemporary(resolved) ? resolved : spelled;
   const towards = (path: string) => relative(dirname(moved(link, own)), path) || ".";
   const output = moves.find(({ from }) => isInside(target, from));
   if (output) return towards(moved(target, output));
-  // Such a relative link was written for the final place.
+  // Such a relative link is already meant for the output's final location, so keep it.
   if (!isAbsolute(written) && (!existsSync(target) || (isTemporary(target) && isInside(own.from, target))))
     return written;
   if (!isTemporary(target)) return isAbsolute(written) ? written : towards(target);

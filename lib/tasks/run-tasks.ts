@@ -88,7 +88,7 @@ function isUntracked({ inputs, outputs }: PreparedTask): boolean {
   return files.length + Object.keys(values).length === 0;
 }
 
-/** Returns what a task gives to those that need it. If it has no outputs, only its own inputs tell what it has done. */
+/** Returns the inputs that a task adds to its dependents: its outputs, or its own inputs if it has no outputs. */
 function resultOf(needed: PreparedTask): TaskInputs {
   const made = Object.values(needed.outputs);
   if (made.length > 0) return { files: made, values: {} };

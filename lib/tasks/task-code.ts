@@ -15,7 +15,7 @@ const firstSeen = new Map<string, ReadonlyMap<string, string>>();
 
 function textsOf(file: string, definedIn: readonly string[]): ReadonlyMap<string, string> {
   const loaded = loadedWithImports(definedIn);
-  // Under the library, another loader has loaded the file, so only its text tells what it imports.
+  // If nomos-run is used as a library, another loader has loaded the file, so read its imports from its text.
   return new Map([...readWithImports(loaded.size === 0 ? [file] : lateImports(loaded)), ...loaded]);
 }
 

@@ -130,13 +130,13 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
     return this.#add("wipe", options, callSite(this.wipe));
   }
 
-  /** Makes every write of nodes fail for a time. They may exit. Then they get room again, and are restarted. */
+  /** Makes the nodes' disk writes fail for a time, so nodes may exit. Then frees the disks and restarts the nodes. */
   diskFull(options: LastingFault): this {
     return this.#add("disk-full", options, callSite(this.diskFull));
   }
 
   /**
-   * Kills nodes, takes their newest writes from their disks, and starts them again after `for`.
+   * Kills nodes, discards their newest disk writes, and starts them again after `for`.
    * @example .powerCut({ at: "20s", loses: "5s", for: "4s" })
    */
   powerCut(options: PowerCut): this {

@@ -46,7 +46,7 @@ export function addExpectation(draft: Draft, expectation: CustomExpectation, at:
   if (addComponent(draft, "expectations", expectation, at)) draft.customExpectations.set(expectation.name, expectation);
 }
 
-/** Scenario files run without a type check, and a check whose method never runs would pass without having looked. */
+/** Finds a method that would never run, so that the expectation would pass blindly. Scenarios aren't type-checked. */
 function whyUnused(expectation: CustomExpectation): { readonly message: string; readonly hint: string } | undefined {
   const methodOf = (name: string): unknown => Reflect.get(expectation, name);
   for (const [name, typo] of [
@@ -104,7 +104,7 @@ function addComponent(
   return true;
 }
 
-/** Reads a list of known names. @param noun what they name, such as `option` @param example one of them */
+/** Reads a list of known names. @param noun what the names are, such as `option` @param example a valid name */
 export function readKnown<Name extends string>(
   call: string,
   value: unknown,

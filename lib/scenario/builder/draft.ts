@@ -52,7 +52,7 @@ export class Draft {
   constructor(name: string) {
     this.#title = `the plan ${shown(name)}`;
     this.document = {
-      // A name of another type is refused later, but the document must be cloneable until then.
+      // A name that isn't a string is refused later, but the document must be cloneable until then.
       name: asText(name),
       seed: null,
       durationMs: null,

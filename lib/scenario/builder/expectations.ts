@@ -144,7 +144,7 @@ const STATES = { fork: "fork", nodeBehind: "node-behind", mempool: "mempool" } a
 /** JavaScript counts every promise and list as true, whatever they hold. */
 function isReached(answer: unknown): boolean {
   if (!(answer instanceof Promise)) return Array.isArray(answer) ? answer.length > 0 : Boolean(answer);
-  // Nobody awaits it, and its rejection would end the run.
+  // Nothing awaits the promise, and an unhandled rejection would end the run.
   answer.catch(() => undefined);
   throw new TypeError("the function of sometimes returned a promise, but it can't be async");
 }

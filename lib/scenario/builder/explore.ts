@@ -7,7 +7,7 @@ import { readKnown } from "./custom-components.ts";
 import type { Draft } from "./draft.ts";
 import type { Site } from "./part.ts";
 
-/** One value, or the least and the most. */
+/** One value, or a minimum and a maximum. */
 type Range = number | readonly [least: number, most: number];
 
 /** The bounds within which `nomos-run explore` draws its plans. */

@@ -23,7 +23,7 @@ export interface FailOptions extends RunCondition {
 
 const CONDITION_KEYS = ["nodeKind", "version", "backend", "profile"] as const;
 
-/** Each call has its own path, so that a later one doesn't clear the refusal of an earlier one. */
+/** Gives each call its own path, so that a later call doesn't clear the refusal of an earlier one. */
 function partOf(draft: Draft, at: Site): Part {
   return draft.part(`${MARKS_PATH}.${draft.log.problems.length}`, at);
 }
@@ -37,7 +37,7 @@ function readTitle(call: string, value: unknown): Read<string> {
   return readText(call, value, "a title", "a late node catches up");
 }
 
-/** Takes the argument of `scenario`. A text that isn't fit for a name becomes the title, and gives the name. */
+/** Reads the argument of `scenario`. If it isn't a valid name, it becomes the title and a name is derived from it. */
 export function takeName(draft: Draft, text: string, at: Site): void {
   const title = draft.part("", at).take(readTitle(`scenario(${shown(text)})`, text));
   if (title === undefined || "value" in readName("", title)) return;
@@ -72,7 +72,7 @@ export function addNeeds(draft: Draft, needs: readonly (TestNeed | RunCondition)
   }
 }
 
-/** @param when the condition, if the call has one. A variable that happens to be undefined doesn't mean "always" */
+/** @param when the call's condition, if any. It is a list, so that passing `undefined` doesn't mean "always" */
 export function addMark(
   draft: Draft,
   call: "skip" | "fail",
@@ -124,7 +124,7 @@ function readNames<Name extends string>(
   return names;
 }
 
-/** Finds kinds of nodes that don't exist. A test that needs one would be skipped for ever. */
+/** Reports unknown node kinds in conditions. A test that needs such a kind would always be skipped. */
 export function checkMarks({ marks, customNodeKind }: Draft): ValidationError[] {
   const known = [...NODE_KIND_NAMES, ...(customNodeKind ? [customNodeKind.name] : [])];
   const conditions = [...[...marks.skips, ...marks.fails].map(({ when }) => when), ...marks.needs];
@@ -139,7 +139,7 @@ export function checkMarks({ marks, customNodeKind }: Draft): ValidationError[] 
     }));
 }
 
-/** Pairs the calls that led to `scenario` with those that led to `build`. Each pair spans a statement or a helper. */
+/** Returns a scenario's line ranges. Each runs from a stack frame of `scenario` to the matching frame of `build`. */
 export function spansOf(begun: readonly Place[], build: () => unknown): LineSpan[] {
   // Node 20 has no Map.groupBy, and must get far enough to be told that it is too old.
   const ended = new Map<string, Place[]>();

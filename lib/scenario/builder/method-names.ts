@@ -9,7 +9,7 @@ import { TestPeerBuilder } from "./test-peer.ts";
 import { TopologyBuilder } from "./topology.ts";
 import { TransactionsBuilder } from "./transactions.ts";
 
-/** The builders, by the call that gives each. */
+/** The builder classes, by the call that provides each. */
 const BUILDERS = {
   scenario: ScenarioBuilder,
   topologyWith: TopologyBuilder,
@@ -26,7 +26,7 @@ const BUILDERS = {
 /** Internal methods, which are never suggested. */
 const INTERNAL = ["constructor", "set", "turnOn", "optionsPart", "setAll"];
 
-/** Says where a method belongs that a scenario called in the wrong place, or suggests one for a method that doesn't exist. */
+/** Returns a hint that names the builders which have this method. If none has it, suggests a similar name. */
 export function methodHint(method: string): string {
   const all = Object.entries(BUILDERS).map(([call, { prototype }]) => ({ call, methods: methodsOf(prototype) }));
   const calls = all.filter(({ methods }) => methods.includes(method)).map(({ call }) => `${call}(...)`);

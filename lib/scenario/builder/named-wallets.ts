@@ -12,7 +12,7 @@ export interface WalletOptions {
 
 const MAX_COPIES = 1_000;
 const MAX_NODE_NOTES = 20;
-/** A node's notes enter the lottery, so they must stay small beside its stake. */
+/** A node's notes take part in the leader lottery, so they must stay small compared with its stake. */
 const MAX_NODE_UNITS = 100_000_000;
 
 /** Sets the notes of each node's own wallet. */

@@ -17,7 +17,7 @@ import { readOption, WorkloadBuilder } from "./workload-builder.ts";
 
 const { rate, maxBytes } = OperationsOptionsSchema.entries;
 
-/** Reads a list of at least one name. @param known absent if only the plan can tell */
+/** Reads a list of at least one name. @param known the valid names; absent if they depend on the plan */
 function readNames(method: string, given: unknown, known?: readonly string[]): Read<Json> {
   const call = `${method}(${shown(given)})`;
   if (!Array.isArray(given) || given.length === 0 || given.some((name) => typeof name !== "string")) {
@@ -38,17 +38,17 @@ export interface ActionOptions {
   readonly node?: string;
 }
 
-/** The options of one operation. Each size is by default the least that the kind takes. */
+/** The options of one operation. Each size defaults to the minimum for the operation's kind. */
 export interface OperationOptions extends ActionOptions {
   /** What is wrong with an operation of the kind `wrong`. */
   readonly flaw?: Flaw;
-  /** The operation on a channel that gets the flaw; by default each that can have it. */
+  /** The channel operation that gets the flaw; by default every operation that can have this flaw. */
   readonly in?: "deposit" | "withdraw" | "move" | "configure";
-  /** Whether the wrong transaction comes before its valid twin, or while that is pending; `"before"` by default. */
+  /** Whether the invalid transaction is sent before its valid twin (the default) or while the twin is pending. */
   readonly order?: "before" | "after";
   /** With `"gossip"`, the test peer sends the wrong transaction, instead of a client. */
   readonly by?: "gossip";
-  /** How old the notes or the channel are when it uses them. With `"restarted"`, it waits for a restart of its node. */
+  /** The age of the notes or channel that the operation uses. With `"restarted"`, it waits for its node to restart. */
   readonly age?: "pending" | "included" | "final" | "restarted";
   /** The number of its outputs, inputs, payments, messages, keys or notes. */
   readonly count?: number;
@@ -132,8 +132,8 @@ export function addAction(
 /** Configures transactions of every kind and size, and wrong ones. */
 export class OperationsBuilder extends WorkloadBuilder {
   /**
-   * Adds one operation to a list. The workload then sends only that list, in its order, and draws nothing. Each
-   * operation first sends what it needs, such as a channel.
+   * Adds one operation to a fixed list, which the workload sends in order instead of random operations. Each operation
+   * first creates what it needs, such as a channel.
    * @example .send("split", { count: 200 }).send("wrong", { flaw: "no-fee", node: "validator-1" })
    */
   send(kind: OperationKind, options: OperationOptions = {}): this {

@@ -13,7 +13,7 @@ import type { Site } from "./part.ts";
 /** New options for custom components, by paths such as `workloads.reads`. */
 export type PartOptions = Readonly<Record<string, JsonObject>>;
 
-/** The settings that a scenario never borrows. */
+/** The settings that `withPartsOf` never copies. */
 const OWN: readonly string[] = [
   "name",
   "seed",
@@ -39,7 +39,7 @@ export function borrowedSettings(document: WrittenDocument): Partial<WrittenDocu
   return Object.fromEntries(Object.entries(document).filter(([key, value]) => !OWN.includes(key) && isSet(value)));
 }
 
-/** Adds the code and the surroundings of another scenario to the draft. */
+/** Copies another scenario's custom code and supporting settings, such as its tasks, into the draft. */
 export function takePartsOf(draft: Draft, other: WrittenPlan, options: PartOptions, at: Site): void {
   const part = draft.part("partsOf", at);
   if (!isWrittenPlan(other))

@@ -89,8 +89,8 @@ const LIMIT_KEYS = [
 const { rate, users } = TransactionsOptionsSchema.entries;
 
 /**
- * Configures transfers between wallets. Each wallet has one in flight. They are sent on a fixed schedule, regardless of
- * how fast the chain responds.
+ * Configures transfers between wallets. Each wallet has one transfer in flight. Transfers are sent on a fixed schedule,
+ * regardless of how fast the chain responds.
  */
 export class TransactionsBuilder extends WorkloadBuilder {
   /** The name of the method that set the load. */

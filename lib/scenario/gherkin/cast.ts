@@ -37,8 +37,8 @@ interface StartRules {
 }
 
 /**
- * All that the sentences of one scenario have declared so far. Nodes and wallets are planned before any step runs, so a
- * scenario is read twice: into its cast, and then on the stage.
+ * Everything that a scenario's sentences have declared so far. Nodes and wallets are planned before any step runs, so a
+ * scenario takes two passes: the first fills this `Cast`, and the second runs the steps on a `Stage`.
  */
 export class Cast {
   readonly needs = new Set<Need>();
@@ -46,7 +46,7 @@ export class Cast {
   readonly nodes: string[] = [];
   /** The nodes that were started since the last stop of all nodes. */
   readonly members = new Set<string>();
-  /** The nodes that Blend has as providers by default, and that have stake. */
+  /** The number of nodes that have stake and that are Blend providers by default. */
   capacity: Sited<number> | undefined;
   providers: Sited<number> | undefined;
   /** True if a sentence needs Blend even without providers. */
@@ -54,7 +54,7 @@ export class Cast {
   slotSeconds: Sited<number> | undefined;
   k: Sited<number> | undefined;
   readonly slotCoefficient = { numerator: 1, denominator: 10 };
-  /** Their quotient, once a sentence has changed one of them. */
+  /** The active slot coefficient. Set once a sentence has changed its numerator or denominator. */
   f: Sited<number> | undefined;
   /** The patch of each node at its first start, by its position. */
   readonly patches = new Map<number, Sited<JsonObject>>();
@@ -72,7 +72,7 @@ export class Cast {
   readonly snapshots = new Map<string, readonly string[]>();
   snapshotAtStop: string | undefined;
   readonly starts: StartRules = { downloads: false, onlineSeconds: undefined, patch: undefined, from: undefined };
-  /** The parts of a timed run that were named. Such a scenario has no steps. */
+  /** The parts of a timed run that the sentences have named. A timed run has no steps. */
   readonly timedRun = new Set<"topology" | "duration" | "run">();
   hasGasRecord = false;
   drainsNodes = false;
@@ -90,7 +90,7 @@ export class Cast {
     return `${this.#sentence?.place.file}:${this.#sentence?.place.line}`;
   }
 
-  /** Checks the names of a sentence, and lets its phrase read it. */
+  /** Checks the names in a sentence, and calls `read`. Refuses a table or doc string that the phrase didn't use. */
   read<T>(sentence: Sentence, given: readonly Given[], read: () => T): T {
     this.#sentence = sentence;
     this.#isArgumentTaken = false;
@@ -116,7 +116,7 @@ export class Cast {
     return { value, at: this.at };
   }
 
-  /** Refuses to change the genesis or the shared settings of a network that has begun. */
+  /** Refuses a sentence that changes the genesis or the shared settings after a node has started. */
   checkUnstarted(): void {
     if (this.nodes.length === 0) return;
     throw wrongSentence(

@@ -83,7 +83,7 @@ export class Glossary {
     this.#groups = [users.map(compiled), Object.values(PHRASES).flat().map(compiled)];
   }
 
-  /** Returns the phrases that match. Several are a mistake of the user's phrases. */
+  /** Returns the phrases that match a sentence. Several matches mean that the user's phrases are ambiguous. */
   matches(text: string): readonly Match[] {
     for (const group of this.#groups) {
       const found = group.flatMap(({ phrase, expression }) => {
@@ -112,7 +112,7 @@ export class Glossary {
     return [line, line.replace(PLACEHOLDER, "1")].flatMap(sentencesIn).some((text) => this.matches(text).length > 0);
   }
 
-  /** Returns true if one of these lines is a known sentence but for a few letters. */
+  /** Returns true if one of these lines differs from a known sentence by only a few letters. */
   nearlyKnows(lines: readonly string[]): boolean {
     const phrases = this.#groups.flat().map(({ phrase }) => wordingOf(phrase.text));
     const isNear = (text: string, phrase: string) => {
@@ -151,7 +151,7 @@ function sentencesIn(line: string): string[] {
   return words.slice(0, KEYWORD_WORDS + 1).map((_, i) => words.slice(i).join(" "));
 }
 
-/** Reduces a sentence or a phrase to its fixed words. Each value or parameter becomes one sign. */
+/** Reduces a sentence or a phrase to its fixed words. Each value or parameter becomes `_`. */
 function wordingOf(text: string): string {
   return text.toLowerCase().replace(/["“][^"”]*["”]|'[^']*'|\{\w*\}|<[^>]*>|\b\d+\b/g, "_");
 }
@@ -180,7 +180,7 @@ function ownPhrase(text: string, written: Phrases[string], home: string): Phrase
           const result = plan(scenario, ...values);
           const promised = result instanceof Promise ? stateOf(result) : undefined;
           checkWritten(text, promised?.replaceAll("'", "") ?? result, wrongSentence);
-          // An async function that only returns a finished promise is pending too, although it has done its work.
+          // An async function that returns a settled promise also looks pending, although it has done its work.
           const onlyReturns = plan.constructor.name === "AsyncFunction" && !/\bawait\b/.test(String(plan));
           if (promised === "<pending>" && !onlyReturns) {
             const message = "a phrase's plan function can't use await, because the scenario is built synchronously";
@@ -197,7 +197,7 @@ function ownPhrase(text: string, written: Phrases[string], home: string): Phrase
   };
 }
 
-/** Returns `<pending>`, or a promise's value in quotes if that is a word. Only `inspect` tells that without waiting. */
+/** Returns `<pending>`, or the promise's quoted value if that is one word. Only `inspect` shows it synchronously. */
 function stateOf(promise: Promise<unknown>): string | undefined {
   return /^Promise \{\s*(<pending>|'\w+')/.exec(inspect(promise, { colors: false }))?.[1];
 }

@@ -17,7 +17,7 @@ const LEADER_NOTE = 100_000;
 
 /** Adds the nodes, the providers and the wallets that the sentences have named. */
 export function setNetwork(scenario: ScenarioBuilder, cast: Cast): void {
-  // In the time of a timed run, the slow chain of the node's own tests has too few blocks to judge liveness.
+  // A timed run keeps our defaults: the slow chain of the node's own tests makes too few blocks to judge liveness.
   const hasSteps = cast.timedRun.size === 0;
   if (hasSteps) setCluster(scenario, cast);
   const { slotSeconds, k, f } = cast;
@@ -28,7 +28,7 @@ export function setNetwork(scenario: ScenarioBuilder, cast: Cast): void {
     atSite(at, () => scenario.topology().nodeConfigPatch(index, value));
   const providers = hasSteps ? providersOf(cast) : (cast.providers?.value ?? 0);
   if (providers > 0 || cast.usesBlend) {
-    // Without a line, it is a default, which nodes without Blend do without.
+    // If no line of the feature set the providers, Blend is only a default, which nodes without Blend ignore.
     atSite(cast.providers?.at, () => scenario.chainWith({ blend: { providers, layers: 3, maxDelaySlots: 3 } }));
   }
   const add = (name: string, { value: notes, at }: Sited<Notes>) =>
@@ -38,7 +38,7 @@ export function setNetwork(scenario: ScenarioBuilder, cast: Cast): void {
   if (cast.hasStranger) atSite(undefined, () => scenario.wallet(STRANGER));
 }
 
-/** Gives a scenario the network of the node's own tests. No line of the feature stands for its defaults. */
+/** Gives a scenario the network of the node's own tests. These defaults aren't attributed to a line of the feature. */
 function setCluster(scenario: ScenarioBuilder, cast: Cast): void {
   const capacity = cast.capacity?.value ?? 0;
   const topology = scenario.topology();
@@ -46,7 +46,7 @@ function setCluster(scenario: ScenarioBuilder, cast: Cast): void {
     topology.slotDuration("1s").securityParam(20).activeSlotCoeff(0.1);
     // The genesis of those tests has no stake for nodes beyond the capacity.
     for (let index = capacity; index < cast.nodes.length; index++) topology.stake(index, 1);
-    // Our providers lock their stake, so a drain finds the leader's note in the wallet instead.
+    // Our providers lock their stake, so add a leader note to the wallet for the sentences that drain a node.
     scenario.nodeWallets(cast.drainsNodes ? [FEE_NOTE, LEADER_NOTE] : [FEE_NOTE]).withRunDuration(STEPS_LIMIT);
   });
   atSite(cast.capacity?.at, () => topology.validators(Math.max(capacity, cast.nodes.length)).startedBySteps());
@@ -57,7 +57,7 @@ export function providersOf({ providers, capacity }: Cast): number {
   return providers?.value ?? (capacity && capacity.value >= LEAST_PROVIDERS ? capacity.value : 0);
 }
 
-/** Returns an account's name in the plan: that of its wallet, if a plan can have it. */
+/** Returns an account's name in the plan: its wallet's name if that is valid in a plan, otherwise `account-N`. */
 export function accountName({ wallets }: Cast, account: number): string {
   const [name = ""] = [...wallets].find(([, role]) => "account" in role && role.account === account) ?? [];
   return /^[A-Z][A-Za-z0-9_-]{0,62}$/.test(name) ? name : `account-${account}`;

@@ -28,9 +28,9 @@ export interface FeatureTable {
 
 /** A phrase that changes the plan, acts on the network, or both. */
 export interface PhraseDefinition {
-  /** Is called before anything starts. `{node}`, `{wallet}` and `{transaction}` are still names here. */
+  /** Runs before anything starts. `{node}`, `{wallet}` and `{transaction}` are passed as names, not as objects. */
   readonly plan?: (scenario: ScenarioBuilder, ...values: never[]) => unknown;
-  /** Is called when it is the sentence's turn. */
+  /** Runs when the scenario reaches the sentence. */
   readonly run?: (world: FeatureWorld, ...values: never[]) => unknown;
 }
 

@@ -20,11 +20,11 @@ export interface FeatureScenario {
   readonly title: string;
   /** The name of the rule that it belongs to. */
   readonly rule: string | undefined;
-  /** With their `@`. */
+  /** The tags, each with its leading `@`. */
   readonly tags: readonly string[];
   /** The line of the scenario, or of the example. */
   readonly line: number;
-  /** The lines that select it: its own, and those of its outline. */
+  /** The lines that select this scenario: its own, and those of its outline. */
   readonly spans: readonly LineSpan[];
   readonly sentences: readonly Sentence[];
 }
@@ -32,7 +32,7 @@ export interface FeatureScenario {
 /** A line of free text. Gherkin also parses a step with a mistyped keyword as free text. */
 export interface Prose {
   readonly line: number;
-  /** The line, and what it becomes with each example of its outline. */
+  /** The line's text, and its variants with the values of each example of the outline. */
   readonly texts: readonly string[];
   /** True if the line is where the first steps of a scenario or a background would be. */
   readonly isBeforeSteps: boolean;
@@ -171,7 +171,7 @@ function spansOf(
   ];
 }
 
-/** The examples of an outline get their values, unless its title already has some. */
+/** Returns a scenario's title. For an example of an outline, appends its values unless the title has placeholders. */
 function titleOf({ name, astNodeIds: [own, example] }: Pickle, scenarios: readonly Scenario[]): string {
   const outline = example === undefined ? undefined : scenarios.find(({ id }) => id === own);
   if (outline?.name !== name) return name;

@@ -11,7 +11,7 @@ export type Action = (stage: Stage) => Promise<unknown>;
 export interface Phrase {
   /** Its Cucumber expression. */
   readonly text: string;
-  /** Set if no run can honour it. It completes "the scenario is skipped, because ...". */
+  /** Set if this phrase is unsupported. The text completes "the scenario is skipped, because ...". */
   readonly skips?: string;
   /**
    * Adds what a sentence declares to the cast, before anything starts. Returns its work, if it has any.

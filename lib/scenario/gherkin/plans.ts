@@ -106,7 +106,7 @@ function planOf(name: string, at: string, scenario: FeatureScenario, glossary: G
       const message = `two phrases match this sentence: "${match.phrase.text}" and "${other.phrase.text}"`;
       problems.push({ code: "NR-FEATURE-PHRASE", at: here, message, hint: "Change one of them." });
     } else if (problems.length === 0) {
-      // After a wrong sentence, the later ones would miss what it should have declared.
+      // Stop after an invalid sentence, because later ones may depend on what it should have declared.
       try {
         actions.set(
           sentence,
@@ -141,7 +141,7 @@ function marked(plan: WrittenPlan, { title, rule, tags, spans }: FeatureScenario
   };
 }
 
-/** A skipped test runs if the user names it. This one can't, so it is refused then. */
+/** Returns the plan of an unsupported scenario. It is skipped, and is refused if the user selects it by name. */
 function skipped(builder: ScenarioBuilder, reason: string, at: string): WrittenPlan {
   const plan = atSite(at, () =>
     builder

@@ -40,9 +40,9 @@ export class Stage {
   readonly cast: Cast;
   readonly world: FeatureWorld;
   readonly transactions = new Map<string, KnownTransaction>();
-  /** The answer of a node to a transaction that it should refuse: its reason, or null. */
+  /** For each transaction that a node should refuse, the node's reason, or null if it didn't refuse. */
   readonly refusals = new Map<KnownTransaction, string | null>();
-  /** The percentage of each transaction that was funded with a reserve. */
+  /** The fee reserve in percent, for each transaction that was funded with one. */
   readonly reserves = new Map<KnownTransaction, number>();
   readonly snapshots = new Map<string, Snapshot>();
   gasRecords: readonly GasRecord[] = [];
@@ -73,7 +73,7 @@ export class Stage {
     return `${this.cast.nodes[this.steps.nodes.indexOf(node)] ?? "a node"} (${node.name})`;
   }
 
-  /** Returns the nodes that "all nodes" means. One that has crashed is among them, so that waits miss it. */
+  /** Returns the nodes that "all nodes" means. Crashed nodes are included, so that a wait can't pass without them. */
   all(): readonly StepNode[] {
     const nodes = this.steps.nodes.filter((node) => node.shouldRun);
     if (nodes.length > 0) return nodes;
@@ -139,7 +139,7 @@ export class Stage {
     return must(node, "a node of the majority");
   }
 
-  /** Returns the options with which the node's own tests fund a transaction. Their amounts rely on these. */
+  /** Returns the funding options of the node's own tests. The amounts in those tests depend on these options. */
   async terms(holder: Holder, reservePercent = 0) {
     const sponsored = this.cast.sponsor && { feePayer: this.planned(SPONSOR) };
     const via = await this.bestNode(holder);

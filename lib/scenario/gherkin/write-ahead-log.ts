@@ -12,7 +12,7 @@ export function lastWritten(log: Buffer, key: string): Buffer | undefined {
     at = end;
   }
   const writes = Buffer.concat(pieces);
-  // A key and a value each follow their length, which has seven bits in a byte.
+  // Each key and each value is prefixed with its length as a varint (seven bits per byte).
   const marker = Buffer.concat([Buffer.of(key.length), Buffer.from(key)]);
   const found = writes.lastIndexOf(marker);
   if (found < 0) return undefined;

@@ -13,7 +13,7 @@ const GONE = "gone";
 
 interface Stamp {
   readonly text: string;
-  /** When it first differed from the stamp that was last reported; undefined if it doesn't. */
+  /** When the file first differed from its last reported stamp; undefined if it doesn't differ. */
   readonly changedAt?: number | undefined;
 }
 
@@ -25,8 +25,8 @@ export class Changes {
   readonly #stamps = new Map<string, Stamp>();
 
   /**
-   * Returns the paths that have changed and come to rest since the last call.
-   * @param readAt the time of day before which a path that is new to this watch wasn't read
+   * Returns the paths that have changed since the last call and are now stable.
+   * @param readAt the earliest wall-clock time at which a newly watched path may have been read
    */
   look(sources: ReadonlySet<string>, programs: ReadonlySet<string>, readAt: number): readonly string[] {
     const now = systemClock.now();

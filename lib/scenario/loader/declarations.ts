@@ -60,7 +60,7 @@ export async function writeDeclarations(folder: string): Promise<number> {
 async function addedFiles(target: string, files: ReadonlyMap<string, string>): Promise<readonly string[]> {
   const mark = await ifExists(readFile(join(target, MARK), "utf8"));
   if (mark === null) return [];
-  // The mark of an older version lists nothing, so its surplus files stay. Nothing imports them.
+  // An older version's marker file lists no files, so its obsolete files are kept. Nothing imports them.
   const written = new Set([MARK, ...mark.split("\n"), ...files.keys()]);
   return filesIn(target).filter((path) => !written.has(path));
 }

@@ -14,7 +14,7 @@ export interface ExportedPlans {
 }
 
 export function exportedPlans(module: Exports): ExportedPlans {
-  // Like a module, it has no prototype, whose members would pass for exports.
+  // Use no prototype, like a module, so that inherited members aren't mistaken for exports.
   const exports: Record<string, unknown> = Object.assign(Object.create(null), module);
   const leftOut = new Map<string, string>();
   const seen = new Set<unknown>();
@@ -46,7 +46,7 @@ function membersOf(value: object): readonly (readonly [string, unknown])[] {
   return Object.keys(value).map((key) => [key, Object.getOwnPropertyDescriptor(value, key)?.value]);
 }
 
-/** A function with parameters is a helper, and whatever is made with it has its own export. */
+/** Returns true for a function that builds a plan and has no parameters. One with parameters counts as a helper. */
 function makesPlan(value: unknown): boolean {
   return (
     typeof value === "function" && value.length === 0 && /\.build\(\)/.test(Function.prototype.toString.call(value))

@@ -13,7 +13,7 @@ import type { Opening } from "./opening.ts";
 import { PROJECT_FILE } from "./project/config.ts";
 import { pointedProject, pointerOf } from "./project/pointer.ts";
 
-/** Returns the plans of a feature file by their names. The only one of a file is its default. */
+/** Returns the plans of a feature file by name. If the file has only one plan, that plan is the default export. */
 export async function openFeature(opening: Opening): Promise<Exports> {
   const { path, modules } = opening;
   const text = modules.read(realpathSync(path));
@@ -40,7 +40,7 @@ function anyText(bytes: Buffer, path: string): string {
   }
 }
 
-/** The phrases are those of the project file that the user has named. If that has none, they are those of the nearest. */
+/** Loads the phrases of the project file that the user named. If it has none, uses the nearest project file. */
 async function glossaryFor({ path, namedProject, modules, importScript, otherModules }: Opening): Promise<Glossary> {
   const feature = attempt(() => realpathSync(path)) ?? path;
   const pointed = isTrusted(pointerOf(feature), feature) ? pointedProject(feature) : undefined;
@@ -57,7 +57,7 @@ async function glossaryFor({ path, namedProject, modules, importScript, otherMod
   return new Glossary({}, projects[0] ?? `${PROJECT_FILE}, in the feature's folder or above`);
 }
 
-/** The file leads to code, and anybody can put one into a shared folder such as /tmp. So its owner must be a known one. */
+/** Returns true if root, this user or the feature's owner owns the file. Anybody could plant code in /tmp. */
 function isTrusted(file: string, feature: string): boolean {
   const found = attempt(() => statSync(file));
   const owners = [0, process.getuid?.(), attempt(() => statSync(feature))?.uid];

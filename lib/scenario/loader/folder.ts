@@ -30,7 +30,7 @@ interface LeftOut {
 export function folderContent(top: string): FolderContent {
   const files: string[] = [];
   const leftOut: LeftOut[] = [];
-  // By real path, because a link may still give such a file the right name.
+  // Files with nearly a scenario's name. Keyed by real path, because a link may still give one a valid name.
   const nearly = new Map<string, LeftOut>();
   const seen = new Set<string>();
   // Links and hidden entries come last, so that a file with several paths is known by its plain one.
@@ -40,7 +40,7 @@ export function folderContent(top: string): FolderContent {
     const real = attempt(() => realpathSync(join(top, path)));
     const isHidden = /(^|\/)\./.test(path);
     if (real === null) {
-      // Loading a scenario that is gone refuses the run. Editors lock files with hidden links that lead nowhere.
+      // List a missing scenario, so that loading it fails. Skip hidden broken links, which editors use as locks.
       if (isHidden) return;
       if (isScenarioFile(path)) files.push(path);
       else leftOut.push({ path, why: "it is a link that leads nowhere" });
@@ -61,7 +61,7 @@ export function folderContent(top: string): FolderContent {
     for (const entry of entries.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
       const path = join(folder, entry.name);
       if (OF_TOOLS.includes(entry.name)) continue;
-      // Links in hidden folders, such as a tool's environment, may lead to the whole disk.
+      // Skip links in hidden folders, such as a tool's environment, because they may lead to the whole disk.
       if (entry.isSymbolicLink()) {
         if (!isHidden) (entry.name.startsWith(".") ? hidden : links).push(path);
       } else if (entry.isDirectory() || NEARLY.test(entry.name)) {

@@ -84,7 +84,7 @@ export async function loadScenarios(
   const hasDefault = "default" in exports && !listed.some(isWrittenPlan);
   if (named !== undefined || (hasDefault && !takesAll))
     return { loaded: [await select(named ?? "default")], leftOut: [] };
-  // Selecting the default export of a file without plans says what is wrong with it.
+  // If the file has no plans, select its default export anyway, because the resulting error explains the problem.
   const names = others.length > 0 && !hasDefault ? others : ["default", ...others];
   const loaded: LoadedScenario[] = [];
   for (const [i, name] of names.entries()) {

@@ -17,7 +17,7 @@ import { SettingsReader } from "./typescript-settings.ts";
 /** Module name under which scenarios import this program's API. */
 const API_SPECIFIER = "nomos-run";
 const API_URL = "nomos-run:api";
-/** A scenario's own files get this program's zx, because a task can end the commands of no other copy. */
+/** A scenario's own files import this program's zx, because a task can't kill commands that another copy started. */
 const ZX_SPECIFIERS = ["zx", "zx/core"];
 const ZX_URL = "nomos-run:zx";
 /** Global property that holds a function for each imported feature file, which returns its plans. */
@@ -122,7 +122,7 @@ export function scenarioModules(options: {
         return featureModule(url, async () => {
           const before = new Set(sources.keys());
           const plans = await open(path);
-          // The file of its phrases belongs to each later scenario that imports it.
+          // Record the phrases file as an import, so that it counts for later scenarios that import this feature.
           IMPORTS.set(url, new Set([...sources.keys()].filter((one) => !before.has(one)).map(moduleUrl)));
           return plans;
         });

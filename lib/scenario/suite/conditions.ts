@@ -11,7 +11,7 @@ export interface RunFacts {
   readonly nodeKind: string;
   readonly backend: string;
   readonly profile: string;
-  /** Absent until the nodes' program has been asked. */
+  /** The nodes' version. Absent until their program has been asked for it. */
   readonly version?: string | undefined;
 }
 
@@ -19,7 +19,7 @@ export function factsOf({ nodeKind, deployer, profile }: Choice, version?: strin
   return { nodeKind: nodeKind.name, backend: deployer.name, profile, version };
 }
 
-/** Returns undefined if the answer depends on a version that isn't known. */
+/** Returns true if a run meets the condition; undefined if that depends on a version that isn't known. */
 export function holds(when: RunCondition, facts: RunFacts): boolean | undefined {
   const isOneOf = (wanted: string | readonly string[] | undefined, ...own: readonly string[]) =>
     wanted === undefined || [wanted].flat().some((name) => own.includes(name));
@@ -40,7 +40,7 @@ export function waitsForVersion({ skips, needs }: Marks, facts: RunFacts): boole
   return conditions.some((when) => holds(when, facts) === undefined);
 }
 
-/** Returns the reason of the first `skip` that applies. In doubt, a test runs. */
+/** Returns the reason of the first `skip` that applies. A condition that can't be decided doesn't skip the test. */
 export function skipReason({ skips }: Marks, facts: RunFacts): string | undefined {
   return skips.find(({ when }) => holds(when, facts))?.reason;
 }

@@ -14,7 +14,7 @@ export interface ExpectedFailure {
 
 /** What a run's report keeps of its test. */
 export interface TestFields {
-  /** The test's title; absent if that is its name. */
+  /** The test's title; absent if it equals the test's name. */
   readonly title?: string | undefined;
   /** The test's tags; absent if it has none. */
   readonly tags?: readonly string[] | undefined;
@@ -32,14 +32,14 @@ export function testFields({ title, tags, fails }: Marks, facts: RunFacts): Test
   };
 }
 
-/** Returns the marks that give a repeat of a run the fields of its report. */
+/** Rebuilds a test's marks from a run's report, so that a repeat of the run reports the same fields. */
 export function recordedMarks({ title, tags = [], expectedFailure }: TestFields): Marks {
   const { reason, expectations } = expectedFailure ?? {};
   const fails = reason === undefined ? [] : [{ reason, when: {}, ...(expectations && { expectations }) }];
   return { ...NO_MARKS, ...(title !== undefined && { title }), tags, fails };
 }
 
-/** The end of a run that doesn't count as its verdict says: its test was expected to fail, or a repeat replaces it. */
+/** An outcome that overrides a run's verdict: the test was expected to fail, or a retry replaces the run. */
 export interface MarkedEnd {
   readonly state: "failed as expected" | "passed unexpectedly" | "repeated";
   readonly reason: string;
@@ -86,7 +86,7 @@ export function countsAs({ verdict, marked }: MarkedRun): Verdict {
   return marked.state === "passed unexpectedly" ? "failed" : "passed";
 }
 
-/** Words a marked end for a line of its own. */
+/** Formats a `MarkedEnd` as one line of output. */
 export function markedText({ state, reason }: MarkedEnd): string {
   if (state === "repeated") return `${reason}, so --retries repeats it with the same seed`;
   return state === "failed as expected"

@@ -11,7 +11,7 @@ export interface Filters {
 }
 
 /**
- * Returns the test for a selection. One of the patterns must match, and all tag expressions must hold.
+ * Returns a predicate that selects tests. One of the patterns must match, and all tag expressions must hold.
  * @throws CodedError NR-CLI-VALUE
  */
 export function filterOf({ grep, grepInvert, tags }: Filters): (candidate: Candidate) => boolean {

@@ -15,7 +15,7 @@ interface Selected extends Candidate {
 /** Why a test can't or shouldn't run. */
 export interface Obstacle {
   readonly reason: string;
-  /** True if it lacks something. Otherwise it is only marked, and runs if the user names it. */
+  /** True if a requirement isn't met. Otherwise the test is only marked `skip`, and runs if the user names it. */
   readonly isNeed: boolean;
 }
 
@@ -29,7 +29,7 @@ export class Skips {
     this.#registry = registry;
   }
 
-  /** Looks at all that is known without a plan. A version that isn't given skips nothing. */
+  /** Returns the obstacle that is known without a plan. Without `version`, conditions on the version skip nothing. */
   known({ marks, loaded, hasWrongMarks }: Selected, version?: string): Obstacle | undefined {
     if (hasWrongMarks || marks.skips.length + marks.needs.length === 0) return undefined;
     const choice = choiceOf(loaded.plan, this.#settings, this.#registry);
@@ -39,7 +39,7 @@ export class Skips {
     return reason === undefined ? undefined : { reason, isNeed: missing !== undefined };
   }
 
-  /** Also asks the nodes' program for its version, if that decides. */
+  /** Like `known`, but also asks the nodes' program for its version if the result depends on it. */
   async of(test: Selected): Promise<Obstacle | undefined> {
     const obstacle = this.known(test);
     const { marks, loaded } = test;

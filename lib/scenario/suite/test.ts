@@ -26,7 +26,7 @@ export interface Candidate {
   /** The name of its export. */
   readonly name: string;
   readonly marks: Marks;
-  /** True if a call that marks it was refused, so that no filter may rely on its marks. */
+  /** True if a call that tags or marks the test was refused, so filters must not rely on its marks. */
   readonly hasWrongMarks: boolean;
 }
 
@@ -45,7 +45,7 @@ export function placeOf({ file, line }: Test): string {
   return line === undefined ? file : `${file}:${line}`;
 }
 
-/** Derives a name for files and labels from a title. A digest tells titles apart that would lose more than spaces. */
+/** Derives a name for files and labels from a title. Appends a digest if more than the title's spaces would be lost. */
 export function nameFor(title: string): string {
   const words =
     title

@@ -54,7 +54,7 @@ interface Options extends FindingsOptions {
   readonly findings: Findings;
 }
 
-/** A larger sample would mostly have trials that the old build never runs, which prove nothing. */
+/** The limit on sampled trials. The old build would never run most further trials, so they would prove nothing. */
 const MAX_SAMPLED = 11;
 /** One in this many trials is repeated with an upgrade and a rollback of one node. */
 const UPGRADE_EVERY = 6;
@@ -71,7 +71,7 @@ export class Comparison {
   readonly hasRoutes: boolean;
   /** The tests of whether the builds can work together. Null if they are identical. */
   together: Together | null = null;
-  /** True if the runs so far prove something new that isn't accepted. */
+  /** True if the runs so far prove a new bug that `--accept` doesn't cover. */
   hasFailed = false;
   /** True if `--until-failure` has ended the search. */
   hasEnded = false;
@@ -245,7 +245,7 @@ export class Comparison {
     if (state === "new" || state === "differs") this.#options.session.log(`${state}: ${nameOf(observation)}`);
   }
 
-  /** Deciding takes eight runs or more, so it is worth a few to find a small scenario that shows the failure too. */
+  /** Looks for a smaller scenario with the same failure. That pays off, as deciding a suspect takes at least 8 runs. */
   async #trySmaller(suspect: Suspect): Promise<void> {
     const { observation, side, sightings } = suspect;
     const [{ scenario, first } = {}] = sightings;
@@ -256,7 +256,7 @@ export class Comparison {
     const once: StoppingRule = (tally) => (found() || !this.#nextRoundOf(suspect) ? 0 : times(1)(tally));
     for (const small of this.#scenarios.smaller(first.run.document, observation.failure, scenario.trial))
       await this.#measure("confirm", small, side, once);
-    // The suspect prefers a scenario in which it has repeated.
+    // Run the small scenario again, because a suspect prefers a scenario in which its failure has repeated.
     const small = found();
     if (small && this.#nextRoundOf(suspect)) await this.#measure("confirm", small, side, times(2));
   }
@@ -299,7 +299,7 @@ export class Comparison {
     this.queue.close("trial", "confirm", "difference");
   }
 
-  /** The table has no row for a trial that the budget has ended, but its builds may have disagreed until then. */
+  /** Records the disagreements of a trial that the time budget interrupted. The table has no row for such a trial. */
   takeInterrupted(trial: Trial, number: number): void {
     if (trial.run)
       this.disputes.take(this.#scenarios.of({ type: "document", document: trial.run.document }, number), trial);
@@ -334,7 +334,7 @@ export class Comparison {
       // The suspect for the new build's value already covers the change, so the old build's value needs no suspect.
       if (isControl || (side === "old" && observation.value !== "")) continue;
       if (!isFault(observation) && !needsFacts) continue;
-      // The control of an upgrade has other faults, so it can't show that the run has skipped these.
+      // An upgrade's control run has different faults, so it can't show whether the old build would skip these too.
       if (side === "mixed" && !swapOf(scenario) && observation.lead?.expectation === coverage.kind) continue;
       // A lead that only the old build shows doesn't count as a fixed bug, so checking it would only delay the trials.
       if (side === "old" && observation.lead && this.sharesChain) continue;
@@ -349,7 +349,7 @@ export class Comparison {
     return [...this.#suspects.values()];
   }
 
-  /** Waits until a failure is decided as far as the budget allows. Returns true if it isn't the new build's. */
+  /** Waits until a failure is decided or the budget ends. Returns true if it isn't due to the new build. */
   async isOld(failure: Failure): Promise<boolean> {
     const observation = findingOf(failure);
     // The run that shows the failure may not have been processed yet.
@@ -386,7 +386,7 @@ export class Comparison {
     return provesNewBug(this.suspects, this.#accept);
   }
 
-  /** Returns true if an incompatibility, or the new build alone, accounts for what a mixed network has shown. */
+  /** Returns true if an incompatibility, or a run of the new build alone, explains what a mixed network has shown. */
   #isExplained({ scenario, first }: FirstRun, observation: Observation): boolean {
     if (this.together?.speaksFor(scenario, first)) return true;
     if (!hasManyCauses(observation)) return this.seen.by.new.has(observation);

@@ -14,7 +14,7 @@ interface Case {
   readonly disagreement: Disagreement;
   readonly first: Trial;
   readonly scenario: Scenario;
-  /** The same scenario, with each build in the places of the other. An upgrade has no such form. */
+  /** The same scenario with the old and new builds swapped. Undefined for an upgrade. */
   readonly swapped: Scenario | undefined;
 }
 
@@ -34,8 +34,8 @@ type Ruling =
   | { readonly is: "open"; readonly wanted: readonly Wanted[] };
 
 /**
- * A disagreement is tested in at most this many scenarios. If it would fail the comparison, it gets one more for each
- * scenario in which it was rare.
+ * A disagreement is tested in at most this many scenarios. If it would fail the comparison, the limit rises by one for
+ * each scenario in which the disagreement was rare.
  */
 const MAX_CASES = 4;
 /** Unless swapping the builds confirms a disagreement, it needs this many repeats and runs of the old build. */
@@ -103,7 +103,7 @@ export class Dispute {
     const repeats = runsOf(scenario, "mixed", wasLongEnough);
     const all = [first, ...swaps.judged, ...controls.judged, ...repeats.judged];
     if (all.flatMap(alike).some((other) => other.isNoise || isReverse(other, disagreement))) return { is: "noise" };
-    // One node can differ from all others because of its place, in either build. Only the old build alone shows that.
+    // A node's position can make it differ in either build. Only a run with the old build alone reveals that.
     if (swaps.judged.length === 0 || controls.judged.length === 0)
       return { is: "open", wanted: [...swaps.lacks(1), ...controls.lacks(1)] };
     if (swaps.judged.some(shows) && !this.isNoisy) return bySwap;
@@ -122,8 +122,8 @@ export class Dispute {
 }
 
 /**
- * Returns true if each build has decided a request as the other did before. Workloads send a request to one node of each
- * build, so two old nodes can't show that the place or the order causes this.
+ * Returns true if the builds have swapped their answers to a request since the earlier disagreement. Workloads send a
+ * request to one node per build, so two old nodes can't reveal that the position or the order is the cause.
  */
 function isReverse({ topic, values: [old, mine] }: Disagreement, { values: before }: Disagreement): boolean {
   // The text after a status can name a block.

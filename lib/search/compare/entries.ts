@@ -34,7 +34,7 @@ interface Surroundings {
 export function outcomeOf(comparison: Comparison, search: ExploreResult, given: Surroundings): Outcome {
   const { suspects, together, identities, queue, cutTrials, disputes, sharesChain } = comparison;
   const { against, accept, assumptions, shown } = given;
-  // The other shards mix the builds to know how to search. But the first shard may miss a split that they meet.
+  // The first shard reports every way of mixing the builds. Other shards report only splits, which the first may miss.
   const ways = (search.shard.index === 1 ? WAYS : (together?.splits ?? [])).map((name) => ({
     name,
     result: together?.resultOf(name),
@@ -73,7 +73,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
   const own = queue.table.rows.filter(({ purpose }) => ["start", "confirm", "difference"].includes(purpose));
   const rowsOf = (wanted: Side) => own.filter(({ side }) => side === wanted);
   const mostlyFails = (side: Side) => {
-    // The tests of both builds together judge their own errors.
+    // Skip the runs of the compatibility tests, because those tests judge their own errors.
     const rows = rowsOf(side).filter(({ scenario }) => !together?.wayOf({ id: scenario }));
     return 2 * rows.filter(({ verdict }) => verdict === "error").length > rows.length;
   };
@@ -119,7 +119,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
   };
 }
 
-/** Shrinking runs only the new build, so a crash that it meets has no suspect. The next comparison runs its file on both. */
+/** Lists the crashes that only shrinking found. The old build won't run their files until the next comparison. */
 function untriedCrashes({ suspects, seen }: Comparison, { failures }: ExploreResult): Entry[] {
   return failures.flatMap((failure) => {
     const crash = { ...findingNamed(failure.bug, failure.rest), failure };
@@ -130,7 +130,7 @@ function untriedCrashes({ suspects, seen }: Comparison, { failures }: ExploreRes
   });
 }
 
-/** Returns true if the runs of each build alone say more about what a network of both has shown. */
+/** Returns true if single-build runs have already classified what this suspect saw in a mixed network. */
 function isDecidedAlone({ side, observation }: Suspect, all: readonly Suspect[]): boolean {
   const isOwn = (other: Suspect) => other.side !== "mixed" && nameOf(other.observation) === nameOf(observation);
   return side === "mixed" && all.some((other) => isOwn(other) && other.state !== null && other.state !== "unconfirmed");
@@ -150,7 +150,7 @@ function isSymptom(suspect: Suspect, all: readonly Suspect[], search: ExploreRes
   return suspect.observation.failure !== undefined && !findingOf(suspect, search) && all.some(isMain);
 }
 
-/** Returns true for a lead that only the runs of a new failure have shown. One split makes nodes log many errors. */
+/** Returns true if a lead occurred only in runs with a new failure. One chain split makes nodes log many errors. */
 function comesWithFailure({ observation, sightings }: Suspect, all: readonly Suspect[], accept: readonly string[]) {
   if (!observation.lead) return false;
   const failures = all

@@ -14,7 +14,10 @@ export const EntrySchema = v.object({
   evidence: v.optional(v.string()),
   /** The path of the finding's page or run folder. */
   path: v.optional(v.string()),
-  /** Set if `in both` rests only on known bugs, saved files or an observation with many causes. Other shards can overrule it. */
+  /**
+   * Set if the only evidence for `in both` is a known bug, a saved file or an observation with many causes. Other
+   * shards can overrule such an entry.
+   */
   isWeak: v.optional(v.boolean()),
   /** Set if an attacker could exploit the bug, or if that isn't ruled out yet. */
   isPrivate: v.optional(v.boolean()),

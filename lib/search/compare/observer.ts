@@ -37,7 +37,7 @@ export class ComparisonObserver {
   async observe(ctx: RunContext): Promise<void> {
     this.#first = await takeSample(ctx);
     this.#routes = ctx.nodeKind.chain?.routes?.() ?? [];
-    // Runs of one build get the same questions, because those can make a node log errors.
+    // Send the same requests in single-build runs too, because the requests can make a node log errors.
     await this.#sampler.run(ctx);
   }
 

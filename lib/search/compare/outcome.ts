@@ -21,10 +21,10 @@ export const OutcomeSchema = v.object({
   accept: v.array(v.string()),
   /** All entries except those for metrics, which are computed from `pairs`. */
   entries: v.array(EntrySchema),
-  /** The names of the faults with a single cause that the old build has shown. */
+  /** The names of the bugs with a single cause that the old build has shown. */
   oldFaults: v.optional(v.array(v.string())),
   pairs: v.array(v.object({ old: metrics, new: metrics })),
-  /** The ways in which both builds have worked together. */
+  /** The ways of mixing the two builds that have worked. */
   together: v.array(v.string()),
   /** The number of runs in addition to the trials. */
   runs: v.object({ old: v.number(), new: v.number(), mixed: v.number() }),
@@ -32,7 +32,7 @@ export const OutcomeSchema = v.object({
   uncompared: v.number(),
   /** The number of requests that both builds have answered at the same tip. */
   answers: v.optional(v.number()),
-  /** The themes in whose trials the builds never had the same tip, or which a crash left to the new build alone. */
+  /** The themes whose answers weren't compared: the builds never shared a tip, or a crash left only the new build. */
   blindThemes: v.optional(v.array(v.string())),
   /** Set if the trials ran only the new build, because the builds can't share their networks. */
   isApart: v.optional(v.boolean()),

@@ -16,7 +16,7 @@ export interface OfNode {
 }
 
 export class Pairing {
-  /** The number of times that an old node and a new one were asked the same. */
+  /** The number of times that an old node and a new node got the same request. */
   compared = 0;
   readonly #found = new Map<string, Disagreement>();
 
@@ -63,7 +63,7 @@ export function buildsIn(events: readonly RunEvent[]): (node: string, atMs?: num
 /** Compares what the nodes said to the odd requests and the wrong transactions that workloads sent to several of them. */
 export function compareRequests(pairing: Pairing, events: readonly RunEvent[], routes: readonly RouteSample[]): void {
   const buildOf = buildsIn(events);
-  // Each node has reserved other notes for the costly requests that it got.
+  // Skip costly routes, because each node has reserved different notes for the costly requests that it got.
   const own = routes.filter(({ isOwnDecision, isCostly }) => isOwnDecision || isCostly).map(routeName);
   const answered = events
     .filter((event) => event.type === "request.answered")

@@ -15,7 +15,7 @@ const QUOTED = 160;
 const MAX_FIELDS_OF_ITEM = 3;
 const OBJECT_ID = /[\da-f]{64}/;
 
-/** Compares two answers to one request. Of a node's own fields, it compares only the shape. */
+/** Compares two answers to one request. For fields that are specific to a node, compares only the shape. */
 export function mismatchesOf(route: RouteSample, first: Answer, second: Answer): Mismatch[] {
   if (first.status !== second.status) {
     if (route.isOwnDecision) return [];
@@ -72,7 +72,7 @@ export function statusMismatch(subject: string, first: Reply, second: Reply): Mi
 
 export const NO_ANSWER = "no answer";
 
-/** Both nodes run, but one leaves this request unanswered. That fails only if it is the second, which has the new build. */
+/** Returns the mismatch for a request that one running node didn't answer. Only the new build's silence fails. */
 function silenceMismatch(first: Answer, second: Answer): Mismatch[] {
   const values = [String(first.status ?? NO_ANSWER), String(second.status ?? NO_ANSWER)] as const;
   return [{ topic: "status", subject: requestName(first), fails: second.status === null, values }];

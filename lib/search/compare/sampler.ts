@@ -1,4 +1,4 @@
-/** Asks the routes of a run's nodes, and compares the answers of those that have the same tip. */
+/** Sends requests to the routes of a run's nodes, and compares the answers of nodes that have the same tip. */
 
 import { CodedError } from "../../core/errors.ts";
 import type { RunningNode } from "../../model/backend/cluster.ts";
@@ -17,7 +17,7 @@ import { isDecision, mismatchesOf, NO_ANSWER } from "./same-chain.ts";
 
 const ANSWER_MS = 5_000;
 const MAX_TIMEOUTS = 3;
-/** The first rounds are this many blocks apart. Later ones get rarer, so that a long run isn't mostly questions. */
+/** The first rounds are this many blocks apart. Later rounds are rarer, so that requests don't dominate a long run. */
 const ROUND_BLOCKS = 8;
 /**
  * The maximum number of times to repeat a request on which nodes disagreed, to get answers with no block in between.
@@ -121,7 +121,7 @@ export class Sampler {
     }
   }
 
-  /** @param silent the names of the nodes that have stopped answering in this round; it grows */
+  /** @param silent the nodes that have stopped answering in this round, by name; this method adds to the set */
   async #compare(ctx: RunContext, nodes: readonly RunningNode[], question: Question, silent: Set<string>) {
     const { route, parts, variant } = question;
     const buildOf = buildsIn(ctx.recorded ?? []);
@@ -183,7 +183,7 @@ export class Sampler {
     if (!node || !oldest) return null;
     const final = chain.filter(({ height }) => height <= (feed.block(lib)?.height ?? 0));
     const fresh = chain.filter(({ id, txs }) => txs.length > 0 && !this.#askedBlocks.has(id));
-    // A node that isn't among these may be the only one of its build.
+    // Mark blocks as done only if all validators take part, because a missing node may be the only one of its build.
     const isWhole = nodes.length === plan.topology.nodes.filter(({ role }) => role === "validator").length;
     for (const { id } of isWhole ? fresh : []) this.#askedBlocks.add(id);
     const messages = (isLast ? chain : fresh).flatMap((block) => block.messages);

@@ -85,7 +85,7 @@ export class Scenarios {
     return this.of({ type: "document", document: this.#busy });
   }
 
-  /** Returns the first guesses with which shrinking would begin. They take a fraction of their scenario's time. */
+  /** Returns the first small scenarios that shrinking would try. They take a fraction of the original's time. */
   smaller(document: WrittenDocument, failure: Failure, trial: number): readonly Scenario[] {
     const original = resolvedIfValid(document, this.#planner);
     const all = original ? guesses(document, failure, accepting(original, failure, this.#planner)) : [];
@@ -125,7 +125,7 @@ export class Scenarios {
     return this.#upgrade(this.#busy, { targets, atOnce: true, rollback }, atMs);
   }
 
-  /** Upgrades one node amid a trial's traffic, and rolls it back. That waits for the faults, or the run would skip it. */
+  /** Upgrades and rolls back one node during a trial's traffic. This follows the faults, or the run would skip it. */
   upgradeWithin(document: WrittenDocument): Scenario | null {
     const faults = faultsOf(document);
     const hit = faults.flatMap(({ targets }) => (Array.isArray(targets) ? targets : []));
@@ -175,7 +175,7 @@ function onBuilds(job: Job, { builds, isSwapped = false }: BothBuilds, trial: nu
   return { id: idOf([job, isSwapped ? "swapped" : "compared"]), trial, jobFor };
 }
 
-/** Returns a scenario with each build in the places of the other. An upgrade has no such form. */
+/** Returns the scenario with the old and new builds swapped. Returns undefined for an upgrade. */
 export function swapOf(scenario: Scenario): Scenario | undefined {
   const { both, ...job } = scenario.jobFor("mixed", 1);
   return both && onBuilds(job, { ...both, isSwapped: !both.isSwapped }, scenario.trial);

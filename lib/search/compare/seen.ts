@@ -36,10 +36,10 @@ export class Seen {
     this.#threadsVariable = program.threadsVariable;
   }
 
-  /** Takes what earlier searches have seen on the same old build, with the same variables, settings and clock. */
+  /** Loads what earlier searches have seen on the same old build, with the same variables, settings and clock. */
   recall({ rows, earlierRows }: Table): void {
     const own = rows.find(({ side }) => side === "old");
-    // A run without a trial may be that of a saved file, which has its own variables and settings.
+    // Skip runs without a trial number: they may come from a saved file, which has its own variables and settings.
     const earlier = earlierRows.filter(
       ({ side, program, clock, trial }) =>
         side === "old" && trial !== undefined && program === own?.program && clock === own.clock,

@@ -1,4 +1,4 @@
-/** Something that one build has shown and the other may lack. All that is known about it follows from the table. */
+/** A suspect is an observation that one build has shown and the other may lack. The run table decides its state. */
 import { compatibility } from "../../expectations/compatibility.ts";
 import type { Purpose, Side } from "../runs/entries.ts";
 import type { Scenario, Table } from "../runs/table.ts";
@@ -67,7 +67,7 @@ export interface Round {
 
 /** The numbers of runs on each side after which the counts are looked at. Four can prove a bug. */
 const ROUNDS = [4, 5, 6, 10, 15, 22, 30];
-/** A mere difference is left unconfirmed after this many runs of each build. */
+/** A difference that is no failure is left unconfirmed after this many runs of each build. */
 const MAX_RUNS_OF_DIFFERENCE = 6;
 /** A build that had no chance to show an observation in this many runs probably can't run the scenario. */
 const MAX_BLIND = 3;
@@ -92,8 +92,8 @@ export const isSaved = ({ renamed }: Scenario) => renamed !== undefined;
 const isPromising = ({ hits, repeats }: Counts) => 2 * hits >= repeats;
 
 /**
- * One build alone can't fail `compatibility`. But a node that an old bug has broken misses the other build's blocks too,
- * so that bug stands for it in a run of the old build.
+ * Returns true if the old build's control run shows a bug that explains a failure of `compatibility`. One build alone
+ * can't fail that check, but a node that an old bug has broken also misses the other build's blocks.
  */
 function breaksNodeAlike({ failure }: Observation, first: Trial, control: Trial): boolean {
   return (
@@ -169,7 +169,7 @@ export class Suspect {
       const { scenario, first } = sighting;
       const symptom = showing(observation, first);
       const repeats = table.resultsOf(scenario, side).filter((trial) => trial !== first);
-      // Of two generic panics in a file, the one that the other build has in the same line isn't the new one.
+      // If a file has two generic panics, the one that the other build also has on the same line isn't new.
       const onOtherSide = (trial: Trial) =>
         breaksNodeAlike(observation, first, trial) ||
         trial.failures.some((one) => keyOf(side, findingOf(one)) === keyOf(side, observation)) ||
@@ -210,7 +210,7 @@ export class Suspect {
   get provingTrials(): Counts | undefined {
     const paired = this.#paired;
     if (paired.some(({ old }) => old)) return undefined;
-    // A later trial counts as a miss until the old build has run it, which must not undo a proof.
+    // Test each prefix of the sample: a later trial is a miss until the old build runs it, and must not undo a proof.
     const counts = paired.map((_, last) => {
       const controlled = paired.slice(0, last + 1).filter(({ old }) => old === false);
       return { repeats: last + 1, hits: controlled.filter(({ mine }) => mine).length, controls: controlled.length };
@@ -233,7 +233,7 @@ export class Suspect {
     const isUneven = test.hits > 0 && test.controls > 0;
     // Healthy nodes give many rare leads.
     if (observation.lead) return isUneven && isPromising(test);
-    // A build with a fix can have the version of one without, and a saved file has its own settings. So runs can overrule both.
+    // Runs can overrule this presumption: a fix may not change the version, and a saved file has its own settings.
     if (this.#background.isPresumedOld(observation)) return isUneven;
     const isRare = test.hits === 0 && test.repeats >= MISSED_REPEATS;
     return !isRare || !this.#background.hasShown("old", observation);
@@ -262,7 +262,7 @@ export class Suspect {
     return rounds.find(({ purpose }) => purpose === "confirm") ?? rounds[0];
   }
 
-  /** Returns true if a mere difference would be proved, should all its remaining runs agree with it. */
+  /** Returns true if the remaining runs could still prove a difference that is no failure. */
   #mayProve({ tries, repeats, hits, controls }: Test): boolean {
     const left = (runs: number) => Math.max(0, MAX_RUNS_OF_DIFFERENCE - runs);
     const own = left(tries.own);

@@ -105,7 +105,7 @@ export class Together {
     return this.#scenarios["mixed network"] !== null && MIXING.every((way) => this.resultOf(way).is !== "broken");
   }
 
-  /** The ways of mixing the builds whose failures are reported as incompatibilities, and not by a suspect. */
+  /** The ways of mixing the builds that have failed. Their failures are reported as incompatibilities, not suspects. */
   get splits(): Way[] {
     return MIXING.filter((way) => {
       const scenario = this.#scenarios[way];
@@ -142,7 +142,7 @@ export class Together {
     return this.#table.resultsOf(scenario, "mixed").filter((one) => breakIn(one) && !observationsOf(one).some(isOld));
   }
 
-  /** Judges the runs of one way. A repeated failure is an incompatibility only if the old build alone gets through. */
+  /** Judges one way of mixing builds. A repeated failure is an incompatibility only if the old build alone works. */
   #own(way: Way): WayResult {
     const scenario = this.#scenarios[way];
     if (!scenario) return { is: "open", why: "the plan for this test is invalid for these nodes", next: null };

@@ -1,4 +1,4 @@
-/** The findings of earlier searches: the names under which they know a failure, and what their marks cover. */
+/** The findings of earlier searches: the names that they gave to failures, and what their `.fail` marks cover. */
 import { basename, relative } from "node:path";
 import type { StoredFinding } from "../store/memory.ts";
 import { APART, bugOf, type Failure, keyOf, withFormerName } from "../triage/failure.ts";

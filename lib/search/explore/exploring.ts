@@ -51,7 +51,7 @@ const LAST_REPEATS = { share: 0.25, least: 4 };
 export class Exploration {
   readonly options: ExploreOptions;
   readonly verdicts = new Map<Verdict, number>();
-  /** A trial may count with another verdict than its run has, such as if it shows only a marked bug. */
+  /** The verdict of each trial. It can differ from the run's verdict, such as when the run shows only a marked bug. */
   readonly verdictOfTrial = new Map<number, Verdict>();
   readonly coverage = new CoverageTotals();
   readonly findings: Findings;
@@ -170,7 +170,7 @@ export class Exploration {
     findings.listLeads(leads.results);
   }
 
-  /** Returns false if the queue takes no more trials. */
+  /** Runs the trials of one family. Returns false if the queue accepts no more trials. */
   async #makeFamily(family: readonly number[], chain: GrownChain | null): Promise<boolean> {
     let jobs: ReadonlyMap<number, TrialJob> | undefined;
     let isWhole = false;
@@ -211,7 +211,7 @@ export class Exploration {
     const alone = () =>
       chain && chosen.type === "draw" && !chosen.space.isSmallest ? chain.trial(chosen, run) : run(chosen);
     const mixed = this.#both && (await run({ ...chosen, both: this.#both }));
-    // A crash of an old node mustn't keep the new build from the rest of the trial.
+    // If a crash ends the mixed run early, run the new build alone, so that it still gets the whole trial.
     const ran = mixed && (mixed.isCutOff || !hasEndedEarly(mixed)) ? mixed : await alone();
     this.#underWay.delete(number);
     this.guide.add(ran, number);
@@ -257,7 +257,7 @@ export class Exploration {
     // then.
     const rank = findings.rankOf(groupOf());
     (await queue.turn("shrink", { rank, signal: queue.budget }))?.[Symbol.dispose]();
-    // Candidates that run ahead are often wasted, so on real nodes the next finding gets the spare workers.
+    // Speculative candidates are often wasted, so on real nodes leave the spare workers to the next finding.
     const jobs = queue.isSimulated ? queue.jobs : 1;
     if (findings.unshrunk.includes(groupOf())) await findings.shrink(groupOf(), { queue, jobs, rank, isRough: true });
     this.#investigate();
@@ -306,7 +306,7 @@ export class Exploration {
     this.#unstarted.clear();
   }
 
-  /** True if trials guide later ones. Simulated trials are cheap, and a seed must repeat them whichever ends first. */
+  /** True if results guide later trials. Not in a simulation, where trials are cheap and must not depend on timing. */
   get #adapts(): boolean {
     return !this.options.space.isSimulated && this.options.shard.count === 1;
   }
@@ -365,10 +365,10 @@ export class Exploration {
       this.queue.close("trial", "lead", "confirm");
   }
 
-  /** A run that only known bugs have failed is no finding. It is a pass only if all else was judged to its end. */
+  /** Discounts known bugs. A run that only they failed passes if everything else was fully judged. */
   #withoutKnown(trial: Trial): Trial {
     if (trial.failures.length === 0 || this.findings.mainFailures(trial).length > 0) return trial;
-    // A symptom can hide another one of the same node.
+    // A symptom can hide another symptom of the same node.
     const isWhole = !hasEndedEarly(trial) && trial.failures.every(({ trace }) => trace?.role === "proof");
     if (isWhole && trial.run?.coverage.undecided.length === 0) return { ...trial, verdict: "passed" };
     const why = isWhole ? "a check stayed undecided, beside a known bug" : "a known bug spoiled the trial";

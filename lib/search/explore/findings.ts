@@ -34,7 +34,7 @@ export class Findings {
   readonly #earlier: EarlierFindings;
   /** The bugs that trials have shown, including those marked with `.fail`. */
   readonly #seen = new Set<string>();
-  /** The bug that each run was the first to show. */
+  /** For each run, the bug that no earlier run had shown. */
   readonly #openedBy = new WeakMap<Trial, string>();
   #savedRuns: readonly SavedRun[] = [];
   #leads: readonly LeadResult[] = [];
@@ -99,7 +99,7 @@ export class Findings {
     return distanceOf(group.file.failure) + older / (older + 1);
   }
 
-  /** Returns the bug that no run before this one has shown, if there is one. */
+  /** Returns the bug that this run was the first to show, if any. */
   openedBy(trial: Trial): string | undefined {
     return this.#openedBy.get(trial);
   }
@@ -123,7 +123,7 @@ export class Findings {
     };
     const named = failures.map((failure) => this.#earlier.toldApart(failure));
     const unmarked = bundlesOf(named, belongs, isOld).filter(({ main }) => this.markOf(main) === undefined);
-    // The panics of one line share a finding, although a mark covers only one of them.
+    // Panics on the same source line share a finding, although a `.fail` mark covers only one of them.
     return [...Map.groupBy(unmarked, ({ main }) => bugOf(main)).values()].map((same) =>
       same.reduce((first, next) => ({ ...first, symptoms: [...first.symptoms, ...next.symptoms] })),
     );
@@ -153,7 +153,7 @@ export class Findings {
     });
   }
 
-  /** Separates joined findings if a whole run shows only one of them. */
+  /** Splits merged findings again if a complete run shows only one of them. */
   #separate(trial: Trial): void {
     const keys = new Set(hasEndedEarly(trial) ? [] : trial.failures.map(keyOf));
     const before = this.groups.size;
@@ -168,7 +168,7 @@ export class Findings {
     const bundles = this.bundlesOf(trial);
     for (const bundle of bundles) this.#add(bundle, trial, { number });
     for (const group of bundles.flatMap(({ main }) => this.#groupOf(main) ?? [])) this.#openStrangers(group);
-    // The pages of findings that one run has opened link to each other, so all must exist first.
+    // Findings from the same run link to each other, so write their pages again once all of them exist.
     if (bundles.length > 1 && this.#openedBy.has(trial)) this.#writePages(bundles.map(({ main }) => bugOf(main)));
     const before = this.#seen.size;
     for (const failure of trial.failures) this.#seen.add(bugOf(this.#earlier.toldApart(failure)));
@@ -176,8 +176,8 @@ export class Findings {
   }
 
   /**
-   * Adds the runs of saved scenarios. A further bug in such a run gets a new file, unless its existing file shows it
-   * too.
+   * Adds the runs of saved scenarios. If such a run shows a further bug, that bug gets a new file, unless the bug's
+   * existing file still shows it.
    */
   addSaved(runs: readonly SavedRun[]): void {
     this.#savedRuns = runs;
@@ -196,7 +196,7 @@ export class Findings {
       this.#add(bundle, trial, { number }, null);
   }
 
-  /** @param old the finding that it belongs to; null for a new one */
+  /** @param old the finding that the failure belongs to; null for a new finding */
   #add(bundle: Bundle, trial: Trial, origin: Origin, old = this.#groupOf(bundle.main) ?? null): void {
     const [{ main: failure, symptoms }, { run: ran, failures }] = [bundle, trial];
     if (!ran) return;
@@ -235,7 +235,7 @@ export class Findings {
       rmSync(resolve(this.#options.session.folder, folder), { recursive: true, force: true });
   }
 
-  /** Gives a finding another run to start from. Its name so far becomes an alias. */
+  /** Makes another run the start for shrinking a finding. The finding's previous name becomes an alias. */
   #replace(old: Group, failure: Failure, run: Run, number: number): Group {
     const trial = Math.min(number, old.trial ?? number);
     const { session, setting } = this.#options;
@@ -338,9 +338,7 @@ export class Findings {
     this.#index.write({ found, savedRuns: this.#savedRuns, seen: this.#seen, leads: this.#leads });
   }
 
-  /**
-   * Shrinks a finding, and keeps its files up to date meanwhile. Its repeat in real time goes on in the queue.
-   */
+  /** Shrinks a finding and keeps its files up to date. The finding's real-time repeat continues in the queue. */
   async shrink(
     group: Group,
     means: Pick<ShrinkMeans, "queue" | "jobs" | "budgetMs" | "rank" | "isRough">,
@@ -384,8 +382,8 @@ export class Findings {
   }
 
   /**
-   * Returns the new crashes of a run, and the broken rules that it shows more cheaply than their findings do. It gives
-   * no other finding, because a smaller scenario may lie outside the bounds in which healthy nodes pass.
+   * Returns the new crashes of a run, and the broken rules that it reproduces more cheaply than their findings do.
+   * Ignores other failures, because even healthy nodes may fail a smaller scenario.
    */
   #metWhileShrinking(trial: Trial): readonly Bundle[] {
     return (failedToStart(trial) ? [] : this.bundlesOf(trial)).filter(({ main }) => {

@@ -36,7 +36,7 @@ export interface Group {
   readonly symptoms: Map<string, Failure>;
   /** The findings that earlier versions merged into this one, each with the text of its scenario. */
   readonly joined: Readonly<Record<string, string>>;
-  /** The first trial for each name under which a node's error has come with this key. */
+  /** The first trial for each bug name that has this group's key and a logged warning or error. */
   readonly byError: Map<string, { readonly bundle: Bundle; readonly trial: Trial; readonly number: number }>;
   /** The trials whose folders are kept. */
   kept: readonly Sighting[];
@@ -76,8 +76,8 @@ export function isBetterStart({ run }: Trial, number: number, group: Group, { se
 }
 
 /**
- * Removes and returns the trials that show another bug with this key: their node logs another error, and they lack a
- * fault that the small scenario needs. A simulation keeps them, because its findings mustn't depend on timing.
+ * Removes and returns the trials that show a different bug with the same key. In those, the node logs another error,
+ * and a fault that the shrunk scenario needs is missing. A simulation keeps them, so timing can't change its findings.
  */
 export function takeStrangers({ file, shrunk, byError, symptoms, kept }: Group, { setting }: Means) {
   const small = isFinished(shrunk) && file.written?.document;
@@ -112,7 +112,7 @@ function showEachOther(first: Group, second: Group): boolean {
   return differ && first.isNew === second.isNew && shows(first, second) && shows(second, first);
 }
 
-/** Returns the worst of the groups whose small scenarios show each other. It stands for them all. */
+/** Returns this group's representative: the worst of the groups whose shrunk scenarios show each other's bugs. */
 export function headOf(group: Group, all: readonly Group[], harmOf: (group: Group) => Harm): Group {
   const [head = group] = [group, ...all.filter((other) => showEachOther(group, other))].sort(
     (a, b) =>

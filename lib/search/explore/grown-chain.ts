@@ -23,7 +23,7 @@ interface Places {
   shown(path: string): string;
 }
 
-/** Nodes that fail this many trials without faults have a bug that would fail the next one too. */
+/** The limit on attempts to grow the chain. Nodes that fail this often without faults would fail the next trial too. */
 const MAX_TRIES = 2;
 const FRESH_EVERY = 4;
 
@@ -35,7 +35,7 @@ export class GrownChain {
   #later = 0;
   #isGrowing = false;
   #grown: Space | undefined;
-  /** Says for each theme that a trial has asked for whether it can start from the snapshot. */
+  /** Caches, for each theme that a trial has asked for, whether the theme can start from the snapshot. */
   readonly #fitting = new Map([[longChain.name, true]]);
   #copy: string | undefined;
 
@@ -50,7 +50,7 @@ export class GrownChain {
     const grown = this.#grown;
     if (!job.mix?.includes(longChain.name)) return await run(job);
     if (!grown) return await this.#grow(job, run);
-    // A process that starts from the snapshot lives too briefly for `growth`, so some chains still begin at the genesis.
+    // Some trials still start at the genesis, because a process started from the snapshot is too brief for `growth`.
     const fits = job.mix.every((theme) => this.#fits(theme, grown)) && ++this.#later % FRESH_EVERY > 0;
     return await run(fits ? { ...job, space: grown } : job);
   }

@@ -36,7 +36,7 @@ export interface GuideOptions extends Means {
 const AVOIDING_SHARE = 3 / 4;
 /** This many simulated trials come first, and wait for no result. */
 const FIRST_DRAWS = 32;
-/** A simulated trial ignores the results of the later half of the trials before it, but of at most this many. */
+/** A simulated trial ignores the results of the most recent half of the earlier trials, up to this many. */
 const MAX_UNKNOWN = 512;
 /** At most this many corpus trials run first. A large change matches most of them, and the themes need time too. */
 const MAX_FIRST = 6;

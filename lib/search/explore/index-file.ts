@@ -63,7 +63,7 @@ export class IndexFile {
     this.shown = session.shown(path);
   }
 
-  /** Lists the saved scenarios whose bugs are no findings of this search. */
+  /** Lists the saved scenarios whose bugs aren't among this search's findings. */
   #notShownAgain({ found, savedRuns, seen }: Content): IndexEntry[] {
     const { memory, saved } = this.#options;
     return savedRuns.flatMap(({ path, trial, bugs: [bug], known, doubt }): IndexEntry[] => {

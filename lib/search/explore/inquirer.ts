@@ -154,7 +154,7 @@ export class Inquirer {
     return { results, isDone: rule(tallyOf(results, symptom)) === 0 };
   }
 
-  /** Other leads may have asked for more runs than this one, so the most telling run counts. */
+  /** Returns the outcome of the most informative run. Other leads may have requested more runs than this lead did. */
   #outcomeOf(results: readonly Trial[], lead: Lead): Repeated {
     const all = results.map((trial) => ({
       count: countIn(trial, lead),

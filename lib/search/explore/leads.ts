@@ -1,4 +1,4 @@
-/** Keeps the leads of this and earlier searches, each with the trial that shows it best, and has them followed up. */
+/** Keeps the leads of this and earlier searches, each with its best trial, and starts their follow-ups. */
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { getOrMake } from "../../core/get-or-make.ts";
@@ -24,7 +24,7 @@ export const LEADS_FOLDER = "leads";
 /** The limit on leads, so that ever-changing errors can't fill the disk. Further ones are counted as one. */
 const MAX_LEADS = 200;
 const OTHER_LEADS = "further leads beyond the limit";
-/** A search takes a lead up again at most this many times. */
+/** A search reopens a lead at most this many times. */
 const MAX_REOPENINGS = 3;
 
 const WAITING: Conclusion = { state: "open", why: "its scenario hasn't run again yet" };
@@ -193,13 +193,13 @@ export class Leads {
     return openings === 0 && (!this.#folderOf(kept) || !isTaken(join(this.#options.saved, LEADS_FOLDER, kept.file)));
   }
 
-  /** Returns true if a trial shows an explained lead, but lacks what explained it. */
+  /** Returns true if a trial refutes a lead's explanation: it shows the lead without the supposed cause. */
   #refutes({ conclusion: { state, needs } }: KeptLead, lead: Lead, trial: Trial): boolean {
     if (state !== "explained" || !trial.run || causeOf(trial, this.#findings) !== undefined) return false;
     return !needs || (needs === "faults" ? !lead.isDuringFault : !hasWrongInput(trial.run.document));
   }
 
-  /** Returns true if a trial shows a finding, or logs the error that it is about. A trial doesn't fail on that error. */
+  /** Returns true if a trial shows a finding's bug, or logs the finding's error, which doesn't fail a trial. */
   #showsFinding(bug: string, { leads = [], failures }: Trial): boolean {
     const findings = this.#findings;
     const isItsError = ({ stem }: Lead) => stem !== undefined && bug.includes(stem);

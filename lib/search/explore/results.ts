@@ -137,7 +137,7 @@ export function exploreResult(search: Exploration) {
     sometimes: Object.fromEntries(coverage.sometimes),
     operations: all([...new Set([...operations, ...coverage.operations.keys()])], coverage.operations),
     rules: Object.fromEntries(coverage.rules),
-    // No trial is varied or aimed, but programs that read the result may expect both counts.
+    // `varied` and `aimed` are always 0, but programs that read the result may expect both counts.
     guidance: { varied: 0, aimed: 0, avoided: Object.fromEntries(avoided), kept },
     leads,
     ...(metByShrinking.length > 0 && { metByShrinking }),
@@ -324,7 +324,7 @@ function failureText(failure: ExploreResult["failures"][number], screen: Screen)
   return `${title}: ${counted(runs, "run")}, first in ${first}\n${rowsText(rows, screen)}`;
 }
 
-/** A smaller probability of disagreement is no help in judging a failure. */
+/** A probability of disagreement below this is too small to help in judging a failure. */
 const NOTABLE = 1e-9;
 
 type Counts = Readonly<Record<string, number>>;

@@ -100,7 +100,7 @@ function hasOtherNodes(found: readonly string[], now: readonly string[]): boolea
   return kindIn(found) !== kindIn(now) || (found.includes("--node-bin") && isBuiltIn(now));
 }
 
-/** A file stands for the bug for which a search saved it. Any other file stands for all that it shows. */
+/** Judges a saved file's run. A file that a search saved represents its bug; any other represents all that it shows. */
 export function savedRun(path: string, ran: Trial, options: FindingsOptions): SavedRun {
   const own = findingOf(path, ran, options);
   const failures = ran.failures.map((one) =>
@@ -121,7 +121,7 @@ export function savedRun(path: string, ran: Trial, options: FindingsOptions): Sa
 }
 
 /**
- * Returns the stored record of a saved file. It updates a bug name that an earlier version derived from a line or
+ * Returns the stored record of a saved file. Updates the bug's name if an earlier version derived it from a line or a
  * check.
  */
 function findingOf(path: string, { failures }: Trial, { saved, memory, session }: FindingsOptions) {
@@ -148,13 +148,13 @@ function wasSymptomNamed(stored: string, failure: Failure): boolean {
   return [identityOf(failure), formerBug].includes(stored) || (what !== undefined && bugOf(failure).startsWith(what));
 }
 
-/** Returns true if a finding and a failure are one panic, before and after an edit of the node's source. */
+/** Returns true if a finding and a failure are the same panic, which an edit of the node's source has moved. */
 function hasMoved({ bug, rest }: StoredFinding, now: Failure): boolean {
   const endsAlike = rest === undefined || rest === now.trace?.rest;
   return endsAlike && portable(bug) === portable(bugOf(now)) && !GENERIC_PANIC.test(bug);
 }
 
-/** A finding's snapshot suits only one version of the nodes, which must not end each search of a later one with an error. */
+/** Handles a refused saved file. A finding whose snapshot doesn't suit these nodes is skipped, and isn't an error. */
 function refusedRun(path: string, thrown: unknown, options: FindingsOptions): SavedRun {
   const run = savedRun(path, asError(thrown), options);
   const isOutdated = thrown instanceof RefusedPlan && thrown.problems.every(({ code }) => code === "NR-SNAPSHOT-FIT");

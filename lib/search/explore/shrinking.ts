@@ -21,9 +21,9 @@ export interface Shrunk {
   readonly from: Size;
   readonly to: Size;
   readonly rateBefore: Rate;
-  /** Measured with the written file. */
+  /** The failure rate of the written file. */
   readonly rate: Rate;
-  /** Measured with the written file and other seeds, which is what `bisect` needs. */
+  /** The failure rate of the written file with other seeds, which is what `bisect` needs. */
   readonly rateOverSeeds: Rate;
   /** The failure's summary and the folder of a run of the written file; null if none has failed. */
   readonly shownBy:
@@ -31,7 +31,7 @@ export interface Shrunk {
     | null;
   /** The reason of the last run that neither passed nor failed. */
   readonly undecided: string | null;
-  /** Set if the other runs had the fast clock. */
+  /** The outcome of a repeat in real time. Set if the other runs used the fast clock. */
   readonly inRealTime?: RealTimeOutcome;
 }
 
@@ -43,11 +43,11 @@ export interface ShrinkMeans extends Means {
   readonly budgetMs?: number;
   readonly rank?: number;
   /**
-   * True if other findings wait. Outside the simulation, this finding then gets about ten runs to shrink it, and four
-   * to measure its failure rate.
+   * True if other findings are waiting. Outside the simulation, this finding then gets about ten runs for shrinking,
+   * and four for measuring its failure rate.
    */
   readonly isRough?: boolean;
-  /** Takes the runs that also show other bugs. */
+  /** Receives the runs that also show other bugs. */
   readonly others?: { wants(trial: Trial): boolean; add(trial: Trial): void };
   /** Receives a function that describes the current step of the shrinking. */
   readonly onStatus?: (status: () => string) => void;
@@ -180,7 +180,7 @@ class Shrinking {
     if (rate.failed === 0 && rate.runs >= TELLING_RUNS) this.#take(proven);
   }
 
-  /** Measures the written file. If that fails only with its own seed, a steadier form takes its place. */
+  /** Measures the written file's failure rate. If it fails only with its own seed, a more reliable form replaces it. */
   async measureSteadiest(): Promise<Pick<Shrunk, "rate" | "rateOverSeeds" | "shownBy">> {
     const smallest = this.best;
     let own = await this.#measureLikeliest();
@@ -194,12 +194,12 @@ class Shrinking {
       if (steadier) this.#take(steadier);
       if (this.best === steadier) own = await this.#measureFile(() => false);
     }
-    // A run beyond the last failure that is needed would make the rate depend on the number of workers.
+    // Start no more runs than failures are still needed, or the rate would depend on the number of workers.
     const enough: Measurement["until"] = (tally) => Math.min(forRate(false)(tally), ENOUGH_FAILURES - tally.failed);
     return { ...own, rateOverSeeds: await this.#measureSeeds(isRough ? few : enough) };
   }
 
-  /** Measures the written file. If that seldom fails, it tries a longer form, and keeps the one that fails more often. */
+  /** Measures the written file's failure rate. If it is low, tries a longer form and keeps the one that fails more. */
   async #measureLikeliest(): Promise<Pick<Shrunk, "rate" | "shownBy">> {
     const [file, smallest] = [this.#file, this.best];
     const isUnreliable = ({ failed, runs }: Rate) => !this.#isExact && failed > 0 && failed < RELIABLE * runs;
@@ -222,7 +222,7 @@ class Shrinking {
     return isBetter ? long : short;
   }
 
-  /** Runs the written file as `bisect` would. Its own seed was chosen because it fails, so that one doesn't count. */
+  /** Runs the written file with other seeds, as `bisect` would. Its own seed is biased: it was chosen for failing. */
   async #measureSeeds(until: Measurement["until"]): Promise<Rate> {
     if (this.#file.isEdited || this.#means.setting.planner.resolve(this.best).plan.snapshot) return UNMEASURED;
     this.#doing("trying other seeds");
@@ -251,7 +251,7 @@ class Shrinking {
   #writtenFile(seeds: "own seed" | "other seeds", roundOf: (round: number) => number): Scenario {
     const { shown, written } = this.#file;
     const idWith = (which: typeof seeds) => idOf([shown, written?.source ?? "", which]);
-    // The page needs one whole run, with all that follows from the failure.
+    // Let runs end early only after one has failed, because the page needs one complete run with all consequences.
     const endsAt = () => (this.#failedRunOf({ id: idWith("own seed") }) ? this.#endsAt : undefined);
     return {
       id: idWith(seeds),
@@ -262,13 +262,13 @@ class Shrinking {
   async #measure(measurement: Omit<Measurement, "symptom">) {
     const { queue, rank, others } = this.#means;
     const { failure } = this.#file;
-    // A run that another bug has ended can't rule a change out. It does lower the rate that a user will see.
+    // A run that another bug ended early can't rule out a change, but it does lower the rate that a user will see.
     const isSpoiled = (trial: Trial) =>
       measurement.purpose === "shrink" && hasEndedEarly(trial) && !shows(trial, failure);
     const symptom = (trial: Trial) => (!this.#isExact && isSpoiled(trial) ? undefined : symptomOf(failure)(trial));
     const keeps = (trial: Trial) => measurement.keeps?.(trial) === true || others?.wants(trial) === true;
     const tally = await measure(queue, { ...measurement, symptom, rank, keeps });
-    // A simulation shares only the runs that it makes with any number of workers.
+    // A simulation doesn't pass these runs to other findings, because some depend on the number of workers.
     if (!this.#isExact) this.#share(measurement.scenario);
     for (const trial of queue.table.resultsOf(measurement.scenario, "new")) {
       this.#file.experiments.add(trial);
@@ -328,7 +328,7 @@ function earlyEndFor({ expectation, finding, trace }: Failure): SoughtFailure | 
   const isCertain =
     (trace?.role !== "symptom" && expectation !== growth.kind) ||
     (expectation === keepUp.kind && finding === NODE_BEHIND);
-  // A run can't tell the answers of a node apart, so it might end at another one.
+  // A run can't distinguish a node's error messages, so it might end at a different variant of the failure.
   const isDistinct = trace?.variant === undefined || trace.way !== undefined;
   return trace && isCertain && isDistinct ? { expectation, finding, way: trace.way } : undefined;
 }

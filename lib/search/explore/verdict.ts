@@ -6,7 +6,7 @@ import { actName } from "../../workloads/traffic/operations/plainest.ts";
 import { neverReached } from "../generate/coverage.ts";
 import type { Exploration } from "./exploring.ts";
 
-/** Says what a search should have judged, but hasn't. Only `summary` can tell which states all shards have missed. */
+/** Lists what a search failed to judge. With shards, only `summary` can tell which states no trial has reached. */
 export function gapsOf(
   sometimes: Iterable<readonly [string, number]>,
   saved: Iterable<readonly [file: string, state: string]>,

@@ -48,7 +48,7 @@ export interface Coverage {
   readonly falseAlarm: number;
 }
 
-/** One busy machine leaves many expectations undecided, and their doubts would crowd out the other reasons. */
+/** A common reason for all expectations that a busy machine left undecided, so they don't crowd out other reasons. */
 const TROUBLED = "the machine had trouble, such as too little CPU time; fewer --jobs may help";
 
 export const isExcused = ({ details = [] }: Pick<JudgedExpectation, "details">) =>
@@ -60,7 +60,7 @@ function isAboutStates({ kind, expectation }: JudgedExpectation, customs: Custom
   return hasTrait("namesStates")({ kind }) || customs.expectations.get(expectation)?.isState === true;
 }
 
-/** Returns true if a trial counts although this judgement is inconclusive. Its coverage lacks what wasn't tested. */
+/** Returns true if a trial counts despite this inconclusive judgement. Its coverage omits the untested part. */
 export function leavesTrialDecided(judged: JudgedExpectation, customs: Customs): boolean {
   const testedLess =
     judged.outcome === "inconclusive" && BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.testedLess?.(judged);

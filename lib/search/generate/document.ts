@@ -199,7 +199,7 @@ export function reliesOnNodes(document: WrittenDocument): boolean {
   );
 }
 
-/** Returns a topology with other nodes. Each has the settings of the node whose former index is given. */
+/** Returns a topology with a new list of nodes. Each node takes the settings of the old node at the given index. */
 export function withNodes(
   topology: WrittenDocument["topology"],
   validators: readonly number[],

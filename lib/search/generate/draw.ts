@@ -24,9 +24,9 @@ import { searched } from "./workloads.ts";
 
 /** A trial gives up after this many networks. */
 const MAX_NETWORKS = 50;
-/** A theme is left out of a real trial only if it also doesn't fit this many further networks. */
+/** A trial on real nodes tries this many further networks before it drops a theme that doesn't fit. */
 const SPARE_NETWORKS = 2;
-/** A network gets this many spare draws, because it may have no room for the drawn kinds. */
+/** The number of extra attempts to draw an episode, because the drawn kinds of fault may not fit the network. */
 const SPARE_EPISODES = 8;
 
 /** Returns the plan of a document, or null if the checks refuse it. */
@@ -70,8 +70,8 @@ export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner, 
     const kinds = mix
       ? possibleFaults(resolved).filter((kind) => themes.some(({ faults }) => faults?.includes(kind)))
       : space.faults;
-    // Long schedules hold more combinations for the same cost of starting and settling. But real trials are
-    // few, and a search of themes needs many of them.
+    // Prefer long schedules, which test more combinations for the same cost of starting and settling. A search of
+    // themes on real nodes keeps them short, because it needs many trials.
     const count = () => random.int(...faultCount);
     const isShort = mix && !space.isSimulated;
     const wanted = mix && kinds.length === 0 ? 0 : isShort ? count() : Math.max(count(), count());
@@ -89,7 +89,7 @@ export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner, 
   throw new RefusedPlan("the search", [{ code: "NR-PLAN-IMPOSSIBLE", message, hint }, ...problems.slice(-1)]);
 }
 
-/** A node takes a thread for each core by default. The scenario names the number, so a repeat has it on any machine. */
+/** Sets the nodes' thread count, so that a repeat uses the same count on any machine. The default is one per core. */
 function withThreads(document: WrittenDocument, { program }: NodeKind, random: Random): WrittenDocument {
   if (program.threadsVariable === undefined) return document;
   return { ...document, nodeEnv: { [program.threadsVariable]: random.pick(["1", "2", "4"]), ...document.nodeEnv } };

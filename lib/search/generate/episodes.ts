@@ -28,8 +28,8 @@ export const CALM_BLOCKS = 3;
 export const RECONNECT_MS = 20_000;
 
 /**
- * Draws the faults of one trial. They come in episodes of up to three that overlap. The plan's checks look at each fault
- * alone, so a whole episode stays as short as a safe partition.
+ * Draws the faults of one trial, in episodes of up to three overlapping faults. The plan checks each fault alone, so a
+ * whole episode is kept as short as a safe partition.
  */
 export class Episodes {
   readonly maxUnavailable: number;
@@ -58,7 +58,7 @@ export class Episodes {
     const patched = nodes.filter(({ configPatch }) => configPatch !== undefined);
     this.#plan = plan;
     this.#random = random;
-    // With a subset of the kinds, no kind can always hide the effects of another.
+    // Use a random subset of the kinds, so that no kind can always hide the effects of another.
     const some = random.shuffle(kinds).slice(0, random.int(1, Math.max(1, kinds.length)));
     this.#kinds = isWide ? unevenly(some, random) : some;
     this.#isWide = isWide;

@@ -9,7 +9,7 @@ import type { Theme } from "./themes/theme.ts";
 export interface Covered {
   /** The decided trials with each theme, on this build of the nodes. */
   readonly themes: Readonly<Record<string, number>>;
-  /** The decided trials with each theme that only met a bug which was known or found before. */
+  /** For each theme, the number of decided trials that met only a known or previously found bug. */
   readonly repeats: Readonly<Record<string, number>>;
   /** The decided trials with both of two themes, on any build. */
   readonly pairs: Readonly<Record<string, number>>;
@@ -32,11 +32,11 @@ export function withFoundations(theme: Theme, themes: readonly Theme[]): readonl
 }
 
 /**
- * Gives each theme the opening trials that this build lacks. Then it mixes them: each mix leaves most themes out,
- * because one can hide the bugs of another, and favours the pairs that have met least often.
+ * First schedules the opening trials that each theme still needs on this build, and then mixes the themes. A mix omits
+ * most themes, because one can hide the bugs of another. It favours the pairs that were tried together least often.
  */
 export class Mixes {
-  /** The themes of each small trial that this build lacks. Those trials come before the ones that `of` chooses. */
+  /** The themes of each small trial that this build hasn't run yet. These trials precede those that `of` chooses. */
   readonly firstRound: readonly (readonly string[])[];
   readonly #themes: readonly Theme[];
   readonly #seed: string;
@@ -80,7 +80,7 @@ export class Mixes {
     return namesOf(this.#themes.filter((theme) => mix.includes(theme)));
   }
 
-  /** Notes a trial that was decided. Themes whose trials keep meeting old faults become rarer, but never vanish. */
+  /** Records a decided trial. Themes whose trials keep meeting old bugs become rarer, but never vanish. */
   note(themes: readonly string[], isRepeat: boolean): void {
     for (const name of themes) {
       count(this.#trials, name);
@@ -122,8 +122,8 @@ export class Mixes {
   #novelty(mix: readonly Theme[]): number {
     const pairs = pairsOf(namesOf(mix));
     const rarity = pairs.reduce((sum, pair) => sum + 1 / (1 + (this.#pairs.get(pair) ?? 0)), 0);
-    // A theme that is drawn less often has the rarest pairs, which must not favour it again. So themes that others in
-    // the mix build on don't count.
+    // A rarely drawn theme has the rarest pairs, so scale by the lowest weight to avoid favouring it again. Ignore the
+    // themes that others in the mix build on.
     const chosen = mix.filter(({ name }) => !mix.some(({ buildsOn }) => buildsOn?.includes(name)));
     return (rarity / Math.max(1, pairs.length)) * Math.min(...chosen.map((theme) => this.#weight(theme)));
   }

@@ -46,7 +46,7 @@ export interface SearchedWorkload {
   draw(options: JsonObject, factor: number): JsonObject;
   /** Returns the builder call that adds it. @param options those that differ from their defaults */
   print(options: JsonObject): string;
-  /** Yields simpler options, boldest first, each with a name for the change. `shrink` itself tries it without the workload. */
+  /** Yields simpler options, largest change first, each with a name. `shrink` itself tries removing the workload. */
   cut(options: JsonObject): Iterable<readonly [change: string, options: JsonObject]>;
 }
 
@@ -127,7 +127,7 @@ const SEARCHED: Readonly<Record<WorkloadName, SearchedWorkload>> = {
       inWords: (action) => peerActionInWords(v.parse(PeerActionSchema, action)),
       details: ["by"],
       ordinary: { case: "unknown-parent" },
-      // A case waits for true blocks of one node, before and after it.
+      // Before and after each case, the test peer waits for valid blocks from one node.
       lasts: (blockMs) => ({ usualMs: 2 * blockMs, spareMs: 16 * blockMs }),
     },
     draw: (options) => options,

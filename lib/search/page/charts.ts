@@ -39,7 +39,7 @@ export function charts({ trials, bugs }: History, findings: readonly Finding[], 
   );
   const ofVerdicts = (["passed", "inconclusive", "error", "failed"] as const).map((verdict) => {
     const own = others.get(verdict);
-    // These are networks that didn't start, and that no finding has yet.
+    // These failed trials are networks that didn't start, and that belong to no finding yet.
     return own && (verdict === "failed" ? lane("other failures", "dim", own) : lane(verdict, verdict, own));
   });
   const step = TICK_SECONDS.find((one) => whole / one < MAX_TICKS) ?? whole;
@@ -62,7 +62,7 @@ function coverageCurve(trials: Trials, whole: number): Content {
   return html`<div class="lane curve" title="${label}"><span class="name">new coverage: <b>${total}</b></span><svg class="track" viewBox="0 0 1000 100" preserveAspectRatio="none" role="img" aria-label="${label}"><path d="${line}V100Z" class="area"/><path d="${line}"/></svg></div>`;
 }
 
-/** Fewer passed trials can't show that coverage has stopped growing. */
+/** The minimum number of passed trials that can show that coverage has stopped growing. */
 const MIN_FOR_TREND = 20;
 
 /**

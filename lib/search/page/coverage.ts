@@ -8,7 +8,7 @@ import { neverReached } from "../generate/coverage.ts";
 import type { JoinedSearch } from "../store/shard-results.ts";
 import { cellOf, type History } from "./history.ts";
 
-/** Something that a search says nothing about. */
+/** A gap in the coverage: items that a search hasn't tested. */
 export interface Gap {
   readonly what: string;
   readonly items: readonly string[];

@@ -39,14 +39,14 @@ export function findingsOf({ failures, comparison }: JoinedSearch) {
     if (!best || !first) return [];
     const own = nameOf(findingNamed(bug, best.rest));
     const alike = entries.filter(({ name }) => isAccepted(name, [own]));
-    // A panic can be old while it is harmless, or in another crate, and yet new here.
+    // Prefer an entry that links to this finding: the old build may have the panic only harmlessly or in another crate.
     const linking = alike.filter(({ path }) => same.some(({ page, file }) => path === (page ?? file)));
     const entry =
       linking.find(({ state }) => state !== "in both") ??
       linking[0] ??
       alike.find(({ name }) => name === own) ??
       alike[0];
-    // Only shrinking shows whether a stranger can cause a failure, and one shard may have had no time for it.
+    // Take the worst harm: only shrinking shows if an attacker can cause a failure, and a shard may lack time for it.
     const harm = WORST_FIRST.find((one) => same.some((other) => other.harm === one));
     return {
       ...best,

@@ -19,14 +19,14 @@ export const HistorySchema = v.object({
   trials: v.array(v.tuple([v.number(), v.number(), v.picklist(VERDICTS_WORST_FIRST), v.array(v.number())])),
   /** Each bug, with the numbers of the trials that showed it. */
   bugs: v.array(v.tuple([v.string(), v.array(v.number())])),
-  /** The judged trials and the failed ones, by `cellOf`. */
+  /** The numbers of judged trials and of failed trials, keyed by `cellOf`. */
   judged: counts,
   failed: counts,
 });
 export type History = v.InferOutput<typeof HistorySchema>;
 type Subject = Pick<History, "nodes" | "isEmbedded" | "build" | "startedAt">;
 
-/** Names the trials that had a theme or a kind of fault. With `fault`, they had that kind too. */
+/** Returns the key for the trials with a theme or kind of fault. With `fault`, only those that also had that kind. */
 export function cellOf(sort: "theme" | "fault", name: string, fault = ""): string {
   return `${sort} ${name} + ${fault}`;
 }

@@ -35,7 +35,7 @@ const LIVE_SCRIPT = `const update = async () => {
 };
 setTimeout(update, 2000);`;
 
-/** More gaps don't fit on the first screen. */
+/** The number of gaps that fit on the first screen. */
 const MAX_GAPS = 5;
 
 export function searchHtml(search: JoinedSearch, { linkTo, runningAt, isLive = false }: PageOptions): string {
@@ -53,7 +53,7 @@ export function searchHtml(search: JoinedSearch, { linkTo, runningAt, isLive = f
   const changes = { title: "Old and new", content: comparison && changesTable(comparison, linkTo) };
   const found = { title: "Findings", content: findings.length > 0 && findingsList(findings, linkTo, !isLive) };
   const [first, ...others] = [
-    // Without a new finding, the table explains a comparison's verdict.
+    // If there is no new finding, put the table of changes first, because it explains a comparison's verdict.
     ...(findings[0]?.state === "new" ? [found, changes] : [changes, found]),
     { title: "Figures", content: comparison && metricsTable(comparison) },
     {
@@ -98,7 +98,7 @@ function titleOf({ comparison, trials }: JoinedSearch, { length }: readonly Find
 function sentenceOf({ why, comparison }: JoinedSearch, [worst]: readonly Finding[], runningAt?: string): string {
   if (runningAt)
     return `This is how the search stood at ${runningAt.slice(11, 19)} UTC on ${runningAt.slice(0, 10)}. It had no verdict yet.`;
-  // A broken rule is the least harm, and each finding names its own.
+  // Don't mention a broken rule: it is the least harm, and each finding already names its rule.
   const harm = !comparison && worst?.harm !== "rule" && worst?.harm;
   return harm ? `${why}; the worst harm is that ${HARMS[harm]}` : why;
 }

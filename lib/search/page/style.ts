@@ -1,4 +1,4 @@
-/** The rules that a search's page adds to the style sheet of all pages. The second card stands beside the first and the third. */
+/** The extra CSS of a search's page. On wide screens, the second card is placed beside the first and the third. */
 export const SEARCH_STYLE = `
 .tiles:empty, .filters:not(:has(fieldset)) { display: none }
 @media (min-width: 1000px) {

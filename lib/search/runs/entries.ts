@@ -1,10 +1,10 @@
-/** The lines of the table's file. */
+/** The entries in the file of the run table, one per line. */
 import * as v from "valibot";
 import { VERDICTS_WORST_FIRST } from "../../model/verdict.ts";
 import { DocumentSchema } from "../store/stored-file.ts";
 import { LEAD_STATES, LeadSchema } from "../triage/lead.ts";
 
-/** The reasons for a run. `queue.ts` has their order. */
+/** The purposes that a run can have. `queue.ts` defines their priority. */
 export const PURPOSES = [
   "start",
   "saved",

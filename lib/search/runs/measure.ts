@@ -1,4 +1,4 @@
-/** Answers the one question of all investigations: how often does this scenario show this symptom on this build? */
+/** Measures how often a scenario shows a symptom on a build. All investigations use this. */
 import type { WrittenDocument } from "../../plan/written.ts";
 import { asError, type StoppingRule, type Symptom, type Tally, type Trial, tallyOf } from "../trial.ts";
 import type { Job } from "../workers/protocol.ts";
@@ -15,7 +15,7 @@ export interface Measurement {
   readonly until: StoppingRule;
   /** Ends the measurement and its runs. */
   readonly signal?: AbortSignal | undefined;
-  /** The place of its finding among the others. The lowest goes first. */
+  /** The priority of the measurement's finding. The lowest rank goes first. */
   readonly rank?: number | undefined;
   readonly keeps?: Request["keeps"];
   readonly onRefusal?: Request["onRefusal"];
@@ -53,7 +53,7 @@ export async function measure(queue: Queue, measurement: Measurement): Promise<T
   return tally();
 }
 
-/** Returns a scenario that is the same job in every run. */
+/** Returns a scenario that uses the same job for every run. */
 export function scenarioOf(job: Extract<Job, { document: WrittenDocument }>, trial?: number): Scenario {
   return { id: idOf(job), jobFor: () => job, trial };
 }

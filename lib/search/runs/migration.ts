@@ -75,7 +75,7 @@ function leadsIn(folder: string, { subject }: Search): Entry[] {
 function keptTrialsIn(folder: string, { subject, settings }: Search, base: WrittenDocument): Entry[] {
   const schema = v.object({ trials: v.array(keptTrial) });
   const { trials = [] } = read(join(folder, EARLIER_FILES.corpus), "corpus 1", subject, schema) ?? {};
-  // A trial without a digest of its settings suits only if it shows no sign of other ones.
+  // A stored trial without a digest of its settings is used only if its document shows no sign of different settings.
   const looksAlike = ({ nodeEnv = {}, consensus, chain }: WrittenDocument) =>
     isEqual(nodeEnv, base.nodeEnv ?? {}) && (chain?.epoch !== undefined || isEqual(consensus, base.consensus));
   return trials

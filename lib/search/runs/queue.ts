@@ -9,10 +9,10 @@ import type { Workers } from "../workers/workers.ts";
 import { PURPOSES, type Purpose, type Side } from "./entries.ts";
 import type { EndedRun, Scenario, Table } from "./table.ts";
 
-/** The runs that finish a finding. Each finding ends them at its own deadline. */
+/** The purposes of the runs that shrink and measure a finding. Each finding sets its own deadline for them. */
 export const FINISHING: readonly Purpose[] = ["shrink", "rate", "seeds", "real time"];
 
-/** A free worker takes a run from the first of these rows in which one waits. */
+/** The priorities of runs. A free worker takes a run from the first row that has one waiting. */
 const ORDER: readonly (readonly (Purpose | "first round" | "further proof" | "overdue lead")[])[] = [
   // Checks that both builds of a comparison form a network.
   ["start"],
@@ -20,7 +20,7 @@ const ORDER: readonly (readonly (Purpose | "first round" | "further proof" | "ov
   // The verdict depends on these: whether a bug is new, or a lead is a bug.
   ["confirm"],
   ["first round"],
-  // Further proofs can't change the verdict, and those of a frequent bug would keep other themes from their only trial.
+  // Further proofs can't change the verdict. For a frequent bug, they would crowd out other themes' only trials.
   ["further proof"],
   ["difference"],
   FINISHING,
@@ -123,7 +123,7 @@ export class Queue {
     this.#begunAt = options.session.seconds;
     this.budget = options.session.within(options.budgetMs);
     for (const purpose of PURPOSES) {
-      // A failure that was found before must not go unseen.
+      // These runs may exceed the budget, so that a failure that was found before doesn't go unseen.
       const outlastsBudget = ["start", "saved", ...FINISHING].includes(purpose);
       const closed = new AbortController();
       const signal = AbortSignal.any([closed.signal, outlastsBudget ? options.session.within(Infinity) : this.budget]);
@@ -179,7 +179,7 @@ export class Queue {
     return turn ? await turn.run(request) : ENDED;
   }
 
-  /** Does work beside the caller. If it throws, all runs end, and `finish` throws the same. */
+  /** Tracks background work. If the work throws, all runs end, and `finish` rethrows the error. */
   spawn(work: Promise<unknown>): void {
     const onError = (thrown: unknown) => {
       this.#failure ??= { thrown };

@@ -1,4 +1,4 @@
-/** The table of all runs of a folder's searches. Leads, kept trials and what old builds showed are views of it. */
+/** The table of all runs of a folder's searches. Leads, kept trials and old builds' observations derive from it. */
 import { randomUUID } from "node:crypto";
 import { digestOf } from "../../core/canonical-json.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
@@ -83,7 +83,7 @@ export class Table {
     }
   }
 
-  /** The rows of earlier searches with the same subject, variables and settings. No other row says anything here. */
+  /** The rows of earlier searches with the same subject, variables and settings. Other rows don't apply. */
   get earlierRows(): readonly Row[] {
     const { subject, settings } = this.search;
     return this.#earlier

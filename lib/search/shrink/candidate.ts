@@ -3,7 +3,7 @@ import type { ResolvedPlan } from "../../plan/resolve.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import type { Failure } from "../triage/failure.ts";
 
-/** A smaller scenario. `change` stays the same after other changes, so that a round doesn't try it twice. */
+/** A smaller scenario. The name `change` is stable across other changes, so that a round doesn't try it twice. */
 export type Candidate = readonly [change: string, document: WrittenDocument];
 
 /** One way to make a scenario smaller. It lists its boldest changes first. */

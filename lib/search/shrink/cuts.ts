@@ -58,7 +58,7 @@ export const CUTS: readonly Cut[] = [
   usualNodeWallets,
 ];
 
-/** A run on real nodes costs as much as it is long, so there the cuts of time come first. */
+/** The order for real nodes. A run's cost is its length there, so the cuts that shorten the run come first. */
 export const CHEAPEST_FIRST: readonly Cut[] = [
   ...new Set([quicker, fewerExpectations, tellingActions, lessWaiting, ...CUTS]),
 ];
@@ -134,7 +134,7 @@ export const fewerKinds: Cut = function* (document) {
   }
 };
 
-/** Lets everything happen in a fraction of the time. One run can then do what takes the other cuts a dozen. */
+/** Speeds the whole schedule up. One run then achieves what takes the other cuts a dozen runs. */
 function* quicker(document: WrittenDocument, resolved: ResolvedPlan): Generator<Candidate> {
   const { plan } = resolved;
   if (hasSteps(plan) || faultsOf(document).length === 0) return;

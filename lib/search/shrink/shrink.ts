@@ -42,7 +42,7 @@ const SEEDS_CONFIDENCE = 0.98;
 const MIN_RATE = 0.1;
 /** A longer scenario would be hard to read, and slow to measure. */
 const MAX_REPEATS = 5;
-/** The repeats aim at this rate. */
+/** The failure rate that repeating the drive aims for. */
 const REPEATED_RATE = 0.95;
 /** An idle network can also fail before and after its drive, and makes about this many blocks then. */
 const BLOCKS_AROUND_DRIVE = 15;
@@ -70,7 +70,7 @@ const ONE_RUN: Proof = { failures: 1, passes: 1 };
 const TWO_IN_A_ROW: Proof = { failures: 2, passes: 1 };
 const ANOTHER_FAILURE: Proof = { failures: 2, passes: 2 };
 
-/** A change that a single failure has justified. If it is undone, it counts among those that are ruled out. */
+/** A change that was accepted after a single failure. If it is undone, it counts as ruled out. */
 interface Step {
   readonly from: WrittenDocument;
   readonly rejected: Set<string>;
@@ -111,7 +111,7 @@ export class Shrinker {
   #best: WrittenDocument;
   /** True while the scenario is the original, and has failed only in the run that found the failure. */
   #isUnproven = true;
-  /** The changes that have kept the failure in some run beside the last accepted one. */
+  /** The changes, other than the last accepted one, with which some run still failed. */
   #promising = new Set<string>();
   /** True if the scenario has failed in each of its repeats before the cuts. */
   #isSteady = false;
@@ -139,7 +139,7 @@ export class Shrinker {
     this.#isSteady = await this.#tryOnce(() => this.#takeFirst(guessed, new Set(), TWO_IN_A_ROW));
     this.#undecided.clear();
     if (this.#isSteady) return { failed: 1, runs: 1 };
-    // The original is the most costly scenario, and needs no rate if its first repeat fails.
+    // The original scenario is the most costly to run, so don't measure its rate if its first repeat fails.
     const again: StoppingRule = isRough
       ? ({ failed, tries }) => Number(failed === 0 && tries < ENOUGH_FAILURES)
       : forRate(isExact);
@@ -182,7 +182,7 @@ export class Shrinker {
     return 2 * this.#undecided.size > candidates.tried ? "undecided" : "small";
   }
 
-  /** Goes back to the smallest form that fails a second time. If that is an earlier one, returns the changes it rules out. */
+  /** Reverts to the smallest form that fails a second time. If that undoes a step, returns the changes it ruled out. */
   async #undoLuckySteps(): Promise<Set<string> | undefined> {
     const { signal, onSmaller } = this.#options;
     let undone: Step | undefined;
@@ -227,7 +227,7 @@ export class Shrinker {
     return document && this.#accept(document) && document;
   }
 
-  /** One pass doesn't rule a candidate out, so the candidates that `work` tries get their full number of runs later. */
+  /** Runs `work`, then forgets the candidates that it tried, because one passing run doesn't rule a candidate out. */
   async #tryOnce<T>(work: () => Promise<T>): Promise<T> {
     const result = await work();
     this.#tried.clear();
@@ -235,7 +235,7 @@ export class Shrinker {
     return result;
   }
 
-  /** A seed may fail only by luck, which any change undoes. Then a smaller scenario still fails, but with other seeds. */
+  /** Shrinks with other seeds. Any change can undo a seed's lucky failure, while other seeds still fail. */
   async #cutWithOtherSeeds(): Promise<void> {
     const { measure, signal } = this.#options;
     const rate = { failed: 0, runs: 0 };

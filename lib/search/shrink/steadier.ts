@@ -18,8 +18,8 @@ export function needsItsSeed({ failed, runs }: Rate): boolean {
 }
 
 /**
- * Returns a form with the parts of the smallest one that fails with most seeds. It begins later, or has the nodes and
- * times of an earlier form.
+ * Returns a form that has the same parts as the smallest one, but fails with most seeds. That form begins later, or has
+ * the nodes and times of an earlier form.
  * @param earlier the forms that have failed, the largest first
  */
 export async function steadierForm(

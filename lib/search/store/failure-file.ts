@@ -33,8 +33,8 @@ import type { Rate } from "../trial.ts";
 import { BodyFiles, curlLines, hasOnlyRequests } from "./curl-lines.ts";
 
 /**
- * `smallest` if no further change keeps the failure, and `small` if a search has made the few runs that it has for a
- * finding. `lost` if even the unchanged scenario didn't show it, and `undecided` if too many runs couldn't be judged.
+ * Why shrinking ended. `smallest`: no further change keeps the failure. `small`: the search used up its few runs for
+ * the finding. `lost`: even the unchanged scenario didn't fail that way. `undecided`: too many runs couldn't be judged.
  */
 export type ShrinkingEnd = "smallest" | "small" | "budget" | "interrupted" | "edited" | "lost" | "undecided";
 
@@ -150,7 +150,7 @@ export class FailureFile {
   readonly path: string;
   /** Records every run that shrinking makes. */
   readonly experiments: Experiments;
-  /** The run that the page describes. Code that writes another scenario must replace it too. */
+  /** The run that the page describes. Code that writes a different scenario must also replace this run. */
   evidence: DescribedRun;
   /** Set if the failure doesn't come from the clock of the search. */
   readonly #clock: ClockName | undefined;

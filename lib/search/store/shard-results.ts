@@ -207,13 +207,13 @@ function joined(name: string, shards: readonly ShardResult[]) {
   return { ...totals, name, verdict, why, comparison, absence, shards: counted(shards.length, "shard") };
 }
 
-/** A finding stands, whatever the missing shards would have shown. */
+/** Combines a verdict with the error for missing shards. A failed verdict stands, whatever those would have shown. */
 function unlessAbsent(own: ReturnType<typeof verdictOf>, absence: ReturnType<typeof absenceAmong>) {
   if (!absence) return own;
   return own.verdict === "failed" ? { ...own, why: `${own.why}; ${absence.why}` } : absence;
 }
 
-/** Returns a search by itself, even if it is a shard. @param out the folder that has its runs */
+/** Presents one result as a whole search, even if it is a shard. @param out the folder that has its runs */
 export function asJoined(result: Pick<ExploreResult, "name" | "shard">, out: string): JoinedSearch {
   const one = { ...v.parse(schema, result), path: pathOf(out, result.name, result.shard) };
   const { name, verdict, why, comparison, shard } = one;

@@ -46,14 +46,14 @@ const OTHER_SIGNALS = ["SIGSEGV", "SIGBUS", "SIGFPE", "SIGKILL"];
 const MAX_SIGNS = 20;
 const MAX_DETAILS = 5;
 
-/** A node that doesn't stay with the others fails whichever expectation notices it first. */
+/** The causes that mean a node has fallen out of step. Such a node fails whichever expectation notices it first. */
 const ASTRAY: readonly Cause[] = ["forked", "behind", "unheard"];
 /** These causes name a node only because a fault hit it. */
 const INNOCENT: readonly Cause[] = ["fault", "away", "ahead", "not-joined"];
 
 type Panic = EventOf<"log.panicked">;
 
-/** Adds its trace to each failure. One failure becomes several if it has several causes. */
+/** Adds a `Trace` to each failure. A failure with several causes is split into one failure per cause. */
 export function traced(failures: readonly Failure[], remains: Remains): readonly Failure[] {
   let unusual: ReturnType<typeof unusualWarnings> | undefined;
   const warningsOf = (node: string) => (unusual ??= unusualWarnings(remains))(node);
@@ -122,7 +122,7 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
   ];
 }
 
-/** Returns true if a failure's identity already names the broken rule. A panic or a route points to code of its own. */
+/** Returns true if a failure's identity already names the broken rule. Each panic or route is a separate bug. */
 function isOneRule(violation: Violation | undefined, { finding }: Failure): boolean {
   return violation?.kind === finding && !["location", "message", "route"].some((field) => field in violation.fields);
 }
@@ -181,7 +181,7 @@ function tracesOf(
   return [proof(variantOf(), culprit?.node ?? undefined, atMs)];
 }
 
-/** Returns the title of a violation, or of a failure without one, and the name of its bug if the identity has several. */
+/** Returns the title of a violation, or of a failure without one. Adds a bug name if the identity covers several. */
 function named(
   violation: Violation | undefined,
   failure: Failure,
@@ -340,7 +340,7 @@ function unusualWarnings({ complaints, usualErrors, events, history }: Remains):
     getOrMake(own, line.template.slice(0, 100), () => []).push(t);
   }
   const search = findWindow(events);
-  // What a node says before anything has happened to it explains nothing.
+  // Ignore warnings that began before the judged window, because they can't explain a failure.
   const openedAt = "window" in search ? search.window.openedAt : 0;
   return (node) => {
     const usual = (template: string) =>
@@ -352,7 +352,7 @@ function unusualWarnings({ complaints, usualErrors, events, history }: Remains):
   };
 }
 
-/** Returns the oldest warning near the start of the trouble, one that keeps coming in it, and the last one before it. */
+/** Returns three warnings: the oldest near the trouble's start, one that repeats during it, and the last before it. */
 function tellingWarnings(warnings: Warnings, since: number) {
   const all = [...warnings];
   return {

@@ -32,7 +32,7 @@ export interface Failure {
 export interface Trace {
   /** Names the bug with its circumstances. Marks, comparisons and stored records use this name. */
   readonly bug: string;
-  /** The name without the warning, fault or way, if it has one. Failures with the same key are one finding. */
+  /** The bug's name without its warning, fault or `way`, if it has one. Failures with the same key are one finding. */
   readonly key?: string;
   /** The name under which earlier versions stored a symptom. */
   readonly formerBug?: string;
@@ -42,7 +42,7 @@ export interface Trace {
   readonly rest?: string | undefined;
   /** A proof is a broken rule. A symptom, such as a late node, can follow from a crash or from another symptom. */
   readonly role: "crash" | "proof" | "symptom";
-  /** The place of a panic, and whether its node has ended. */
+  /** The source location of a panic, and whether the panic ended its node. */
   readonly location?: string | undefined;
   readonly isFatal?: true;
   /** Set for the exit that a known panic caused. */
@@ -122,7 +122,7 @@ export function isSame(failure: Failure, wanted: Failure): boolean {
 /** A network gets over a crash within this time. */
 const AFTERMATH_MS = 120_000;
 
-/** A crash explains the trouble that begins soon after it, and all trouble of its node until that starts again. */
+/** A crash explains the trouble that begins soon after it, and all trouble of the crashed node until it restarts. */
 function explains({ trace: crash }: Failure, { trace: symptom }: Failure): boolean {
   const { node, atMs, story } = symptom ?? {};
   if (node !== undefined && node !== crash?.node) return false;
@@ -140,7 +140,7 @@ export function mainFailures(failures: readonly Failure[]): readonly Failure[] {
   const open = [...forks, ...symptom.filter((one) => !forks.includes(one) && !followsCrash(one))];
   const placed = open.filter(({ trace }) => trace?.node !== undefined);
   const ofNodes = placed.filter((one, i) => placed.findIndex(({ trace }) => trace?.node === one.trace?.node) === i);
-  // The trouble of one node explains no trouble of the whole network that began well before it.
+  // One node's trouble doesn't explain network-wide trouble that began well before it.
   const comesFirst = ({ trace }: Failure) =>
     placed.every((other) => (trace?.atMs ?? Infinity) < (other.trace?.atMs ?? 0) - NOTICE_MS);
   const kept = [...ofNodes, open.find(comesFirst), ...forks];

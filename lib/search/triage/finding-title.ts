@@ -23,7 +23,7 @@ export function titleOf(
   const symptom = trace?.title ?? ownFingerprint(summary);
   const causes = causesAmong(triggers, isShrunk);
   if (causes.length === 0 && document.workloads.length === 0) return `In a calm network, ${symptom}`;
-  // A symptom may name its own route or flaw.
+  // Omit a trigger whose route or flaw the symptom already names.
   const others = causes.filter(({ name, subject = name }) => !symptom.includes(subject));
   if (others.length === 0) return symptom.charAt(0).toUpperCase() + symptom.slice(1);
   const after = (some: readonly Trigger[]) => `After ${names(some.map(({ name }) => name))}, ${symptom}`;

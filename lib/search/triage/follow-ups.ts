@@ -1,4 +1,4 @@
-/** The ways to follow up a lead. Each is a function that repeats a form of the lead's scenario, and may conclude. */
+/** The strategies for following up a lead. Each repeats a variant of its scenario, and may reach a conclusion. */
 import { logErrors } from "../../expectations/log-errors.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
@@ -44,9 +44,9 @@ export interface Inquiry {
   readonly longer: WrittenDocument;
   /** Runs a scenario, unless this search already has. If the budget ends first, the lead stays open. */
   repeat(document: WrittenDocument, how: Repeating): Promise<Repeated>;
-  /** Judges this search's runs of a scenario as runs of its stricter form. Returns the bug if one fails then. */
+  /** Judges this search's runs of `document` again, by the checks of `strict`. Returns the bug if a run then fails. */
   judgeAgain(document: WrittenDocument, strict: WrittenDocument): string | undefined;
-  /** Returns a finding that has come in every run with this lead, although most trials lack it. */
+  /** Returns a finding that occurred in every run with this lead, although most trials don't show that finding. */
   steadyCompanion(): string | undefined;
 }
 

@@ -221,7 +221,7 @@ function longSilences({ events, plan }: Recorded): Lead[] {
     }));
 }
 
-/** Returns a lead for each thing that the run gave up. A check then lacks evidence, and may pass for that reason. */
+/** Returns a lead for each warning that the run gave something up. A check may then pass for lack of evidence. */
 function givenUp({ events }: Recorded): Lead[] {
   if (events.some(cutsShort)) return [];
   return events.flatMap((event): Lead[] => {

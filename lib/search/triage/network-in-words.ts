@@ -10,7 +10,7 @@ import { kindOf } from "../../workloads/faults/kinds.ts";
 import { changed, chaosOf, walletsOfWorkloads } from "../generate/document.ts";
 import { literal, withDurations } from "../generate/source-text.ts";
 
-/** A page has the whole scenario further down, so a step may cut a long value. */
+/** Longer values are truncated in a step. The page shows the whole scenario further down. */
 const MAX_CHARACTERS = 100;
 
 const LAYOUTS: Readonly<Record<Layout, string>> = {

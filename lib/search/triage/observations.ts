@@ -1,4 +1,4 @@
-/** An observation is a bug, known bug, lead or fact of a run, under a name that holds across builds. */
+/** An observation is a bug, known bug, lead or fact of a run, under a name that is the same for every build. */
 
 import { wholeWords } from "../../model/evidence/text.ts";
 import type { Disagreement, Fact } from "../observed.ts";
@@ -9,7 +9,7 @@ import type { Lead } from "./lead.ts";
 export interface Observation {
   readonly topic: Fact["topic"] | Disagreement["topic"] | "finding" | "known bug" | "operation" | "lead";
   readonly subject: string;
-  /** The words that follow a subject which is cut short. */
+  /** The words that were cut off the end of `subject`. */
   readonly rest?: string | undefined;
   /** The observed value, such as a status. Empty if the observation is only present or absent. */
   readonly value: string;
@@ -40,14 +40,14 @@ export function hasManyCauses(observation: Observation): boolean {
   return isFault(observation) && (topic === "operation" || isDelay || GENERIC_PANIC.test(subject));
 }
 
-/** Stored pipelines and records call a known bug a known fault. */
+/** Updates a name from older pipelines and records, which say `known fault` for `known bug`. */
 export function currentName(stored: string): string {
   return stored.replace(/^known fault\b/, "known bug");
 }
 
 export function isAccepted(written: string, accept: readonly string[]): boolean {
   const name = currentName(written);
-  // The name of a broken rule covers all ways to break it, as it did before those had names.
+  // The name of a broken rule also covers each named way to break it, so that names from earlier versions still work.
   const covers = (one: string) =>
     name === one ||
     (one.startsWith("finding panic") && name.startsWith(`${one} [`)) ||
@@ -83,7 +83,7 @@ export function observationsOf({ failures, leads = [], run }: Trial): readonly O
   ];
 }
 
-/** Returns the bugs and leads of a run, as later comparisons may recall them. A fatal panic counts as a harmless one too. */
+/** Returns a run's bugs and leads, for later comparisons to reuse. A fatal panic also counts as a harmless one. */
 export function recallable(trial: Trial): readonly Observation[] {
   const crashes = trial.failures.filter(({ trace }) => trace?.role === "crash" && !trace.known);
   return [...observationsOf(trial).filter(isFault), ...crashes.map(findingOf)];
@@ -123,7 +123,7 @@ export function wasJudged({ run, verdict }: Trial): boolean {
   return run !== undefined && verdict !== "error" && verdict !== "interrupted";
 }
 
-/** An edit can move a generic panic to another line. But it can't make one panic of two. */
+/** Returns true if a trial has a generic panic at fewer places than `first`. An edit can't merge two panics. */
 function lacksPlaceOf(observation: Observation, trial: Trial, first: Trial): boolean {
   if (!observation.failure || !GENERIC_PANIC.test(observation.subject)) return false;
   const placesIn = ({ failures }: Trial) =>

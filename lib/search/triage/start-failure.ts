@@ -46,7 +46,7 @@ export function failedToStart({ failures }: Trial): boolean {
   return failures.some(isOfStart);
 }
 
-/** Returns a trial that failed to start as the error that it is if no network of these nodes starts. */
+/** Turns a trial that failed to start into an error. This applies if no network of these nodes starts. */
 export function asStartError(trial: Trial): Trial {
   return { ...trial, verdict: "error", failures: [] };
 }

@@ -8,7 +8,7 @@ import type { Violation } from "../../model/verdict.ts";
 import { faultHas } from "../../workloads/faults/kinds.ts";
 import { type Move, movesOf } from "./requests.ts";
 
-/** Something that happened before a failure: to the node at fault, to another node, or as traffic. */
+/** An event before a failure: something that happened to the node at fault or to another node, or some traffic. */
 export interface Trigger {
   /** Completes "after ...". */
   readonly name: string;
@@ -27,7 +27,7 @@ export interface Moment {
 }
 
 export interface Story {
-  /** In the order of their last occurrence. */
+  /** The triggers, in the order of their last occurrence. */
   readonly triggers: readonly Trigger[];
   readonly timeline: readonly Moment[];
   /** True if any node had started again, or late. */

@@ -65,8 +65,8 @@ export function beginsWith(failure: Failure, main: Failure): boolean {
 }
 
 /**
- * Like `beginsWith`, but timing alone doesn't tie two broken rules together, because a bug that follows every restart
- * would hide all other bugs of restarts. Their small scenarios decide that later.
+ * Like `beginsWith`, but timing alone doesn't link two broken rules: otherwise a bug that follows every restart would
+ * hide all other restart bugs. Their shrunk scenarios show later whether they are the same bug.
  */
 export function isSymptomOf(failure: Failure, main: Failure): boolean {
   const isRule = (one: Failure) => distanceOf(one) === 2;

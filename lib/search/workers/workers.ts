@@ -43,7 +43,7 @@ const ENDED: Trial = { verdict: "interrupted", why: "the search has ended", fail
 /** `unfetched` is a failed trial whose worker was lost before its folder had been copied. */
 type Attempt = Reply & { readonly unfetched?: Trial };
 
-/** Makes runs in worker processes. It starts one whenever all others are busy, so callers decide how many there are. */
+/** Executes runs in worker processes. Starts a worker whenever all are busy, so callers control their number. */
 export class Workers implements AsyncDisposable {
   /** The number of runs that have ended by themselves. */
   runs = 0;
@@ -252,7 +252,7 @@ class Worker {
       if (text === undefined) return;
       if (text === PROBE) return this.#endProbe();
       const reply = jsonOrNull(text) as Reply | null;
-      // No other reply follows one that was cut off, or that other output has broken.
+      // Kill the worker if its reply is truncated or garbled by other output, because no further reply will come.
       if (reply) this.#onReply(reply);
       else process.kill();
     });
@@ -309,7 +309,7 @@ class Worker {
   async #killIfStuck(answered: AbortSignal, why: string): Promise<void> {
     const cpuSeconds = () => this.process.cpuSeconds?.() ?? 0;
     const until = systemClock.now() + GRACE_MS;
-    // Most workers answer at once, and needn't be measured.
+    // Most workers answer at once, so wait briefly before measuring this one's CPU time.
     await pause(systemClock, LOOK_MS, answered);
     const most = answered.aborted ? 0 : cpuSeconds() + GRACE_CPU_SECONDS;
     while (!answered.aborted && systemClock.now() < until && cpuSeconds() < most)

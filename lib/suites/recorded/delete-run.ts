@@ -63,7 +63,7 @@ const BACKUP = /^user\.yaml\.0\.3\.2\.bak(\.\d+)?$/;
 const BLOB = /^[\da-f]{64}$/;
 /** The temporary files that a killed run leaves. */
 const TEMPORARY = /^\.[\w.-]+\.\d+\.[\da-f]{8}$|^\.try-[\da-f-]{36}$/;
-/** Its temporary folders have names that a user may choose too. */
+/** Matches paths in nomos-run's temporary folders. A user's folder may have such a name too. */
 const IN_TEMPORARY_FOLDER = /(^|\/)\.(restoring|saving|archive)-\w{6}\//;
 
 /** A node's file may be this much newer than the logs, because copying a run folder writes its files in any order. */

@@ -27,7 +27,7 @@ export async function checkKubernetes(surroundings: Surroundings): Promise<reado
     });
   };
   try {
-    // A trial has the patience of a run.
+    // With a trial pod, wait as long as a run would, instead of using doctor's short timeout.
     const { place } = await (onTrial
       ? check()
       : withDeadline({ clock, what: "checking the cluster", timeoutMs: CHECK_TIMEOUT_MS }, check));

@@ -15,13 +15,13 @@ import { readEnvironment } from "../../plan/environment.ts";
 import { kubernetesSettings } from "../../plan/kubernetes.ts";
 import { type CheckResult, found, missing, optional, type Surroundings } from "./check.ts";
 
-/** The options of a scenario can remove these obstacles, and doctor doesn't know them. */
+/** Errors that a scenario's options can avoid. The command `doctor` doesn't know those options. */
 const DEPENDS_ON_SCENARIO = ["NR-K8S-POLICY", "NR-K8S-QUOTA", "NR-K8S-UNSCHEDULABLE"];
 
 /** Starts one pod as a run would, reaches its supervisor, and removes it. */
 export async function tryPod({ env, clock }: Surroundings, say: (text: string) => void): Promise<CheckResult> {
   say("starting a trial pod in the cluster");
-  // Every cluster accepts a pod that leaves its ids open.
+  // Every cluster accepts a pod that doesn't set its user and group ids.
   const kubernetes = kubernetesSettings({ userIds: "cluster" }, readEnvironment(env));
   const plan = { kubernetes, nodeKind: DEFAULT_NODE_KIND, topology: { nodes: [] } };
   const runId = newRunId(wallNow());

@@ -9,7 +9,7 @@ export const writeDashboards = task("write-dashboards", {
   description: "Write the dashboards of the nodes' metrics as files that Grafana can import",
   options: { dir: { summary: "folder to create", default: "dashboards" } },
   outputs: ({ options }) => ({ folder: options["dir"] as string }),
-  // A release with other graphs writes the files again.
+  // The dashboards are inputs, so that the task runs again if a new release changes the graphs.
   values: () => Object.fromEntries(dashboardFiles()),
   steps: () => ["write a JSON file for each dashboard"],
   recipe: "1",

@@ -38,7 +38,7 @@ export class ChainCalls {
   readonly #turns = new Map<object, Promise<unknown>>();
   #skippedMs = 0;
 
-  /** @param tools those of all payments, which must know of each other's notes */
+  /** @param tools the tools that all payments share, because payments must know of each other's notes */
   constructor(tools: StepTools, members: Members) {
     this.#tools = tools;
     this.#members = members;
@@ -159,7 +159,7 @@ export class ChainCalls {
     return done;
   }
 
-  /** Waits for the change of earlier payments. @throws CodedError NR-CONTROL-STATE if none can come */
+  /** Waits until earlier payments return their change. @throws CodedError NR-CONTROL-STATE if no change can come */
   async #untilFree(waiting: StepTools, sender: StepWallet, amount: number, chooseNode: () => NodeRef): Promise<void> {
     const claims = claimsOf(this.#tools);
     const look = async () => {

@@ -1,4 +1,4 @@
-/** Carries out the calls of the control API. Each is a step, so it is recorded and excused like one. */
+/** Executes the calls of the control API. Each call is a step, so it is recorded and judged like any other step. */
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { CodedError } from "../../core/errors.ts";
@@ -63,7 +63,7 @@ export class Controller {
       pay: (_, body, hungUp) => chain.pay(waiting(hungUp), body),
       wait: (_, body, hungUp) => chain.wait(waiting(hungUp), body),
       skip: (_, body, hungUp) => chain.skip(waiting(hungUp), body),
-      // A fault on several nodes must hit them together, so these calls don't take turns.
+      // These calls aren't queued, because a fault on several nodes must hit them together.
       act: (name, body) => processes.act(name, body),
       setLinks: (_, body) => this.#inTurn(() => links.set(body)),
       conditions: async () => ({
@@ -95,7 +95,7 @@ export class Controller {
     }
   }
 
-  /** Resumes paused nodes, so that they can be judged. Stopped ones stay so. @param heals true to heal the links too */
+  /** Resumes paused nodes, so that they can be judged, but not stopped ones. @param heals true to heal links too */
   async close(heals: boolean): Promise<void> {
     this.#closed.abort(ended());
     await Promise.allSettled(this.#underWay);
@@ -106,10 +106,10 @@ export class Controller {
     if (heals) await Promise.allSettled([this.#links.heal()]);
   }
 
-  /** Changes take turns in the order of their arrival, so each one finds the state that the last one left. */
+  /** Applies changes one at a time in order of arrival, so each one sees the state that the previous one left. */
   #inTurn(change: () => Promise<void>): Promise<NetworkStatus> {
     const done = this.#lastChange.then(change).then(() => this.#status());
-    this.#lastChange = done.catch(() => undefined); // Its caller gets the error.
+    this.#lastChange = done.catch(() => undefined); // The caller gets the error from `done`.
     return done;
   }
 

@@ -1,4 +1,4 @@
-/** The calls that cut, slow and heal links. Each fault is that of a step, held until `heal`. */
+/** The calls that cut, slow and heal links. Each injects a fault as a step would, and holds it until `heal`. */
 
 import { type Duration } from "../../core/duration.ts";
 import type { BodyOf } from "../../model/control-calls.ts";

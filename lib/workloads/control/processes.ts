@@ -56,14 +56,14 @@ export class Processes {
     });
   }
 
-  /** Passes an action of an attached run on, and returns as soon as the backend has done it. */
+  /** Forwards an attached run's action to the backend, and returns as soon as the backend has performed it. */
   async act(name: string, { act }: BodyOf<"act">): Promise<void> {
     const { ctx, leftDown } = this.#tools;
     const { control } = ctx.cluster;
     const members = this.#members;
     members.stateOf(name);
     if (typeof act === "object") {
-      // The backend keeps an offset that a service can't take, and every later change of links would fail on it.
+      // Refuse services here: the backend would keep the offset, and every later change of links would then fail.
       checkKnown("node", name, members.nodes);
       members.requireAble("clock.offset");
     }

@@ -12,7 +12,7 @@ interface Aftermath {
   readonly backlogMs: number;
 }
 
-/** Returns the worst that the plan's faults leave behind. It ignores invalid options, which other checks report. */
+/** Returns the worst lasting effects of the plan's faults. Ignores invalid options, which other checks report. */
 export function aftermathOf({ workloads }: Plan): Aftermath {
   const faults = workloads.flatMap(({ kind, options }) => {
     const chaos = isWorkloadThat("injectsFaults")({ kind }) ? v.safeParse(ChaosOptionsSchema, options) : null;

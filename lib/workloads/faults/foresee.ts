@@ -74,8 +74,8 @@ function foreseeFaults(
 }
 
 /**
- * Finds the changes of program whose rounds may be left out: the seed chose their times, or they are rolled back and
- * repeated for ever. Returns the first fault of the round for each.
+ * Finds the upgrades whose rounds may be omitted: those at random times, and those that are rolled back and repeated
+ * indefinitely. Maps each of their faults to the first fault of its round.
  */
 export function optionalRounds(schedule: readonly PlannedFault[]): ReadonlyMap<string, string> {
   const rounds = new Map<string, string>();

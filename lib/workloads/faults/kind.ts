@@ -46,7 +46,7 @@ export interface PlannedTimes {
   /** The time to the next start is drawn uniformly from `minDelayMs` to `maxDelayMs`. */
   readonly minDelayMs: number | null;
   readonly maxDelayMs: number | null;
-  /** The state of a target that each start waits for, or that a kill brings about. */
+  /** The target's state that each occurrence of the fault waits for, or that a kill itself causes. */
   readonly when?: Moment | undefined;
 }
 
@@ -78,7 +78,7 @@ export interface FaultRoom {
   readonly forMs: number;
 }
 
-/** The effect of a fault on its targets. The diagnosis blames it by this, and a search's themes choose it by this. */
+/** The effect of a fault on its targets. The diagnosis uses it to assign blame, and themes use it to choose faults. */
 export type FaultEffect =
   | "down"
   | "wiped"
@@ -101,7 +101,7 @@ export type FaultTrait =
   | "erasesState"
   | "fillsDisk"
   | "asksProvider"
-  /** Its `Act.during` runs for the time of `for`, so the steps that run meanwhile can't make it longer. */
+  /** The fault's `Act.during` runs for the duration `for`, so steps that run meanwhile can't extend the fault. */
   | "endsByItself"
   /** The fault leaves a node's process and disk alone, so the node still answers requests. */
   | "sparesRequests";
@@ -112,7 +112,7 @@ export interface FaultKind<Options = unknown> {
   readonly fields: Readonly<Record<string, Field>>;
   readonly effect: FaultEffect;
   readonly traits: readonly FaultTrait[];
-  /** Tells a person to inject it, such as `freeze validator-1`. */
+  /** Returns an instruction for injecting the fault by hand, such as `freeze validator-1`. */
   words(whom: string): string;
   /** Capabilities that backend and node kind must have. */
   readonly needs: readonly Capability[];

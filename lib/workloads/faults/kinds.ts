@@ -58,9 +58,9 @@ export interface FaultInputs {
   readonly pause: LastingFault;
   /** Stops nodes, deletes their state, and starts them again. */
   readonly wipe: LastingFault;
-  /** Makes every write of nodes fail, and then restarts them with room on their disks. Needs `allowFaults`. */
+  /** Makes the nodes' disk writes fail, and then frees the disks and restarts the nodes. Needs `allowFaults`. */
   readonly diskFull: LastingFault;
-  /** Kills nodes, takes their newest writes, and starts them again. Needs `allowFaults`. */
+  /** Kills nodes, discards their newest disk writes, and starts them again. Needs `allowFaults`. */
   readonly powerCut: PowerCut;
   /** Lets nodes declare themselves as providers of Blend. */
   readonly declare: ProviderChange;

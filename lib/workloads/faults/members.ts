@@ -1,4 +1,4 @@
-/** Tells the nodes from the services that a fault names. */
+/** Distinguishes nodes from services among the names in a fault. */
 
 import type { Plan } from "../../model/plan.ts";
 import { asMember } from "../../model/service.ts";

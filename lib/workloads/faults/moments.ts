@@ -1,4 +1,4 @@
-/** The states of a node by which a fault can be timed. */
+/** The node states that can determine when a fault starts. */
 
 import * as v from "valibot";
 import { nearestOrAll } from "../../plan/nearest.ts";
@@ -14,7 +14,7 @@ export type AwaitedMoment = (typeof AWAITED)[number];
 /** A state of a fault's target. */
 export type Moment = "downloading" | "proposed" | "finalized" | "epoch-change" | "stopping" | "writing";
 
-/** A fault that has only a moment begins to wait for it at this time of the drive, in ms. */
+/** A fault with `when` but no start time begins to wait for its moment at this time of the drive, in ms. */
 export const FIRST_WAIT_MS = 1_000;
 
 export const when = { key: "when", schema: v.optional(v.picklist(MOMENTS)), read: readMoment } as const;

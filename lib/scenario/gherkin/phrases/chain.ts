@@ -36,7 +36,7 @@ function shareFinalBlock(stage: Stage, minHeight: number, seconds: number): Prom
   return stage.steps.expect(stage.all()).toShareFinalBlock({ minHeight, ...within(seconds) });
 }
 
-/** This is stricter than `toBeWithinBlocks`: each chain must have the tip of the shortest. */
+/** Waits for the nodes to converge. Unlike `toBeWithinBlocks`, each chain must contain the tip of the shortest one. */
 function converge(stage: Stage, minHeight: number, blocks: number, seconds: number): Promise<void> {
   const nodes = stage.all();
   const look = () => {

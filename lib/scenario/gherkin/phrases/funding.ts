@@ -7,7 +7,7 @@ import { within, wrongSentence } from "../sentence.ts";
 
 /** The node's own tests pay no reserve, and don't wait for a free note unless the sentence says so. */
 const AT_ONCE = { reservePercent: 0, ...within(0) };
-/** So that a wrong number doesn't exhaust the memory. */
+/** The limit on payments, so that a mistyped number doesn't exhaust the memory. */
 const MOST_PAYMENTS = 100_000;
 
 export const FUNDING_PHRASES: readonly Phrase[] = onLogos(
@@ -32,7 +32,7 @@ export const FUNDING_PHRASES: readonly Phrase[] = onLogos(
   ),
   planning(
     "I fund {int} transactions paying {int} LGO from node {node} wallet to wallet {wallet} retrying every {int} seconds for {int} seconds each as prefix {string}",
-    // The step asks again as often as any wait looks.
+    // The sentence's pause is ignored: the step retries at the usual polling interval.
     (cast, count, amount, node, to, _pause, seconds, prefix) => {
       const aliases = numbered(cast, prefix, count);
       const options = { ...AT_ONCE, ...within(seconds) };

@@ -79,7 +79,7 @@ function start(cast: Cast, name: string, peerNames: readonly string[], waits = t
     if (from) await node.restore(must(stage.snapshots.get(from.snapshot), "the snapshot").of(stage.node(from.node)));
     const sources = downloads && peers.length > 0 && { downloadFrom: peers };
     await node.start({ peers, ...sources, ...(!isNew && patch && { patch: patch.value }) });
-    // Others download the chain from a node without peers, so that one must always be online.
+    // Other nodes download the chain from a node that has no peers, so always wait for such a node to be online.
     if (!waits || (peers.length > 0 && onlineSeconds === undefined)) return;
     await stage.steps.expect(node).toBeOnline(onlineSeconds === undefined ? {} : within(onlineSeconds));
   };

@@ -47,7 +47,7 @@ export const PAYMENT_PHRASES: readonly Phrase[] = [
   ...onLogos(
     planning("I drain all node {node} wallets into {recipient}", (cast, node, to) => {
       cast.drainsNodes = true;
-      // The stake stays, because the node needs it to lead, and a provider has locked it.
+      // Don't drain the stake wallet: the node needs its stake to lead, and a provider's stake is locked.
       const names = [`${node}_WALLET_FUNDING`, `${node}_WALLET_BLEND_ZK`].filter((name) => name !== to);
       return async (stage) => {
         for (const name of names) await drain(stage, stage.holder(name), stage.recipient(to));
@@ -80,7 +80,7 @@ export async function send(
   return from.sent[before] as KnownTransaction;
 }
 
-/** Moves the free notes to another owner, and waits until the chain has that. Notes that can't pay their fee stay. */
+/** Sends a wallet's free notes to `to`, and waits for inclusion. Skips notes that can't cover their fee. */
 async function drain(stage: Stage, holder: Holder, to: Recipient): Promise<void> {
   const { ctx, expect, record } = stage.steps;
   const { wallet } = holder;

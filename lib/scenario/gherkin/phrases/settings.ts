@@ -9,7 +9,7 @@ import { wrongSentence } from "../sentence.ts";
 
 const BOOTSTRAP_PERIOD = "cryptarchia.service.bootstrap.prolonged_bootstrap_period";
 
-/** The settings of the deployment file by which a run is judged. The builder has a call for each. */
+/** The deployment settings that affect how a run is judged. Each has its own builder call. */
 const CONSENSUS: Readonly<Record<string, (cast: Cast, text: string) => void>> = {
   "time.slot_duration"(cast, text) {
     cast.slotSeconds = cast.sited(Number(readValue(text)));
@@ -98,7 +98,7 @@ function setCapacity(cast: Cast, count: number): void {
 function setCoefficient(cast: Cast, part: "numerator" | "denominator", text: string): void {
   cast.slotCoefficient[part] = whole(`the ${part}`, text);
   const { numerator, denominator } = cast.slotCoefficient;
-  // The other part may follow in the next sentence.
+  // The next sentence may still change the other part of the fraction.
   cast.f = cast.sited(numerator / denominator);
 }
 

@@ -16,14 +16,14 @@ const LGO_PER_TOKEN = 100_000;
 /** Wallets have this many tokens by default. */
 const USUAL_TOKENS = 100;
 
-/** These describe a network, its load and a duration. The plan's expectations judge such a run; it has no steps. */
+/** Phrases for a network, its load and a duration. Such a run has no steps; the plan's expectations judge it. */
 export const TIMED_RUN_PHRASES: readonly Phrase[] = [
   planning("deployer is {string}", (cast, text) => {
     cast.needs.add(
       BACKENDS[known("backend", text.trim().toLowerCase(), Object.keys(BACKENDS)) as keyof typeof BACKENDS],
     );
   }),
-  // It only says that the command chooses the backend, which it always does.
+  // This phrase does nothing, because the command line always chooses the backend.
   planning("we have a CLI deployer specified", () => undefined),
   planning("topology has {int} validators", (cast, count) => {
     cast.timedRun.add("topology");
@@ -52,7 +52,7 @@ export const TIMED_RUN_PHRASES: readonly Phrase[] = [
     if (timedRun.has("run")) throw wrongSentence("a scenario has only one run", "Write a second scenario.");
     timedRun.add("run");
   }),
-  // The verdict of the run is this check.
+  // This phrase needs no step, because the run's verdict already says whether the scenario succeeded.
   planning("scenario should succeed", ({ timedRun }) => {
     if (!timedRun.has("run"))
       throw wrongSentence("the scenario has not been run", 'Add "When run scenario" before this.');

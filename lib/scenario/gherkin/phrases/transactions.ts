@@ -158,7 +158,7 @@ function tryInvalid(cast: Cast, alias: string, node: string): Action {
   };
 }
 
-/** The blocks count on the lowest node, from the first moment at which no mempool has the transaction. */
+/** Checks that a transaction stays absent. Counts the lowest node's blocks from when no mempool has the transaction. */
 function staysAbsent(stage: Stage, alias: string, blocks: number, seconds: number): Promise<void> {
   const nodes = stage.all();
   const transaction = stage.transaction(alias);
@@ -183,7 +183,7 @@ function staysAbsent(stage: Stage, alias: string, blocks: number, seconds: numbe
   );
 }
 
-/** Reads the node's database, which has each write in its log before anywhere else. */
+/** Checks that a node has saved a pending transaction. Reads the write-ahead log, which gets each write first. */
 async function isSaved(stage: Stage, node: StepNode, alias: string): Promise<void> {
   const { ctx, expect, until } = stage.steps;
   const transaction = stage.transaction(alias);

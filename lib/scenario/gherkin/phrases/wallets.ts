@@ -88,7 +88,7 @@ export const WALLET_PHRASES: readonly Phrase[] = [
   }),
 
   planning("I log wallet balances for all wallets", (cast) => {
-    // Once a step has touched a stake, the run no longer counts on that node to lead.
+    // Skip stake wallets, because the run no longer expects a node to lead once a step has touched its stake.
     const names = [...cast.wallets].flatMap(([name, role]) =>
       "own" in role && role.own === "stakeWallet" ? [] : name,
     );
@@ -123,7 +123,7 @@ async function holds(
     (relation === "at most" || found >= limit) && (relation === "at least" || found <= limit);
   const look = async (): Promise<Sight> => {
     const majority = stage.majority(holder);
-    // Only a look at a shared tip can fail the check, so the nodes get their time to agree at every look.
+    // The check may fail only at a shared tip, so every poll allows the nodes extra time to agree.
     if (!majority.node) return { ...majority, graceMs: 1_000 * READY_SECONDS };
     const on = holder.isOwn ? holder.home : majority.node;
     const notes = await holder.wallet.notes({ on, ...STATES[state] });
@@ -135,7 +135,7 @@ async function holds(
     ...(outputs === undefined ? [] : [amountOf(outputs, noun)]),
     ...(units === undefined ? [] : [`${units} LGO`]),
   ];
-  // The time for the nodes to agree doesn't count, so that a deadline of two seconds is about the wallet.
+  // Let the nodes agree before the deadline starts, so that a deadline of two seconds tests only the wallet.
   await stage.bestNode(holder);
   await stage.steps.until(
     { subject: holder.name, verb: `have ${relation} ${parts.join(" and ")}`, look },

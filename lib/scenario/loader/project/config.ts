@@ -66,7 +66,7 @@ export interface ProjectDefaults extends FormerDefaults {
   readonly strict?: boolean | undefined;
   /** Like `--fail-on-known-bugs`. */
   readonly failOnKnownBugs?: boolean | undefined;
-  /** Like `--retire-bug`, which adds to it. Outside a preset, it holds for every command with that flag. */
+  /** Like `--retire-bug`, which adds to this list. Outside a preset, it applies to every command that has the flag. */
   readonly retireBug?: OneOrMore | undefined;
   /** Default values for the flag `--accept` of `explore`. Values on the command line are added to these defaults. */
   readonly accept?: OneOrMore | undefined;

@@ -4,10 +4,10 @@
 const TOKEN = /\/\/.*|\/\*[^]*?\*\/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\[^]|[^`\\])*`|[\p{L}\d_$]+|\S/gu;
 
 export interface WrittenKey {
-  /** The keys of the literals around it, and its own. */
+  /** The keys of the enclosing object literals, followed by this key. */
   readonly path: readonly string[];
   readonly line: number;
-  /** Tells literals with the same path apart. */
+  /** Identifies the object literal, because several literals can have the same path. */
   readonly literal: number;
 }
 
@@ -32,7 +32,7 @@ export function keysIn(source: string): readonly WrittenKey[] {
   return keys;
 }
 
-/** Returns the line of a path. A part of it may be written in a literal of its own, or be computed. */
+/** Returns the line of a key path. Falls back to a part of the path, as keys may be defined apart or computed. */
 export function lineOf(keys: readonly WrittenKey[], path: readonly string[]): number | undefined {
   const isAt = (wanted: readonly string[]) => (key: WrittenKey) => JSON.stringify(key.path) === JSON.stringify(wanted);
   const tails = path.map((_, i) => path.slice(i));

@@ -1,6 +1,6 @@
 /**
- * Makes the pipelines of `init --ci` from the templates in `assets/pipelines`. These know `#include FILE`, which keeps its
- * indentation, `#if NAME` with `#else` and `#end`, which don't nest, and `@NAME@` for a value.
+ * Generates the pipelines of `init --ci` from the templates in `assets/pipelines`. Templates support `#include FILE`
+ * (keeps its indentation), `#if NAME` with `#else` and `#end` (no nesting), and `@NAME@` for a value.
  */
 
 import { must } from "../../../core/errors.ts";
@@ -14,7 +14,7 @@ export interface Pipeline {
   /** Its path, relative to the root of the repository. */
   readonly file: string;
   readonly template: string;
-  /** The path to use if the repository has another `file` already, and the way to switch it on there. */
+  /** The path to use if the repository already has a different `file`, and advice on enabling the pipeline there. */
   readonly beside?: { readonly file: string; advice(isNode: boolean): string };
 }
 
@@ -36,7 +36,7 @@ const NODE_BUILD = `CARGO_PROFILE_RELEASE_LTO=false CARGO_PROFILE_RELEASE_CODEGE
 interface Repository {
   /** The folder of the scenarios, relative to the root. */
   readonly scenarios: string;
-  /** True for the node's own repository. Scenarios on embedded nodes say nothing about a change there. */
+  /** True for the node's own repository, where scenarios on embedded nodes wouldn't test a change. */
   readonly isNode: boolean;
   /** True if the user's own pipeline includes this one. */
   readonly isIncluded: boolean;

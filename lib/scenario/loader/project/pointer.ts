@@ -1,6 +1,6 @@
 /**
- * No flag names the project file of a feature's copy, in a run folder or a bundle. So if `--config` has named it, the copy
- * gets a pointer beside it: a file with the path from there to the copy of the project file.
+ * A feature that is copied into a run folder or a bundle loses its `--config` flag. So if that flag named the project
+ * file, a pointer file beside the feature's copy holds the relative path to the project file's copy.
  */
 
 import { readFileSync, realpathSync } from "node:fs";

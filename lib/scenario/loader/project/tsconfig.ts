@@ -5,7 +5,7 @@ import { DECLARATIONS_FOLDER } from "../declarations.ts";
 const INDEX = `${DECLARATIONS_FOLDER}/nomos-run/lib/index.d.ts`;
 const TYPES = `${DECLARATIONS_FOLDER}/@types`;
 
-/** Returns the compiler options that editors need to find nomos-run, and that neither this file nor its bases have. */
+/** Returns the compiler options for finding nomos-run that this tsconfig.json and the files it extends lack. */
 export function missingEntries(tsconfig: string): string[] {
   const { paths, typeRoots } = attempt(() => parseTsconfig(tsconfig))?.compilerOptions ?? {};
   const has = (list: unknown, path: string) => Array.isArray(list) && list.some((item) => String(item).includes(path));

@@ -27,7 +27,7 @@ export const messages: Theme = {
     withWorkload(document, "inscriptions", { rate: random.pick([0.5, 1]), size: random.pick([1, 100, 10_000]) }),
 };
 
-/** Themes choose their faults by effect, so that a search draws a new kind at once. */
+/** Themes choose their faults by effect, so that a search draws a newly added kind of fault automatically. */
 const faultsWith = (...effects: readonly FaultEffect[]) =>
   effects.flatMap((wanted) => faultsThat(({ effect }) => effect === wanted));
 

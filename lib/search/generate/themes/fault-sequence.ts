@@ -10,7 +10,7 @@ import { driveFor, RECONNECT_MS } from "../episodes.ts";
 import { drawAbsence, drawTargets, type Scope, withOutages } from "../outage.ts";
 import { type ThemeDraw, withDrive } from "./theme.ts";
 
-/** Blocks come by chance, so the time of k blocks often has fewer. */
+/** A margin in blocks. Blocks are random, so the mean time for k blocks often yields fewer than k. */
 const SPARE_BLOCKS = 8;
 
 /** The targets of faults that must leave a quorum, such as a wipe. */

@@ -12,7 +12,7 @@ import { TRANSFER_WALLETS } from "./basic.ts";
 import { FaultSequence, FEW, possible } from "./fault-sequence.ts";
 import { type Theme, withDrive, withExpectation, withWallets } from "./theme.ts";
 
-/** `growth` judges 300 blocks. The rest is for chance, and for forks. */
+/** `growth` needs 300 blocks. The rest is a margin for bad luck and forks. */
 const LONG_BLOCKS = 380;
 
 export const longChain: Theme = {
@@ -40,7 +40,7 @@ export const longChain: Theme = {
   },
 };
 
-/** Returns the plans whose chain suits later trials; null if these nodes can't save such a chain. */
+/** Returns the search space for growing a chain that later trials reuse; null if these nodes can't save one. */
 export function spaceToGrow(space: Space, planner: Planner): Space | null {
   const lengthens = { lengthens: space.lengthens };
   const calm = planner.resolve(space.base, lengthens);
@@ -58,7 +58,7 @@ export function spaceToGrow(space: Space, planner: Planner): Space | null {
   return checked(() => planner.resolve(base, lengthens), calm) instanceof RefusedPlan ? null : { ...space, base };
 }
 
-/** Returns the plans that go on from the snapshot of a trial which was drawn from `space`. */
+/** Returns the search space for trials that start from the snapshot of a trial drawn from `space`. */
 export function spaceAfter(space: Space, grown: WrittenDocument, snapshot: string): Space {
   const { seed, topology, consensus, wallets } = grown;
   const size = topology.validators + topology.executors;

@@ -3,8 +3,8 @@ import type { Theme } from "./theme.ts";
 type Round = readonly (readonly string[])[];
 
 /**
- * The first trials outside the simulation. Themes that don't disturb each other share one, and the cheapest come first.
- * Bursts and odd requests often end a trial, so they stay alone.
+ * The first trials outside the simulation, cheapest first. Themes that don't disturb each other share a trial. Bursts
+ * and odd requests often end a trial early, so each gets its own.
  */
 export const FIRST_ROUND: Round = [
   ["payments", "channels"],
@@ -36,9 +36,9 @@ export const LONG_THEMES: Round = [["long-chain"], ["public-network"]];
 /** After the first round, its trials come again at their full size. Only then is there time for the long themes. */
 export const OPENING: Round = [...FIRST_ROUND, ...FIRST_ROUND, ...LONG_THEMES];
 
-/** A theme, and its places in a search outside the simulation. */
+/** A theme, with the positions of its opening trials in a search outside the simulation. */
 export interface PlacedTheme extends Theme {
-  /** Themes with the same number share that trial. Without any, a theme has one of its own, after those. */
+  /** Themes with the same number share an opening trial. A theme without numbers gets its own trial after those. */
   readonly openings?: readonly number[];
 }
 

@@ -1,4 +1,4 @@
-/** The themes of a node's life with its operator: it joins, is away, returns, and fails at a bad moment. */
+/** The themes of a node's life cycle: it joins, goes offline, returns, and fails at a bad moment. */
 
 import { DISK_FAULTS } from "../../../model/backend/capability.ts";
 import { epochSlots, providersOf } from "../../../model/node/chain-definition.ts";
@@ -101,7 +101,7 @@ export const loneStart: Theme = {
   add(document, draw) {
     const { random } = draw;
     const set = withSettings(document, draw, ["initialDownload"]);
-    // A node that gives up is started again and then waits, so one trial tests both.
+    // A node that gives up its download is restarted and then waits, so one trial tests both behaviours.
     const givesUp = !lacksSetting(draw, "downloadGivesUp") && { downloadGivesUp: true };
     // Two nodes on one side of the cut could download from each other.
     const sequence = new FaultSequence(withChain(set, { settings: { ...set.chain?.settings, ...givesUp } }), draw, {
@@ -128,7 +128,7 @@ export const troubledDownload: Theme = {
     const { blockMs } = sequence;
     const kind = draw.random.pick(possible(draw, ["kill", "stop", "pause", "bandwidth", "delay", "loss"]));
     sequence.wait(blockMs * draw.random.int(15, 40));
-    // A link that is bad from before the wipe can't miss even the shortest download. A node that is down has no links.
+    // Start a link fault before the wipe, so that it hits even the shortest download. A stopped node has no links.
     if (FAULT_KINDS[kind].links) {
       sequence.hit(kind, (draw.isSimulated ? 0 : RECONNECT_MS) + 6 * blockMs);
       sequence.wait(1_000).hit("wipe", blockMs);

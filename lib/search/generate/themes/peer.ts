@@ -10,7 +10,7 @@ import { whyNoPeer } from "../../../workloads/peer/support.ts";
 import { lacksSetting, widestUncleWindow, withChain } from "./settings.ts";
 import { type Theme, type ThemeDraw, withDrive, withWorkload } from "./theme.ts";
 
-/** Only a scenario with the whole table has these cases. */
+/** The cases that trials omit. They run only in a scenario that has all cases of the test peer. */
 const LEFT_OUT: readonly PeerAction["case"][] = ["download-empty", "copy-before-download"];
 /** The last node makes the true blocks, so it gets this many times the stake of all others. */
 const SOURCE_STAKE = 9;
@@ -41,7 +41,7 @@ function withSource(document: WrittenDocument, { bounds }: ThemeDraw): WrittenDo
   return { ...document, topology: { ...document.topology, stakes: { [last]: SOURCE_STAKE * last * DEFAULT_STAKE } } };
 }
 
-/** With the usual window of one block, an uncle on the chain breaks a second rule, which would hide a missing check. */
+/** Widens the uncle window. Otherwise an uncle on the chain breaks a second rule, which would hide a missing check. */
 function withUncles(document: WrittenDocument, draw: ThemeDraw): WrittenDocument {
   const { plan } = draw.resolved;
   if (plan.snapshot || plan.nodeFiles || lacksSetting(draw, "uncleWindow")) return document;

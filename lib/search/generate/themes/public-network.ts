@@ -6,7 +6,7 @@ import { lacksFeature, SHORTEST_EPOCH, withChain, without } from "./settings.ts"
 import { type Theme, withDrive } from "./theme.ts";
 
 const MINUTE_MS = 60_000;
-/** These lie on both sides of the grace period of 20 minutes, and of the hour until a block is final. */
+/** Outage lengths below and above both the 20-minute grace period and the hour that a block needs to become final. */
 const ABSENCES_MS = [5, 25, 70, 130].map((minutes) => minutes * MINUTE_MS);
 /** The chain has its first final block by then. */
 const FINAL_MS = 80 * MINUTE_MS;

@@ -1,4 +1,4 @@
-/** The themes that change how the chain and the nodes are set up. Their cuts restore the defaults. */
+/** The themes that change the settings of the chain and the nodes. Shrinking tries to restore the defaults. */
 import type { Random } from "../../../core/random.ts";
 import { type ChainDefinition, DEFAULT_BLEND, epochSlots } from "../../../model/node/chain-definition.ts";
 import type { NodeKind } from "../../../model/node/node-kind.ts";
@@ -54,7 +54,7 @@ export const oddGenesis: Theme = {
   cut: (document) => [...without(document, "genesisInMs"), ...without(document, "genesisAgoMs")],
 };
 
-/** The themes of a node's start draw the other settings. */
+/** The settings that are drawn here. The themes about a node's start draw the others. */
 const TUNED = ["peerSearchMs", "timeRequestMs", "uncleWindow", "learningRate"] as const;
 
 /** From release 0.4 on, nodes refuse an uncle window above this share of k. */

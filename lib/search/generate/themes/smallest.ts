@@ -64,7 +64,7 @@ export function smallestSpace(space: Space, { forecast }: ResolvedPlan): Space {
   };
 }
 
-/** Returns a theme's smallest form. Without one in the table, that is its usual form and each of its faults once. */
+/** Returns a theme's smallest form. If `SMALLEST` has none, returns the usual form with each of its faults once. */
 export function smallestOf(theme: Theme): Add {
   return SMALLEST.get(theme) ?? inTurn(usual(theme), eachOnce(theme.faults ?? []));
 }
@@ -158,7 +158,7 @@ function faulting(hit: (sequence: FaultSequence, blockMs: number) => FaultSequen
   };
 }
 
-/** With the wait for finality that follows, a node that leads in none of these blocks is suspect. */
+/** A node is suspect if it leads in none of these blocks, nor during the following wait for finality. */
 const LEADING_BLOCKS = 20;
 /** A k so large that a partition of more than a minute ends before its blocks become final. */
 const LONG_CUT_K = 50;

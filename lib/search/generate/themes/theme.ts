@@ -59,9 +59,9 @@ export interface Theme {
   readonly excludes?: readonly string[];
   /** Set if its trials would take hours in real time. */
   readonly needsFastClock?: true;
-  /** Set if nodes pay many fees in its trials. Other trials give them few notes for that. */
+  /** Set if nodes pay many fees in this theme's trials. Other trials give nodes only a few notes for fees. */
   readonly needsFeeNotes?: true;
-  /** If set, no other themes than these can share a trial with it. */
+  /** If set, only these themes can share a trial with this theme. */
   readonly onlyWith?: readonly string[];
   /** Scales how often the theme is drawn for a mix. Only a theme whose trials take very long has less than 1. */
   readonly share?: number;
@@ -69,7 +69,7 @@ export interface Theme {
   readonly faults?: readonly FaultName[];
   /** Adds its settings, workloads, expectations or fixed faults (`withFaults`) to a trial. Drawn faults come after these. */
   add?(document: WrittenDocument, draw: ThemeDraw): WrittenDocument;
-  /** Removes the theme's settings, for `shrink`. Workloads, expectations and faults have their own cuts. */
+  /** Removes the theme's settings, for `shrink`. Workloads, expectations and faults are shrunk separately. */
   readonly cut?: Cut;
 }
 

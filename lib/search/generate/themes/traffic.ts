@@ -162,7 +162,7 @@ export const largeMessages: Theme = {
     const sequence = new FaultSequence(busy, draw, FEW);
     const { arrival, blockMs } = sequence;
     if (possible(draw, [arrival]).length === 0) return busy;
-    // A node that comes early has no long message to download.
+    // Let the node join late, so that it has long messages to download.
     return sequence
       .wait(blockMs * draw.random.int(25, DRIVE_BLOCKS))
       .hit(arrival, blockMs)
@@ -216,7 +216,7 @@ export const oddRequests: Theme = {
   needsFeeNotes: true,
   lacks: ({ nodeKind }) => (nodeKind.chain?.routes ? null : "the routes of these nodes aren't described"),
   add(document, { nodeKind, isSimulated, resolved }) {
-    // `shrink` can only narrow a list that the scenario has.
+    // List the routes explicitly, because `shrink` can only narrow a list that is in the scenario.
     const routes = nodeKind.chain?.routes?.().map(routeName) ?? null;
     const funded = { ...document, wallets: withOwnWallets(document.wallets, [REQUEST_WALLET]) };
     // The requests that are known to end a real node come last, and `liveness` then gets fewer blocks.

@@ -51,7 +51,7 @@ function sidesWithout(gone: readonly string[], nodes: readonly PlannedNode[]): S
   return sides.length > 1 ? sides : null;
 }
 
-/** Returns how long a fault lasts, in ms. Nodes that need a rest stay down for longer than it says. */
+/** Returns how long a fault lasts, in ms. Nodes with a minimum downtime (`restMs`) may stay down longer than `for`. */
 export function lastsMs({ options, restMs = 0 }: PlannedFault): number {
   return Math.max(heldMs(options), restMs);
 }
@@ -154,7 +154,7 @@ function checkFinality(fault: PlannedFault, sides: Sides, plan: Plan, nodeKind: 
     message,
     hint,
   } as const;
-  // A split that outlasts even such a k was probably meant to test finality.
+  // Suggest a larger k, up to a limit. A split that outlasts even that k was probably meant to test finality.
   const deeper = Array.from({ length: k * (MOST_K_FACTOR - 1) }, (_, more) => k + more + 1);
   const to = hasOwnPace(nodeKind) ? deeper.find((k) => slots <= longestSafePartition({ ...split, k })) : undefined;
   return [to === undefined ? validationError : { ...validationError, fits: [deeperFinality(to)] }];

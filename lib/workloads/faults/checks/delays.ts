@@ -29,7 +29,7 @@ interface Overlap {
   readonly open: readonly PlannedDelay[];
   /** The longest total delay that they add to one link, in ms. */
   readonly most: number;
-  /** Equal for overlaps that have the same effect. */
+  /** A key that is equal for overlaps with the same effect. */
   readonly key: string;
 }
 

@@ -8,7 +8,7 @@ import { chance } from "../../../plan/shown.ts";
 import type { PlannedChaos } from "../foresee.ts";
 import { firstPrograms, install, type PlannedFault } from "../schedule.ts";
 
-/** A program makes no block with a probability below 0.5 % if this many are expected of it. */
+/** If a program is expected to make this many blocks, the probability that it makes none is below 0.5 %. */
 const ENOUGH_BLOCKS = 5.3;
 /** The pauses to suggest: up to ten minutes. */
 const PAUSES_MS = Array.from({ length: 120 }, (_, i) => 5_000 * (i + 1));
@@ -34,7 +34,7 @@ export function briefUpgrades({ options, schedule }: PlannedChaos, plan: Plan, n
   return [{ code: "NR-PLAN-DELAYS", path: fits[0]?.path ?? "", message, hint, fits }];
 }
 
-/** Returns the fewest blocks that a program is expected to make while a certain other one runs. */
+/** Returns the fewest blocks that one program is expected to make while another runs, over all pairs of programs. */
 function fewestBlocks(turns: readonly PlannedFault[], leastPauseMs: number, plan: Plan, nodeKind: NodeKind): number {
   const { consensus, topology, durationMs } = plan;
   const blockMs = consensus.slotMs / occupancyOf(topology.nodes, plan, nodeKind);

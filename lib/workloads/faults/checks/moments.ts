@@ -5,10 +5,10 @@ import type { ValidationError } from "../../../model/validation-error.ts";
 import { faultHas } from "../kinds.ts";
 import { MOMENTS, type Moment, type Timed } from "../moments.ts";
 
-/** What a fault hits. */
+/** The properties of a fault's targets. */
 interface Hit {
   readonly isService: boolean;
-  /** True if its targets don't run before it. */
+  /** True if the targets don't run until the fault starts them. */
   readonly joins: boolean;
 }
 

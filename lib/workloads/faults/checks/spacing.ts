@@ -68,7 +68,7 @@ class Room {
     return [this.#tooClose(everyMs, needed, [{ path: "everyMs", to: needed }])];
   }
 
-  /** Moves the first single fault that is due while an earlier one's node must still rest and catch up. */
+  /** Suggests a later time for the first one-off fault that is due before an earlier fault's node has recovered. */
   forSingle(faults: readonly FaultOptions[]): ValidationError[] {
     if (this.#plan.topology.restMs === undefined) return [];
     const single = faults

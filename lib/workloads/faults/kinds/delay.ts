@@ -66,7 +66,7 @@ export const delay: FaultKind<Options> = {
   act: (options, targets, linkFaults) => linksAct(links, options, targets, linkFaults, createDelayObserver(linkFaults)),
 };
 
-/** Returns a delay for each link with which a block still crosses the whole network within its slot, in ms. */
+/** Returns a per-link delay, in ms, that still lets a block cross the whole network within its slot. */
 export function safeDelayMs({ consensus: { slotMs }, topology }: Plan): number {
   return Math.max(1, Math.min(slotMs / 2, Math.floor(slotMs / mostHops(topology)) - HOP_MS));
 }

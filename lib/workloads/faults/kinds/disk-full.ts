@@ -6,7 +6,7 @@ import { LASTING_FIELDS } from "../fields.ts";
 import type { FaultKind, OptionsOf } from "../kind.ts";
 import { doneIf, everyLook, killRunning, startAll } from "../run/processes.ts";
 
-/** Makes every write of a node fail. The node may exit. At the end it gets room again, and a new process. */
+/** Makes a node's disk writes fail, so the node may exit. When the fault ends, frees the disk and restarts the node. */
 export const diskFull: FaultKind<OptionsOf<typeof LASTING_FIELDS>> = {
   fields: LASTING_FIELDS,
   effect: "down",

@@ -18,7 +18,7 @@ const fields = {
   loses: duration("losesMs", v.optional(positive, 3_000)),
 } satisfies Fields<PowerCut>;
 
-/** Kills nodes, and takes their newest writes from their disks. */
+/** Kills nodes, and discards their newest disk writes. */
 export const powerCut: FaultKind<OptionsOf<typeof fields>> = {
   fields,
   effect: "down",

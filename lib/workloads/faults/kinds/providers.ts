@@ -1,4 +1,4 @@
-/** Nodes become providers of Blend, and give that up, as their operators would ask them to. */
+/** The faults that make nodes declare themselves as Blend providers or withdraw, as an operator would. */
 
 import * as v from "valibot";
 import { must } from "../../../core/errors.ts";
@@ -39,13 +39,13 @@ interface Provider {
 
 interface Change {
   readonly verb: string;
-  /** A request that this many blocks haven't carried out is made again. */
+  /** The request is sent again if it hasn't taken effect after this many blocks. */
   readonly againAfterBlocks?: number;
   isDone(declared: Declaration | undefined): boolean;
   ask(provider: Provider): Promise<Reply<unknown>>;
 }
 
-/** Lets nodes declare themselves. Each locks the note of its stake, which goes on leading. */
+/** Makes nodes declare themselves as providers. Each locks its stake note, which stays in the leader lottery. */
 export const declare = kindOf({
   verb: "declare",
   isDone: (declared) => declared !== undefined,
@@ -78,7 +78,7 @@ function kindOf(change: Change): FaultKind<Options> {
     takesDown: false,
     links: null,
     check: (options, plan) => check(change, options, plan),
-    // Only a theme knows which nodes are providers at a time.
+    // Never drawn at random, because only a theme knows which nodes are providers at a given time.
     draw: () => null,
     act: (_options, targets) => changeAct(change, targets),
   };

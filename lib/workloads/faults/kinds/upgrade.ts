@@ -96,7 +96,7 @@ function readRollback(call: string, value: unknown): Read<boolean | string[]> {
     : isNot(call, value, "true, false or the names of nodes", 'Write true, or "validator-1".');
 }
 
-/** A rollback takes the nodes in reverse order. It happens at once only if it undoes a whole upgrade that did. */
+/** A rollback takes the nodes in reverse order. It is simultaneous only if it undoes a whole simultaneous upgrade. */
 function turns({ to, atOnce, rollback }: Options, chosen: readonly string[], before: NodePrograms): readonly Turn[] {
   const all = [...new Set(chosen)];
   const back = all.filter((name) => (typeof rollback === "boolean" ? rollback : rollback.includes(name)));

@@ -223,7 +223,7 @@ export class FaultRun {
   }
 }
 
-/** A kind whose nodes are slow to rejoin is also given that time to answer after a restart. */
+/** Returns how long to wait for a fault's effect. Node kinds that are slow to rejoin after a restart get extra time. */
 function effectTimeoutMs({ nodeKind, plan }: RunContext): number {
   return EFFECT_TIMEOUT_MS + 5 * plan.consensus.slotMs + (nodeKind.chain?.unheardMs ?? 0);
 }

@@ -5,8 +5,8 @@ import type { RunContext } from "../../../model/run-context.ts";
 import { doneIf, TIMER_MS } from "./processes.ts";
 
 /**
- * Verifies a fault of services or custom nodes by what the relay did to their packets. We don't know who of them talks
- * to whom, so one link with traffic is enough.
+ * Verifies a fault of services or custom nodes from the relay's packet counts. We don't know which of them talk to each
+ * other, so one link with traffic is enough.
  */
 export async function lookAtGates(
   { cluster }: RunContext,

@@ -1,7 +1,7 @@
 import type { RunContext } from "../../../model/run-context.ts";
 import type { Moment } from "../moments.ts";
 
-/** A node writes with every block, so it should get to a write in this many slots. */
+/** A node writes to disk with every block, so a write should occur within this many slots. */
 const WRITE_SLOTS = 5;
 /** A kill follows the request to stop within this time, in ms. Nodes take a little longer to stop. */
 const STOPPING_MS = 30;
