@@ -43,7 +43,7 @@ const BEHIND_RELAYS = `
     ctx.events.emit("observation", { by: "steps", data: { source: a.peerId, feeKey: b.feeKey } });
   })`;
 
-/** The node prints its arguments. It exits without any, and else answers until it is stopped. */
+/** The node prints its arguments. It exits if it has none, and otherwise runs until it is stopped. */
 const CUSTOM = `
   .topologyWith((t) => t.nodes(2).startedBySteps())
   .withNodeKind(nodeKind({

@@ -26,7 +26,7 @@ function withTable(t: TestContext): string {
   return cwd;
 }
 
-test("the processes of embedded nodes refuse the whole table, on the fast clock", async (t) => {
+test("embedded node processes refuse the whole table of invalid blocks, on the fast clock", async (t) => {
   const cwd = withTable(t);
   const { code, stdout } = await nomosRun(t, ["run", "table.scenario.ts", "--clock", "fast", "--seed", "1"], { cwd });
   assert.equal(code, 0, stdout);
@@ -35,7 +35,7 @@ test("the processes of embedded nodes refuse the whole table, on the fast clock"
   assert.deepEqual(markedProcesses(basename(latestRun(cwd))), []);
 });
 
-test("no peer is left after SIGKILL of the runner, and no process of embedded nodes has the add-on", async (t) => {
+test("SIGKILL of the runner leaves no test peer, and a run of embedded nodes loads no QUIC add-on", async (t) => {
   const cwd = withTable(t);
   const run = start(t, ["run", "table.scenario.ts"], { cwd });
   await awaitEvent(cwd, "the test peer", (event) => event.type === "peer.joined");
@@ -54,7 +54,7 @@ for (const [name, program] of [
   ["the executable", [EXECUTABLE]],
   ["Deno", UNDER_DENO],
 ] as const) {
-  test(`the peer's process of ${name} speaks QUIC, and takes only loopback addresses`, async (t) => {
+  test(`the test peer process of ${name} speaks QUIC, and accepts only loopback addresses`, async (t) => {
     const cwd = scratch(t);
     const { contact } = listeningPeer(t);
     start(t, [PEER.command], { cwd, program, env: { [PEER.tokenVariable]: "token" } });

@@ -1,4 +1,4 @@
-/** Follows the guides with the commands that the gate has to leave out. `scripts/soak real-guides` runs this. */
+/** Runs the guides' commands that the regular tests have to leave out. `scripts/soak real-guides` runs this. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { copyFileSync, symlinkSync, writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** Runs on clusters as people have them: with several machines, private registries, rules, and clients that leave. */
+/** Tests realistic clusters: several machines, private registries, cluster policies, and clients that disconnect. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -115,7 +115,7 @@ test("login: no transaction is lost if the credential plugin fails once", (t) =>
     assert.ok(!existsSync(down), "the plugin has failed");
   }));
 
-test("away: a client that loses the cluster for two minutes gets its passed run", (t) =>
+test("away: a run passes although its client loses the cluster for two minutes", (t) =>
   undisturbed(t, async (cwd) => {
     const { hostname, port } = new URL((await clusterEntry())["server"] ?? "");
     const sockets: Socket[] = [];
@@ -123,7 +123,7 @@ test("away: a client that loses the cluster for two minutes gets its passed run"
     const link = createServer((socket) => {
       sockets.push(socket);
       if (isAway) socket.destroy();
-      else pipeline(socket, connect(Number(port), hostname), socket).catch(() => undefined); // One side has left.
+      else pipeline(socket, connect(Number(port), hostname), socket).catch(() => undefined); // One side hung up.
     });
     t.after(() => link.close());
     await once(link.listen(0, "127.0.0.1"), "listening");
@@ -220,7 +220,7 @@ for (const [format, wallets] of [
   });
 }
 
-test("export: Helm installs a chart of 100 nodes, and one that it couldn't store is refused", async (t) => {
+test("export: Helm installs a chart of 100 nodes, and export refuses a chart too large for Helm", async (t) => {
   const namespace = await givenNamespace(t);
   // The limit is in Helm's record of the release, so the pods needn't run.
   const { files } = await exported(t, "helm", 100, '.withKubernetes({ nodeSelector: { pool: "none" } })');

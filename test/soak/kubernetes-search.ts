@@ -1,4 +1,4 @@
-/** `explore --in-cluster` on three machines, while workers and the client are lost. */
+/** Tests `explore --in-cluster` on three machines, including the loss of workers and of the client. */
 import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -68,7 +68,7 @@ test("same: three workers find what one process finds, although a worker and the
   await kubectl(`delete pod -n ${namespace} ${workers[0]} --wait=false`);
   await prints(/a run is made again, because the worker/);
   child.kill("SIGKILL");
-  // The workers don't wait with the runner for a client.
+  // The runner waits for a client to return, but the workers end without waiting.
   const pods = async () => await kubectl(`get pods -n ${namespace} -l nomos-run.part=worker -o name`);
   await eventually("the end of the workers", async () => assert.equal(await pods(), ""), WAIT_MS);
 

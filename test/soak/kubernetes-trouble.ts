@@ -1,4 +1,4 @@
-/** Plants trouble of the cluster under healthy nodes, on a machine that is added for these tests. None may fail a run. */
+/** Injects cluster problems under healthy nodes, on a machine added for these tests. No problem may fail a run. */
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

@@ -13,7 +13,7 @@ import type { SimulatedRun } from "../support/simulate.ts";
 const HANG = "hang";
 type Kind = Misbehaviour["kind"] | typeof HANG;
 
-/** A node that stops following, stops answering or never gets a block in. */
+/** Misbehaviours that must be caught: a node stops following the chain, stops answering or gets no block included. */
 const MUST: readonly Kind[] = ["stall", HANG, "withhold-blocks"];
 /** These bugs need faults or a longer run than this scenario has. */
 const LATENT: readonly Kind[] = [
@@ -48,7 +48,7 @@ function run(kind: Kind, fromSlot: number, seed: string): Promise<SimulatedRun> 
 const rows: string[] = [];
 
 async function cell(kind: Kind, fromSlot: number): Promise<string> {
-  // Its ledger rules are fixed when the node starts.
+  // A node's ledger rules are fixed when it starts, so this misbehaviour can't begin later.
   if (kind === "accept-double-spends" && fromSlot > 0) return "can't begin later";
   const caught: (readonly string[])[] = [];
   for (const seed of SEEDS) {

@@ -4,7 +4,7 @@ import { CAUSES, plant } from "../support/planted-causes.ts";
 
 const RUNS = 40;
 const AT_LEAST = 38;
-/** Another value draws other networks, times and decoys. */
+/** Seeds the random networks, times and decoys. Another value gives other cases. */
 const SERIES = process.env["PLANTED_SERIES"] ?? "soak";
 
 test(`the first cause named is the planted one in at least ${AT_LEAST} of ${RUNS} failed runs`, async (t) => {

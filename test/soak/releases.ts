@@ -1,4 +1,4 @@
-/** The stand-in as each release, and with single changes. `scripts/soak releases` runs this. */
+/** Tests the stand-in as it imitates each release, and with one change at a time. `scripts/soak releases` runs this. */
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { nomosRun, scratch } from "../support/program.ts";
 
 const RELEASES = ["0.3.1", "0.3.6", "0.4.0-rc.2", "0.4.7"];
 
-/** Each change of the stand-in, and the one assumption that must differ. */
+/** Maps each change of the stand-in to the one assumption that doctor must report as different. */
 const CHANGES = {
   "transaction-id": "a transfer and its id",
   "block-id": "the id of the genesis",
@@ -28,7 +28,7 @@ const CHANGES = {
   "field /cryptarchia/events/blocks/stream slot": "GET /cryptarchia/events/blocks/stream",
 };
 
-/** The stand-in can't carry the other shipped steps. It lacks Blend's messages, rewards, a fee market and a stored mempool. */
+/** The stand-in can't run other shipped steps. It lacks Blend messages, rewards, a fee market and a stored mempool. */
 const STEPS = [
   "block-ranges",
   "delayed-genesis",

@@ -22,7 +22,7 @@ const env = BACKEND === "k8s" ? CLUSTER_ENV : {};
 
 async function assertNothingLeft(cwd: string): Promise<void> {
   const runId = basename(latestRun(cwd));
-  // Redis overwrites its environment with its title, so only its folder gives it away.
+  // Redis overwrites its environment with its process title, so only its working directory identifies it.
   const inside = readdirSync("/proc").filter((pid) => attempt(() => readlinkSync(`/proc/${pid}/cwd`))?.startsWith(cwd));
   assert.deepEqual([...inside, ...markedProcesses(runId)], []);
   if (BACKEND === "compose") assert.deepEqual(await thingsInEngine(runId), []);

@@ -18,7 +18,7 @@ export default scenario("table")
   .withRunDuration("150s")
   .build();`;
 
-test(`a real node gets the whole table within two minutes, ${RUNS} times with the same result`, async (t) => {
+test(`the test peer offers a real node all cases within two minutes, with the same result ${RUNS} times`, async (t) => {
   const results: string[][] = [];
   for (let seed = 1; seed <= RUNS; seed++) {
     const cwd = scratch(t);

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import type { Binding } from "../../lib/model/backend/binding.ts";
 
 /**
- * Lists what a run left on this machine, without the product's own code: processes, sockets that listen where its nodes
- * did, and files in its temporary folder. Other runs may be up at the same time.
+ * Lists what a run left on this machine: processes, sockets that listen where its nodes did, and files in its temporary
+ * folder. This check doesn't use the product's own code. Other runs may be up at the same time.
  */
 export function leftByRun(folder: string, temporary: string): string[] {
   const { runId, nodes } = JSON.parse(readFileSync(join(folder, "binding.json"), "utf8")) as Binding;

@@ -2,9 +2,9 @@ import { scenario } from "./program.ts";
 
 /**
  * The chaos scenario with slots of 250 ms. 25 s are 100 slots instead of 45, enough for more than two restarts. A
- * restart takes as long as ever and thus eight times as many slots as with the default profile. So there are 50 wallets
- * instead of 20, which would last four blocks, and five channels instead of two. `scripts/soak chaos` runs
- * the scenario unchanged.
+ * restart takes the same real time as with the default profile, and thus eight times as many slots. So there are 50
+ * wallets instead of 20, which would last four blocks, and five channels instead of two. `scripts/soak chaos` runs the
+ * scenario unchanged.
  */
 export const chaosFor = (duration: string) => [
   scenario("chaos"),

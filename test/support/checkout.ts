@@ -14,7 +14,7 @@ interface Changes {
   readonly publicKey?: string;
   /** The content of `inscribe.yaml`. */
   readonly parameters?: string;
-  /** The flag of the tool for the note that is no stake. */
+  /** The genesis tool's flag for the faucet note, which doesn't count as stake. */
   readonly faucet?: string;
 }
 

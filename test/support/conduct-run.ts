@@ -21,13 +21,13 @@ export interface ConductOptions
   extends Pick<RunOptions, "runId" | "clock" | "wallAtStart" | "deployer" | "startGuardian"> {
   /** Absolute path of the run folder. */
   readonly folder: string;
-  /** The embedded node by default. */
+  /** The kind of the nodes; the embedded node by default. */
   readonly nodeKind?: NodeKind;
   readonly seed: string;
   readonly profile?: "default" | "fast";
 }
 
-/** Runs a scenario with the run's own stages up to the judgement, and tears it down. */
+/** Runs a scenario through the runner's real stages up to the judgement, and then tears the network down. */
 export async function conductRun(written: WrittenPlan, options: ConductOptions): Promise<ConductedRun> {
   const { deployer, folder, seed, profile, nodeKind = referenceKind } = options;
   const registry: Registry = {

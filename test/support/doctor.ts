@@ -18,7 +18,7 @@ export async function doctor(t: TestContext, env: Readonly<Record<string, string
   return { code, saved, differing: assumptions.filter((one) => one.outcome === "differs") };
 }
 
-/** Reads the answers in the file of a trial with the present code, and returns the first difference of each route. */
+/** Checks a saved trial's responses with the current code, and returns the first difference for each route. */
 export function replay(saved: string): Difference[] {
   const { exchanges }: Trial = JSON.parse(saved);
   const found = exchanges.flatMap((exchange) => differenceIn(exchange) ?? []);

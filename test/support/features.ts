@@ -10,7 +10,7 @@ export function plansOf(text: string, phrases: Phrases = {}): readonly WrittenPl
   return [...featurePlans(FILE, text, new Glossary(phrases, "phrases.ts")).values()];
 }
 
-/** Returns the plan of a scenario with these lines, of which the first is line 3. Sentences get a keyword. */
+/** Returns the plan of a Gherkin scenario with these lines, which start at line 3. Prefixes each step with `And`. */
 export function planOf(lines: readonly string[], phrases: Phrases = {}): WrittenPlan {
   const body = lines.map((line) => (/^(\||"""| )/.test(line) ? line : `And ${line}`));
   const [plan] = plansOf(["Feature: F", "Scenario: S", ...body].join("\n"), phrases);
@@ -18,7 +18,7 @@ export function planOf(lines: readonly string[], phrases: Phrases = {}): Written
   return plan;
 }
 
-/** Two connected nodes with a wallet each, in lines 3 to 10. */
+/** Gherkin steps for two connected nodes with a wallet each. They fill lines 3 to 10 of the feature file. */
 export const TWO_WALLETS = [
   "the genesis block has the following wallet resources:",
   "| account_index | token_count | token_amount |",

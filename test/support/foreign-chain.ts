@@ -3,18 +3,18 @@ import { headerId, txHash } from "../../lib/model/chain/suite.ts";
 import { type HeaderId, type TxHash, ZERO_ID } from "../../lib/model/chain/types.ts";
 import { signInscription } from "../../lib/model/chain/wallet.ts";
 
-/** A block as a node of another version shows it. */
+/** A block in the format that a node of another version returns. */
 export interface ForeignBlock {
   readonly id: HeaderId;
-  /** The only transaction that the embedded node could have too. */
+  /** The hash of the block's only transaction that the embedded node supports too. */
   readonly known: TxHash;
   readonly json: object;
 }
 
-/** Declares a service, which the embedded node can't do. */
+/** An operation that declares a service. The embedded node doesn't support it. */
 const DECLARATION = { opcode: 0x20, payload: { service_type: "BN", locators: [], provider_id: ZERO_ID } };
 
-/** Makes a block with an inscription, and with another one beside an operation that the embedded node doesn't have. */
+/** Makes a block with two inscriptions. One shares its transaction with an operation that embedded nodes lack. */
 export function foreignBlock(parent: HeaderId, slot: number): ForeignBlock {
   const leadership = { proof: new Uint8Array(128), entropy: ZERO_ID, leaderKey: ZERO_ID, voucher: ZERO_ID };
   const header = { parent, slot, blockRoot: ZERO_ID, leadership };

@@ -8,12 +8,12 @@ import type { ChaosBuilder } from "../../lib/scenario/builder/chaos.ts";
 import { registryOf } from "./simulate.ts";
 
 /**
- * The lists of rates, layouts and faults have lengths without a common divisor, so a series of plans mixes them all.
+ * The lengths of the lists of rates, layouts and faults are coprime, so a series of plans mixes them all.
  */
 const RATES = [0.03, 0.9, 0.1, 1, 0.3, 0.8, 0.6, 0.9];
 const LAYOUTS = ["networkFull", "networkChain", "networkStar"] as const;
 const SIZES = [5, 3, 8, 4, 12, 6, 4, 3, 7, 5, 4];
-/** These plans have the extreme sizes. Networks of one or two nodes have no quorum without one of them. */
+/** The extreme network sizes, by plan index. A network of one or two nodes has no quorum if one node is down. */
 const SIZE_OF: Readonly<Record<number, number>> = { 0: 1, 13: 1, 26: 2, 49: 2, 6: 20, 22: 30, 23: 30, 33: 30 };
 const DRAWS = 300;
 export const HEALTHY_SEEDS = ["1", "2", "3", "4", "5"];
@@ -23,7 +23,7 @@ interface Setting {
   readonly nodes: number;
   readonly slotMs: number;
   readonly at: number;
-  /** The times of a fault that lasts, which may repeat. */
+  /** The start, duration and optional repeat interval of a lasting fault. */
   readonly times: { readonly at: number; readonly for: number; readonly every?: number };
 }
 
@@ -60,8 +60,8 @@ export interface HealthyPlan {
 }
 
 /**
- * Returns a plan of healthy nodes. Its index decides block rate, layout, size and kind of fault. Everything else is
- * drawn until `plan` accepts it with each of the seeds, and has no warning.
+ * Returns a plan of healthy nodes. The index decides block rate, layout, size and kind of fault. Everything else is
+ * drawn at random until `plan` accepts the plan with each of the seeds and gives no warning.
  */
 export function healthyPlan(series: string, index: number): HealthyPlan {
   const registry = registryOf([createSimulationDeployer({})]);
@@ -93,7 +93,7 @@ function draw(random: Random, index: number): HealthyPlan {
   const slotMs = random.pick(f < 0.5 || nodes > 6 ? [500, 1_000, 2_000] : [500, 1_000, 2_000, 2_000, 5_000, 20_000]);
   const k = random.pick(f < 0.2 ? [3, 4, 6] : f < 0.5 ? [6, 10] : [6, 10, 10, 20, 30]);
   const ties = random.pick(["smaller-id", "smaller-id", "first-seen"] as const);
-  // Liveness needs over a hundred blocks if they are rare, which only the smallest networks can afford.
+  // If blocks are rare, the liveness check needs over a hundred of them. Only the smallest networks can afford that.
   const judgesLiveness = f > 0.5 || nodes / f <= 20 || nodes === 1;
   const blocks = judgesLiveness ? random.pick([25, 35]) + 110 * (1 - f) : random.pick([8, 12]);
   const slots = Math.round(blocks / f);

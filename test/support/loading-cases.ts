@@ -46,7 +46,7 @@ export function testLoading(
         const folder = scratch(t);
         writeFiles(folder, files);
         assertPlanned(plan(folder, "a.scenario.ts"));
-        // Uses the cache of the first start.
+        // The second start uses the cache that the first one wrote.
         assertPlanned(plan(folder, "a.scenario.ts"));
       });
     }

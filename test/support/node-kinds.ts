@@ -24,7 +24,7 @@ export function withRendered(kind: NodeKind, replaced: Partial<RenderedNode>): N
   };
 }
 
-/** Gives nodes their addresses without a runner, so without a time server and a receiver for metrics. */
+/** Gives nodes their addresses without a runner. The nodes get no time server and no metrics receiver. */
 export function bindAlone(prepared: PreparedNodes, binding: Binding, genesis: Genesis): Promise<BoundNodes> {
   const services = { timeServer: null, receiveMetrics: async () => null };
   return prepared.bind(binding, { genesis, gateway: "127.0.0.1", needs: [], ...services });

@@ -6,7 +6,7 @@ import { latestRun, readReport } from "./program.ts";
 
 const NEWER = { STAND_IN_VERSION: "0.3.2", STAND_IN_PAUSE_FACTOR: "0.05" };
 
-/** Builds of the stand-in, by the variables that make them differ. */
+/** Builds of the stand-in, each defined by the environment variables that make it differ. */
 export const BUILDS = {
   old: { ...NEWER, STAND_IN_VERSION: "0.3.1" },
   compatible: NEWER,

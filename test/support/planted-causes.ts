@@ -27,7 +27,7 @@ export const CAUSES: Readonly<Record<string, Planted>> = {
   "wrong clock": { patch: () => ({ clockOffsetMs: 6_000 }) },
 };
 
-/** Faults that do next to no harm. Those on links may hit the same node as the cause, and at the same time. */
+/** Nearly harmless faults. The link faults among them may hit the same node as the planted cause, at the same time. */
 const DECOYS: Readonly<Record<string, Add>> = {
   delay: (c, at, targets) => c.delay({ at, for: "40s", delay: "40ms", targets }),
   "slight loss": (c, at, targets) => c.loss({ at, for: "30s", loss: 0.005, targets }),
@@ -37,7 +37,7 @@ const DECOYS: Readonly<Record<string, Add>> = {
 
 /** Draws the network, the times, the nodes and one or two decoys around a cause. */
 function draw(cause: string, planted: Planted, random: Random) {
-  // Only the hub of a star slows the others down by being away.
+  // A killed or paused node slows the others down only if it is the hub of a star.
   const hitsHub = cause === "kill" || cause === "pause";
   const isStar = hitsHub || random.int(0, 1) === 0;
   const size = random.int(4, 6);

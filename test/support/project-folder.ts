@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import type { TestContext } from "node:test";
 import { nomosRun, scratch } from "./program.ts";
 
-/** Begins a scenario file. `stepped(title, steps)` is a test with one node. */
+/** The first lines of a scenario file. They define `stepped(title, steps)`, which builds a test with one node. */
 export const HEAD = `import { scenario } from "nomos-run";
 const stepped = (title, steps) => scenario(title).topologyWith((t) => t.validators(1)).steps(steps).build();
 `;

@@ -7,7 +7,7 @@ const SHIPPED = resolve(import.meta.dirname, "../../scenarios");
 
 /** Everything that a scenario file exports, imported as the program does it: `nomos-run` means the sources of this checkout. */
 export async function importScenario<Exports extends { default: WrittenPlan }>(path: string): Promise<Exports> {
-  // A process evaluates the module `nomos-run` once, so other values would reach the files that later tests load.
+  // A process evaluates the module `nomos-run` only once, so a different API here would leak into later tests.
   const exports = await scenarioModules({ api: SCENARIO_API, cacheFolder: null }).import(path);
   const [refusal] = Object.values(exports).flatMap((one) => (isWrittenPlan(one) && refusalOf(one)) || []);
   if (refusal) throw refusal;

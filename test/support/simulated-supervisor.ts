@@ -3,7 +3,7 @@ import type { Writable } from "node:stream";
 import { HEARTBEAT_MS, type Update } from "../../lib/deployers/kubernetes/supervisor/protocol.ts";
 import { EXECUTABLE } from "./program.ts";
 
-/** A runner refuses the supervisors of another build. */
+/** The executable's version and build. A runner refuses supervisors of another build. */
 const build = /\d\S* \(.*?\)/.exec(execFileSync(EXECUTABLE, ["--version"], { encoding: "utf8" }))?.[0] ?? "";
 
 const IDLE: Update = {

@@ -25,8 +25,8 @@ export async function standInProgram(name: string, source: string, first = ""): 
 }
 
 /**
- * Bundles the stand-in of `logos-blockchain-node` for a chain with a block in every other slot. The time for which
- * peers ignore it after a restart must be shorter too, or it would outlast finality in some runs.
+ * Bundles the stand-in of `logos-blockchain-node` for a chain with a block in every other slot. Shortens the time for
+ * which peers ignore a restarted node, because that time would otherwise outlast finality in some runs.
  */
 export function quickLogosProgram(): Promise<RootFile> {
   return standInProgram("logos-blockchain-node", "main.ts", 'process.env.STAND_IN_PAUSE_FACTOR = "0.05";');

@@ -41,7 +41,7 @@ export async function timeOf(pid: number, work: Promise<unknown>): Promise<numbe
   work.then(end, end);
   while (!over.signal.aborted) {
     watch.read([pid]);
-    await systemClock.sleep(READ_MS, over.signal).catch(() => undefined); // It is over.
+    await systemClock.sleep(READ_MS, over.signal).catch(() => undefined); // The work is done.
   }
   return watch.read([pid]);
 }

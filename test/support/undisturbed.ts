@@ -29,8 +29,8 @@ export interface Attempt<T> {
 }
 
 /**
- * The only place where tests repeat a run. Each repeat is recorded with its reason, and `scripts/test` fails if there
- * are more than a few.
+ * Repeats an attempt that the machine disturbed. Tests repeat runs nowhere else. Each repeat is recorded with its
+ * reason, and `scripts/test` fails if there are more than a few.
  */
 export async function repeatIfDisturbed<T>(what: string, attempt: () => Promise<Attempt<T>>): Promise<T> {
   for (let count = 1; ; count++) {
@@ -93,7 +93,7 @@ function disturbanceOf(folder: string): Disturbance | undefined {
   return trouble === undefined ? undefined : { trouble, folder };
 }
 
-/** Returns the trouble that the product found in the machine, if any. A load generator that was late counts too. */
+/** Returns the machine problem that the run detected, if any. A late load generator counts as such a problem too. */
 export function machineTrouble(events: readonly RunEvent[]): string | undefined {
   const [trouble] = foldMachineTrouble(events);
   const missed = events.filter((event) => event.type === "tx.missed" || event.type === "blob.missed");

@@ -16,7 +16,7 @@ export interface Tampering {
   consensus?(planned: Plan["consensus"]): Plan["consensus"];
   /** Called once the network is up. */
   begin?(network: VirtualNetwork, cluster: SimulatedCluster, clock: VirtualClock): void;
-  /** Returns what a node says about its chain instead. */
+  /** Returns the chain info that a node reports in place of the true one. */
   info?(node: string, info: ChainInfo): ChainInfo;
   /** Intercepts a submission: returns an answer in the node's place, or `silence` for none. Null passes it on. */
   submit?(node: string, tx: SignedTx): Submission | "silence" | null;

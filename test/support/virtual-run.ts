@@ -7,7 +7,7 @@ import type { WrittenPlan } from "../../lib/plan/written.ts";
 import { type ConductedRun, conductRun } from "./conduct-run.ts";
 import { type Tampering, virtualDeployer } from "./virtual-cluster.ts";
 
-/** Limit in virtual time. A test that takes whole days hangs. */
+/** The time limit, in virtual time. A test that exceeds it is considered hung. */
 const LIMIT_MS = 24 * 3_600_000;
 
 /** Runs a scenario from reserve to judgement, with embedded nodes in virtual time. */

@@ -4,7 +4,7 @@
  */
 export interface Layer {
   readonly name: string;
-  /** Its content, for `CONTRIBUTING.md`. */
+  /** Describes what the layer contains, for `CONTRIBUTING.md`. */
   readonly content: string;
   readonly packages?: readonly string[];
   /** The only `node:` modules that the layer may import, since it does no I/O. */

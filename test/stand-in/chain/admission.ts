@@ -3,7 +3,7 @@ import { isSince, RECORDED } from "../command/version.ts";
 import { isSignedBy, KINDS } from "./proofs.ts";
 import type { Operation, Proof, Transaction } from "./types.ts";
 
-/** Returns a flaw that is visible without the ledger. In releases 0.2, only the leader checks for these. */
+/** Returns a flaw that is visible without the ledger. In the 0.2 releases, only the leader checks for such flaws. */
 export function flawOf({ opcode, payload }: Operation, proof: Proof, hash: string): string | null {
   if (opcode === 32 && !isSignedBy(hash, proof, payload.provider_id)) {
     return "SDP verification error: Invalid SDP declare EDDSA signature";
@@ -22,7 +22,7 @@ export function flawOf({ opcode, payload }: Operation, proof: Proof, hash: strin
 
 function hasWrongProof({ opcode }: Operation, proof: Proof): boolean {
   if (!isSince("0.2.1")) return opcode === 17 && "ZkSig" in proof;
-  // Releases 0.2 know transfers inside a channel, but accept no kind of proof for them.
+  // The 0.2 releases know transfers inside a channel, but accept no kind of proof for them.
   return !(KINDS[opcode].proof in proof) || (opcode === 20 && !isSince(RECORDED));
 }
 

@@ -54,7 +54,7 @@ export interface StorageMarket {
   averageBytes: number;
 }
 
-/** At the end of each epoch, the price moves by at most an eighth towards its use, and is rounded up. */
+/** At the end of each epoch, the storage price follows usage: it moves by at most an eighth, and is rounded up. */
 export function storageAfter({ storagePrice, epochBytes, averageBytes }: StorageMarket, epochs: number): StorageMarket {
   const average = Math.floor((epochBytes + averageBytes) / 2);
   if (epochs <= 0) return { storagePrice, epochBytes, averageBytes };

@@ -8,5 +8,5 @@ export function enterFork(deployment: object): void {
   fork.digest = hash(text(JSON.stringify(deployment)));
 }
 
-/** Returns the field that a transaction has in JSON. */
+/** Returns the `fork_digest` field for a transaction's JSON, or no field if the release has no fork digests. */
 export const forkField = () => (hasForks() ? { fork_digest: fork.digest } : {});

@@ -90,7 +90,7 @@ function transactionRoot(hashes: string[]): string {
 
 export function bodyRoot(transactions: { hash: string }[]): string {
   const root = transactionRoot(transactions.map((transaction) => transaction.hash));
-  // The zero byte is the number of uncle blocks, which releases 0.2 don't have.
+  // The zero byte is the number of uncle blocks, which the 0.2 releases don't have.
   return isSince(RECORDED) ? hash(text("BODY_ROOT_V1"), u8(0), fromHex(root)) : root;
 }
 
@@ -100,7 +100,7 @@ export function declarationId({ payload: { provider_id, zk_id, locators } }: Dec
   // The derivation of this id in 0.3.1 to 0.3.6 is unknown. Use a different id there, so that no client relies on it.
   const service = text(isSince("0.3.1") ? "unknown" : "BN");
   if (isSince(RECORDED)) return hash(service, fromHex(provider_id + zk_id), locatorBytes(locators));
-  // Releases 0.2 hash the key as it lies in memory, in Montgomery form.
+  // The 0.2 releases hash the key's in-memory representation, which is in Montgomery form.
   const stored = toLittleEndianHex((fromLittleEndian(fromHex(zk_id)) << 256n) % FIELD);
   return hash(service, fromHex(provider_id + stored), ...locators.map(multiaddrBytes));
 }

@@ -91,7 +91,7 @@ export type Proof =
 
 export interface Transaction {
   hash: string;
-  /** The fork that it was submitted for. Absent if the node made it for its own. */
+  /** The digest of the fork that the transaction was submitted for. Absent if the node made it for its own fork. */
   digest?: string;
   ops: Operation[];
   proofs: Proof[];

@@ -4,7 +4,7 @@ const FROM_SOURCE = "0.0.0";
 /** Tests set STAND_IN_VERSION to imitate old, new and unknown releases. */
 export const version = (): string => process.env["STAND_IN_VERSION"] || FROM_SOURCE;
 
-/** The place of the recorded build among the releases: after all of 0.2, and before 0.3.0. */
+/** A version that sorts the recorded build among the releases: after all of 0.2, and before 0.3.0. */
 export const RECORDED = "0.2.99";
 
 /** One shared collator, because the ledger compares versions for every operation and `localeCompare` is slow. */

@@ -49,7 +49,7 @@ export const hex = (length = 64): Decoder<string> =>
     return text.toLowerCase();
   });
 
-/** A field element. Unlike for ids, the real node capitalises these error messages. */
+/** Decodes a field element. The real node capitalises these error messages, but not those for ids. */
 export const fieldElement = parsed((text) => {
   const wrong = wrongHex(text, 64);
   if (wrong) throw new Error(wrong[0]?.toUpperCase() + wrong.slice(1));

@@ -82,7 +82,7 @@ const genesisWith =
     return genesisOf(block.header, block.transactions, bodyRoot(block.transactions));
   };
 
-/** Decodes the genesis block of releases 0.2. They have no uncles, so the root is that of the transactions alone. */
+/** Decodes the genesis block of the 0.2 releases. They have no uncles, so the root covers only the transactions. */
 const genesisWithoutUncles: Decoder<Block> = (value, place) => {
   const block = struct({ header: struct({ version: string, block_root: hex(), ...header }), ...body })(value, place);
   const { header: own, transactions } = block;
@@ -258,7 +258,7 @@ function checkedRules(value: unknown, place: Place) {
   return { blend, cryptarchia: { ...cryptarchia, faucet_pk: null }, time: { slot_duration } };
 }
 
-/** With fork digests came a tag that names the rules of an era. */
+/** Decodes an era. In releases with fork digests, an era has a tag that names its rules. */
 function era(value: unknown, place: Place) {
   if (!hasForks()) return firstRules(value, place);
   if (!(value instanceof Tagged)) return wrongType(value, "a Value::Tagged enum", place);
@@ -293,7 +293,7 @@ export function decodeDeployment(value: unknown): Deployment {
   return deployment;
 }
 
-/** Since 0.4, the pool of rewards and a list of keys follow the name, the time and the nonce. */
+/** Checks the genesis parameters. Since 0.4, the name, time and nonce are followed by a reward pool and a key list. */
 function checkParameters({ transactions: [first] }: Block): void {
   if (!/^0+$/.test(first?.digest ?? "")) throw new DecodeError("the fork digest of the genesis must be zero");
   const bytes = Buffer.from(first?.ops.find((op) => op.opcode === 17)?.payload.inscription ?? "", "hex");

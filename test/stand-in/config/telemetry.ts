@@ -28,7 +28,7 @@ export const traces: Decoder<unknown> = (value, place) => {
 const exporter = struct({ ...server, service_name: string, protocol });
 const exporters = struct({ otlp: or(optional(exporter), null), open_metrics: or(any, null) });
 
-/** Since 0.3.2 this setting is a mapping. A tag on it means nothing, so the keys of the older form are unknown. */
+/** Since 0.3.2 this setting is a mapping. The node ignores a tag on it, and treats the older form's keys as unknown. */
 export const metrics: Decoder<MetricsTarget | null> = (value, place) => {
   if (!isSince("0.2.1")) {
     layer(struct({ ...server, host_identifier: string }))(value, place);

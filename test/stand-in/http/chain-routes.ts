@@ -132,7 +132,7 @@ export const chainRoutes: Routes = {
   "GET /cryptarchia/info": info,
   "GET /time/info": ({ chain: { rules } }) => {
     const slot = rules.slotAt(Date.now());
-    // The sources don't show the form of this duration. A bare number is the one that tells a client least.
+    // The node's sources don't show this duration's format, so use the least informative one: a bare number.
     const era_timings = { 0: { slot_duration: rules.slotMs / 1_000, slots_per_epoch: rules.epochSlots } };
     const time = isSince("0.4.0")
       ? { genesis_time: new Date(rules.startMs).toISOString().replace(".000", ""), era_timings }

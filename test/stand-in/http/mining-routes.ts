@@ -25,7 +25,7 @@ function claim(node: Node, request: Request) {
   return json({ tx_hash: hash });
 }
 
-/** Imitates only the forms of these routes: the miner finds a ticket whenever it is asked, and the node's wallet pays. */
+/** Imitates only the routes' formats: the miner finds a ticket on each request, and the node's wallet pays. */
 export const miningRoutes: Routes = {
   "PUT /pow/mining/start": () => switchTo(true),
   "PUT /pow/mining/stop": () => switchTo(false),

@@ -19,7 +19,7 @@ function submit(node: Node, request: Request): string {
   if (fatal) node.log.panic(`not implemented: opcode ${fatal.opcode}`, "core/src/mantle/ops/mod.rs:1:1");
   const reason = refusalOf(added);
   if (reason) throw new Refusal(text(422, `Failed to deserialize the JSON body into the target type: ${reason}`));
-  // Only release 0.2.0 accepts a proof of the wrong type this far, and then it panics.
+  // Only release 0.2.0 lets a proof of the wrong type get this far, and then it panics.
   if (added.ops.some(({ opcode }, at) => !(KINDS[opcode].proof in (added.proofs[at] ?? {})))) {
     node.log.panic("Mismatch between proof type and operation type", "core/src/mantle/encoding.rs:434:9");
   }

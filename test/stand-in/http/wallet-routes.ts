@@ -111,7 +111,7 @@ const askedFor = new Set<string>();
 function balance(node: Node, request: Request) {
   const key = readId(request, fieldElement);
   const { tip: wanted } = readQuery(request, struct({ tip }));
-  // The real wallet reads the tip twice, and fails if a block arrives between the two. This one does so once for each key.
+  // The real wallet reads the tip twice, and fails if a block arrives in between. The stand-in fails once per key.
   if (isChanged("late-wallet") && wanted === null && !askedFor.has(key)) {
     askedFor.add(key);
     throw failure(500, `Requested wallet state for unknown block: 0x${node.chain.tip.id}`);

@@ -9,7 +9,7 @@ export type Table = Record<string, Remote>;
 const REQUEST_BYTES = 38;
 const PRIVATE = /^(0|10|127|169\.254|172\.(1[6-9]|2\d|3[01])|192\.168)\./;
 
-/** The ways in which the real node finds addresses that it wasn't given, and the settings that close them. */
+/** Imitates how the real node discovers addresses that it wasn't given, and the settings that turn this off. */
 export class Discovery {
   /** The address that this node announces. */
   readonly own: Remote;
@@ -30,7 +30,7 @@ export class Discovery {
     }
   }
 
-  /** Notes a new connection. @param dialled its address, if this node opened it */
+  /** Records a new connection. @param dialled the peer's address, if this node opened the connection */
   met(peer: string, announced: Remote, dialled: Remote | null): void {
     if (this.remembers) this.announced[peer] = announced;
     if (!PRIVATE.test(announced.address)) this.table[peer] = announced;

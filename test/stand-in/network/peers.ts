@@ -89,7 +89,7 @@ export class Peers {
     const before = this.connected.get(name) ?? this.lost.get(name);
     const now = Date.now();
     const restarted = before !== undefined && before.instance !== instance;
-    // A node that has dropped the old connection and doesn't look for the peer greets it as a new one.
+    // A node treats the peer as new if it has dropped the old connection and isn't looking for the peer.
     const isForgotten = !this.connected.has(name) && this.discovery.addressesOf(name).length === 0;
     const muteUntil = restarted && !isForgotten ? now + muteMs(now - before.lastHeard) : (before?.muteUntil ?? 0);
     const peer = { name, instance, address, port, lastHeard: now, muteUntil };

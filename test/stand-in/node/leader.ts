@@ -21,7 +21,7 @@ export function lead(node: Node): void {
         last = Math.max(last, slot);
         next();
       },
-      // The clock may be set meanwhile.
+      // Wait at most one slot, because the clock may be adjusted during the wait.
       Math.min(rules.slotMs, Math.max(1, wait)),
     );
   };

@@ -20,7 +20,7 @@ interface Payment {
   change: string;
   from: string[];
   maxFee: number;
-  /** What to pay beyond the least fee: a share of it, and a number of units. */
+  /** What to pay on top of the minimum fee: a percentage of that fee, and a number of units. */
   priorityPercent: number;
   priorityUnits: number;
 }

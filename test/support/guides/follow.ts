@@ -21,7 +21,7 @@ function wordsOf(text: string): string {
   return text.replace(/\d{8}-\d{9}-\w+|[\w.]*\d[\w.]*/g, "#").replace(/\s+/g, " ");
 }
 
-/** A verdict joins the checks that passed into one line if it has many, and gives only their names there. */
+/** Returns true if the output shows the line. A verdict with many passed checks lists only their names, in one line. */
 function isShown(line: string, output: string): boolean {
   const [, check] = /^ {2}\+ ([a-z-]+) /.exec(line) ?? [];
   const isJoined = check !== undefined && new RegExp(`more passed .*\\b${check}\\b`).test(output);
@@ -51,7 +51,7 @@ function openShell(t: TestContext, { cwd, has = [], env: given = {} }: Reader) {
   writeFileSync(state, "");
   const env = {
     BROWSER: "true",
-    // A command that isn't known to need Docker or a cluster must not find those of this machine.
+    // Hide this machine's Docker Engine and cluster from commands that aren't known to need them.
     KUBECONFIG: join(folder, "no-cluster"),
     DOCKER_HOST: has.includes("docker") ? (process.env["DOCKER_HOST"] ?? "") : `unix://${folder}/no-docker`,
     ...given,

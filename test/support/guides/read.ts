@@ -26,7 +26,7 @@ const NEEDS = {
 };
 export type Need = keyof typeof NEEDS;
 
-/** Commands that the gate runs anyway, each with the file and the text that does so. */
+/** Commands that other tests already run. Each maps to the file that runs it, and to the text there that does so. */
 export const RUN_ELSEWHERE: ReadonlyMap<string, readonly [file: string, text: string]> = new Map([
   ["scripts/test", [".ci/run", "scripts/test"]],
   [
@@ -98,7 +98,7 @@ export function needsOf(page: string): Need[] {
   return [...new Set(commandsOf(page).flatMap(({ needs }) => needs))];
 }
 
-/** A page whose nodes run in real time can't be tested at the low priority that simulations get. */
+/** Returns true if a page's nodes run in real time. Its test then can't run at the low priority of simulations. */
 export function runsInRealTime(page: string): boolean {
   return commandsOf(page).some(({ line }) => line.startsWith("nomos-run up "));
 }

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { commandLine } from "../../../lib/cli/running/again.ts";
 
-test("a printed command stays on one line, and gives a shell the same value again", () => {
+test("a printed command stays on one line, and a shell reads its argument back unchanged", () => {
   const value = "B=x\n\ty'\"z";
   const line = commandLine([value], {});
   assert.doesNotMatch(line, /[\n\t]/);

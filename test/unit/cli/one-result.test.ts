@@ -41,7 +41,7 @@ function sample(runId: string, value: number): Sample {
   return { runId, plan: header.plan, verdict: "passed", figures: [metric] };
 }
 
-/** Draws what a command did, and notes the verdict that each part deserves. */
+/** Generates random results of a command, and records the verdict that each part should get. */
 function drawWork(random: Random) {
   const rarely = () => random.float() < 0.15;
   const verdicts = (least: number, most: number) =>

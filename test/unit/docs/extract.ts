@@ -65,7 +65,7 @@ export function wholeScenarios(): Code[] {
     .filter(({ language, text }) => language === "ts" && /^export default (?!defineConfig)/m.test(text));
 }
 
-/** The pages by task, without the reference and the background. */
+/** Returns the pages that describe tasks. Leaves out the reference and background pages. */
 export function taskPages(): string[] {
   return globSync("docs/*.md", { cwd: ROOT }).toSorted();
 }

@@ -47,7 +47,7 @@ test("every output that a guide shows follows commands that the gate runs", () =
   assert.deepEqual(uncompared, []);
 });
 
-test("the commands that the gate's tests of the guides leave out run elsewhere", () => {
+test("every command that the regular tests of the guides leave out is run by another test or script", () => {
   const printed = GUIDES.flatMap(commandsOf).map(({ line }) => line);
   for (const [line, [file, text]] of RUN_ELSEWHERE) {
     assert.ok(printed.includes(line), `no guide prints ${line}`);

@@ -44,7 +44,7 @@ function call(receiver: unknown, example: string): unknown {
   });
 }
 
-/** The checks that need a section. One without options needs only its generated row in the table. */
+/** The checks that need a section. A check without options needs only its generated row in the table. */
 const WITH_SECTIONS = new Map(
   [...BUILT_IN_EXPECTATIONS].filter(
     ([kind, { options }]) =>

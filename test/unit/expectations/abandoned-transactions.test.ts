@@ -29,7 +29,7 @@ test("a leader fails if its next block lacks a transaction from a branch that it
   assert.deepEqual([{}, { inNext: ["t"] }, { inBranch: ["t"] }].map(isLost), [true, false, false]);
 });
 
-test("a leader may omit an abandoned branch's transaction if it may have evicted it, or had no room for it", () => {
+test("a leader may omit an abandoned branch's transaction that may have been evicted or didn't fit", () => {
   const full = Array.from({ length: 1_024 }, (_, n) => `other${n}`);
   assert.deepEqual([{ logged: "(1 removed)" }, { logged: "" }, { inNext: full }].map(isLost), [false, false, false]);
 });

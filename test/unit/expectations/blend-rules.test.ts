@@ -187,7 +187,7 @@ test("a burst of transactions excuses a lost Blend request only until the mempoo
   assert.deepEqual([found(30), found(79)], [["provider-request-lost validator-1"], []]);
 });
 
-test("a server error of Blend's route is recorded once, if the node has long been online", async () => {
+test("a server error of the Blend route is recorded only once for a node that has long been online", async () => {
   const erredWith = async (onlineAt: number) => {
     const run = new Recording(planOf({ validators: 1, executors: 0 }, { consensus, chain })).boot();
     run.at(onlineAt, "node.online", { node: "validator-0", start: 1 });

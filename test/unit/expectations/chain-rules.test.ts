@@ -87,7 +87,7 @@ test("a wiped node must bootstrap for the plan's period, but one that kept its d
   assert.deepEqual([back(3_000, true), back(31_000, true), back(3_000, false)], [true, false, false]);
 });
 
-test("a node that stores in the background may lose the blocks of its last running seconds", () => {
+test("a node that stores blocks in the background may lose those of its last seconds of running", () => {
   const after = (endsAt: number, pauses: boolean) => {
     const run = grown(begun({ storesWithinMs: 2_000 }), [1, 2, 3, 4]);
     if (pauses) run.at(8_600, "node.paused", { node, paused: true });
@@ -108,7 +108,7 @@ test("a node may not abandon its final block, or switch to an equally long chain
   assert.deepEqual(kinds(view(run, 7_000, 3, 1, "c")), ["final-block-changed-branch", "moved-to-worse-chain"]);
 });
 
-test("a bootstrapping node may finalise nothing, and prefer a shorter chain that forks deeper than k", () => {
+test("a bootstrapping node needn't finalise blocks, and may prefer a shorter chain that forks deeper than k", () => {
   const moved = (bootstraps: boolean) => {
     const run = begun({ bootstraps });
     for (const height of [1, 2, 3, 4]) run.block(height, { on: ["validator-1"] });
@@ -164,7 +164,7 @@ test("a block counts as streamed before finality only if a later request to the 
   assert.deepEqual([reported({}), reported({ askedAt: 4_900 })], [["final-stream-early"], []]);
 });
 
-test("a gap in the stream of final blocks is reported with whether they became final as the node went online", () => {
+test("a report of a gap in the final-block stream says if the blocks became final as the node went online", () => {
   const gapAfter = (streamed: readonly number[]) => {
     const run = begun({ bootstraps: true });
     for (const height of [1, 2, 3, 4]) run.block(height, { on: ["validator-1"] });
@@ -265,7 +265,7 @@ test("the chain is computed from a run's events once, and cached until more even
   assert.equal(foldChain(grown(run, [2], 2).events).canonical.length, 2);
 });
 
-test("a known bug doesn't hide a later breach of the same rule that it doesn't cover", () => {
+test("a known bug doesn't hide a later violation of the same rule that is outside the bug's conditions", () => {
   const where = { depth: { atMost: 3 } };
   const knownFaults = [{ id: "late", title: "late", expectation: "chain-rules", kind: "final-too-late", where }];
   const run = view(view(grown(begun(), [1, 2, 3, 4, 5]), 11_000, 3, 0), 12_000, 5, 0);
@@ -308,7 +308,7 @@ test("a wallet that lags behind its node is a known bug while the tip moves, and
   assert.deepEqual([behind(5_000), behind(20_000)], [["known wallet-behind 2"], ["wallet-behind"]]);
 });
 
-test("a chain didn't stand still if it grew while the runner was still reading earlier blocks", () => {
+test("a chain doesn't count as stalled if it grew while the runner was still reading earlier blocks", () => {
   /** Returns true if the rule is broken by a node that shows its first block, and then only its 200th. */
   const gapped = (late: { askedAt?: number; machine?: string }, slotOf = (height: number) => height) => {
     const run = begun().opened(0, 0);

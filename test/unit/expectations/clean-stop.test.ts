@@ -45,7 +45,7 @@ test("a stall of the host excuses a node's slow shutdown only if the two overlap
   assert.equal(judge({ outcome: "crashed", code: 70 }, 59_000).outcome, "failed");
 });
 
-/** Asks a program to stop that ends in this way, at once or only when it is killed. Returns the outcome. */
+/** Stops a fake program that ends with `exit` when it gets the signal `endsOn`. Returns the outcome of the stop. */
 async function outcomeOf(exit: NodeExit, endsOn = "SIGINT") {
   const { promise: exited, resolve } = Promise.withResolvers<NodeExit>();
   const signal = async (sent: string) => {
@@ -66,7 +66,7 @@ async function outcomeOf(exit: NodeExit, endsOn = "SIGINT") {
   return life.stopOf(exit, 0)?.outcome;
 }
 
-test("a backend tells clean stops from crashes and kills, and says nothing if it can't tell", async () => {
+test("a backend distinguishes clean stops, crashes and kills, and reports no outcome if unsure", async () => {
   for (const code of [0, 1, 130]) assert.equal(await outcomeOf({ code, signal: null }), "clean");
   assert.equal(await outcomeOf({ code: null, signal: "SIGINT" }), "clean");
   assert.equal(await outcomeOf({ code: 101, signal: null }), "crashed");

@@ -24,7 +24,7 @@ function run(
     inscribed?: boolean;
     /** Time of the first blob, in ms. */
     from?: number;
-    /** True if each blob is dispersed again with other bytes, which at most reach an abandoned block. */
+    /** True if each blob is dispersed again with other bytes. The retries reach at most an abandoned block. */
     retried?: boolean;
     meanwhile?: (recording: Recording) => void;
     read?: (n: number) => Partial<EventData<"blob.read">> | null;

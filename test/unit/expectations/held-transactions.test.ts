@@ -38,7 +38,7 @@ test("a leader fails if its next block lacks a valid transaction that it has acc
   ]);
 });
 
-test("a leader may omit a transaction that came too late, lacked its parent or room, or met an earlier block", () => {
+test("a leader may omit a transaction that came late, lacked a parent or room, or predates its previous block", () => {
   const full = ["parent", ...Array.from({ length: 1_023 }, (_, n) => `other${n}`)];
   const cases = [{ acceptedAt: 10_050 }, { inThird: [] }, { inThird: full }, { acceptedAt: 7_100, ledBetween: true }];
   assert.deepEqual(cases.map(isLeftOut), [false, false, false, false]);

@@ -59,7 +59,7 @@ test("a finding that misses one condition of a known bug is new, however many kn
   }
 });
 
-test("a plan can fail on known bugs, and new ones then come first", () => {
+test("a plan can choose to fail on known bugs, and the summary then lists new bugs first", () => {
   const strict = recorded({ failOnKnownFaults: true });
   assert.equal(judged([], FAULT, strict, [fall()]).summary, "known bug short-fall: it fell");
   assert.equal(judged([fall(), fall({ blocks: 9 })], FAULT, strict).summary, "it fell, and 1 more");
@@ -166,7 +166,7 @@ test("a known bug that is fixed in a release candidate also counts as fixed in t
   for (const version of ["0.4.0-rc.2", "0.4.0-rc.10", "0.4.0", "0.4.1"]) assert.equal(on(version), "failed", version);
 });
 
-test("--retire-bug makes that known bug fail every build, also as a warning, and leaves the others excused", () => {
+test("--retire-bug makes that bug fail on every build, even if it is only a warning, and affects no others", () => {
   for (const version of ["0.0.0", "0.3.4"]) {
     const retired = recorded({ retiredFaults: [id] }).at(0, "build.found", { version });
     const { outcome, summary, known } = judged([], { ...FAULT, fixedIn: "0.3.4" }, retired, [fall()]);

@@ -17,7 +17,7 @@ const line = (second: number, text: string, level = "ERROR") =>
 const panic = (second: number) =>
   line(second, 'A panic occurred panic_payload="no key 7" panic_location="src/lib.rs:9:14"');
 
-/** Returns a word that no template erases. */
+/** Returns a word without digits for a number, so that grouping errors by template doesn't erase it. */
 const word = (n: number) => String(n).replaceAll(/\d/g, (digit) => "ghijklmnop"[Number(digit)] ?? "");
 
 interface Setting {
@@ -106,7 +106,7 @@ test("a block that can't be rebuilt is the known bug only if the node's own chai
   );
 });
 
-test("a node may lack a transaction that was sent while its link was cut, but no other node or transaction", () => {
+test("a missing-transaction error is excused only if the node was cut off from the sender at the time", () => {
   const cuts = [0, 1].map((to) => ({ from: "validator-2", to: `validator-${to}`, loss: 1, delayMs: 0, jitterMs: 0 }));
   const before = (recording: Recording) =>
     recording
@@ -174,7 +174,7 @@ test("a log line that only quotes a panic doesn't count as a panic", () => {
   assert.equal(judge([[line(5, quote, "INFO"), line(6, quote)]]).outcome, "passed");
 });
 
-test("in an older run, a panic is excused only in the start that a step expected to fail", () => {
+test("in a run of an earlier version, a panic is excused only in the node start that a step expected to fail", () => {
   const before = (recording: Recording) =>
     recording.at(8_000, "node.ended", { node: "validator-0", start: 1, expected: true, why: "", allowed: true });
   assert.equal(judge([[panic(7)]], { before }).outcome, "passed");
@@ -208,7 +208,7 @@ test("the log-errors check doesn't judge missing logs, and names a truncated log
   assert.match(judge([[cutNote()]]).summary, /the oldest lines of validator-0 are gone/);
 });
 
-test("a log in which every error differs gives a bounded result that keeps the rarest", () => {
+test("the result for a log with hundreds of different errors is limited in size, and keeps the rarest", () => {
   const noise = Array.from({ length: 600 }, (_, i) => line(5, `no ${word(i >> 1)}`));
   const { summary, warnings = [] } = judge([[...noise, line(80, "disk full")]]);
   assert.equal(summary, "601 errors in more than 100 groups");

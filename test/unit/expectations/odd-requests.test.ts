@@ -71,7 +71,7 @@ test("a process or disk fault excuses a failed request, but a link or clock faul
   for (const fault of ["partition", "delay", "clock-offset"]) assert.deepEqual(found(fault), ["status-5xx"], fault);
 });
 
-test("status 500 counts as the known bug only for the routes and requests that can cause that fault", () => {
+test("status 500 counts as the known bug only for the routes and requests that can cause that bug", () => {
   const found = (route: string, oddity: string, said: string) => judge({ route, oddity, said, status: 500 }).found[0];
   const [noParent, noFunds] = ["Parent header ID not found for child=00", "Wallet does not have enough funds"];
   assert.equal(found("GET /cryptarchia/headers", "unknown", noParent), "refusals-are-500");

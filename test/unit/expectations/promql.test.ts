@@ -11,7 +11,7 @@ const EMPTY: Answer = { values: {}, error: null };
 const TIMEOUT: Answer = { values: {}, error: "its answer took longer than 5s" };
 const PARTIAL: Answer = { ...GOOD, error: "the answer was incomplete: a store is down" };
 
-/** Judges `lag < 1` over a window of 60 s. @param answerAt returns null if nobody asks any more */
+/** Judges `lag < 1` over a window of 60 s. @param answerAt returns null for a second in which no query is sent */
 function judge(answerAt: (second: number) => Answer | null, options: object = {}) {
   const recording = new Recording(planOf({ validators: 1, executors: 0 }));
   recording.at(0, "chain.scheduled", { chainStart: 0, slotMs: 2_000 });

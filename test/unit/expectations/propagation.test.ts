@@ -166,7 +166,7 @@ test("the why command names the leader that a log shows, and counts a node's blo
   assert.match(lookUp("validator-2", history)[0]?.fate ?? "", /; the chain has 0 of its 12 blocks$/);
 });
 
-test("two proposals of one node for one slot are a contradiction, but one block of two nodes is not", () => {
+test("two proposals by one node for one slot are a contradiction, but one block proposed by two nodes is not", () => {
   const twice = record({ earlier: 0 });
   const check = () => EXPECTATIONS["no-contradiction"].judge(twice.evidence(), {});
   twice.at(70_000, "block.proposed", { node: "validator-0", block: "b1" });
@@ -216,7 +216,7 @@ test("a node whose blocks reach nobody is a known bug only after a quick restart
   assert.deepEqual(judged(16_000, "no peers"), ["failed", undefined]);
 });
 
-test("a node whose blocks are lost after a quick restart is reported, as a known bug only if gossip never carried them", () => {
+test("blocks lost after a quick restart are reported, and are a known bug only if gossip never carried them", () => {
   const node = "validator-2";
   const judged = (wasGossiped: boolean) => {
     const recording = new Recording(plan).boot().opened(2, 0);
@@ -225,7 +225,7 @@ test("a node whose blocks are lost after a quick restart is reported, as a known
     recording.at(3_600, "node.answered", { node, start: 2 });
     const propose = (by: string, block: string, slot: number) =>
       recording.at(slot * 1_000 + 900, "block.proposed", { node: by, block, at: slot * 1_000 + 100 });
-    // Its first 80 blocks get into the chain, which hides the loss of the last 22 in its total.
+    // The node's first 80 blocks get into the chain, so its total hides the loss of the last 22.
     for (let height = 1; height <= 102; height++) {
       const slot = 2 + 5 * height;
       const isOwn = height <= 80;

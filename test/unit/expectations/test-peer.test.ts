@@ -29,18 +29,18 @@ function judge(...data: readonly object[]) {
   return [judgement.outcome, ...(judgement.violations ?? []).map(({ kind }) => kind)].join(" ");
 }
 
-test("a block that reaches the proof shows a skipped rule only if the node names another flaw first", () => {
+test("a block that reaches the proof check shows a skipped rule only if the node logs another flaw first", () => {
   const skipped = tried({ outcome: "rule-skipped", isFromLog: true });
   assert.equal(judge(skipped, tried({ case: "false-leader-proof" })), "inconclusive");
   assert.equal(judge(skipped, tried({ case: "slot-of-parent", isFromLog: true })), "failed rule-skipped");
 });
 
-test("an invalid block that a node shows later fails the run, but the true block of a copy doesn't", () => {
+test("the run fails if a node later shows an invalid block, but not if it shows a damaged copy's original", () => {
   assert.equal(judge(tried({ block: "a" }), seen("a")), "failed invalid-block-taken");
   assert.equal(judge(tried({ block: "a", isCopy: true }), seen("a", node)), "passed");
 });
 
-test("a visit passes only if it ends with true blocks, and with no invalid one on a side branch", () => {
+test("the test peer's visit passes only once the peer has left and no node has taken an invalid block", () => {
   const visit = [{ type: "peer.joined", node, source: "validator-1" }, tried({ block: "a" })];
   assert.equal(judge(...visit), "inconclusive");
   assert.equal(judge(...visit, { type: "peer.left", node, taken: [] }), "passed");
@@ -50,12 +50,12 @@ test("a visit passes only if it ends with true blocks, and with no invalid one o
   );
 });
 
-test("a block without a maker fails the run, unless a node that ended may have made it", () => {
+test("a block that no node proposed fails the run, unless a node that ended may have proposed it", () => {
   assert.equal(judge(tried({}), seen("a", node), seen("b")), "failed foreign-block");
   assert.equal(judge(tried({}), seen("a", node), seen("b"), { type: "node.ended", node }), "passed");
 });
 
-test("a node fails if it takes no true block after the cases, or grows by more than 256 MiB", () => {
+test("a node fails if it accepts no valid block after the invalid ones, or its memory grows by over 256 MiB", () => {
   const last = { type: "peer.proved", node, by: "gossip", block: "a", isTaken: false, isLast: true, since: 0 };
   assert.equal(judge(tried({}), last), "failed true-block-refused");
   const grown = (mib: number) => ({ type: "peer.measured", node, grownBytes: mib * 2 ** 20 });
@@ -63,7 +63,7 @@ test("a node fails if it takes no true block after the cases, or grows by more t
   assert.equal(judge(tried({}), grown(257)), "failed memory-grew");
 });
 
-test("a plan with a peer is refused without the add-on, in containers, and on nodes that others run", () => {
+test("a plan with a test peer is refused without the add-on, in containers, and on attached nodes", () => {
   const local = { ...PLAN, deployer: "local" };
   assert.equal(whyNoPeer(local, { chain: logosChain }), null);
   const chain = { ...logosChain, peer: () => ({ ...logosPeer, lacks: () => "the add-on is missing" }) };

@@ -11,13 +11,13 @@ const EMBEDDED = { ...REAL, evictsWhenLeading: false, reportsIncluded: true };
 
 interface Story {
   readonly rules?: typeof REAL | null;
-  /** Happens before `A` accepts the transaction at 100 s, or between that and the question at 112 s. */
+  /** Records events before `A` accepts the transaction at 100 s, or between then and the mempool query at 112 s. */
   readonly before?: (it: Recording) => unknown;
   readonly between?: (it: Recording) => unknown;
-  /** The nodes that have it then. */
+  /** The nodes that have the transaction at the time of that query. */
   readonly pending: readonly string[];
   readonly options?: object;
-  /** The height of the block that has it in the end. */
+  /** The height of the block that finally includes the transaction. */
   readonly height?: number;
 }
 

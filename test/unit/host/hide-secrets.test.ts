@@ -58,7 +58,7 @@ test("redaction changes only the bytes of a secret, in any encoding of the file 
     ),
   ]);
   for (const [name, before, after] of cases) {
-    // Each file is alone, because it must not depend on another one that shows the secret.
+    // Each file gets its own folder, because redaction must not depend on finding the secret in another file.
     const path = join(scratch(t), name);
     writeFileSync(path, before);
     assert.deepEqual(hideSecretsIn(join(path, ".."), new Secrets({ DB_PASSWORD: secret })), []);

@@ -68,7 +68,7 @@ test("the TCP proxy resets the client if the server resets the connection or isn
   await assert.rejects(buffer(dial()), { code: "ECONNRESET" });
 });
 
-test("a proxyed port carries UDP too, and drops it while the link is cut", onLinux, async (t) => {
+test("a proxied port carries UDP too, and drops it while the link is cut", onLinux, async (t) => {
   const [a, b] = [createSocket("udp4").bind(0, "127.0.0.2"), createSocket("udp4").bind(0, "127.0.0.3")];
   await Promise.all([once(a, "listening"), once(b, "listening")]);
   const relay = new Relay();

@@ -78,7 +78,7 @@ test("the relay's time server gives each node the time with that node's clock of
   assert.deepEqual([await minutesAhead(nodes[0]?.time), await minutesAhead(nodes[1]?.time)], [0, -10]);
 });
 
-test("two relays carry a link through a tunnel, as those of pods do", async (t) => {
+test("two relays carry a link through a tunnel, as the relays of pods do", async (t) => {
   const [a, b, spare] = [await socketOf(t), await socketOf(t), await socketOf(t)];
   await spare.close();
   const far = await opened(t, {

@@ -34,7 +34,7 @@ test("the SNTP server replies with this machine's time and ignores invalid reque
   }
 });
 
-test("the SNTP server never tells a time near the start of a slot, which would cost real nodes slots (slow)", async (t) => {
+test("the SNTP server never reports a time near a slot's start, as real nodes would miss slots (slow)", async (t) => {
   const [host = "", port = ""] = (await timeServer("127.0.0.1"))?.split(":") ?? [];
   const client = createSocket("udp4");
   t.after(() => client.close());

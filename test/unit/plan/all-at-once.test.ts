@@ -7,7 +7,7 @@ import { allRefused, RefusedPlan } from "../../../lib/plan/written.ts";
 import { registry } from "./registry.ts";
 import { problemsOf, scenarioFolder } from "./scenario-files.ts";
 
-/** A scenario that `build()` refuses, and that would still be refused after correcting those problems. */
+/** A scenario that `build()` refuses, and that has further problems besides those that `build()` finds. */
 interface Case {
   readonly what: string;
   readonly calls: readonly string[];

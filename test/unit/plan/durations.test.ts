@@ -48,6 +48,6 @@ test("a small number without a unit gets a warning with its line, in any option"
   }
 });
 
-test("a unit, whole seconds in milliseconds, and a value that a flag replaces get no warning", () => {
+test("a duration gets no warning if it has a unit, is a multiple of 1,000 ms, or is overridden by a flag", () => {
   assert.deepEqual([...warningsFor("10ms"), ...warningsFor(2_000), ...warningsFor("2s", 90_000)], []);
 });

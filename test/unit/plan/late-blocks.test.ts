@@ -79,7 +79,7 @@ test("plan warns that losses add up over the hops of a chain topology, and names
   assert.deepEqual(warnings("networkFull", 0.3), []);
 });
 
-test("the default limit of convergence follows from the slots, the block rate and the faults", () => {
+test("the convergence check's default limit depends on the slot length, the block rate and the faults", () => {
   const limit = (plan: ScenarioBuilder) =>
     resolved(plan.expectConvergence()).plan.expectations.find(({ kind }) => kind === "convergence")?.options[
       "withinMs"

@@ -82,7 +82,7 @@ test("comparing runs with equal seeds reveals a regression that the spread betwe
   assert.equal(outcome(runs("a", before), runs("b", after)), "noise");
 });
 
-test("a regression can't hide by making the runs erratic, or by losing a figure", () => {
+test("a regression is detected even if the new runs are erratic or lack the figure", () => {
   const steady = runs("a", [1_000, 1_020, 990, 1_010, 980]);
   assert.equal(outcome(steady, runs("b", [1_500, 40_000, 2_000, 80_000, 1_400])), "regressed");
   assert.equal(
@@ -94,7 +94,7 @@ test("a regression can't hide by making the runs erratic, or by losing a figure"
   );
 });
 
-test("five seeds that happen to agree don't make a step of one slot in p99 a regression", () => {
+test("a p99 that rises by one slot isn't a regression, even if the five baseline seeds happen to agree", () => {
   const p99 = (seed: string, values: number[]) => runs(seed, values, PLAN, { ...P50, id: "p99" });
   const before = p99("a", [4_123, 4_139, 4_090, 4_150, 4_110]);
   const against = (values: number[]) => outcomeOf(compareRuns(before, p99("b", values), { p99: 10 }));
@@ -116,7 +116,7 @@ test("runs that newly fail are a regression, and a comparison of nothing doesn't
   assert.equal(outcomeOf(compareRuns(runs("a", [1_000]), [], TEN)), "inconclusive");
 });
 
-test("each plan of a matrix is compared with its own baseline, and a new one with none", () => {
+test("each plan of a matrix is compared with its own baseline, and a new plan isn't compared", () => {
   const longer = (nodes: number) => ({ ...standInPlan(nodes), name: "m", durationMs: 123_000 });
   const before = [3, 5].flatMap((nodes) => runs("a", [nodes * 100], { ...standInPlan(nodes), name: "m" }));
   const after = [5, 9, 3].flatMap((nodes) => runs("a", [nodes * 100], longer(nodes)));
@@ -142,7 +142,7 @@ test("a baseline comparison names a plan that only one side ran, also in its ver
   assert.match(comparisonVerdict(comparisons, paper()), /^NO REGRESSION .*; not compared: fresh and gone$/m);
 });
 
-test("the number of blocks is neither better nor worse if the runs don't last equally long", () => {
+test("a changed number of blocks counts as neutral if the compared runs differ in length", () => {
   const blocks = { ...THROUGHPUT, id: "blocks", name: "blocks", unit: "" } as const;
   const stepped: Plan = { ...PLAN, workloads: [{ kind: "steps", name: "steps", options: {}, custom: false }] };
   const change = (before: Plan, after: Plan, value: number) =>

@@ -113,7 +113,7 @@ test("the JUnit file is rewritten after each run, with all runs so far and an er
   assert.equal(testsuites.testsuite.testcase[0].error["#text"], "the command ended before these 3 runs had a verdict");
 });
 
-test("a simulated run has its real date and duration in JUnit XML, and its cases add up to that", () => {
+test("JUnit XML gives a simulated run its real date and duration, and its cases add up to that duration", () => {
   const begunAt = Date.parse("2026-11-23T10:00:00.000Z");
   let document = "";
   const write = (text: string) => {

@@ -66,7 +66,7 @@ test("the progress display counts a blob once if it is resubmitted and appears o
   assert.deepEqual(blobs, { sent: 1, dispersed: 1, included: 1, read: 0 });
 });
 
-test("the progress display counts a blob once, and not as included while it is sent again", () => {
+test("the progress display counts a resent blob once, and as included only when the resend is in a block", () => {
   const scheduled = { workload: "data-availability", n: 0, node: "executor-0" };
   const attempt = (blob: string) => [
     event(1, "blob.submitted", { ...scheduled, channel: "c", intended: 1 }),

@@ -49,7 +49,7 @@ test("a passing verdict fills at most 20 rows, however many expectations and adj
   }
 });
 
-test("a failing verdict fills at most 32 rows, however many and long its texts are, and names the command for the rest (slow)", () => {
+test("a failing verdict fits 32 rows whatever its texts, and names the command that shows the rest (slow)", () => {
   const findings = Array.from({ length: 20 }, (_, i) => `${i}: ${LONG}`);
   const log = Array.from({ length: 200 }, (_, i) => `line ${i}`).join("\n    ");
   const error = {

@@ -24,7 +24,7 @@ function hasRelays(deployer: string, chain: Chain): boolean {
   return allowed.includes("link.partition");
 }
 
-test("up puts real nodes behind relays, unless that would undo what the scenario asks for", () => {
+test("the up command puts real nodes behind relays, unless relays conflict with the scenario's settings", () => {
   assert.deepEqual([hasRelays("local", {}), hasRelays("k8s", {})], [true, true]);
   assert.equal(hasRelays("local", { publicNetwork: true }), true);
   assert.equal(hasRelays("local", { settings: { peerSearch: "10s" } }), false);

@@ -13,7 +13,7 @@ function failure(expectation: string, trace: Partial<Trace>, restartedAt = 300_0
   };
 }
 
-test("a node's internal service that has ended explains the requests that its node leaves unanswered, until the node restarts", () => {
+test("the end of a node's internal service explains the node's unanswered requests until it restarts", () => {
   const ended = failure("log-errors", { atMs: 320_000, endsService: true });
   const findings = (later: Failure, first = ended) => bundlesOf([first, later]).length;
   const unanswered = { atMs: 400_000, rule: "no-answer" };

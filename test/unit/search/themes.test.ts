@@ -130,7 +130,7 @@ function forRealNodes() {
   return { first, logos, inRealTime };
 }
 
-test("a search's first round has each short theme, flaw and fault, and each operation but a burst of thousands (slow)", () => {
+test("a search's first round covers every short theme, flaw, fault and operation, except huge bursts (slow)", () => {
   const { first, logos, inRealTime } = forRealNodes();
   const documents = FIRST_ROUND.filter((mix) => !mix.includes("blobs")).map((mix) => {
     const { themes, document, lastProblem } = drawScenario(
@@ -186,7 +186,7 @@ test("all of a search's first trials can be generated for logos nodes, with time
   // The first network of this seed gives one node most of the stake.
   const lopsided = drawScenario(inRealTime, { family: "u1-4", trial: "u1-4" }, logos, ["long-absence"]);
   assert.deepEqual(lopsided.themes, ["long-absence"]);
-  // Nodes often time out after a minute, so the time alone must be sometimes shorter and sometimes longer than that.
+  // Nodes often time out after a minute, so a node must be alone for less than that in some draws, and more in others.
   const aloneMs = Array.from({ length: 8 }, (_, i) => {
     const { document } = drawScenario(inRealTime, { family: `s${i}`, trial: `s${i}` }, logos, ["lone-start"]);
     assert.equal(document.chain?.settings?.downloadGivesUp, true, "only then does a node's download ever fail");

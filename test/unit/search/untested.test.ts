@@ -11,7 +11,7 @@ const written = scenario("calm")
   .build();
 const { plan, customs } = plannerOf(written).resolve(written.document);
 
-/** Returns the untested types after trials that each had this probe of a configuration, and these warnings. */
+/** Returns the untested operation types after these trials. Each has a configuration probe's outcome and warnings. */
 function untestedAfter(...trials: (readonly [outcome: string | null, warnings: readonly Violation[]])[]) {
   const totals = new CoverageTotals();
   for (const [outcome, warnings] of trials) {

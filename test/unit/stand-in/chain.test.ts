@@ -98,7 +98,7 @@ test("a leader skips transactions with too low a fee or the wrong parent", () =>
   assert.deepEqual(removed, [underfunded, unfunded, misplaced]);
 });
 
-test("the storage price stays in idle epochs, and rises by 1 with each epoch of growing use", () => {
+test("the storage price is constant in idle epochs, and rises by 1 with each epoch of growing use", () => {
   const chain = chainWith(1, [1, 2]);
   let tip = chain.genesis;
   const prices = [1, 19, 20, 39, 40].map((slot) => {

@@ -39,7 +39,7 @@ test("since 0.3.0, a channel's configuration has the previous configuration as i
   assert.equal(ledger.channels.get(ID)?.message, ZERO);
 });
 
-test("since 0.4.0, a declaration's id comes from its key, and its withdrawal needs its epoch but no note", (t) => {
+test("since 0.4.0, a declaration's id derives from its key, and a withdrawal needs the epoch but no note", (t) => {
   const { ledger, apply } = release(t, "0.4.0-rc.2");
   const zk_sig = zkSign(ID, [blend.public, blend.public]);
   const declared = { service_type: "BN", locators: [], provider_id: signing.public, zk_id: blend.public };

@@ -20,6 +20,6 @@ test("each graph uses the name that its metric has on each kind of node", () => 
 
 test("every metric of the embedded node has a graph, except one that means something else on real nodes", () => {
   const without = METRIC_NAMES.filter((name) => !GRAPHS.some(({ names }) => names.embedded === name));
-  // Real nodes add up all its values. The graph of mempool_transactions_pending shows the same on embedded ones.
+  // Real nodes add up all values of this metric. For embedded nodes, mempool_transactions_pending shows the same.
   assert.deepEqual(without, ["tx_mempool_pending_items"]);
 });

@@ -8,7 +8,7 @@ import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 const BEARER = 'Bearer realm="https://registry.test/token",service="test"';
 const ADA = { username: "ada", password: "secret" };
 
-/** Asks a registry that lacks the repository. @param statusFor its answer to a request with this authorization */
+/** Queries a registry that lacks the repository. @param statusFor the registry's status for an authorization header */
 function ask(statusFor: (authorization: string) => number, login: RegistryLogin | null = ADA, challenge = BEARER) {
   const answer: typeof fetch = async (url, request) => {
     const { href } = url as URL;

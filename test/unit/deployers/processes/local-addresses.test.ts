@@ -13,7 +13,7 @@ import { registryOf } from "../../../support/simulate.ts";
 
 const names = (count: number) => Array.from({ length: count }, (_, i) => `validator-${i}`);
 const never = new AbortController().signal;
-/** Returns a run's id that no other process uses, so that nobody else takes its addresses. */
+/** Returns a run id that is unique to this process, so that no other process takes the run's addresses. */
 const own = (runId: string) => `${runId}-${process.pid}`;
 
 async function listen(port: number, host?: string) {

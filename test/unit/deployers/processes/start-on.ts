@@ -106,7 +106,7 @@ export async function startOn(
   };
 }
 
-/** Here, a plan's snapshot is already unpacked, with a folder for each node. */
+/** Maps each node to its saved state. In these tests, a snapshot is already unpacked into one folder per node. */
 function statesIn(folder: string): ReadonlyMap<string, string> {
   return new Map(readdirSync(folder).map((node) => [node, join(folder, node)]));
 }

@@ -128,7 +128,7 @@ describe("a supervisor and its runner", () => {
   });
 
   it("the runner tries a port-forward if a stream falls silent before its node has started (slow)", async (t) => {
-    // A firewall that closes lets the first update through, and drops the rest without an error.
+    // The server imitates a firewall that lets the first update through, and then drops the rest without an error.
     const first = { base64: "", place: { id: "", offset: 0 }, state: { start: 0, exit: null } };
     const port = await listening(
       t,
@@ -215,7 +215,7 @@ it("a request's time limit starts when it leaves the runner's queue", async (t) 
   const clock = new VirtualClock();
   const { api } = await gatewayTo(t, 0, await listening(t, node), clock);
   const transport = new NodeProxy(api, "tests").transport("validator-0", "pod-0");
-  // These hold up the queue for 250 ms.
+  // These hanging requests block the queue for 250 ms.
   const hanging = { ...INFO, path: "/hang", signal: t.signal };
   void Promise.allSettled(Array.from({ length: 64 }, () => transport.request(hanging)));
   const [{ text }] = await Promise.all([transport.request({ ...INFO, timeoutMs: 100 }), clock.drive(clock.sleep(260))]);

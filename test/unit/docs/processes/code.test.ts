@@ -79,12 +79,12 @@ test("fragments in README and docs can be planned", async (t) => {
   const cwd = scratch(t);
   for (const [i, { at, text }] of fragments().entries()) {
     if (/\bchaos\b|withNodeKind/.test(text)) continue;
-    // Each has its own name, because a process imports a file only once.
+    // Each fragment gets its own file name, because a process imports a file only once.
     writeFileSync(join(cwd, `${i}.scenario.ts`), around(text));
     const nodes = text.includes(".chainWith(") ? ["--node-kind", "logos"] : [];
     const backend = text.includes('"promptness"') ? ["--backend", "sim"] : [];
     const { code, stderr } = await ask(["plan", `${i}.scenario.ts`, ...nodes, ...backend], { cwd });
-    // A fragment may need more, such as a workload for its expectation to judge. The page's reader adds that.
+    // A fragment may be incomplete: its expectation may need a workload, for example, which the reader would add.
     const lacks = /NR-PLAN-EXPECTATION|NR-PLAN-VALUE .*there is no/.test(stderr);
     assert.ok(code === 0 || lacks, `${at}: ${stderr}`);
   }

@@ -77,7 +77,7 @@ test("a proof that takes longer than a slot is reported as a problem even withou
   assert.match(foldMachineTrouble(recorded(2_100, [0, 0]).events)[0] ?? "", /no block is ready within its slot of 2s/);
 });
 
-test("traffic is reduced until its proofs take half of the nodes' time, or of the cores that block proofs leave", () => {
+test("traffic is reduced until its proofs take half of the nodes' time, or all proofs half of the cores", () => {
   const demand = { proofMs: 1_000, txsPerMs: 0.004, blocksPerMs: 0.0002, nodes: 4 };
   assert.deepEqual(shareCarried({ ...demand, cores: undefined }), { share: 0.5, of: "each node's time" });
   assert.deepEqual(shareCarried({ ...demand, cores: 2 }), { share: 0.2, of: "this machine's 2 cores" });

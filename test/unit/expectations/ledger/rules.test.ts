@@ -98,7 +98,7 @@ test("in the ledger model, a withdrawal unlocks its declaration's note, and a co
   assert.deepEqual(kinds, []);
 });
 
-test("after an unknown operation, the ledger model judges only what that can't have changed", () => {
+test("after an unknown operation, the ledger model judges only state that the operation can't have changed", () => {
   const unknown = tx("t1", { type: "unknown", name: "opcode 99", touches: ["notes"] });
   const { kinds } = replayed([unknown], [tx("t2", pay("new", note("x", "a", 5))), tx("t3", message("m", "wrong"))]);
   assert.deepEqual(kinds, ["channel-forked"]);

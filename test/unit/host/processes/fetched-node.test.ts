@@ -7,7 +7,7 @@ import test, { type TestContext } from "node:test";
 import { type FetchOptions, fetchedNode } from "../../../../lib/host/runtime/fetched-node.ts";
 import { scratch } from "../../../support/program.ts";
 
-/** Creates a package whose Node is a script, and an npm that hands it out. */
+/** Creates a package in which a script replaces Node, and a fake npm that delivers this package. */
 function prepare(t: TestContext, script = "echo v24.1.2") {
   const lab = scratch(t);
   mkdirSync(join(lab, "package/bin"), { recursive: true });

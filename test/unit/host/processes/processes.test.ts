@@ -114,7 +114,7 @@ test("ps: programs whose environment is hidden belong to the run of their parent
   const [runId, other] = [newRun(), newRun()];
   const hidden = "env -i /bin/sleep";
   const node = sleeper(runId, "a", `${hidden} 601 & (${hidden} 602 &); exec sleep 600`);
-  // A guardian's tools stay in its group, and its nodes get their own.
+  // A guardian's tools stay in its process group, and its nodes get their own groups.
   const guardian = spawn("/bin/bash", ["-c", `${hidden} 604 & set -m; ${hidden} 605 & exec sleep 606`], {
     env: { PATH: "/usr/bin:/bin", ...markVariables({ runId: other, role: "guardian" }) },
     stdio: "ignore",

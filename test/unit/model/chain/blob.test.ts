@@ -52,7 +52,7 @@ test("recovering a blob from too few shares reports how many are needed", () => 
 test("a flipped bit anywhere in a share's column is detected, and the error names the share", () => {
   const { shares } = encodeBlob(random.bytes(31), 4, 2);
   for (const share of shares) {
-    // Only a copy is really checked, because the encoder vouches for its own shares.
+    // Verify a copy, because the check is skipped for shares that the encoder itself created.
     assert.deepEqual(verifyShare({ ...share }), { ok: true });
     for (let bit = 0; bit < share.column.length * 8; bit++) {
       const column = Uint8Array.from(share.column);

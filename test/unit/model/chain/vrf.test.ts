@@ -53,7 +53,7 @@ for (const [index, example] of EXAMPLES.entries()) {
 
 test("VRF proofs from random keys verify even when they aren't cached", () => {
   for (let i = 0; i < 50; i++) {
-    // Only the original key's draws are cached, not those of a copy.
+    // Copy the key, because proofs are cached only for the original key object.
     const key = { ...vrfKey(deriveBytes("vrf", "key", i)) };
     const alpha = deriveBytes("vrf", "input", i);
     const { proof, output } = vrfProve(key, alpha);

@@ -42,7 +42,7 @@ test("a check stays failed if host problems leave even one of its violations une
   assert.equal(outcome(late(95, 115), late(150, 170)), "failed");
 });
 
-test("a limit on the number of violations is excused if it holds without those that host problems explain", () => {
+test("exceeding the allowed number of violations is excused if host problems explain the excess", () => {
   const cases = [late(150, 170), late(95, 115), late(200, 210)];
   const isExcused = (allowed: number) => excuses.explains(excuses.decisive(cases, allowed) ?? {});
   assert.deepEqual([1, 2].map(isExcused), [false, true]);

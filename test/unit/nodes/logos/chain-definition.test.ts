@@ -261,7 +261,7 @@ test("publicNetwork gives the nodes the public network's values, except those th
   assert.partialDeepStrictEqual(planned(options).chain?.settings, { initialDownload: true, bootstrapPeriodMs: 3.6e6 });
 });
 
-test("publicNetwork names either testnet, and true means testnet 0.2", () => {
+test("publicNetwork accepts the name of either testnet, and true means testnet 0.2", () => {
   for (const [publicNetwork, k, target, name] of [
     [true, 120, 512, "testnet-0.2"],
     ["testnet-0.2", 120, 512, "testnet-0.2"],

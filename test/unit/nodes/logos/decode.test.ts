@@ -21,7 +21,7 @@ test("the computed minimum fee of a funded inscription is the one that a real no
     { opcode: 17, payload: inscription },
     { opcode: 0, payload: { inputs: [NOTE], outputs: [{ value: 9_998_840, pk: KEY }] } },
   ]);
-  // The node took 1,160 units for it, with a reserve of 12 %.
+  // The node charged 1,160 units for the inscription, including a reserve of 12 %.
   assert.equal(Math.ceil(Number(fee.least) * 1.12), 1_160);
 });
 

@@ -21,7 +21,7 @@ import recorded from "./recorded/release-0.4.json" with { type: "json" };
 
 const DIALECT = must(dialectsOf("0.4.0-rc.2")?.[0], "a dialect");
 const { header, mantle_tx: tx } = recorded.block;
-/** The recorded transaction paid this fee and 12 % more: 1,984. */
+/** The minimum fee. The recorded transaction paid 12 % more, which is 1,984. */
 const LEAST_FEE = 646 + 1_125;
 
 const notesOf = ({ notes }: Pick<typeof recorded.genesis, "notes">) =>

@@ -11,7 +11,7 @@ import { logosOperations } from "../../../../lib/nodes/logos/transactions/acts.t
 import { replay } from "../../../support/doctor.ts";
 import { planOf } from "../../../support/recording.ts";
 
-/** Returns the message with which a run gives up if a node answers so; undefined if it goes on. */
+/** Returns the message with which a run gives up if a node sends this response; undefined if the run continues. */
 async function givenUp(status: number, text: string, ask: (client: NodeClient) => unknown, explains404 = true) {
   const node: Transport = {
     request: async () => ({ status, text }),
@@ -46,7 +46,7 @@ test("a missing route, or one that can't parse the request, gives an error inste
   assert.equal(await givenUp(500, "Wallet does not have enough funds", pay), undefined);
 });
 
-test("a missing balance route isn't mistaken for an empty wallet, except on releases that answer both alike", async () => {
+test("a missing balance route isn't mistaken for an empty wallet, unless both give the same response", async () => {
   assert.match((await givenUp(404, "", balance)) ?? "", /^GET \/wallet\/\{pk\}\/balance: the node has no such route/);
   assert.equal(await givenUp(404, '{"message":"not found"}', balance), undefined);
   assert.equal(await givenUp(404, "", balance, false), undefined);
@@ -58,7 +58,7 @@ test("a response that is empty, isn't JSON or writes an id differently is report
   assert.equal(await givenUp(200, '{"hash":"3vQB"}', pay), `${PAY}: the field hash is "3vQB": not 64 hex digits`);
 });
 
-test("a node that names its role in Blend differently isn't taken for one without a role", async () => {
+test("a node that reports its Blend role in an unknown field isn't mistaken for a node without a role", async () => {
   const role = async (client: NodeClient) => (await client.blendRole?.())?.isCore;
   assert.equal(await givenUp(200, '{"core":{}}', role), "GET /blend/info: the field core_info is missing");
   assert.equal(await givenUp(200, '{"core_info":null}', role), undefined);

@@ -61,7 +61,7 @@ test("a request to withdraw a service declaration contains only the declaration'
   assert.deepEqual(requests, [`POST /sdp/withdrawal "${A}"`]);
 });
 
-test("a transaction for Blend goes to its own route, and a release without it says so", async (t) => {
+test("a Blend transaction uses its own route, and the client reports it if a release lacks that route", async (t) => {
   const tx = { id: A, body: { ops_proofs: [] } };
   const { services, requests } = await facing(t, A);
   assert.equal(await services.disperse(tx), null);

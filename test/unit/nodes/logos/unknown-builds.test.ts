@@ -109,7 +109,7 @@ test("an unknown build refuses snapshots and settings that its template lacks, s
   assert.deepEqual([setting?.path, snapshot?.code, rest], ["chain.settings", "NR-SNAPSHOT-FIT", []]);
 });
 
-test("with Blend, a deployment template gets the lottery that the rules for activity proofs assume", () => {
+test("with Blend, a deployment template gets the lottery settings that the activity-proof rules assume", () => {
   const other = { activity_threshold_sensitivity: 3, message_frequency_per_round: 0.1 };
   const template = withValues(parseYaml(RECORDED, "template"), other);
   const filled = fillTemplate(template, { ...PLAN, chain: { blend: { ...DEFAULT_BLEND, providers: 2 } } }, "template");

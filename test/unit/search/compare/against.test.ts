@@ -41,7 +41,7 @@ test("doubled CPU time per block is reported as a difference, but noise isn't", 
   assert.equal(differs(10, 3), false);
 });
 
-test("a figure that doubles between builds is unconfirmed, not noise, while too few pairs of runs can prove it", () => {
+test("a figure that doubles between builds is unconfirmed, not noise, if there are too few runs to prove it", () => {
   const pairs = [160, 240, 180, 220].map((cost) => ({ old: { "CPU per block": 100 }, new: { "CPU per block": cost } }));
   assert.equal(compareMetrics(pairs)[0]?.outcome, "unconfirmed");
 });
@@ -74,12 +74,12 @@ test("a bug that one shard saw on the old build counts as old in all shards", ()
   });
 });
 
-test("the verdict of a build comparison counts the differences that too few runs have confirmed", () => {
+test("the verdict of a build comparison counts the differences that are still unconfirmed", () => {
   const { verdict, why } = comparedVerdict(outcomeWith([{ state: "unconfirmed", name: "relation GET /a height" }]));
   assert.deepEqual([verdict, why], ["passed", "nothing new; 1 unconfirmed change"]);
 });
 
-test("a shard that only presumes that the old build has a bug doesn't overrule another shard's proof", () => {
+test("one shard's presumption that a bug is old doesn't overrule another shard's proof that it is new", () => {
   const presumed = outcomeWith([{ state: "in both", name: "known bug a", isWeak: true }]);
   const proven = outcomeWith([{ state: "new", name: "known bug a" }]);
   assert.equal(comparedVerdict(joinOutcomes([presumed, proven])).why, "1 new: known bug a");

@@ -103,7 +103,7 @@ test("a new build counts as leaking files only if each of its nodes opens many m
   assert.deepEqual([leaks(33, 70, 34), leaks(70, 70, 72), leaks(70, 33, 33)], [[], [], []]);
 });
 
-test("in a mixed network the new build gets most of the stake and the faults, and swapping gives them to the old", () => {
+test("a mixed network gives most stake and faults to the new build, or to the old if the builds are swapped", () => {
   const builds = { old: { name: "old", nodes: [] }, new: { name: "new", nodes: [] } };
   const newNodes = (firstStake: number, targets: string[], isSwapped = false) => {
     const { document } = scenario("a")

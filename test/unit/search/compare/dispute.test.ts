@@ -5,11 +5,11 @@ import { Dispute } from "../../../../lib/search/compare/dispute.ts";
 import type { Disagreement } from "../../../../lib/search/observed.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 
-/** Names who disagrees in a run. In `reversed`, each build says what the other said at first. */
+/** Names who disagrees in a run. In `reversed`, each build gives the answer that the other gave in the first run. */
 type Outcome = "builds" | "reversed" | "old nodes" | "nobody" | "crash" | "error";
 type Outcomes = Record<"swap" | "repeat" | "control", Outcome> & { first?: Outcome[] };
 
-/** Makes the runs that a disagreement asks for, in one scenario after the other. Returns its state and their number. */
+/** Makes the runs that a disagreement needs, scenario by scenario. Returns its state and the number of runs. */
 function decided(scenarios: Outcomes | Outcomes[], more: Partial<Disagreement> = {}, isNoisy = false) {
   const disagreement: Disagreement = {
     topic: "value",

@@ -32,7 +32,7 @@ function panicking(locations: readonly string[], message = "queue is closed", si
   return { verdict: "failed", why: "", failures: traced(failures, { ...remains, history: foldHistory(remains) }) };
 }
 
-/** Returns what a run of the old build doesn't excuse. */
+/** Returns the observations in the new build's run that the old build's run doesn't excuse. */
 function newIn(mine: Trial, old: Trial) {
   return observationsOf(mine).filter((one) => showing(one, mine)(old) !== true);
 }

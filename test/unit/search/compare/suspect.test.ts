@@ -43,7 +43,7 @@ function results() {
   };
 }
 
-/** Suspects what `showing` shows. Scenarios have numbers, and a higher one is longer. */
+/** Creates a suspect for the bug in the trial that `showing` returns. A scenario with a higher number is longer. */
 function suspecting(showing: () => Trial, { side = "new" as Side, isPresumedOld = false } = {}) {
   const table = results();
   const shown = { new: new Shown(), old: new Shown(), mixed: new Shown() };
@@ -80,7 +80,7 @@ function suspecting(showing: () => Trial, { side = "new" as Side, isPresumedOld 
     }
     return runs;
   };
-  /** Adds trials with what the new and the old build showed in each. Null is no run. */
+  /** Adds trials. Each pair says whether the new and the old build showed the bug; null means no run. */
   const addTrials = (pairs: readonly (readonly [mine: boolean, old: boolean | null])[]) => {
     for (const [mine, old] of pairs) {
       const number = 100 + sample.length;
@@ -140,7 +140,7 @@ test("a bug of both builds is rarely called new, even if the old build runs only
   }
 });
 
-test("the repeats of a bug start together after one run of the old build, if it is frequent or breaks a rule", () => {
+test("a frequent bug or a rule violation gets all its repeats at once, after one run of the old build", () => {
   const afterControl = (showing: () => Trial, isFrequent: boolean) => {
     const { run, addTrials } = suspecting(showing);
     run(1, "old", clean);
@@ -223,7 +223,7 @@ test("two generic panics in one file are tracked separately, so that a frequent 
   assert.notDeepEqual(keysAt(10), keysAt(200));
 });
 
-test("a generic panic may move to another line, but one of the old build doesn't excuse two of the new one", () => {
+test("a generic panic may change its line, but one panic in the old build doesn't excuse two in the new build", () => {
   const at = (...lines: number[]) =>
     runWith(
       lines.map((line) => `panic in a/lib.rs:${line}:5: index out of bounds`),
@@ -255,7 +255,7 @@ test("two panics from one source line in one run are counted separately if their
   );
 });
 
-test("an operation that the old build lost in another scenario excuses the new build only if its loss doesn't repeat", () => {
+test("an operation that the old build lost in another scenario excuses only a new loss that doesn't repeat", () => {
   const after = (mine: () => Trial, old: () => Trial) => {
     const { suspect, run, decide } = suspecting(missed);
     run(9, "old", missed);
@@ -299,7 +299,7 @@ test("a lost operation counts as an old bug everywhere only after both builds ha
   assert.equal(suspect.state, "in both");
 });
 
-test("scenarios in which both builds miss a deposit don't excuse one in which only the new build does", () => {
+test("deposits that both builds miss don't excuse a scenario in which only the new build misses one", () => {
   const { suspect, see, run, decide } = suspecting(missed);
   decide((side) => (side === "new" ? missed() : taken()));
   for (const number of [2, 3, 4]) {
@@ -312,7 +312,7 @@ test("scenarios in which both builds miss a deposit don't excuse one in which on
 const split = () => runWith(["exit"], { isCut: true }, "compatibility");
 const joined = () => runWith([], { sometimes: { compatibility: true } });
 
-/** Tests all ways of two builds together. */
+/** Tests every way in which two builds can run together: mixed networks, upgrade and rollback. */
 async function together(make: (way: Way, side: Side) => Trial, isOld = () => false) {
   const table = results();
   const scenarios = {
@@ -332,7 +332,7 @@ async function together(make: (way: Way, side: Side) => Trial, isOld = () => fal
   return { summary: [...WAYS.map((way) => tested.resultOf(way).is), runs].join(" "), isExplained };
 }
 
-test("an incompatibility needs two runs and a control run, and is reported only for its simplest way", async () => {
+test("an incompatibility needs two runs and a control run, and only its simplest form is reported", async () => {
   const breaking = async (...broken: Way[]) =>
     (await together((way, side) => (side === "mixed" && broken.includes(way) ? split() : joined()))).summary;
   assert.equal(await breaking(), "working working working working 3");
@@ -358,7 +358,7 @@ test("a crash that the old build has shown in another scenario proves no incompa
   assert.match((await together(make, () => true)).summary, /^open/);
 });
 
-test("a difference that only some runs sample gets a lower priority, and no more runs once they can't confirm it", () => {
+test("a difference seen in only some runs gets a lower priority, and no more runs once it can't be confirmed", () => {
   const { suspect, run } = suspecting(answering("5"));
   run(1, "old", answering("6"), 2);
   run(1, "new", answering("5"));

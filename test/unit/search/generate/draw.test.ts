@@ -31,7 +31,7 @@ function draws(builder: ScenarioBuilder, length: number, deployer = "sim", famil
 }
 
 test("randomly generated plans pass validation without a warning, and cover every kind of fault (slow)", () => {
-  // Containers have no faults of disks, and only a theme knows the providers of Blend.
+  // Containers don't support disk faults, and only a theme knows which nodes are Blend providers.
   const [ofDisks, ofThemes] = [
     ["disk-full", "power-cut"],
     ["declare", "withdraw"],

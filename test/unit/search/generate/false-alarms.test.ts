@@ -17,7 +17,7 @@ test("the bound on false alarms includes the statistical checks that every plan 
   );
 });
 
-test("each check that takes a probability of false alarms adds at least that to the bound", () => {
+test("each check with a falseAlarm option adds at least that probability to the bound on false alarms", () => {
   const statistical = [...BUILT_IN_EXPECTATIONS.values()].filter(({ options }) => "falseAlarm" in options.entries);
   assert.ok(statistical.length > 0);
   for (const { kind } of statistical) assert.ok(boundOf(kind, { falseAlarm: 0.001 }) >= 0.001, kind);

@@ -107,7 +107,7 @@ test("lists of actions are unchanged after a scenario is printed and loaded agai
   assertSurvives(written, { nodeKind: "logos" });
 });
 
-test("a user's text stays text in a printed scenario, and a secret comes from its variable", () => {
+test("a printed scenario escapes the user's text, and reads a secret from its environment variable", () => {
   const env = { API_TOKEN: "k3v9-x7q2-m8w4-z1p6" };
   const text = '"`\\\n\u2028throw 1';
   const { document } = scenario("text")

@@ -31,7 +31,7 @@ function timed(more: Partial<QueueOptions> = {}) {
   return { queue, makeTrials, purposes: () => queue.table.rows.map(({ purpose }) => purpose) };
 }
 
-test("a search's measurements of one scenario share their runs, and a later one adds only the missing runs", async () => {
+test("measurements of one scenario share their runs, and a later measurement adds only the missing runs", async () => {
   const { queue } = scriptedQueue(() => setImmediate(FAILED), { jobs: 8 });
   await Promise.all([measured(queue, "a", times(3)), measured(queue, "a", times(2), "lead")]);
   assert.equal(queue.table.rows.length, 3);

@@ -19,7 +19,7 @@ const failure = { expectation: "keep-up", finding: "node behind", summary: "" };
 const FAILED: Trial = { verdict: "failed", why: "", failures: [failure] };
 const PASSED: Trial = { verdict: "passed", why: "", failures: [] };
 
-/** Shrinks twenty faults under a rule that says whether a run fails if it has both the wipe and the pause. */
+/** Shrinks a scenario with twenty faults. `outcome` gives a run's result from whether it has the wipe and the pause. */
 async function shrunk(outcome: (hasBoth: boolean) => Trial, { isExact = true, jobs = 2 } = {}) {
   const written = scenario("twenty")
     .topologyWith((t) => t.networkFull().validators(8))
@@ -72,7 +72,7 @@ test("shrinking doesn't switch to another finding of the same expectation", asyn
   assert.deepEqual((await shrunk((hasBoth) => (hasBoth ? FAILED : other))).kinds, ["wipe", "pause"]);
 });
 
-test("a failure that shows every second time shrinks, even among inconclusive runs (slow)", async () => {
+test("shrinking handles a failure that occurs in every second run, even among inconclusive runs (slow)", async () => {
   const random = randomStream("coin");
   const outcome = (hasBoth: boolean) =>
     random.pick<Trial>([hasBoth ? FAILED : PASSED, PASSED, { ...PASSED, verdict: "inconclusive" }]);
@@ -214,7 +214,7 @@ test("outside the simulation, shrinking combines the parallel changes that each 
   );
 });
 
-/** Returns the sizes of the accepted guesses, if the first one fails and the budget ends with its second run. */
+/** Returns the sizes of the accepted guesses. The first guess fails once, and the budget ends during its second run. */
 async function guessedAtEnd(verdict: Trial["verdict"]): Promise<number[]> {
   const written = scenario("slow")
     .topologyWith((t) => t.networkFull().validators(6))
@@ -288,7 +288,7 @@ test("if a network doesn't form, shrinking first removes its traffic and faults"
   );
 });
 
-test("to reproduce a rare failure of an idle network, shrinking runs several times as many blocks as a whole run", () => {
+test("shrinking lengthens an idle network's run to several times as many blocks to reproduce a rare failure", () => {
   const written = scenario("idle")
     .topologyWith((t) => t.validators(3))
     .withRunDuration("5s")
@@ -375,6 +375,6 @@ test("thousands of actions don't hold up the start of shrinking, or the list of 
   const document = withActions(written.document, distinct.slice(1));
   experiments.add({ ...PASSED, run: { document, coverage: {} } } as Trial);
   assert.equal(experiments.needs(withActions(written.document, distinct)).length, 1);
-  // Work for each pair of actions takes minutes. CPU time doesn't depend on the machine's load.
+  // Quadratic work in the number of actions would take minutes. CPU time doesn't depend on the machine's load.
   assert.ok(process.cpuUsage(before).user < 20e6);
 });

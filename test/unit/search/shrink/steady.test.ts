@@ -56,7 +56,7 @@ async function shrunk(fails: (document: WrittenDocument, run: number) => boolean
   return { end, best, ran };
 }
 
-test("shrinking a deterministic failure runs each candidate once, and only one without the fault that causes it", async () => {
+test("shrinking a deterministic failure runs each candidate once, and only one candidate lacks the cause", async () => {
   const { end, best, ran } = await shrunk((document) => stopMs(document) > 0);
   assert.deepEqual([end, faultsOf(best).map(({ kind }) => kind), best.workloads.length], ["smallest", ["stop"], 1]);
   assert.equal(new Set(ran.map((one) => JSON.stringify(one))).size, ran.length);

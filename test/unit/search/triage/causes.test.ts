@@ -65,7 +65,7 @@ function failure(expectation: string, trace: Trace): Failure {
   return { expectation, finding: "", summary: "", trace };
 }
 
-test("one node's symptoms form one finding, and a rule violation hides neither them nor another node's", () => {
+test("one node's symptoms form one finding, and a rule violation hides no node's symptoms", () => {
   const all = [
     failure("ledger", { bug: "ledger", role: "proof", node }),
     failure("keep-up", { bug: "first", role: "symptom", node }),
@@ -116,7 +116,7 @@ test("a network-wide failure is a separate finding if it began well before a sin
   assert.deepEqual([bugs(10_000), bugs(90_000)], [["late node", "left out"], ["late node"]]);
 });
 
-test("a node that exits silently at the same time as another panics doesn't count as a second bug", () => {
+test("a node's silent exit isn't a second bug if another node panics at the same time", () => {
   const bugs = (t: number) => {
     const exit = { start: 1, expected: false, why: "exit code 1", code: 1, signal: null };
     const { events } = new Recording(plan)
@@ -216,7 +216,7 @@ test("a comparison tells panics apart by the later words of their messages, but 
   assert.ok(isAccepted(name, ["finding panic in a.rs: failed to apply the block to the ledger …"]));
 });
 
-test("each broken threshold is a bug of its own, also one with ==", () => {
+test("each violated threshold is a separate bug, including a threshold with ==", () => {
   const failures = (figures: Record<string, number>) => {
     const limits = { "max(w.queue) <": 100, "sum(w.errors) ==": 0, "sum(w.lost) ==": 0 };
     const expectations = [judged("thresholds", { figures, limits })];
@@ -226,14 +226,14 @@ test("each broken threshold is a bug of its own, also one with ==", () => {
     "thresholds (max queue of w)",
     "thresholds (sum errors of w)",
   ]);
-  // Saved scenarios and marks of earlier versions name only the check.
+  // Scenarios and marks that earlier versions saved name only the check.
   assert.deepEqual(failures({ "max(w.queue)": 1, "sum(w.lost)": 2 }).flatMap(withFormerName).map(bugOf), [
     "thresholds (sum lost of w)",
     "thresholds",
   ]);
 });
 
-test("a fault that comes after the last bad sample is no trigger of a broken threshold", async () => {
+test("a fault that comes after the last bad sample doesn't count as the trigger of a violated threshold", async () => {
   const written = scenario("late-fault")
     .topologyWith((t) => t.validators(3))
     .withWorkload({ name: "w", metrics: ["queue"], start: async (ctx) => ctx.metric("queue", 900) })
@@ -249,7 +249,7 @@ test("a fault that comes after the last bad sample is no trigger of a broken thr
   assert.deepEqual([found?.finding, found?.trace?.story?.triggers], ["max queue of w", []]);
 });
 
-test("a node that never catches up after its restart is at fault from the end of that restart", async () => {
+test("the failure of a node that never catches up after a restart is dated to the end of that restart", async () => {
   const stuck = scenario("stuck")
     .topologyWith((t) =>
       t

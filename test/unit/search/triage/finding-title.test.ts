@@ -56,10 +56,10 @@ function documentedKinds(): readonly string[] {
 }
 
 test("every kind of violation has a short title without numbers", () => {
-  // A search shows this warning as a lead.
+  // `frequent-error` is only a warning, but a search shows it as an anomaly.
   const kinds = [...documentedKinds(), "frequent-error"];
   assert.ok(kinds.length > 70, `only ${kinds.length} kinds were read`);
-  // These name the failure of a whole check.
+  // These kinds stand for the failure of a whole check.
   const ofChecks = ["silence", "standstill", "step-failed"];
   const unfit = kinds
     .filter((kind) => !ofChecks.includes(kind))

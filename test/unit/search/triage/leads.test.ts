@@ -36,7 +36,7 @@ function leadsOfErrors(
   return leadsOfWarnings("log-errors", warnings, {}, run.events);
 }
 
-test("a logged error keeps its id whatever data follows its message, and counts on the node that logs it most", () => {
+test("a logged error's id ignores data after its message, and its count comes from the node that logs it most", () => {
   const leads = leadsOfErrors([
     { template: "no block #: Info { lib: # }", counts: { "validator-0": 30, "validator-1": 1 } },
     { template: "no block #: Info { tip }", counts: { "validator-0": 2, "validator-1": 2 } },
@@ -132,7 +132,7 @@ const WRONG = {
 
 type Answers = Partial<Record<"longer" | "plain" | "strict", number | null>>;
 
-/** Follows a lead to its end. Each form of its scenario shows it as often as `answers` says. */
+/** Investigates an anomaly to the end. `answers` says how often each variant of the scenario shows the anomaly. */
 async function followed(
   lead: Partial<Lead>,
   answers: Answers,

@@ -20,13 +20,13 @@ test("a logged error explains its run's anomalies if the chain stalls after it",
   assert.deepEqual([troubleIn(false, price, error, standstill), troubleIn(false, price, error)], ["error", undefined]);
 });
 
-test("a rule violation at the start of a run doesn't explain its anomalies if another failure ended the run", () => {
+test("an early rule violation doesn't explain a run's anomalies if another failure ended the run", () => {
   const fork = failure("agreement", { bug: "fork", role: "symptom", node: "validator-2", atMs: 90_000 });
   const lie = failure("no-contradiction", { bug: "lie", role: "proof", node: "validator-2", atMs: 90_000 });
   assert.deepEqual([troubleIn(true, price, fork), troubleIn(true, price, lie)], ["fork", "lie"]);
 });
 
-test("an invalid transaction that is accepted and then included is one bug, but another flaw is a second one", () => {
+test("accepting and then including an invalid transaction is one bug, but a different flaw is a second bug", () => {
   const wrong = (rule: string, flaw: string, node: string, atMs: number) =>
     failure("operations", { bug: `${rule} ${flaw}`, role: "proof", rule, flaw, node, atMs });
   const bundles = bundlesOf([
@@ -47,7 +47,7 @@ test("a slow chain is a symptom of a node that has stopped leading, but an earli
   assert.deepEqual(["too-few-blocks", "gap-too-long"].map(bugs), [1, 2]);
 });
 
-test("unanswered requests are symptoms of a node that hasn't led since its restart, but not of one that stops later", () => {
+test("unanswered requests are a symptom if the node hasn't led since its restart, but not if it stops later", () => {
   const story = { triggers: [], timeline: [], isAfterRestart: true, restartedAt: 9_000 };
   const broken = (rule: string, node: string, atMs: number) =>
     failure(rule, { bug: rule, role: "proof", rule, node, atMs, story });

@@ -12,7 +12,7 @@ import { scratch } from "../../../support/program.ts";
 const JOB = { type: "file", file: "a.scenario.ts", round: 1 } as const;
 const NEVER = new AbortController().signal;
 
-/** Plays a worker in a pod, whose run has this verdict. @param fetch copies its folder, or says why the pod is lost */
+/** Fakes a pod's worker whose run has this verdict. @param fetch copies the run folder, or says why the pod is lost */
 function pod(verdict: Verdict, fetch: (folder: string) => string | undefined = () => undefined): WorkerProcess {
   const { promise: ended, resolve } = Promise.withResolvers<Awaited<WorkerProcess["ended"]>>();
   const end = () => resolve({ how: "exit code 0", isLost: false });

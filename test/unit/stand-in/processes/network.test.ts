@@ -99,7 +99,7 @@ test("a transfer and an inscription become final on all three nodes", async (t) 
 test("late and restarted nodes catch up with the others", async (t) => {
   const nodes = await network(t, scratch(t), { names: ["a", "b"], chance: [4, 5], k: 10 });
   const [early, late] = nodes as [RunningNode, RunningNode];
-  // If it ignored the restarted node for longer than k blocks take, a fork between them could become final.
+  // If this node ignored the restarted one for longer than k blocks take, a fork between them could become final.
   await early.start({ STAND_IN_PAUSE_FACTOR: "0.02" }).ready();
   await until("some blocks", async () => (await early.info()).height >= 3);
   await late.start().ready();
@@ -127,7 +127,7 @@ test("stand-in peers ignore a restarted node's messages for a while", async (t) 
   const lost = await note(restarting);
   await isHeard(staying, restarting);
   await sleep(1_000);
-  // With only one peer, a real node may stay unheard for minutes. It helps to stay down until the old connection ends.
+  // A restarted real node's only peer may ignore it for minutes. Staying down until the old connection ends helps.
   await restarting.end("SIGKILL");
   await until("the end of the connection", async () => (await peersOf(staying)) === 0);
   assert.equal(await waits(staying, lost), false);

@@ -144,7 +144,7 @@ export function userFile(name: string, ports: Ports, peers: number[]): FileValue
       service: { bootstrap: { prolonged_bootstrap_period: "0.100000000" } },
       leader: { wallet: { funding_pk: fee.public } },
     },
-    // By default the real node asks a public time server. Nothing answers UDP at the number of its API port.
+    // By default the real node asks a public time server. Use the API port instead, where nothing answers UDP.
     time: { backend: { server: `127.0.0.1:${ports.api}`, client: { listening_interface: "127.0.0.1" } } },
     sdp: { wallet: { funding_pk: fee.public } },
     api: { backend: { listen_address: `127.0.0.1:${ports.api}` } },

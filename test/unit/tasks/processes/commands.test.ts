@@ -134,7 +134,7 @@ test("a task that calls process.exit leaves no command behind", async (t) => {
   await until("the command to end", () => processesWith(`MARK=${cwd}`).length === 0, 20_000);
 });
 
-test("console.log stays out of JSON, and a command needn't read its input", async (t) => {
+test("a task's console.log doesn't mix into the JSON output, and a command needn't read its input", async (t) => {
   const { code, stdout, stderr } = await project(t).run("noisy", "--json");
   assert.deepEqual([code, stderr], [0, "hello\n"]);
   for (const line of stdout.trimEnd().split("\n")) assert.equal(JSON.parse(line).task, "noisy");

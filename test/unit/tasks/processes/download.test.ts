@@ -93,7 +93,7 @@ test("reconnects and resumes when a server stops sending (slow)", async (t) => {
   assert.deepEqual(await ranges(server), [null, "bytes=150000-"]);
 });
 
-test("waits for as long as a rate limit asks, and names one that gives no time", async (t) => {
+test("a download waits as long as a rate limit asks, and reports a rate limit that gives no retry time", async (t) => {
   const { get } = await prepare(t);
   const retries: string[] = [];
   assert.equal((await get("limited", { onRetry: (why) => retries.push(why) })).bytes, BYTES);

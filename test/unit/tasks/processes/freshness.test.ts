@@ -64,7 +64,7 @@ const EDITS = {
   protect: (path: string) => fs.chmodSync(path, fs.statSync(path).mode ^ 0o040),
 };
 
-/** Describes all that a program can read at a path. The depth ends circles of links. */
+/** Describes everything that a program can read at a path. The depth limit stops cycles of links. */
 function listing(path: string, depth = 3): unknown {
   const entry = attempt(() => fs.statSync(path));
   const link = attempt(() => fs.readlinkSync(path));
@@ -212,7 +212,7 @@ for (const [what, line] of [
   });
 }
 
-test("a user's file counts even if it is named like a task's record, lock or temporary folder", async (t) => {
+test("a user's file is an input even if it is named like a task's record, lock or temporary folder", async (t) => {
   const paths = ["src/.lint.task.json", "src/.lint.task.lock", "src/.talk.2026-01.part/a"];
   const folder = join(project(t, "mkdir -p .outer.12-345-1.part/src/.talk.2026-01.part"), ".outer.12-345-1.part");
   const tasks = [script("touch $made", { inputs: ["src"] })];
@@ -236,7 +236,7 @@ test("a task runs again if the inputs of a needed task without outputs have chan
   assert.equal(sh(folder, "cat made"), "2\n");
 });
 
-test("an output that has resolved the path of another task's folder still works after that task ran again", async (t) => {
+test("an output with the real path of another task's folder still works after that task runs again", async (t) => {
   const folder = scratch(t);
   const first = script("mkdir $made; echo 1 > $made/a", {}, "first");
   const needs = { tasks: ["first"] };
@@ -252,7 +252,7 @@ test("an output that has resolved the path of another task's folder still works 
   assert.equal((await run(folder, tasks)).outcome, "skipped");
 });
 
-test("an input counts if it is listed by the resolved path of another task's folder", async (t) => {
+test("a task notices changes to an input that is listed by the real path of another task's folder", async (t) => {
   const folder = project(t, "echo 1 > source");
   const tasks = [
     script("mkdir $made; cp source $made", { inputs: ["source"], outputs: { made: "first" } }, "first"),
@@ -298,7 +298,7 @@ test("a task doesn't overwrite what was written to its output's path while it ra
   assert.equal((await run(folder, tasks, true)).outcome, "done");
 });
 
-test("a listed node_modules counts with the packages of its packages", async (t) => {
+test("a node_modules folder that is listed as an input includes its nested node_modules", async (t) => {
   const inner = "app/node_modules/a/node_modules";
   const folder = project(t, `mkdir -p ${inner}; touch app/package.json ${inner}/../package.json ${inner}/b`);
   const tasks = [script("touch $made", { inputs: ["app", "app/node_modules"] })];
@@ -334,7 +334,7 @@ test("an output that is a link to an input doesn't count as altered when that in
   await assert.rejects(run(folder, tasks), { code: "NR-TASK-ALTERED" });
 });
 
-test("under the library, a task runs again after a change to a file that its file imports", async (t) => {
+test("with nomos-run as a library, a task runs again after a change to a file that its module imports", async (t) => {
   const folder = project(t, "echo 'export default 1' > word.mjs");
   const lib = join(import.meta.dirname, "../../../../lib");
   fs.writeFileSync(
@@ -378,14 +378,14 @@ test("a task always runs if it needs one that declares neither inputs nor output
   assert.equal((await run(folder, tasks)).outcome, "done");
 });
 
-test("a variable counts even if it is named like a secret, unless a secret option reads it", () => {
+test("a variable named like a secret still affects a task's digest, unless a secret option reads it", () => {
   const digests = (parts: Partial<TaskDefinition>) =>
     new Set(["a", "b"].map((GAS_TOKEN) => codeDigest(script("true", parts), { GAS_TOKEN }))).size;
   const options = { token: { summary: "a token", variable: "GAS_TOKEN" } };
   assert.deepEqual([digests({}), digests({ options })], [2, 1]);
 });
 
-test("an option counts even if it is named like a secret", async (t) => {
+test("a task runs again when an option changes, even if the option is named like a secret", async (t) => {
   const folder = project(t, "true");
   const outcomes = [];
   for (const token of ["USDC", "USDC", "WETH"]) {
@@ -395,7 +395,7 @@ test("an option counts even if it is named like a secret", async (t) => {
   assert.deepEqual(outcomes, ["done", "skipped", "done"]);
 });
 
-test("a variable counts if its name follows an escape in the task's code", () => {
+test("a variable affects a task's digest even if its name follows an escape sequence in the task's code", () => {
   const [, name = ""] = "printenv\tAFTER_TAB".split("\t");
   const digests = ["a", "b"].map((value) => codeDigest(script("true"), { [name]: value }));
   assert.notEqual(digests[0], digests[1]);

@@ -148,7 +148,7 @@ test("a timeout and kill end a command and its children without ps, and print no
   assert.deepEqual([stdout, stderr], ["SIGTERM\nSIGKILL\nSIGTERM\n", ""]);
 });
 
-test("closing kills what a finished command left behind, on systems that hide such programs (slow)", async (t) => {
+test("closing a shell kills a finished command's leftovers, on systems that hide such programs (slow)", async (t) => {
   const shell = openShell({ folder: "/", env: process.env, clock, signal, killsLeftovers: true });
   const pid = Number((await shell.$`sleep 600 >/dev/null 2>&1 & echo $!`).stdout);
   const left = identify(pid) ?? assert.fail("the program isn't running");
@@ -157,7 +157,7 @@ test("closing kills what a finished command left behind, on systems that hide su
   await until("the program to end", () => lookAt(left) === null);
 });
 
-test("closing doesn't wait for a command's ended children that nobody reaps", async (t) => {
+test("closing a shell doesn't wait for a command's zombie children", async (t) => {
   const folder = scratch(t);
   let waitedMs = 0;
   const counting = { now: () => waitedMs, sleep: (ms: number) => clock.sleep(ms).then(() => void (waitedMs += ms)) };
@@ -183,7 +183,7 @@ test("the start-up files of bash don't change a command's variables", async (t) 
   }
 });
 
-test("large output stays complete, and the error of its command has only the end", async (t) => {
+test("a command's large output stays complete, and its error quotes only the end", async (t) => {
   const folder = scratch(t);
   const { $ } = openShell({ folder, env: process.env, clock, signal, scratch: folder });
   const numbers = Array.from({ length: 500_000 }, (_, i) => `${i + 1}\n`).join("");

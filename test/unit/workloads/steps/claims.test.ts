@@ -4,7 +4,7 @@ import type { StepTools } from "../../../../lib/workloads/steps/tools.ts";
 import { Claims } from "../../../../lib/workloads/steps/wallets/claims.ts";
 
 test("wallet steps send each node at most four concurrent requests that bypass the queue", async () => {
-  // Turns need nothing of a run.
+  // `outOfTurn` uses none of a run's tools, so an empty object is enough.
   const claims = new Claims({} as StepTools);
   const ask = (node: string) => claims.outOfTurn(node, async () => node);
   const answers = await Promise.all(["a", "a", "a", "a", "a", "b"].map(ask));

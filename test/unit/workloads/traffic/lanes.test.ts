@@ -46,7 +46,7 @@ test("a wallet waits until its transaction is in a block, and then spends the ne
   assert.deepEqual(begun(1).signed.tx.ledger.inputs, [note?.id]);
 });
 
-test("without a free wallet, the one whose transaction is deepest in the chain is used early", () => {
+test("if no wallet is free, the wallet whose transaction is deepest in the chain is used early", () => {
   const { lanes, begun, grow } = lanesOf(3);
   const [first, second] = [begun(0), begun(1), begun(2)];
   grow([second], [first]);

@@ -15,7 +15,7 @@ test("a missing transaction is resent to the node with the most stake before it 
   }
 });
 
-test("a wallet reports no missing transactions once the chain has one of its invalid ones, however late", () => {
+test("a wallet reports no missing transactions once the chain includes one of its invalid transactions", () => {
   const chain = new Map<string, number>();
   const ctx = { feed: { txDepth: (tx: string) => chain.get(tx), head: () => ({ height: 1 }) } } as RunContext;
   const outbox = new Outbox({} as ChainOperations, 20);
@@ -35,7 +35,7 @@ test("a transaction is resent to another node if the first keeps putting it into
   outbox.add([{ tx: { id: "tx", body: null, noteOf: () => assert.fail() }, node: "validator-1", takers: new Set() }]);
   for (let height = 1; height <= 20; height++) {
     const ctx = {
-      // The own node's block is the highest for a moment, at every third height.
+      // At every third height, the first node's own block with the transaction is briefly the head.
       feed: { txDepth: () => (height % 3 === 0 ? 0 : undefined), head: () => ({ height }) },
       clock: { now: () => height },
       events: { emit: (type: string) => assert.notEqual(type, "operation.stuck") },

@@ -119,7 +119,7 @@ test("a transaction that every node refuses is dropped after five rounds, which 
   assert.deepEqual(finals, [...onlyLast, ...onlyLast]);
 });
 
-test("a transaction that loses its block a second time is resent, even if its first block is k blocks old", async () => {
+test("a transaction dropped by a second reorganisation is resent, even if its first block is k blocks old", async () => {
   const TX = "ab".repeat(32);
   const tree = new BlockTree({ id: "main 0", parent: "", height: 0, slot: 0, txs: [], messages: [] });
   const listeners = new Set<(change: HeadChange) => void>();

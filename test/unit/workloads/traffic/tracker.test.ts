@@ -38,7 +38,7 @@ test("a transaction is resent each time its timeout passes without a block inclu
   assert.deepEqual(await grow(["a1"]), ["a2"]);
 });
 
-test("a transaction isn't resent while it is being sent, or while an earlier one of its sender is missing", async () => {
+test("a transaction isn't resent while it is being sent, or while its sender's earlier one is missing", async () => {
   const { grow, txs } = tracking({ senderOf: ({ tx }) => tx[0] });
   Object.assign(txs[1] ?? {}, { isSending: true });
   assert.deepEqual(await grow([], [], []), ["a1"]);

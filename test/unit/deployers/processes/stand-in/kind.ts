@@ -11,7 +11,7 @@ import type { Plan, PlannedNode } from "../../../../../lib/model/plan.ts";
 
 /** The node's program, delivered as a file because not every backend can read this machine's disk. */
 const PROGRAM = "node.mjs";
-/** Node would take longer to remove the types than to start. */
+/** The program with its types already removed, because Node would take longer to remove them than to start. */
 const SOURCE = transformSync(readFileSync(new URL("node.ts", import.meta.url)), { loader: "ts" }).code;
 
 /**

@@ -9,7 +9,7 @@ import { systemClock } from "../../../../../lib/host/machine/system-clock.ts";
 import { findTool } from "../../../../../lib/host/programs/find-tool.ts";
 import { scratch } from "../../../../support/program.ts";
 
-test("an image has its temporary folder once and writable, even if a library lies below it", async () => {
+test("an image has exactly one /tmp entry, which is writable even if a library lies below /tmp", async () => {
   const recipe: Pick<ImageRecipe, "files"> = { files: [{ path: "/tmp/libs/a.so", mode: 0o755, content: "" }] };
   const modes: number[] = [];
   for await (const { path, mode } of entriesOf(recipe as ImageRecipe)) if (path === "tmp/") modes.push(mode);

@@ -24,7 +24,7 @@ const WALL = Date.now() + 365 * 24 * HOUR_MS;
 const AS_SERVICE = "as a service";
 const skip = (process.platform !== "linux" || spawnSync("cc", ["--version"]).error) && "needs Linux and a C compiler";
 
-/** @param waitFlags the compiler's flags for the program that waits. The clock itself is always built in the same way */
+/** @param waitFlags the compiler flags for the waiting test program. They don't affect how the clock is built */
 export function testFastClock(how: string, waitFlags: readonly string[] = []): void {
   void describe(`the fast clock, ${how}`, { skip, timeout: 600_000 }, () => defineTests(waitFlags));
 }
@@ -80,15 +80,15 @@ function defineTests(waitFlags: readonly string[]): void {
     ...["C11 sleep", "C11 condition", "C11 mutex", "sigtimedwait", "message queue", "ended timers"],
     ...["own server", "own server at a mapped address", "stamped datagram"],
   ]) {
-    test(`it skips a wait of an hour: ${way}`, async () => within(await timeOf(way, 3_600), HOUR_MS, HOUR_MS + 500));
+    test(`the clock skips an hour: ${way}`, async () => within(await timeOf(way, 3_600), HOUR_MS, HOUR_MS + 500));
   }
 
-  // The orphan computes for 300 ms. A jump past it would add at least a second.
+  // The orphan computes for 300 ms. If the clock jumped during that work, it would add at least a second.
   for (const way of ["forked orphan", "spawned orphan"])
-    test(`it waits for a new process whose parent has already ended: ${way}`, async () =>
+    test(`the clock waits for a new process whose parent has already ended: ${way}`, async () =>
       within(await timeOf(way, 3_600), HOUR_MS, HOUR_MS + 1_000));
 
-  /** Without a jump, the clock is never ahead of real time. Returns the real ms. */
+  /** Asserts that the clock doesn't jump, which means that it is never ahead of real time. Returns the real ms. */
   async function withoutJump(way: string, seconds: number): Promise<number> {
     const began = performance.now();
     const ms = await timeOf(way, seconds);
@@ -108,10 +108,10 @@ function defineTests(waitFlags: readonly string[]): void {
     "lingering close",
     "terminal timeout",
   ])
-    test(`it doesn't jump while the kernel keeps a timer: ${way}`, async () =>
+    test(`the clock doesn't jump while a kernel timer is pending: ${way}`, async () =>
       within(await withoutJump(way, 1), 1_000, 60_000));
 
-  test("it doesn't jump while a process waits for a local server outside the run", async () => {
+  test("the clock doesn't jump while a process waits for a local server outside the run", async () => {
     await using server = createServer().on("connection", (socket) => setTimeout(() => socket.end("late\n"), 300));
     await once(server.listen(0, "127.0.0.1"), "listening");
     await using clock = await FastClock.start(WALL, parts);
@@ -140,7 +140,7 @@ function defineTests(waitFlags: readonly string[]): void {
         setTimeout(() => server.send(text, from.port, from.address), delayMs),
       );
     };
-    test(`it doesn't jump while a process waits for a local server outside the run: ${way}`, async () => {
+    test(`the clock doesn't jump while a process waits for a local server outside the run: ${way}`, async () => {
       await using server = echo(300);
       await once(server.bind(0, "127.0.0.1"), "listening");
       await using clock = await FastClock.start(WALL, parts);
@@ -148,7 +148,7 @@ function defineTests(waitFlags: readonly string[]): void {
       within(Number.parseInt((await running).stdout, 10), 0, 4_000);
     });
 
-    test(`it jumps after the answer of the run's own server: ${way}`, async () => {
+    test(`the clock jumps after the run's own server has answered: ${way}`, async () => {
       await using clock = await FastClock.start(WALL, parts);
       await using server = clock.realWaits.watch(() => echo(0));
       await clock.realWaits.watch(() => once(server.bind(0, "127.0.0.1"), "listening"));
@@ -162,11 +162,11 @@ function defineTests(waitFlags: readonly string[]): void {
     });
   }
 
-  test("it waits for the answer of the run's own server, and jumps while that connection stays open", async () => {
+  test("the clock waits for the run's own server to answer, and jumps while that connection stays open", async () => {
     await using clock = await FastClock.start(WALL, parts);
     await using server = createServer((_, response) => setTimeout(() => response.write("late"), 300));
     await clock.realWaits.watch(() => once(server.listen(0, "127.0.0.1"), "listening"));
-    // The keeper takes its commands in order, so it knows the server after this.
+    // The keeper handles commands in order, so it knows about the server once this sleep has ended.
     await clock.sleep(1);
     const { port } = server.address() as AddressInfo;
     const script = `exec 3<>/dev/tcp/127.0.0.1/${port}; printf 'GET / HTTP/1.0\r\n\r\n' >&3; read -t 5 <&3 && exec sleep 120`;
@@ -180,14 +180,14 @@ function defineTests(waitFlags: readonly string[]): void {
     ["direct wait for a date", /the program waits sets a timer for a date/],
     ["own handler", /the program waits handles the signal SIGRTMIN\+7/],
   ] as const) {
-    test(`it refuses what it can neither follow nor wait for: ${way}`, async () => {
+    test(`the clock refuses a program whose timers or signal handlers it can't support: ${way}`, async () => {
       await using clock = await FastClock.start(WALL, parts);
       using _running = start(clock, waits, way, "3600");
       await assert.rejects(clock.sleep(60_000, clock.failed), { code: "NR-CLOCK-UNSUPPORTED", message });
     });
   }
 
-  test("it refuses to start if one of its own waits ends too early", async () => {
+  test("the clock refuses to start if a wait in its self-check ends too early", async () => {
     const library = join(folder.path, "hasty.so");
     execFileSync("cc", ["-shared", "-o", library, "-xc", "-"], { input: "unsigned sleep(unsigned s) { return 0; }" });
     const started = FastClock.start(WALL, { ...parts, preload: readFileSync(library) });
@@ -197,7 +197,7 @@ function defineTests(waitFlags: readonly string[]): void {
     );
   });
 
-  test("it accepts a program that is started through the loader", async () => {
+  test("the clock accepts a program that is started through the dynamic loader", async () => {
     const [loader = ""] = /\/[^\0]*ld-linux[^\0]*/.exec(readFileSync(waits, "latin1")) ?? [];
     await checkProgram(loader);
     await using clock = await FastClock.start(WALL, parts);
@@ -205,7 +205,7 @@ function defineTests(waitFlags: readonly string[]): void {
     await clock.sleep(60_000, clock.failed);
   });
 
-  test("AbortSignal.timeout follows it in the run, and keeps real time outside", async () => {
+  test("AbortSignal.timeout follows the clock inside the run, and real time outside it", async () => {
     await using clock = await FastClock.start(WALL, parts);
     using _sleeper = start(clock, waits, "sleep", "1000000");
     const [inside, outside] = [clock.realWaits.watch(() => AbortSignal.timeout(600_000)), AbortSignal.timeout(600_000)];
@@ -214,19 +214,19 @@ function defineTests(waitFlags: readonly string[]): void {
     assert.equal(outside.aborted, false);
   });
 
-  test("it doesn't jump while processes hand work to each other, or start", async () => {
+  test("the clock doesn't jump while processes start or hand work to each other", async () => {
     await withoutJump("ping-pong", 3_600);
   });
 
-  test("it doesn't jump while a process reaps its children (slow)", async () => {
+  test("the clock doesn't jump while a process reaps its children (slow)", async () => {
     await withoutJump("reaping", 3_600);
   });
 
-  test("a thread that spins doesn't stop the time", async () => {
+  test("a spinning thread doesn't stop the clock", async () => {
     within(await timeOf("spin beside a sleeper", 1), 1_000, 2_000);
   });
 
-  test("computing takes its CPU time, although five other processes share its core (slow)", async (t) => {
+  test("a computation costs only its CPU time, although five other processes share its core (slow)", async (t) => {
     const [, core = "0"] = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync("/proc/self/status", "utf8")) ?? [];
     for (let i = 0; i < 5; i++) {
       const rival = spawn("taskset", ["-c", core, waits, "compute", "10"]);
@@ -235,7 +235,7 @@ function defineTests(waitFlags: readonly string[]): void {
     within(await timeOf("compute", 3, "taskset", "-c", core), 150, 750);
   });
 
-  test("time goes on without a paused process, whose wait ends when it resumes", async () => {
+  test("the clock advances while a process is paused, and the process's wait ends when it resumes", async () => {
     await using clock = await FastClock.start(WALL, parts);
     using running = start(clock, waits, "sleep", "60");
     await clock.sleep(30_000);
@@ -245,12 +245,12 @@ function defineTests(waitFlags: readonly string[]): void {
     within(Number.parseInt((await running).stdout, 10), HOUR_MS - 9_000, HOUR_MS + 9_000);
   });
 
-  test("it waits for the run's real timers, commands, workers and requests, and then jumps again", async () => {
+  test("the clock waits for the run's real timers, commands, workers and requests, and then jumps again", async () => {
     await using server = createServer((_, response) => {
       setTimeout(() => response.setHeader("connection", "close").end(), 100);
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
-    // Such an address belongs to a node or a service, so a connection to it doesn't stop the jumps by itself.
+    // This address belongs to a node or a service, so a connection to it alone doesn't stop the clock from jumping.
     await using silent = createServer(() => undefined);
     await once(silent.listen(0, "127.0.8.3"), "listening");
     using _connections = { [Symbol.dispose]: () => silent.closeAllConnections() };
@@ -283,7 +283,7 @@ function defineTests(waitFlags: readonly string[]): void {
     within(clock.now(), 9 * HOUR_MS, 9.1 * HOUR_MS);
   });
 
-  test("static programs and those in Go are refused, also behind a script", async () => {
+  test("the clock refuses static programs and Go programs, even if a script starts the program", async () => {
     const fixed = compileWaits("static", "-static");
     await checkProgram(waits);
     await assert.rejects(checkProgram(fixed), { code: "NR-CLOCK-UNSUPPORTED", message: /static is linked statically/ });
@@ -298,20 +298,20 @@ function defineTests(waitFlags: readonly string[]): void {
     }
   });
 
-  test("a static program is also refused if a script starts it minutes later", async () => {
+  test("the clock refuses a static program that a script starts minutes into the run", async () => {
     await using clock = await FastClock.start(WALL, parts);
     using _running = start(clock, "sh", "-c", `sleep 300; exec ${compileWaits("late", "-static")} sleep 60`);
     await assert.rejects(clock.sleep(HOUR_MS, clock.failed), /late of the test is linked statically/);
   });
 
-  test("a program with the sanitizer for addresses runs on it", async () => {
+  test("a program built with AddressSanitizer runs on the clock", async () => {
     const checked = compileWaits("addresses", "-fsanitize=address");
     await using clock = await FastClock.start(WALL, parts);
     using running = start(clock, checked, "sleep", "3600");
     within(Number.parseInt((await running).stdout, 10), HOUR_MS, HOUR_MS + 500);
   });
 
-  test("if its keeper is killed, it reports that and goes on in real time", async () => {
+  test("the clock reports that its keeper was killed, and continues in real time", async () => {
     await using clock = await FastClock.start(WALL, parts);
     process.kill(Number(clock.variablesFor({})["LD_PRELOAD"]?.split("/")[2]), "SIGKILL");
     await assert.rejects(clock.sleep(HOUR_MS, clock.failed), { code: "NR-CLOCK-ENDED" });

@@ -33,7 +33,7 @@ if (command === "guardian") {
         : { command: "/bin/sh", args },
   });
   if (mode === "die-before-nodes") process.kill(process.pid, "SIGKILL");
-  // The clean-up command creates a file, which shows that it ran. That of a kept run lasts for several scans of `clean`.
+  // The clean-up command creates a file to show that it ran. In a kept run, it lasts for several scans of `clean`.
   const work = mode === "keep" ? "sleep 1" : "true";
   await guardian.atEnd(["-c", `${work} && : > "$0"`, `${folder}/cleaned-up`], {});
   mkdirSync(`${folder}/logs`, { recursive: true });
@@ -45,7 +45,7 @@ if (command === "guardian") {
       args: ["-c", "sleep 600 & setsid sleep 600 & sleep 600"],
       cwd: folder,
       env: { PATH: "/usr/bin:/bin" },
-      // As in a real run, this place names a process while `exec` hides its environment.
+      // As in a real run, the log file's path identifies a process while `exec` hides its environment.
       logFile: `${folder}/logs/${name}.log`,
     });
   const nodes = await Promise.all([0, 1, 2].map((i) => start(`node-${i}`)));

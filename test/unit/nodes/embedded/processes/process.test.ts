@@ -155,11 +155,11 @@ test("the embedded node prints an internal error before it exits", async (t) => 
   await node.answers();
   await reaches(node, 1);
   const database = new DatabaseSync(node.store);
-  // The node doesn't wait for a lock, so this write mustn't wait for the disk.
+  // The node doesn't wait for locks, so this write must release its lock without waiting for the disk.
   database.exec("PRAGMA busy_timeout = 5000; PRAGMA synchronous = OFF; DROP TABLE blocks");
   database.close();
   assert.deepEqual(await node.ended(), { code: 70, signal: null });
-  // A write that meets the lock of the statement above fails before the table is gone.
+  // The node fails on the lock instead of the missing table if it writes while the statement above runs.
   assert.match(node.err, /no such table: .*blocks|database is locked/);
 });
 

@@ -15,7 +15,7 @@ assert.ok(full && parent && block);
 const isSigned = ({ header, signature }: SignedHeader) =>
   verifySignature(bytesToHex(header.subarray(AT.key, AT.voucher)), header, signature);
 
-test("the peer computes the ids and roots of a real node's blocks, and writes the same bytes", () => {
+test("the test peer computes the ids and roots of a real node's blocks, and writes the same bytes", () => {
   for (const each of recorded.blocks) {
     const parts = partsOf(each);
     assert.ok(logosPeer.canRead(each) && isSigned(parts));
@@ -26,7 +26,7 @@ test("the peer computes the ids and roots of a real node's blocks, and writes th
   assert.equal(logosPeer.offerOf(full).gossip, undefined, "a node may lack the transaction of a proposal");
 });
 
-test("a block of another format can't be read", () => {
+test("the test peer can't read a block of another format", () => {
   const { bytes } = block;
   for (const other of [
     `${bytes}00`,
@@ -37,7 +37,7 @@ test("a block of another format can't be read", () => {
   }
 });
 
-test("each forgery has a new id, and only the case of the signature has a false one", () => {
+test("each forged block has a new id, and only the false-signature case has an invalid signature", () => {
   const random = randomStream("forgeries");
   for (const [flaw, { make, only }] of Object.entries(logosPeer.forges)) {
     const { id, download = "", gossip } = make({ block, parent, random });
@@ -47,7 +47,7 @@ test("each forgery has a new id, and only the case of the signature has a false 
   }
 });
 
-test("each damaged copy keeps the id, and differs from the true block in both forms", () => {
+test("each damaged copy of a block keeps its id, but differs from it in both gossip and download form", () => {
   const whole = logosPeer.offerOf(block);
   for (const [name, damage] of Object.entries(logosPeer.damages)) {
     const { id, gossip, download } = damage(block);
@@ -73,7 +73,7 @@ const MESSAGES = [
   wire.blockResponse(Buffer.from(full.bytes, "hex")),
 ];
 
-test("the reader refuses every message that is cut off, and reads a whole one in any chunks", async () => {
+test("the message reader refuses every truncated message, and reads a whole one in chunks of any size", async () => {
   for (const [i, message] of MESSAGES.entries()) {
     const read = must(READS[i], "its reader");
     assert.deepEqual(await read(readerOf(Buffer.from(message), 1)), await read(readerOf(Buffer.from(message), 4_096)));
@@ -83,7 +83,7 @@ test("the reader refuses every message that is cut off, and reads a whole one in
   }
 });
 
-test("random and damaged bytes give a value or a coded error", async () => {
+test("the message reader returns a value or throws a coded error for random and damaged bytes", async () => {
   const random = randomStream("reader");
   for (let round = repeats({ usual: 1_000, thorough: 50_000 }); round > 0; round--) {
     const bytes = round % 2 === 0 ? random.bytes(random.int(0, 60)) : Uint8Array.from(random.pick(MESSAGES));

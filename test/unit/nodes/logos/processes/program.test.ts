@@ -222,7 +222,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     assert.equal((await find(program(t, reporting("0.4.0-rc.2")))).treatedAs, undefined);
     assert.equal((await find(program(t, reporting("0.4.7")))).treatedAs, "0.4.0-rc.2");
     assert.equal((await find(like("0.4.1", "0.3.6"))).treatedAs, "0.3.6");
-    // The version of a known release, and that of a build from source, is only the first guess.
+    // Even for a known release or a build from source, the reported version is only the first guess.
     assert.equal((await find(like("0.3.5-rc.2", "0.4.0-rc.2"))).treatedAs, "0.4.0-rc.2");
     assert.equal((await find(like("0.0.0", "0.4.0-rc.2"))).treatedAs, "0.4.0-rc.2");
     assert.equal((await find(like("0.4.1", "0.3.1"), { version: "0.3.1" })).treatedAs, "0.3.1");
@@ -259,7 +259,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     });
   }
 
-  it("findProgram detects that 0.2.0 takes the setting for metrics in no form", async (t) => {
+  it("findProgram detects that 0.2.0 accepts no form of the metrics setting", async (t) => {
     assert.equal((await find(program(t, reporting("0.2.0")))).metricsForm, null);
   });
 

@@ -92,7 +92,7 @@ function follow(now: Choices, { message, hint }: Problem, pick: number): Choices
   return { ...now, ...changes[pick % changes.length] };
 }
 
-test("following the hints of a refusal leads to an accepted plan, and never back to a problem", () => {
+test("following the hints of a refusal leads to an accepted plan, and never back to an earlier problem", () => {
   let refused = 0;
   const property = fc.property(choices, fc.nat(5), (drawn, pick) => {
     const seen: string[] = [];

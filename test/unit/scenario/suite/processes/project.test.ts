@@ -116,7 +116,7 @@ test("--grep matches the name of a Gherkin Rule", async (t) => {
   assert.deepEqual([await titles("--grep forks"), await titles("--grep-invert forks")], [["two"], ["one"]]);
 });
 
-test("refused arguments empty the reports of an earlier command, also those that the project file names", async (t) => {
+test("a refused command line clears earlier reports, including those that the project file names", async (t) => {
   const { root, say } = project(t, 'export default { reporter: "junit=own.xml" };');
   const earlier = '<?xml version="1.0"?>\n<testsuites name="nomos-run" tests="1" failures="0"></testsuites>\n';
   const after = async (line: string, file: string, text = earlier) => {

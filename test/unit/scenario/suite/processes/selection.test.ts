@@ -54,7 +54,7 @@ test("patterns, tag expressions and lines select tests", async (t) => {
   assert.equal((await listed("tests/a.scenario.ts")).length, 4, "the file has no default export");
 });
 
-test("a test that several arguments select is taken once, and counts as named if one names it", async (t) => {
+test("a test that several arguments select is listed once, and counts as named if any argument names it", async (t) => {
   const { run, listed } = suite(t);
   const twice = ["tests/a.scenario.ts#slow", "./tests/a.scenario.ts:7", "tests", "tests/a.scenario.ts"];
   assert.deepEqual(await listed(...twice), ["slow", "zebra", "blend", "unfinished"]);

@@ -30,7 +30,7 @@ const HEALTHY = {};
 const HARMLESS = { mempoolCapacity: 5_000 };
 const buggy = (kind: string, more = {}) => ({ misbehave: { kind }, ...more });
 const PANIC = "finding panic in metrics/src/lib.rs: the queue of metrics is closed";
-/** Only the first shard tests upgrades and speed, which takes most of the time. The second has one trial too. */
+/** Only the first shard runs the slow tests of upgrades and speed. The second shard still gets one trial. */
 const SECOND_SHARD = { trials: 2, shard: { index: 2, count: 2 } };
 const WHOLE = { trials: 1, shard: { index: 1, count: 1 } };
 const GIVEN = { against: "old", accept: [], assumptions: {}, isInterrupted: false, shown: String };
@@ -207,7 +207,7 @@ test("in a comparison, a bug is undecided before it is repeated, new afterwards,
   assert.deepEqual([swapped.verdict, swapped.names], ["passed", { fixed: [PANIC] }]);
 });
 
-test("a comparison decides whether a rule violation is new with a smaller scenario than the one that showed it", async (t) => {
+test("a comparison uses a smaller scenario than the original to decide whether a rule violation is new", async (t) => {
   const { verdict, comparison } = await comparing(t)(buggy("keep-spent-notes"), HEALTHY);
   assert.equal(verdict, "failed");
   const suspect = comparison.suspects.find(({ state, observation }) => state === "new" && observation.failure);

@@ -64,7 +64,7 @@ test("a failing trial gets a new file if the file saved earlier for the same bug
   assert.match(readFileSync(join(saved, "ledger.scenario.ts"), "utf8"), /seed\("old"\)/);
 });
 
-test("the lowest-numbered trial represents its bug, whichever ends first, and the first three trials are kept", async (t) => {
+test("the lowest-numbered trial represents a bug even if it ends later, and the three lowest are kept", async (t) => {
   const { saved, findings } = await secondSearch(t);
   const wanted = [6, 3, 5, 4, 7].map((number) => {
     const trial = failing(`trial-${number}`);
@@ -108,7 +108,7 @@ test("a finding's saved run keeps the state of the node at fault, and of all nod
   assert.deepEqual(keptAfter("agreement"), [true, true, true]);
 });
 
-test("a second bug in a saved scenario gets a new file only if the bug's existing file has passed", async (t) => {
+test("a second bug in a saved scenario gets a new file only if that bug's own scenario no longer fails", async (t) => {
   const filesAfter = async (own: string[]) => {
     const { memory, addSaved, files } = await secondSearch(t);
     memory.addFinding("a.scenario.ts", "logs", true);
@@ -152,7 +152,7 @@ function afterRestart(expectation: string, atMs: number): Failure {
 
 const PLAIN = failure("ledger", { atMs: 9_000, story: { triggers: [], timeline: [], isAfterRestart: false } });
 
-/** Opens searches in one folder. Each begins with these results of the saved files, by their names. */
+/** Opens searches in one folder. Each search starts with the given results of the saved scenarios, by name. */
 async function searches(t: TestContext) {
   const opened = await openSearch(t, written);
   const options = { ...opened, memory: new Memory(opened.saved, "nodes", "build") };
@@ -215,7 +215,7 @@ test("two panics of one source line share a finding, which has the symptoms of b
   );
 });
 
-test("a rule violation that follows another becomes a separate finding once the other has occurred alone", async (t) => {
+test("a rule violation that follows another gets its own finding once the first one has occurred alone", async (t) => {
   const [lead, alongside, follower] = [
     afterRestart("ledger", 6_000),
     afterRestart("growth", 6_000),
@@ -387,7 +387,7 @@ test("in shrinking, a run that another failure ended early doesn't prove that a 
   assert.deepEqual(experiments.needs(RESTARTING), []);
 });
 
-test("a crash caused by traffic alone stays private when its scenario is repeated to fail more often", async (t) => {
+test("a crash caused by traffic alone stays private when its scenario is lengthened to fail more often", async (t) => {
   const { setting, session, saved } = await searches(t);
   const { document } = scenario("one")
     .topologyWith((t) => t.validators(3))

@@ -69,7 +69,7 @@ test("failures with the same grouping key form one finding, which uses the cheap
   assert.ok(findings.has("late 2"));
 });
 
-test("two findings merge if each one's shrunk scenario shows both, until a trial shows only one", async (t) => {
+test("two findings merge if each shrunk scenario shows both bugs, until a trial shows only one bug", async (t) => {
   const { findings, finish, names, read, options } = await search(t);
   const both = [failure("a"), failure("b")];
   await finish((document) => (has(document, "kill") ? both : []));

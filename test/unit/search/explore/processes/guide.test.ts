@@ -26,7 +26,7 @@ const { plan, customs } = plannerOf(written).resolve(written.document);
 const SHARD = { index: 1, count: 1 };
 
 /**
- * Returns a trial's result. Every third trial ends early because of a kill, and each other one reaches new coverage.
+ * Returns a trial's result. Every third trial ends early because of a kill, and all others reach new coverage.
  */
 function outcomeOf(number: number): Trial {
   const isCut = number % 3 === 0;

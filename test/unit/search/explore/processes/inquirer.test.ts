@@ -14,7 +14,7 @@ const written = scenario("three")
   .build();
 const lead: Lead = { id: "ledger: wallet-behind", expectation: "ledger", kind: "repair", text: "", count: 1 };
 
-/** Follows up the lead with repeats that fail one check, which no earlier run has failed. */
+/** Investigates an anomaly with reruns that fail one check. No earlier run has failed that check. */
 async function concluded(t: TestContext, expectation: string, role: Trace["role"], leads: readonly Lead[]) {
   const opened = await openSearch(t, written);
   const { document } = written;

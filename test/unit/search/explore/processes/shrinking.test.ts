@@ -19,7 +19,7 @@ const written = scenario("long")
 const trace = { bug: "behind", role: "proof" } as const;
 const failure = { expectation: "keep-up", finding: "node behind", summary: "", trace };
 
-/** @param fails can end the time for shrinking, and can return another failure than the wanted one */
+/** @param fails decides whether a run fails. It can also end the shrinking budget, or return a different failure */
 async function shrunk(
   t: TestContext,
   fails: (document: WrittenDocument, job: Job, endBudget: () => void) => boolean | Failure | "undecided",
@@ -40,7 +40,7 @@ async function shrunk(
   return { ...result.shrunk, file, runs: queue.table.rows.length };
 }
 
-test("shrinking reverts to a scenario that fails if its time runs out just after a chance failure", async (t) => {
+test("shrinking reverts to a reliably failing scenario if time runs out just after a chance failure", async (t) => {
   const { end, to, rate } = await shrunk(t, ({ durationMs }, { type }, endBudget) => {
     if (durationMs !== 240_000) endBudget();
     return durationMs === 240_000 || type === "document";

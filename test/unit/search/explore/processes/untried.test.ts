@@ -12,7 +12,7 @@ const written = scenario("three")
   .enableNodeControl()
   .build();
 
-/** Returns the verdict's line of a search that has ended after one trial, which had `restarts`. */
+/** Returns the verdict line of a search that has ended after one trial of the theme `restarts`. */
 async function lineOf(t: TestContext, more: Partial<ExploreOptions>, themes = [restarts, badTime]) {
   const limits = { trials: Infinity, budgetMs: Infinity, shrinkMs: 0, untilFailure: false };
   const own = { seed: "1", shard: { index: 1, count: 1 }, carried: { themes, leftOut: {} } };

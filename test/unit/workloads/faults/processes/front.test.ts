@@ -15,7 +15,7 @@ test("a cut blocks packets to a node's shared relay port only from the other sid
   await Promise.all(sockets.map((socket) => once(socket.bind(0, host), "listening")));
   const nodes = sockets.map((socket, i) => {
     const front = { target: { host, port: socket.address().port }, at: { host, port: 0 } };
-    // The nodes are no neighbours, which makes no difference to a front.
+    // The nodes aren't neighbours. That doesn't matter to a front, the relay port that all senders share.
     return { name: "abc".charAt(i), source: { host, port: 1 + i }, ends: {}, front };
   });
   const { port } = must((await relay.open({ seed: "front", nodes }))[0]?.front, "the front of a").at;

@@ -101,7 +101,7 @@ export async function listens(cluster: Cluster, name: string): Promise<boolean> 
   return rows.some(([, local, , state]) => local === `${hex(host)}:${port(peerPort)}` && state === "0A");
 }
 
-/** Polls for up to 30 s until `look` returns true. Before that, it may return a description of the current state. */
+/** Polls for up to 30 s until `look` returns true. Until then, `look` may return a description of the current state. */
 export async function until(what: string, look: () => Promise<boolean | string> | boolean | string): Promise<void> {
   await waitFor({
     clock: systemClock,

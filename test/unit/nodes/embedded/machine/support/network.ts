@@ -10,7 +10,7 @@ import { leaderSecret, type Wallet, walletOf, walletSecret } from "../../../../.
 import { createSharedMemo, type SharedMemo } from "../../../../../../lib/nodes/embedded/machine/shared-memo.ts";
 import type { MachineConfig, Output } from "../../../../../../lib/nodes/embedded/machine/types.ts";
 
-// Synchronous tests would otherwise finish with the slow hash before the fast one is compiled.
+// Wait for the fast hash to compile. Synchronous tests would otherwise use the slow hash throughout.
 await fastBlake2b;
 
 /** Start of slot 0. Leaves time for nodes to start and connect. */

@@ -8,7 +8,7 @@ import { listeningPeer } from "../../../../../support/quic-peer.ts";
 
 const want = "ab".repeat(32);
 
-test("two peers download from each other over QUIC, and each answer serves one request", async (t) => {
+test("two peers download from each other over QUIC, and each prepared answer serves one request", async (t) => {
   const listening = listeningPeer(t);
   const link = await Libp2pLink.open(await dialler(tmpdir())(listening.contact), "chain", systemClock);
   t.after(() => link.close());
