@@ -14,7 +14,7 @@ const REPOSITORY = resolve(import.meta.dirname, "..");
 const PROSE = /[a-z']+,? [a-z']+,? [a-z']+/i;
 /** Hints are complete sentences, wherever they are in the code. */
 const SENTENCE = /^[A-Z].*\.$/;
-/** The code before any other complete message: a field that holds one, or an error code. Other strings are fragments. */
+/** Matches the code before other complete messages: a message field or an error code. Other strings are fragments. */
 const BEFORE_MESSAGE = /(\b(message|summary|title|description)(:| =)|"NR-[A-Z0-9-]+",|\.warn\()\s*$/;
 
 const [seed, count = "20"] = process.argv.slice(2);

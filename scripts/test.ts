@@ -14,7 +14,7 @@ import { type Group, type Phase, phasesOf, quickPhase, split } from "./lib/phase
 import { killTests, runTestFiles } from "./lib/run-test-files.ts";
 import { isSlow, MAIN_PATH_TITLES, THOROUGH_FILES } from "./lib/slow-tests.ts";
 
-/** More repeats than this may hide a bug that only looks like trouble in the machine. */
+/** More repeats than this may hide a bug that only looks like a problem of the host machine. */
 const MAX_REPEATS = 5;
 const RESULTS = resolve("test-results");
 const REPEATS = join(RESULTS, "repeats.txt");
@@ -143,7 +143,7 @@ async function staticChecks(): Promise<void> {
   ]);
 }
 
-/** Time for each process. It leaves time to rest and repeat runs that the machine's host starved. */
+/** The time limit of each process. It allows for pausing and repeating runs that were starved of CPU. */
 const LIMIT_MS = values.thorough ? 3_600_000 : 900_000;
 
 async function runPhases(phases: readonly Phase[]): Promise<void> {
@@ -172,7 +172,7 @@ async function testGroup(files: Group, lowPriority: boolean): Promise<void> {
   const options = { reports, limitMs: LIMIT_MS, lowPriority, prints, titles, skips: skippedMarks() };
   const results = await runTestFiles(files, options);
   const tookMs = performance.now() - started;
-  // Files that share a process have only their tests' times.
+  // If files share a process, each file's duration is only the time of its tests.
   for (const [file, ms] of files.length === 1 ? [[first, tookMs] as const] : results.durations) durations.set(file, ms);
   passed += results.passed;
   failures.push(...results.failures);

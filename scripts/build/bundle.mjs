@@ -32,8 +32,8 @@ const PLAN = "lib/cli/commands/plan.ts";
 const TOGETHER = { "start.js": COMMAND_LINE, "plan.js": PLAN };
 
 /**
- * Packages that the command line loads on first use although it imports them at its start, by part. They take long to
- * load and `plan` doesn't need them.
+ * Packages, by part, that the command line imports statically but loads only on first use. They take long to load and
+ * `plan` doesn't need them.
  */
 const LAZY_PACKAGES = {
   undici: "undici",
@@ -45,7 +45,7 @@ const LAZY_PACKAGES = {
   cac: "cac",
   tinybench: "tinybench",
   yaml: "yaml",
-  // This also chooses its CommonJS build. The other one would look for gRPC on the disk.
+  // This entry also selects the package's CommonJS build. The other build would look for gRPC on the disk.
   "grpc-exporter": "@opentelemetry/exporter-trace-otlp-grpc",
 };
 /** Scenarios can import all of zx, which must share the state of its core. */
@@ -108,7 +108,7 @@ const LAZY_MODULES = {
   "kubernetes-deployment": "lib/deployers/kubernetes/deployment.ts",
   "compose-deployment": "lib/deployers/compose/deployment.ts",
 };
-/** Node's own modules that are loaded in the same way. */
+/** Node's built-in modules that are also loaded on first use. */
 const LAZY_BUILTINS = [
   "node:child_process",
   "node:crypto",
@@ -225,7 +225,7 @@ export async function bundle({ root, stamp }) {
 }
 
 /**
- * Combines modules that are loaded together into one. Returns the name of that one by module.
+ * Combines modules that are loaded together into one part. Returns the name of each module's combined part.
  * @param {Map<string, string>} modules
  * @param {(module: string) => import("./loads.mjs").Output[]} started
  */

@@ -32,7 +32,7 @@ export function validationErrorOf(version) {
 }
 
 /**
- * Starts an executable and plans a scenario with it, so that no build ends well with a program that can't run.
+ * Starts an executable and plans a scenario with it, so that the build fails if the program can't run.
  * @param {string} executable
  * @param {string} folder receives its cache
  * @param {string} scenario

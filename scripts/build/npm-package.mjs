@@ -74,7 +74,7 @@ export async function makePackage({ root, folder, stamp, types, clock }) {
 }
 
 /**
- * Lists the Node that the command fetches on each system, if the user's is too old: the one that `scripts/run` uses.
+ * Lists, by system, the Node that the command fetches if the user's Node is too old. `scripts/run` uses the same one.
  * @param {string} root
  */
 function pinnedNodes(root) {

@@ -94,7 +94,7 @@ export function phasesOf(files: readonly string[], processors: number, runsAll: 
   const [inBrowser, outsideBrowser] = split(unpaced, BROWSER);
   const [components, processes] = split(outsideBrowser, /^test\/needs\//);
   const [long, short] = split(computed, LONG);
-  // At low priority, half of the long tests would come close to the time limit of one process.
+  // At low priority, a group with half of the long tests would come close to the time limit of one process.
   const longGroups = (runsAll ? 4 : 2) * processors;
   return {
     inCluster: clusterPhases(inCluster),

@@ -76,7 +76,7 @@ export async function runTestFiles(files: readonly string[], options: Options): 
   const output = prints ? "inherit" : log;
   const child = spawn(process.execPath, args, {
     detached: true,
-    // A test runner sets it for its tests, and changes what theirs report.
+    // Node's test runner sets this variable for its tests, and it changes how a nested test run reports.
     env: { ...process.env, NODE_TEST_CONTEXT: undefined },
     stdio: ["ignore", output, output],
   });

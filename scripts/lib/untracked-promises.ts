@@ -5,7 +5,7 @@
 import hooks from "node:async_hooks";
 
 const { createHook } = hooks;
-// The test runner has no option for this. It keeps the function that it finds when it is loaded.
+// The test runner has no option for this. But it keeps the `createHook` that it finds when it is loaded.
 hooks.createHook = (callbacks) => createHook({ ...callbacks, trackPromises: false });
 process.getBuiltinModule("node:test");
 hooks.createHook = createHook;

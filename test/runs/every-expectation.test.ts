@@ -27,7 +27,7 @@ interface Shown {
   readonly says: RegExp;
 }
 
-/** Examples for one expectation. A text explains why there is no example. */
+/** Examples for one expectation. A string in place of an example explains why there is none. */
 interface Row {
   readonly passes: Shown;
   readonly fails: Shown | string;

@@ -62,7 +62,7 @@ test("a run names only the node that uses too much memory, and checks the logs f
   assert.ok(Math.abs(Number(judged?.figures.residentMiB) / seen - 1) < 0.2, `${seen} by /proc; ${judged?.summary}`);
   assert.ok((resident.get("validator-0") ?? 0) < 150);
   const limits = run.expectations.find(({ kind }) => kind === "thresholds");
-  // A stall of the machine adds its own words in front.
+  // If the machine stalled, the summary has a prefix that says so.
   assert.match(limits?.summary ?? "", /(^|: )max\(resources\.residentMiB\) < 200: it was [\d.]+ on validator-1$/);
 
   const loose = componentOf("resources", { maxResidentMiB: 2_000, maxCpuPercent: 100, maxPrivateMiB: null });

@@ -43,7 +43,7 @@ function project(t: TestContext): string {
   return cwd;
 }
 
-test("a folder runs its features by tag, skips with reasons, and leaves out another tool's feature", async (t) => {
+test("running a folder selects features by tag, explains skips, and ignores another tool's feature", async (t) => {
   const cwd = project(t);
   writeFileSync(
     join(cwd, "tests/login.feature"),

@@ -123,7 +123,7 @@ describe("recheck", () => {
       /^error NR-EVIDENCE-CUT: the event stream is cut off: line \d+ is unfinished\n {2}at .*events\.ndjson/,
     );
 
-    // Altered and sealed again. run.json still has the original seal.
+    // Alter the stream and seal it again. run.json still has the original seal.
     const lines = whole.trimEnd().split("\n").slice(0, -1);
     const altered = lines.map((line) => line.replace('"height":3,', '"height":4,'));
     writeLines(path, [...altered, seal(altered).replace('"t":9000', `"t":${JSON.parse(lines.at(-1) ?? "").t}`)]);
@@ -208,7 +208,7 @@ describe("recheck", () => {
     }
   });
 
-  it("recheck says when custom expectations come from a changed file, which replay refuses", async (t) => {
+  it("recheck says when custom expectations come from a changed file, and replay refuses that file", async (t) => {
     const folder = copy(t);
     const elsewhere = join(scratch(t), "moved.scenario.ts");
     writeFileSync(elsewhere, SCENARIO);

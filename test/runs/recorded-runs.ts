@@ -324,7 +324,7 @@ export const erring = once(async () => {
   return { plan, events: events.map((event) => (isRefusal(event) ? { ...event, status: 503 } : event)) };
 });
 
-/** Searches for the highest rate between two that the network carries with ease. */
+/** Searches for the highest rate within a range that the network sustains easily. */
 export const searched = simulated("searched", (written) =>
   written
     .topologyWith((t) => t.networkFull().validators(3))

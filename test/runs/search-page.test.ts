@@ -11,7 +11,7 @@ const HEALTHY = `import { scenario } from "nomos-run";
 export default scenario("calm").topologyWith((t) => t.validators(3))${SMALL}.build();`;
 const QUICK = ["--seed", "1", "--jobs", "1", "--shrink-budget", "0s"];
 
-test("report latest opens a search's page until the next run, and the other commands keep the failed run", async (t) => {
+test("report latest opens a search's page until the next run, and other commands use its failed run", async (t) => {
   const cwd = scratch(t);
   const say = (...words: string[]) => nomosRun(t, words, { cwd });
   writeFileSync(join(cwd, "calm.scenario.ts"), HEALTHY);
@@ -66,7 +66,7 @@ test("summary joins the pages of copied shards, and a terminal shows a search's 
   assert.ok(existsSync(join(cwd, "copied", link)), link);
   assert.match(readFileSync(join(cwd, "copied/summary.html"), "utf8"), /href="search\.html"/);
   assert.match(stdout, /^FAILED {2}1 finding in 2 shards$/m);
-  // Only failed trials are kept, so they give no rate.
+  // Only failed trials are kept, so the summary must not derive a failure rate from them.
   assert.doesNotMatch(readFileSync(join(cwd, "copied/summary.html"), "utf8"), /every seed/);
 
   const [record = ""] = globSync(join(cwd, "copied/2/search-*.json"));

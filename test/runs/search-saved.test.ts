@@ -1,4 +1,4 @@
-/** What a search makes of the files that earlier searches have left. */
+/** Tests how a search uses the files that earlier searches have left. */
 import assert from "node:assert/strict";
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -35,7 +35,7 @@ function withFinding(t: TestContext, flags: string, plan: string, searched = pla
 
 const skip = !builtFile(`clock-keeper-linux-${process.arch}`) && "needs Linux and a C compiler";
 
-test("a finding from real time still fails a search if only the fast clock hides it", { skip }, async (t) => {
+test("a real-time finding still fails a search if only the fast clock hides the bug", { skip }, async (t) => {
   const search = (flags: string) =>
     withFinding(t, flags, planWith(failsIf("!plan.clock"))).explore("--backend", "local", "--clock", "fast");
   const [real, fast] = await Promise.all([search(""), search("--clock fast")]);

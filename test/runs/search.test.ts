@@ -70,7 +70,7 @@ test("sometimes() is judged over the whole search, also across shards, and a pas
   assert.deepEqual(readdirSync(join(cwd, ".nomos-run/runs")), []);
 });
 
-test("custom code survives shrinking with fresh variables in each run, and Ctrl-C keeps the best so far", async (t) => {
+test("shrink keeps custom code and resets its variables per run, and Ctrl-C keeps the best result", async (t) => {
   const cwd = scratch(t);
   const workload = '{ name: "first", async start() { if (++starts === 1) throw new Error("broken"); } }';
   const file = writeHealthy(
@@ -93,7 +93,7 @@ test("custom code survives shrinking with fresh variables in each run, and Ctrl-
   assert.match((await nomosRun(t, [written, ...SIM], { cwd })).stdout, /first.*broken/);
 });
 
-test("bisect repeats a good commit, and skips whatever neither passes nor fails", async (t) => {
+test("bisect runs a good commit repeatedly, and skips a commit that neither passes nor fails", async (t) => {
   const cwd = scratch(t);
   const bisect = (calls: string, ...flags: string[]) =>
     nomosRun(t, ["bisect", writeHealthy(cwd, calls), ...SIM, ...flags], { cwd });
@@ -135,7 +135,7 @@ test("a search doesn't report a bug that its scenario declares as known", async 
   assert.equal(strict.code, 1, strict.stdout);
 });
 
-test("shrink can choose between two findings of one expectation, and lists them after a wrong name", async (t) => {
+test("shrink can choose between two findings of one expectation, and lists both if the name is wrong", async (t) => {
   const cwd = scratch(t);
   const metrics = '{ name: "w", metrics: ["a", "b"], start: async (ctx) => (ctx.metric("a", 9), ctx.metric("b", 9)) }';
   const calls = `.withWorkload(${metrics}).expectThreshold("max(w.a) < 1").expectThreshold("max(w.b) < 1")`;

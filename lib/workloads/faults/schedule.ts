@@ -20,13 +20,13 @@ export interface PlannedFault {
   readonly program?: string;
   /** Start, in ms from the start of the drive. */
   readonly at: number;
-  /** The shortest time that its targets stay down, in ms. Absent if they need no rest. */
+  /** The minimum time that the fault's targets stay down, in ms. Absent if there is no minimum. */
   readonly restMs?: number;
   /** The author's options; absent for a random restart. */
   readonly options?: FaultOptions;
   /**
-   * Set for every fault of a sequence except the first. It starts `pauseMs` after the previous one is over, but not
-   * before `at`.
+   * Set for every fault of a sequence except the first. The fault starts `pauseMs` after the previous one is over, but
+   * not before `at`.
    */
   readonly follows?: { readonly fault: string; readonly pauseMs: number };
 }
@@ -62,7 +62,7 @@ export function faultSchedule(plan: Plan, options: ChaosOptions): readonly Plann
   const programs = firstPrograms(nodes);
   for (const { fault, id, at, round, random } of due.toSorted((a, b) => a.at - b.at)) {
     const network = { nodes, absent: absentAt(joins, at), programs };
-    // A repeated upgrade is over when all its targets have the program.
+    // A repeating upgrade ends once all its possible targets run the new program.
     if (round > 0 && upgraded(fault, network).isAll) continue;
     const turns = occurrence(fault, id, at, network, random);
     for (const turn of turns) install(turn, programs);
@@ -89,7 +89,7 @@ interface Network {
   readonly programs?: NodePrograms;
 }
 
-/** Returns the possible targets that already run the program which a fault installs, and whether that is all of them. */
+/** Returns the possible targets that already run the fault's new program, and whether all of them run it. */
 function upgraded(options: FaultOptions, { nodes, absent, programs }: Network) {
   const program = kindOf(options).installs?.(options);
   if (program === undefined) return { names: [], isAll: false };
@@ -123,7 +123,7 @@ function entryStream(seed: string, entry: number): Random {
   return randomStream(seed, WORKLOAD, "faults", entry);
 }
 
-/** Chooses the targets of one occurrence. A fault that takes them in turn becomes one fault for each. */
+/** Chooses the targets of one occurrence. A fault that hits its targets in turn becomes one fault per target. */
 export function occurrence(options: FaultOptions, id: string, at: number, network: Network, random: Random): Drawn[] {
   const { nodes, absent, programs = firstPrograms(nodes) } = network;
   const done = upgraded(options, network);

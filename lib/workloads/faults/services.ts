@@ -9,7 +9,7 @@ import type { FaultOptions } from "./options.ts";
 
 const KINDS = faultsThat(({ traits }) => traits.includes("hitsProcesses"));
 
-/** Refuses a fault of a service's links on a backend that has no relay for them. */
+/** Refuses a fault on a service's links if the backend has no relay for those links. */
 export function checkServiceLinks(fault: FaultOptions, plan: Plan): ValidationError[] {
   if (!kindOf(fault).links || !namesService(fault, plan) || runsIn(plan.deployer, "processes")) return [];
   const message = `the backend ${plan.deployer} can't bring a ${fault.kind} between a service and the network`;

@@ -4,9 +4,9 @@ import { isExpectationThat } from "../../model/traits.ts";
 import { occupancyOf, rareBlocksMs } from "../../plan/forecast.ts";
 
 /**
- * Returns the time that this plan's nodes get to recover from a fault on top of the usual limits, in ms: the time for
- * which their kind may stay unheard, and the wait for blocks if these are rare. A node is seen to recover after two
- * blocks: one tells it what it missed, and one ends a tie.
+ * Returns the extra time, beyond the usual limits, that this plan's nodes get to recover from a fault, in ms. It covers
+ * the time in which nodes of this kind may stay unheard, and the wait for blocks if blocks are rare. Recovery shows
+ * after two blocks: the first tells a node what it missed, and the second ends a tie.
  */
 export function slownessMs(plan: Plan, nodeKind: NodeKind): number {
   if (!nodeKind.chain) return 0;

@@ -29,8 +29,8 @@ export async function within({ clock, signal }: RunContext, ms: number, holds: (
 }
 
 /**
- * Returns the nodes whose blocks the peer can hold back, the best first. The cut of a node with the fewest neighbours
- * separates no others. A node with a shared stake is unfit, because the other one makes the same blocks, or rivals of them.
+ * Returns the nodes whose blocks the peer can hold back, best first. Cutting off the node with the fewest neighbours
+ * isolates no others. Nodes that share a stake are left out, because they make the same or competing blocks.
  */
 export function sourcesFor({ topology }: Plan, target: string): PlannedNode[] {
   return topology.nodes
@@ -49,7 +49,7 @@ export async function hasBlock(ctx: RunContext, name: string, id: HeaderId): Pro
   return (await clientOf(ctx, name).outline(id, { signal: ctx.signal })) !== null;
 }
 
-/** One node as the test peer reaches it: through a link, and through its API to see what it has. */
+/** The test peer's access to one node: a peer-to-peer link, and the node's API to see which blocks it has. */
 export class PeerEnd {
   readonly name: string;
   readonly link: PeerLink;
@@ -128,7 +128,7 @@ export class PeerEnd {
     return want;
   }
 
-  /** Sends blocks, and waits until the node has worked through them. @param near any true block */
+  /** Sends blocks, and waits until the node has processed them. @param near any valid block */
   async send(by: Way, offers: readonly Offer[], near: TrueBlock): Promise<void> {
     const forms = offers.map((offer) => must(offer[by], `the form of a block for ${by}`));
     if (by === "gossip") for (const form of forms) await this.link.publish("blocks", form);
@@ -140,7 +140,7 @@ export class PeerEnd {
     await this.link.flush();
   }
 
-  /** Sends a true block, and returns whether the node takes it. */
+  /** Sends a valid block, and returns whether the node accepts it. */
   async takes(by: Way, block: TrueBlock): Promise<boolean> {
     await this.send(by, [this.#rules.offerOf(block)], block);
     return await within(this.#ctx, TAKES_MS, () => this.has(block.id));
@@ -159,12 +159,12 @@ export class PeerEnd {
 
 /** The most blocks that a case needs. The bridge keeps that many back for the next case. */
 const KEPT = 2;
-/** The wait for a block of the source ends after this many times its mean. */
+/** The wait for the source's next block times out after this many times the mean wait. */
 const PATIENCE = 30;
 
 /**
- * While the source is cut off, the test peer is its only link to the others. It passes blocks on in both directions, so
- * that the chain stays one, but holds back the source's newest ones. These are true blocks that the target hasn't seen.
+ * While the source is cut off, the test peer is its only link to the others. The peer relays blocks both ways to avoid
+ * a fork, but holds back the source's newest blocks. These are valid blocks that the target hasn't seen.
  */
 export class Bridge {
   readonly #ctx: RunContext;
@@ -191,8 +191,8 @@ export class Bridge {
   }
 
   /**
-   * Waits for true blocks in a row that the target lacks, although it has the parent of the first.
-   * @param isFit tells whether a case can use a block. Others are passed on
+   * Waits for consecutive valid blocks that the target lacks. The target has the parent of the first one.
+   * @param isFit tells whether a case can use a block. Other blocks are relayed
    */
   async withheld(count: number, isFit: (block: TrueBlock) => boolean): Promise<readonly TrueBlock[]> {
     const { clock, nodeKind, plan, signal } = this.#ctx;

@@ -8,7 +8,7 @@ interface KindOfCase {
   readonly words: string;
   /** What a node must do. */
   readonly rule: string;
-  /** Returns the ways in which nodes with these rules can get it; none if the case doesn't apply to them. */
+  /** Returns the ways to deliver this case to nodes with these rules; none if the case doesn't apply to them. */
   ways(rules: PeerRules): readonly Way[];
   readonly run: Trial;
 }

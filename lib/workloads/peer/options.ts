@@ -5,7 +5,7 @@ import { CASE_KINDS, PEER_CASES, type PeerCase } from "./cases.ts";
 
 export const PeerActionSchema = v.strictObject({
   case: v.picklist(PEER_CASES),
-  /** By default the first way that the case has. */
+  /** How the case is delivered; by default the first way that the case supports. */
   by: v.optional(v.picklist(WAYS)),
   ...PLACE,
 });
@@ -13,14 +13,14 @@ export type PeerAction = Readonly<v.InferOutput<typeof PeerActionSchema>>;
 
 /** Options of the workload that offers invalid blocks to a node. */
 export const TestPeerOptionsSchema = v.strictObject({
-  /** The cases to run. Without them, the first node gets the whole table. */
+  /** The cases to run. By default, the peer runs every case against the first node. */
   actions: listOf(PeerActionSchema),
-  /** Set if the workload runs no case itself, because steps do. */
+  /** Set if the scenario's steps run the cases, and the workload runs none itself. */
   bySteps: v.optional(v.literal(true)),
 });
 export type TestPeerOptions = v.InferOutput<typeof TestPeerOptionsSchema>;
 
-/** Returns the way of a case, or undefined if these nodes can't get it so. */
+/** Returns how a case is delivered, or undefined if these nodes can't receive the case that way. */
 export function wayOf(rules: PeerRules, name: PeerCase, by?: Way): Way | undefined {
   return CASE_KINDS[name].ways(rules).find((way) => way === (by ?? way));
 }

@@ -23,7 +23,7 @@ export function joinPeer({ cluster, signal }: RunContext, node: string): Promise
   return must(cluster.joinPeer, "the backend's test peer")(node, signal);
 }
 
-/** The test peer's visit to one node. The source is cut off from the first case until `end`. */
+/** The test peer's session with one node. The source node is cut off when the first case starts, until `end`. */
 export class Session {
   readonly #ctx: RunContext;
   readonly #node: string;
@@ -63,7 +63,7 @@ export class Session {
     return tried;
   }
 
-  /** Shows that the node still takes true blocks, measures its memory, and looks once more for the invalid blocks. */
+  /** Checks that the node still accepts valid blocks, measures its memory, and looks for the invalid blocks again. */
   async conclude(): Promise<void> {
     const { events, signal } = this.#ctx;
     if (!this.#bench || this.#proofs.size === 0) return;
@@ -76,7 +76,7 @@ export class Session {
     };
     await this.#measure().catch(note);
     for (const [by, proof] of this.#proofs) await proof.then(() => this.#prove(bench, by, true)).catch(note);
-    // A node may verify a block only after the look of its case, and the run's own looks can miss a side branch.
+    // A node may verify a block only after its case has checked for it, and the run's polls can miss a side branch.
     const taken: { node: string; block: HeaderId }[] = [];
     const look = async (node: string) => {
       for (const block of this.#forged) if (await hasBlock(this.#ctx, node, block)) taken.push({ node, block });
@@ -141,7 +141,7 @@ export class Session {
     return names.filter((_, i) => !looks[i]?.paused);
   }
 
-  /** A refusal counts only if a true block gets in by the same way. */
+  /** Checks that the node accepts a valid block that is delivered the same way. Otherwise a refusal proves nothing. */
   async #prove({ bridge, rules, target }: Bench, by: Way, isLast: boolean): Promise<void> {
     const { clock, events } = this.#ctx;
     const block = must((await bridge.withheld(1, (next) => rules.offerOf(next)[by] !== undefined))[0], "a true block");

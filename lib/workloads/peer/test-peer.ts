@@ -85,7 +85,7 @@ export const testPeer: WorkloadKind<TestPeerOptions> = {
   },
 };
 
-/** Returns why nodes of this kind can't get a case in that way, or null if they can. */
+/** Returns why nodes of this kind can't receive a case by this way of delivery, or null if they can. */
 export function whyUnfit({ case: name, by }: PeerAction, rules: PeerRules, kind: string) {
   if (wayOf(rules, name, by)) return null;
   const [other] = CASE_KINDS[name].ways(rules);
@@ -107,7 +107,7 @@ async function runCases(ctx: RunContext, options: TestPeerOptions, outcomes: Out
     session ??= new Session(ctx, node, random);
     const { outcome, said } = await session.run(action.case, must(wayOf(rules, action.case, action.by), "a way"), n);
     outcomes.end(ctx, n, outcome === "untested" ? "unknown" : "done", outcome === "untested" ? said : undefined);
-    // Nobody bridges the cut during a pause, so a case with a time of its own begins a new session.
+    // No blocks cross the cut between cases, so a case with its own start time begins a new session.
     const next = actions[n + 1];
     if (next && nodeOf(next, plan) === node && next.atMs === undefined) return;
     await session.conclude();

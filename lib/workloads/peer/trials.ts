@@ -1,4 +1,4 @@
-/** The courses that the test peer's cases take. */
+/** The procedures that the test peer's cases follow. */
 
 import { formatDuration } from "../../core/duration.ts";
 import { must } from "../../core/errors.ts";
@@ -9,7 +9,7 @@ import type { Damage, DownloadAnswer, ForgedFlaw, Material, PeerLink, PeerRules,
 import type { RunContext } from "../../model/run-context.ts";
 import { type Bridge, type PeerEnd, TAKES_MS, untested, within } from "./bridge.ts";
 
-/** The tools of a case. */
+/** The objects that a case works with. */
 export interface Bench {
   readonly ctx: RunContext;
   readonly rules: PeerRules;
@@ -23,7 +23,7 @@ export interface Bench {
 export type Result = Pick<EventData<"peer.tried">, "outcome" | "said" | "block" | "isCopy" | "isFromLog">;
 export type Trial = (bench: Bench, by: Way) => Promise<Result>;
 
-/** A node's log shows a line within this time. */
+/** A line appears in a node's log within this time. */
 const LOGGED_MS = 3_000;
 /** The honest peer answers later than the faulty one, so that a node which takes the first answer meets the fault. */
 const HONEST_DELAY_MS = 200;
@@ -63,7 +63,7 @@ export const forged =
     const offer = must(rules.forges[flaw], `the flaw ${flaw}`).make(material);
     const { id: block, reason } = offer;
     const lines = reason ? newLines(bench) : () => [];
-    // A node asks all its peers at once, and logs the error in a first block only if ours is the last answer.
+    // A node asks all its peers at once. It logs an error in a download's first block only if our answer is the last.
     await target.send(by, by === "download" ? [rules.offerOf(material.block), offer] : [offer], material.block);
     const isLogged = (pattern: RegExp | undefined) => lines().some((line) => pattern?.test(line));
     if (reason) await within(ctx, LOGGED_MS, async () => isLogged(reason) || isLogged(rules.proofReason));
@@ -105,7 +105,7 @@ export const damaged =
     await target.send(by, [offer], block);
     if (await target.has(block.id)) return { outcome: "invalid-block-taken", said: "took it", ...copy };
     if (!(await target.takes(by, block))) return { ...refusedTrue("the true block after it"), ...copy };
-    // A slow node may have taken the copy after that look. Both have one id, so only the bytes can tell.
+    // A slow node may have accepted the copy after that check. Both blocks have the same id, so compare the bytes.
     const served = await target.link.download(block.id, [block.parent]);
     if (served?.some((bytes) => bytes === offer.download))
       return { outcome: "invalid-block-taken", said: "took it", ...copy };
@@ -130,7 +130,7 @@ export const damagedBeforeChild: Trial = async (bench) => {
 export interface Fault {
   /** The number of true blocks that the node has to download. */
   readonly count: 1 | 2;
-  /** Set if the faulty peer answers each new download like that, and not only the first. */
+  /** Set if the faulty peer gives its faulty answer to every download, not only to the first. */
   readonly lasts?: true;
   answer(blocks: readonly string[]): Pick<DownloadAnswer, "blocks" | "ending">;
 }

@@ -10,7 +10,7 @@ export interface Branch {
 /** The context's members through which the user's code can change or watch the network without a recorded step. */
 const FAR_REACHING = ["$", "cluster", "feed", "health", "wallets"] as const;
 
-/** Knows which step the present code belongs to, and whether any branch of the steps can still act. */
+/** Tracks which step the running code belongs to, and whether any branch of the steps can still act. */
 export class Branches<Step extends Branch = Branch> {
   /** The steps that have not ended, in the order of their start. */
   readonly open = new Set<Step>();
@@ -44,7 +44,7 @@ export class Branches<Step extends Branch = Branch> {
     return step === null || step?.isGroup === true;
   }
 
-  /** Notes whether the present step can go on only if another one acts. */
+  /** Records whether the current step is blocked until another step acts. */
   setStuck(isStuck: boolean): void {
     const step = this.present();
     if (step && isStuck) this.#stuck.add(step);

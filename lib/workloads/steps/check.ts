@@ -24,14 +24,14 @@ export interface WaitOptions {
 
 /** Something that a step waits for. */
 export interface Condition {
-  /** With `verb`, it makes `expect validator-1 to reach height 5`. */
+  /** The subject of the title. With `verb`, it forms a title such as `expect validator-1 to reach height 5`. */
   readonly subject: string;
   readonly verb: string;
   /** The user's own description of the check, if there is one. */
   readonly label?: string;
   /** The nodes that it watches; none if it concerns the whole network. */
   readonly nodes: readonly string[];
-  /** The number of new blocks that it may need. The default deadline follows from it. */
+  /** The number of new blocks that the condition may need. The default deadline is derived from this number. */
   readonly blocks: number;
   /** Further time for the default deadline, in ms. */
   readonly extraMs?: number;
@@ -42,7 +42,7 @@ export interface Condition {
   look(): readonly Sight[] | Promise<readonly Sight[]>;
 }
 
-/** Waits for a condition as a step. `expect(...).not` passes one that waits for the opposite. */
+/** Waits for a condition as a step. `expect(...).not` uses a version that waits for the opposite. */
 export type Check = (condition: Condition) => Promise<void>;
 
 /** The text of a failure describes at most this many observations. */

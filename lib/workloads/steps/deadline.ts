@@ -11,8 +11,8 @@ import type { StepHost } from "./tools.ts";
 /** Time for a busy machine to answer and pass blocks on, in ms. Five slots are added to this. */
 const BUSY_MS = 15_000;
 /**
- * Real nodes lose slots while they make proofs, and lose blocks to forks. So deadlines expect only this share of their
- * wins.
+ * Real nodes lose slots while they make proofs, and lose blocks to forks. So deadlines assume that only this share of
+ * the slots that they win adds a block.
  */
 const REAL_PACE = 0.5;
 /** The time for the proofs of work and of quota that a node makes before it sends a transaction through Blend. */
@@ -38,7 +38,7 @@ export function slotsForBlocks(blocks: number, occupancy: number): number {
 
 /**
  * Returns the time in which these nodes almost certainly get this many more blocks, in ms. Only the stake that they can
- * reach now counts. For no blocks, it is the time that the nodes get to answer and to tell each other what they know.
+ * reach now counts. If `blocks` is 0, the result is the time that nodes get to answer and to sync.
  */
 export function timeForBlocks(host: StepHost, nodes: readonly string[], blocks: number): number {
   const { chainStart, clock, nodeKind, plan } = host.ctx;

@@ -63,10 +63,10 @@ function tagOf(value: object): string {
   return Object.prototype.toString.call(value).slice("[object ".length, -1);
 }
 
-/** The objects whose content Node compares as it is. */
+/** The built-in types whose content Node compares without any preparation. */
 const BUILT_IN = ["Date", "RegExp", "Number", "String", "Boolean", "BigInt", "ArrayBuffer", "SharedArrayBuffer"];
 
-/** Returns true for an object whose members are its content. */
+/** Returns true for an object whose whole content is in its properties. */
 function isRecord(value: object): boolean {
   if (value instanceof Error || Symbol.iterator in value) return false;
   // Built-in objects, such as promises, may have symbols as members that say nothing about their content.
@@ -81,7 +81,7 @@ function membersOf(value: object): readonly PropertyKey[] {
 const CONTENT = Symbol("content");
 
 /**
- * Copies a value without what Node would compare and `toEqual` doesn't: classes, undefined members and holes.
+ * Copies a value, and drops what Node compares but `toEqual` ignores: classes, undefined members and holes.
  * @param mark returns the stand-in for an object that hides its content
  */
 function comparable(value: unknown, mark: (hiding: object) => unknown, copies: Map<object, object>): unknown {

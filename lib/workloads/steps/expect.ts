@@ -11,7 +11,7 @@ import { type InclusionWaits, type TransactionWaits, transactionWaits } from "./
 import { StepWallet } from "./wallets/wallet.ts";
 import { type WalletWaits, walletWaits } from "./wallets/wallet-waits.ts";
 
-/** `not` has the same checks for the opposite. Of several nodes, none may then meet the condition. */
+/** Adds `not`, which has the same checks negated. With several nodes, `not` requires that none meets the condition. */
 export type Negatable<Checks> = Checks & { readonly not: Checks };
 
 /** Begins a wait or a check. */
@@ -60,7 +60,7 @@ export function createExpect(tools: StepTools): Expect {
   return expect as Expect;
 }
 
-/** Notices when a check is made, and refuses one that the subject doesn't have. Scenario files may lack a type check. */
+/** Reports each check that is made, and refuses one that the subject lacks. Scenario files may not be type-checked. */
 function guarded(checks: object, subject: unknown, onCheck: () => void): object {
   return new Proxy(checks, {
     get(target, name) {

@@ -16,7 +16,7 @@ interface OpenStep extends StepTitle {
 /** Stands for the user's code between two steps. */
 const BETWEEN: StepTitle = { title: "run the scenario's own code", nodes: [] };
 
-/** Errors of a call that was written wrongly, that doesn't fit whether its node runs, or that could test nothing. */
+/** The errors of a call that is written wrongly, doesn't fit its node's state, or couldn't test anything. */
 const MISTAKES = ["NR-STEP-USE", "NR-NODE-STATE", "NR-PEER-UNTESTED"];
 
 /** Records steps as events. The first failure ends all steps, even if the user's code catches it. */
@@ -105,11 +105,11 @@ export class Journal {
     } catch (thrown) {
       if (this.signal.aborted) throw this.signal.reason;
       if (this.#forgives(open, thrown)) throw thrown;
-      // The line that threw says more than that of the group around it.
+      // The line that threw is more useful than the line of the enclosing group.
       if (isGroup && !(thrown instanceof StepFailure)) throw this.branches.run(open, () => this.thrown(thrown));
       throw this.#fail(open, thrown);
     } finally {
-      // A check with a typo in its name was never made, and the person has been told.
+      // A misspelt check is never made. The user has already seen that error, so don't report it again.
       if (about.forgivesMistakes) this.#promised.clear();
     }
   }
@@ -145,7 +145,7 @@ export class Journal {
     this.#emit("step.ended", { step: open.step, ms: this.#host.ctx.clock.now() - open.startedAt, ...result });
   }
 
-  /** Ends only this step and returns true if it is a call, or if its error is a mistake in a line that a person typed. */
+  /** Ends only this step, and returns true, for a control API call, a mistake in a typed line, or a paused run. */
   #forgives(open: OpenStep, thrown: unknown): boolean {
     if (open.call) {
       const hasFailed = open.call === "changes" && thrown instanceof CodedError && countsAsFailure(thrown);

@@ -5,9 +5,9 @@ import type { Need } from "./sight.ts";
 import type { StepTools } from "./tools.ts";
 import { restingLedger } from "./wallets/under-way.ts";
 
-/** A wait asks this often whether it can still come true, in ms. */
+/** A wait checks whether it can still succeed at this interval, in ms. */
 const ASK_MS = 1_000;
-/** Wallets, mempools and logs can lag behind a node, so the answer must stay the same for this long, in ms. */
+/** Wallets, mempools and logs can lag behind a node, so a wait must look hopeless for this many ms before it fails. */
 const STEADY_MS = 5_000;
 
 const REASONS: Readonly<Record<Need, string>> = {
@@ -15,7 +15,7 @@ const REASONS: Readonly<Record<Need, string>> = {
   transaction: "no transaction or other step is under way that could change that",
 };
 
-/** Follows one wait: it reports what the wait sees, and tells when it can no longer come true. */
+/** Tracks one wait: reports what the wait sees, and detects when the wait can no longer succeed. */
 export class Outlook {
   readonly #tools: StepTools;
   readonly #deadline: number;
@@ -40,8 +40,8 @@ export class Outlook {
   }
 
   /**
-   * Takes a look that didn't end the wait. Returns the reason if waiting any longer is pointless.
-   * @param needs those of the parts that are not as wanted; undefined for a part that can change by itself
+   * Handles a poll that didn't end the wait. Returns the reason if waiting any longer is pointless.
+   * @param needs what each unmet part of the condition depends on; undefined for a part that can change by itself
    */
   async whyHopeless(seen: string, needs: readonly (Need | undefined)[]): Promise<string | null> {
     const { branches, ctx } = this.#tools;
@@ -65,13 +65,13 @@ export class Outlook {
     this.#tools.branches.setStuck(false);
   }
 
-  /** Returns null if anything but steps can meet the need. Otherwise the result stays the same while nothing happens. */
+  /** Returns null if something other than a step can meet the need. Otherwise returns a key for the current state. */
   async #context(need: Need): Promise<string | null> {
     const tools = this.#tools;
     const { cluster, plan, signal } = tools.ctx;
     if (!tools.ownsNodes) return null;
     if (need === "step") return "";
-    // Blend hides transactions on their way, and rewards come without any.
+    // Blend hides transactions in transit, and mining rewards arrive without a transaction.
     if (hasLoad(plan) || plan.chain?.blend || plan.chain?.mining) return null;
     if (plan.services?.some(({ name }) => cluster.node(name).state === "running")) return null;
     try {

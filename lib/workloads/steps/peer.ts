@@ -44,7 +44,7 @@ const OFFERS = new WeakMap<object, Tried>();
 
 const isShift = ({ offsetMs }: { readonly offsetMs: number }) => offsetMs !== 0;
 
-/** Healthy nodes refuse true blocks if their clocks differ. */
+/** Creates the error for an offer during a clock fault. Healthy nodes refuse valid blocks if their clocks differ. */
 function clockFault(what: string): CodedError {
   const hint = "Offer blocks before the clock fault, or after it.";
   return wrongUse(`the test peer can't tell a refusal from a clock fault, and ${what}`, hint);
@@ -129,7 +129,7 @@ export function peerWaits({ ctx }: StepTools, nodes: readonly string[], check: C
         throw wrongUse(`the case ${offer.case} has no invalid block`, "Leave it to the expectation test-peer.");
       }
       const sightOf = async (node: string) => {
-        // A copy has the id of its true block, so only the look between the two can tell.
+        // A damaged copy has the id of its valid block, so only the check made between the two offers is reliable.
         const wasTaken = outcome === "invalid-block-taken" && node === tried.node;
         const isTaken = wasTaken || (!isCopy && (await hasBlock(ctx, node, block)));
         const seen = `${node} ${isTaken ? "took" : "doesn't have"} the invalid block ${block}`;

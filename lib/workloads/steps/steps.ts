@@ -19,7 +19,7 @@ import { type Until, until } from "./until.ts";
 import { valueText } from "./values.ts";
 import { namedWallets } from "./wallets/wallet.ts";
 
-/** The longest wait for the user's sleeps once the steps have returned. One of them may only have lost a race. */
+/** The longest wait for the user's sleeps after the steps have returned. A sleep may just be the loser of a race. */
 const SLEEPERS_MS = 5_000;
 
 type Four = readonly [StepNode, StepNode, StepNode, StepNode];
@@ -69,7 +69,7 @@ export type StepsFunction<Wallets extends object = object, Result = unknown> = (
 
 const TOOLS = new WeakMap<Steps, StepTools>();
 
-/** Returns the tools behind a function's steps, for built-in code that runs as such a function. */
+/** Returns the tools behind a `Steps` object, for built-in code that runs as a steps function. */
 export function toolsOf(steps: Steps): StepTools {
   return must(TOOLS.get(steps), "the tools of the steps");
 }
@@ -162,7 +162,7 @@ export class StepRunner {
     return this.#journal.step({ title: "run a command", nodes: [], isGroup: true }, () => run(scope));
   }
 
-  /** A callback that nobody awaits, as in `forEach(async ...)`, may make a check after its sleep. */
+  /** Waits for pending sleeps. An unawaited callback, as in `forEach(async ...)`, may make a check after its sleep. */
   async #awaitSleepers(): Promise<void> {
     const { clock, driveEnds, events } = this.#host.ctx;
     const { branches, signal } = this.#journal;

@@ -29,17 +29,17 @@ export interface StepTitle {
   /** True for the command after `up --`. */
   readonly isCommand?: boolean;
   /**
-   * Set for a call of the control API. Its error goes to the caller, and never ends the other steps. The run fails too
-   * if the nodes misbehave in a call that `changes` them. What a call `asks` for is only the caller's expectation.
+   * Set for a call of the control API. Its error goes to the caller, and never ends the other steps. If the nodes
+   * misbehave in a `changes` call, the run fails too. A failed `asks` call affects only the caller.
    */
   readonly call?: "changes" | "asks";
 }
 
 /** Decides when a fast clock runs ahead. */
 export interface FastTime {
-  /** Keeps the pace of real time until the result is disposed. A process that starts meanwhile doesn't hold up a skip. */
+  /** Keeps real time until the result is disposed. A process that starts meanwhile doesn't block `skip`. */
   holdRealPace(): Promise<Disposable>;
-  /** Lets time run ahead during this work, in spite of a hold. */
+  /** Lets time run ahead during this work, even while `holdRealPace` is in effect. */
   skip<T>(work: () => Promise<T>): Promise<T>;
   /** Runs work whose timers keep real time, and don't hold up the clock. */
   apart<T>(work: () => T): T;
@@ -101,7 +101,7 @@ export interface StepTools extends StepHost {
   step<T>(about: StepTitle, work: () => Promise<T>): Promise<T>;
   /** Like `step`, for work that takes no time. */
   instant(about: StepTitle, work: () => void): void;
-  /** Notes that the present call must lead to a check before the steps end. Returns the function that says it has. */
+  /** Notes that the current call must lead to a check before the steps end. Call the result once the check is made. */
   promiseCheck(): () => void;
   /** Records what the present step sees while it waits. @param deadline on the run's clock */
   report(seen: string, deadline: number): void;

@@ -9,7 +9,7 @@ type Amount = number | bigint;
 
 /**
  * Checks of a value, as in Vitest. A value of the wrong type fails them, also after `not`. `Rest` has the options of a
- * wait, if the value is asked for again and again.
+ * wait, if the value is polled.
  */
 export interface ValueChecks<T, Rest extends readonly unknown[], Result> {
   /** Compares deeply. A number equals a bigint of the same value. */
@@ -41,7 +41,7 @@ export type ValueAssertions<T> = ValueChecks<T, [], void>;
 /** Waits until a function returns a value that passes the check. */
 export type ValueWaits<T> = ValueChecks<T, [options?: WaitOptions], Promise<void>>;
 
-/** Whether a value passes; null if objects hide what would decide that. `needs` names the type that it should have. */
+/** Whether a value passes; null if that depends on hidden content of objects. `needs` names the required type. */
 type Answer = boolean | null | { readonly needs: string };
 type Test = (verb: string, answer: (value: unknown) => Answer, options: WaitOptions | undefined) => unknown;
 

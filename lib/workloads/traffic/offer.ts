@@ -99,7 +99,7 @@ export function requestError(thrown: unknown, signal: AbortSignal): string {
   return `${thrown.code}: ${thrown.message}`;
 }
 
-/** Returns a node of each other program that has the same tip. Each program should get the same doubtful requests. */
+/** Returns one node with the same tip for each other program, so that all programs get the same doubtful requests. */
 export function counterpartsOf({ cluster, feed }: RunContext, { planned }: RunningNode): RunningNode[] {
   const others = cluster.running().filter((node) => node.planned.program !== planned.program);
   const tipOf = (name: string) => feed.views().find(({ node, silence }) => node === name && silence === undefined)?.tip;

@@ -37,7 +37,7 @@ export interface OpenLoopOptions extends Stretch {
   readonly clock: Clock;
   /** A send that is delayed for longer than this is skipped. */
   readonly patienceMs: number;
-  /** Lets a send that was blocked wait for this long instead. */
+  /** If set, a blocked send may wait this long instead of `patienceMs`. */
   readonly blockedPatienceMs?: number | undefined;
   /** Called for each send that begins after it was blocked for longer than `patienceMs`. */
   waited?(start: PlannedStart): void;

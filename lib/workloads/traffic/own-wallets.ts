@@ -24,7 +24,7 @@ export function missingWallets(
   return [{ code: "NR-PLAN-FUNDS", path: "", message, hint: "Leave that wallet to the workload, which adds it." }];
 }
 
-/** The validation error of a workload that sends what may harm a node. */
+/** Returns the error for an attached run with a workload that may harm a node. */
 export function onlyOwnNodes(workload: string): ValidationError[] {
   const message = `the workload ${workload} can crash or overload a node, so it only goes to nodes that the run starts`;
   const hint = "Let the scenario start its own nodes, with nomos-run run, or remove the workload.";

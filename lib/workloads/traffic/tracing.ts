@@ -18,14 +18,14 @@ interface Pending extends Offered {
   readonly tx: TxHash | undefined;
 }
 
-/** Records what the nodes' mempools promise. Without that, nobody can tell which losses they allow. */
+/** Records the rules of the nodes' mempools. The checks need these rules to tell which losses are allowed. */
 export function recordMempoolRules({ events, nodeKind }: RunContext): void {
   if (nodeKind.chain?.mempool) events.emit("mempool.rules", nodeKind.chain.mempool);
 }
 
 /**
- * Asks the nodes who has the transactions that a block has passed over. Call it before they are sent again, which hides
- * their loss. A healthy network has hardly any.
+ * Finds out which nodes have the transactions that a block left out. Call it before they are resent, because a resend
+ * hides their loss. A healthy network has hardly any such transactions.
  * @param pending the oldest first
  */
 export function traceWaiting({ ctx, tasks }: WorkloadStage, pending: readonly Pending[]): void {

@@ -23,7 +23,7 @@ const ASSERTING = `.topologyWith((t) => t.validators(2)).withRunDuration("20s").
   await ctx.clock.sleep(6000, ctx.signal);
   assert.deepEqual({ nodes: 2 }, { nodes: 3 }); } })`;
 
-/** Simulates a scenario, and returns its run folder. @param calls those of the builder */
+/** Simulates a scenario, and returns its run folder. @param calls the calls on the scenario builder */
 async function simulated(t: TestContext, calls: string, ...flags: string[]): Promise<string> {
   const cwd = scratch(t);
   const imports = 'import assert from "node:assert/strict"; import { scenario } from "nomos-run";';

@@ -11,7 +11,7 @@ const NODES = 12;
 
 test(`runs and removes ${NODES} nodes on a remote Docker Engine with a single ssh login`, async (t) => {
   const { url, env, logins } = await sshServer(t);
-  // Makes this process find the test's ssh first, too.
+  // Put the test's ssh first on this process's PATH too.
   Object.assign(process.env, env);
   const deployer = createComposeDeployer({ env: { ...process.env, DOCKER_HOST: url }, openTransport });
   await using run = await startOn(deployer, standInPlan(NODES));

@@ -8,7 +8,7 @@ import { variants } from "../../support/repeats.ts";
 
 const NAMES = variants({ usual: ["chaos", "custom-workload"], thorough: ["smoke", "partition", "transactions"] });
 
-// For plans, the executable stands for Node, because it starts much faster than the sources.
+// The plan tests use the executable for the Node side, because it starts much faster than the sources.
 for (const name of NAMES) {
   test(`Deno and Node produce the same plan for ${name}, byte for byte`, async (t) => {
     const cwd = scratch(t);

@@ -126,7 +126,7 @@ test("runs the shipped scenario, in which a real etcd cluster survives a restart
     const justBelow = Math.ceil(Number(figures["longestGapMs"])) - 1;
     const stricter = ["recheck", "latest", "--set", `expectations.writes-go-on.longestGapMs=${justBelow}ms`];
     const flipped = await nomosRun(t, stricter, { cwd });
-    // Trouble in the machine leaves a pass as it is, but excuses a failure.
+    // A problem on the host machine doesn't change a pass, but makes a failure inconclusive.
     const isExcused = foldMachineTrouble(readEvents(latestRun(cwd))).length > 0;
     assert.equal(flipped.code, isExcused ? 2 : 1, flipped.stdout + flipped.stderr);
   }));

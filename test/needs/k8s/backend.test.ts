@@ -74,7 +74,7 @@ async function holdClaimsPending(
   ];
   const policy = JSON.stringify({ apiVersion: "v1", kind: "List", items });
   const remove = () => kubectl("delete --ignore-not-found -f -", policy);
-  // A policy takes effect after a delay. It also covers ConfigMaps, so that a dry run shows when.
+  // A policy takes effect after a delay. This one also covers ConfigMaps, so that a dry run shows when it is active.
   const tryUpdate = () => kubectl(`label configmap kube-root-ca.crt a=b --dry-run=server -n ${namespace}`);
   t.after(remove);
   await kubectl("create -f -", policy);

@@ -28,7 +28,7 @@ export async function assignIds(t: TestContext, namespace: string): Promise<void
   await eventually("the policy", () => assert.rejects(kubectl(trial), /outside the range/));
 }
 
-/** Gives a namespace the limits that platform teams like: the default is below what a runner's Job asks for. */
+/** Gives a namespace typical container limits. The default limit is below what a runner's Job requests. */
 export async function limitContainers(namespace: string): Promise<void> {
   const limits = [
     { type: "Container", default: { cpu: "250m", memory: "256Mi" }, max: { cpu: "1", memory: "1536Mi" } },

@@ -12,7 +12,7 @@ import { repeats } from "../../support/repeats.ts";
 import { assertGone, givenNamespace, kubectl, ON_K8S, threeNodes, withKubeconfig } from "./cluster-fixture.ts";
 import { limitContainers } from "./cluster-rules.ts";
 
-/** Four kills try each mix of namespace and storage. */
+/** Four kills cover every combination of namespace and storage. */
 const KILLS = Number(process.env["NOMOS_RUN_TEST_KILLS"] ?? repeats({ usual: 4, thorough: 6 }));
 const SEED = process.env["NOMOS_RUN_TEST_SEED"] ?? "k8s-kills";
 

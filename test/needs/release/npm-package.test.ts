@@ -184,7 +184,7 @@ console.log(plan.document.name, typeof run);`,
     undisturbed(t, () => assertLibraryPasses(folder), folder));
 
   // Installing from a git URL builds the package again, with all build tools, so test/soak/node-versions.ts does that.
-  test("the checkout's manifest, which an install from a git URL uses, leads to the same package", () => {
+  test("the checkout's package.json, which an install from a git URL uses, matches the npm package's", () => {
     const manifestOf = (root: string) => JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
     const [outer, inner] = [manifestOf(REPOSITORY), manifestOf(join(folder, "node_modules/nomos-run"))];
     const shorten = (value: unknown) => JSON.parse(JSON.stringify(value).replaceAll("dist/npm/package/", ""));

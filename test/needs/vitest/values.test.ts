@@ -91,7 +91,7 @@ const NO_NUMBERS = [undefined, null, "1", true, [1], new Date(1)];
 /** Vitest lets every value match an object without members. */
 const hasMembers = (value: object) =>
   Object.keys(value).length > 0 || Object.getPrototypeOf(value) !== Object.prototype;
-/** Vitest's `toMatchObject` takes patterns and bytes for plain objects. */
+/** Vitest's `toMatchObject` treats regular expressions and byte arrays as plain objects. */
 const shapes = () => objects().filter((value) => !(value instanceof RegExp) && !ArrayBuffer.isView(value));
 
 const TABLES: Readonly<Record<string, readonly Row[]>> = {

@@ -41,7 +41,7 @@ export default scenario("${name}").topologyWith((t) => t.networkFull().validator
     assert.equal(network.nodes[0]?.testing, null);
     t.after(() => cleanRun({ runId: network.run, clock: systemClock, graceMs: 0 }));
 
-    // The second run finds the channels and wallets as the first one left them. Neither needs the program.
+    // The second run finds the channels and wallets as the first left them. Neither run needs the node program.
     for (const round of [1, 2]) {
       const load = await run("attach", "load.scenario.ts", "--run", network.run, "--allow-writes");
       assert.equal(load.code, 0, `round ${round}: ${load.stdout}${load.stderr}`);

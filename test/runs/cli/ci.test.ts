@@ -168,7 +168,7 @@ test("running a folder includes plans in exported lists and behind symlinks, and
   assert.equal((await run("run all/a.scenario.ts#named[b]")).code, 0);
 });
 
-test("each run folder keeps the files that its scenario shares with an earlier one", async (t) => {
+test("a run folder keeps a copy of the files that its scenario shares with an earlier scenario", async (t) => {
   const using = (name: string) => `import "./shared.ts"; export default ${tiny(name)};`;
   const { cwd, run } = folderWith(t, {
     "a.scenario.ts": using("a"),
@@ -236,7 +236,7 @@ test("a matrix varies the number of nodes, and prune deletes only the old runs t
   assert.ok(existsSync(join(cwd, "elsewhere/run.json")));
 });
 
-test("summary keeps a regression after another command, also in a folder called latest", async (t) => {
+test("summary still reports a regression after another command, even in a folder called latest", async (t) => {
   const { run, say } = folderWith(t, {
     "load.scenario.ts": `export default scenario("load").topologyWith((t) => t.validators(1))
       .steps(({ nodes, expect }) => expect(nodes).toReachHeight(10)).build();`,
@@ -249,7 +249,7 @@ test("summary keeps a regression after another command, also in a folder called 
   assert.match((await say("summary results")).stdout, /^REGRESSED load /m);
 });
 
-test("neither an empty shard nor a page of the user's hides a failed run from summary", async (t) => {
+test("summary reports a failed run despite an empty shard or the user's own summary.html", async (t) => {
   const { cwd, run, say, read } = folderWith(t, {
     "a.scenario.ts": `export default ${tiny("a")};`,
     "b.scenario.ts": `export default ${tiny("b", "failed")};`,
@@ -293,7 +293,7 @@ test("the CI pipeline for a folder refers to that folder's project file", async 
   }
 });
 
-test("JUnit names what a folder's run leaves out, and a refused command empties the earlier file", async (t) => {
+test("the JUnit report names the plans that weren't run, and a refused command empties the old report", async (t) => {
   const { run, read } = folderWith(t, {
     "all/a.scenario.ts": `export const a = ${tiny("a")}, unbuilt = scenario("u"); export default [a];`,
   });

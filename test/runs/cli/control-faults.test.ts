@@ -21,7 +21,7 @@ describe("calls of the control API", { concurrency: 2 }, () => {
     assert.equal(await slow("validator-0"), 200);
   });
 
-  it("a payment that only a killed node had can't be skipped for, and is named when it blocks its wallet", {
+  it("/skip refuses a payment that only a killed node had, and the blocked wallet's error names that payment", {
     skip,
   }, async (t) => {
     const { ctl, post } = await held(t, network("", 3), "--clock", "fast");

@@ -25,7 +25,7 @@ function filesWith(folder: string, text: string): string[] {
   return files.filter((name) => readFileSync(join(folder, name), "latin1").includes(text));
 }
 
-test("a network that is up takes calls, and only from its owner", async (t) => {
+test("a network that is up takes calls to its control API only from its owner", async (t) => {
   const { cwd, run, folder, up, url, ctl, post, status } = await held(t, quicklyFinal());
   const secret = new URL(url).pathname.slice(1);
   const calls = () => foldSteps(readEvents(folder));
@@ -243,7 +243,7 @@ test("a payment that waits for change goes through another node if its node stop
   assert.equal((await waiting).status, 200);
 });
 
-test("a network with a service takes calls until its runner leaves", async (t) => {
+test("a network with a service takes calls to its control API until its runner leaves", async (t) => {
   const service = '.service("app", { program: "sh", input: "echo hello\\n", ready: { log: "hello" } })';
   const { cwd, run, up, url, post } = await held(t, network(service));
 

@@ -48,7 +48,7 @@ async function recorded(t: TestContext) {
   return { cwd, older, newer };
 }
 
-/** The places at which commands write or delete, and those beside them. */
+/** The paths at which commands write or delete files, and neighbouring paths. */
 function placesIn(run: string): readonly string[] {
   const inRun = ["notes.txt", "report.html", "comparison.html", "blocks.csv", "docker-compose.yml", "guardian.log"];
   const deeper = ["logs/mine.log", "sources/mine.ts", "nodes/validator-0/mine", "snapshots/early/backup-1.tgz"];
@@ -90,7 +90,7 @@ test("commands never change the user's own files in the folders that they are gi
     const random = randomStream(String(seed), "foreign files");
     const cwd = scratch(t);
     cpSync(original, cwd, { recursive: true, verbatimSymlinks: true });
-    // The first seed fills every place, and also has the commands that need a process.
+    // The first seed puts a file at every path, and also runs the commands that need a process.
     const places = placesIn(newer).filter(() => seed === 0 || random.float() < 0.5);
     for (const place of places) {
       rmSync(join(cwd, place), { force: true });

@@ -114,7 +114,7 @@ test("a .fail mark follows a call whose arguments a formatter wraps, and covers 
   assert.match(await explore(), /^exit 1/);
 });
 
-test("a .fail mark covers a check whose label has another 0x id in each run", async (t) => {
+test("a .fail mark covers a check whose label has a different 0x id in each run", async (t) => {
   const steps = '({ expect }) => expect(1, "tx 0x" + process.env.TX).toBe(2)';
   const env = { TX: "1fab22cd" };
   const explore = await markFinding(projectFolder(t, { [FILE]: `${HEAD}export default stepped("a", ${steps});` }), env);

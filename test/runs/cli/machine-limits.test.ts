@@ -10,8 +10,7 @@ export default scenario("limited").topologyWith((t) => t.validators(2)).withRunD
 `;
 
 /**
- * Starts a run with a command that limits it. Returns the run's errors, and the numbers of nodes started and of things
- * left.
+ * Starts a run with a command that limits it. Returns the run's errors, and the numbers of started nodes and leftovers.
  */
 function runIn(t: TestContext, command: string, ...args: string[]) {
   const cwd = scratch(t);

@@ -25,7 +25,7 @@ test("existing runs in a project's subfolder still open, and list says how to re
   assert.match(await say("list", below), /add --out \.nomos-run/);
 });
 
-test("prune in a subfolder that has its own runs deletes those, and keeps the project's", async (t) => {
+test("prune in a subfolder deletes that folder's own runs, and keeps the project's runs", async (t) => {
   const { cwd, say } = projectFolder(t, { "sub/a.scenario.ts": failing });
   await say("run a.scenario.ts --out .nomos-run", below);
   await say("run a.scenario.ts", below);

@@ -41,7 +41,7 @@ async function portOf(t: TestContext, server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** Servers of both protocols, each with the path that it must be asked for. */
+/** A server for each protocol, with the request path that it expects. */
 const RECEIVERS: Readonly<
   Record<string, readonly [string, (take: (path: unknown, message: Buffer) => void, answer?: Buffer) => Server]>
 > = {

@@ -15,7 +15,7 @@ export default scenario("side-by-side")
   .build();
 `;
 
-test("a failed step is no internal error, although it rejects a promise that nobody awaits any more", async (t) => {
+test("a failed step isn't reported as an internal error if it rejects a promise that nobody awaits", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "side.scenario.ts"), SIDE_BY_SIDE);
   const { code, stdout } = await nomosRun(t, ["side.scenario.ts", "--deployer", "sim"], { cwd });

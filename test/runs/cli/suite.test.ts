@@ -26,7 +26,7 @@ function project(t: TestContext, tests: string, config = "{ backend: 'sim' }") {
   };
 }
 
-test("every output shows skipped tests and expected failures, and a title stays text", async (t) => {
+test("every output shows skipped tests and expected failures, and escapes test titles", async (t) => {
   const { cwd, run, read } = project(
     t,
     `export const a = judged("<b>pays</b> & \\u001b[31m::error::", () => "passed").tag("@smoke").build();
@@ -60,7 +60,7 @@ export const c = judged("edge nodes", () => "passed").needs("blend").build();`,
   assert.deepEqual([joined.code, joined.stdout.split("\n").at(-2)], [0, "1 passed, 1 failed as expected, 1 skipped"]);
 });
 
-test("a pass of a test that is marked to fail counts as a failure, and --max-failures ends there", async (t) => {
+test("an unexpected pass of a test marked to fail is a failure, and counts towards --max-failures", async (t) => {
   const { run, read } = project(
     t,
     `export const b = judged("mended", () => "passed").fail("it forgets").build();
@@ -82,7 +82,7 @@ test("an unexpected pass isn't shown as a plain pass, and prune --passed keeps i
   assert.match(stdout, /^PASSED UNEXPECTEDLY {2}mended, /m);
 });
 
-test("list, recheck, replay and bisect count a run of a test that is marked to fail as run does", async (t) => {
+test("list, recheck, replay and bisect treat a test marked to fail as the run command does", async (t) => {
   for (const [outcome, state, code] of [
     ["failed", "failed as expected", 0],
     ["passed", "passed unexpectedly", 1],
@@ -108,7 +108,7 @@ test("a comparison warns of tests that it can't tell apart", async (t) => {
   assert.match(stderr, /a\.scenario\.ts#all\[0\] and a\.scenario\.ts#all\[1\] have the same title/);
 });
 
-test("repeats give each test one line, with the seeds that made it flaky", async (t) => {
+test("--repeat prints one line for each test, with the seeds that a flaky test failed with", async (t) => {
   const { run, read } = project(
     t,
     `export const a = judged("hasty", ({ seed }) => (/[23]$/.test(seed) ? "failed" : "passed")).build();

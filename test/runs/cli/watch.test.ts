@@ -12,7 +12,7 @@ export default scenario("${name}").topologyWith((t) => t.validators(1))
   .steps(async ({ expect, nodes: [a], sleep }) => { ${step} }).build();
 `;
 
-/** Starts a watch of a folder with these files. `round` returns what was printed until it waited again. */
+/** Starts --watch on a folder with these files. `round` returns the output up to the next wait for changes. */
 function watching(t: TestContext, files: Record<string, string>, flags: readonly string[], cwd = scratch(t)) {
   mkdirSync(join(cwd, "tests"));
   // Many editors save by replacing the file.

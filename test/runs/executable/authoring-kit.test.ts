@@ -87,7 +87,7 @@ test("an editor shows completions and doc comments in a folder that init wrote",
   assert.match(await editor.hover(file, place), /Creates genesis wallets with 100 tokens each/);
 });
 
-test("init asks only for the entries that tsconfig.json lacks", (t) => {
+test("init advises adding only the entries that tsconfig.json lacks", (t) => {
   const folder = scratch(t);
   const advised = () => nomosRun(folder, ["init"]).stdout.match(/"paths"|"typeRoots"/g);
   assert.deepEqual([advised(), advised()], [null, null]);

@@ -19,7 +19,7 @@ export const later = task("later", { description: "later", needs: { tasks: ["own
   return cwd;
 }
 
-test("a task reports a failed command of the imported $, and ends those that still run", async (t) => {
+test("a task reports a failed command of zx's imported $, and ends the commands that still run", async (t) => {
   const cwd = withTask(t, "$`sleep 600`.nothrow(); await $`echo broken; exit 7`;");
   const { code, stderr } = await nomosRun(t, ["task", "own"], { cwd, env: { MARK: cwd } });
   assert.equal(code, 3, stderr);
@@ -37,7 +37,7 @@ test("a failed $.sync fails its task, and no form of $ leaves a command behind",
   assert.match(stderr, /NR-HOST-COMMAND: a command exited with code 7/);
 });
 
-test("a zx command whose folder is missing says so, and a very long line doesn't hold a task up", async (t) => {
+test("a zx command reports a missing working folder, and a very long output line doesn't stall a task", async (t) => {
   const cwd = withTask(t, 'await $`head -c 40000000 /dev/zero | tr "\\\\0" x`; await $({ cwd: "nowhere" })`true`;');
   const { code, stderr } = await nomosRun(t, ["task", "own", "--quiet"], { cwd });
   assert.equal(code, 3, stderr);
@@ -97,7 +97,7 @@ test("--quiet silences a task, and still sets the task's own option of that name
   assert.equal(readFileSync(join(cwd, "got"), "utf8"), "yesno");
 });
 
-test("the executable alone copies, packs and runs the shipped scenario with a task, at each level of output", async (t) => {
+test("the executable copies, packs and runs the shipped scenario with a task, at each verbosity", async (t) => {
   const cwd = scratch(t);
   const run = async (line: string) => {
     const ended = await nomosRun(t, line.split(" "), { cwd });

@@ -90,7 +90,7 @@ const plan: WrittenPlan = scenario(name)
 export default plan;
 `,
   );
-  // The second time, it loads from the cache of the first.
+  // The second run loads the scenario from the cache that the first run wrote.
   for (let i = 0; i < 2; i++) {
     const { status, stdout, stderr } = run(["plan", "elsewhere/away.scenario.ts", "--json"]);
     assert.deepEqual([status, stderr], [0, ""]);

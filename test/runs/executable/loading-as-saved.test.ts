@@ -47,7 +47,7 @@ describe("a scenario and its imports plan the same network when saved as", { con
   }
 });
 
-test("the scenario loader refuses Windows-1252 in every file, and names it", (t) => {
+test("the scenario loader refuses any file in Windows-1252, and names the file", (t) => {
   const folder = scratch(t);
   writeFiles(folder, { ...FILES, "package.json": '{"type":"module"}' });
   for (const [name, text] of Object.entries({ ...FILES, "package.json": '{\n"type":"module","author":"Jürgen"}' })) {

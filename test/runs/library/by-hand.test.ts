@@ -35,7 +35,7 @@ test("byHand runs lines appended to a file as steps, survives mistakes, and resu
     assert.notDeepEqual(readdirSync(a.folder), []);
     const type = async () => {
       while (!existsSync(file)) await sleep("50ms");
-      // The first component ends within a line.
+      // The first write ends in the middle of a line.
       const text = `${LINES.join("\n")}\n`;
       appendFileSync(file, text.slice(0, 20));
       await sleep("500ms");

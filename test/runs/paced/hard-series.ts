@@ -27,8 +27,8 @@ type Blow = "runner" | "runner and guardian" | "Ctrl-C";
 const BLOWS = ["runner", "runner and guardian", "Ctrl-C"] as const;
 
 /**
- * Ends a run at a random moment while its guardian is stopped and continued at random; after every third, the guardian
- * stays stopped. Then nothing is left, or `ps` lists it and `clean` removes it.
+ * Ends a run at a random moment while its guardian is stopped and continued at random. In about a third of the runs,
+ * the guardian stays stopped. Checks that nothing is left, or that `ps` lists the leftovers and `clean` removes them.
  */
 export async function endWithStarvedGuardian(t: TestContext, seed: string, n: number): Promise<void> {
   const random = randomStream(seed, "starved", n);
@@ -71,8 +71,8 @@ const HIDING = {
 } as const;
 
 /**
- * Ends a run at a random moment whose nodes hide; every fourth with the deputy too. Then nothing is left, or `ps` lists
- * it and `clean` removes it.
+ * Ends a run whose nodes hide, at a random moment. Some runs lose their deputy too. Checks that nothing is left, or
+ * that `ps` lists the leftovers and `clean` removes them.
  */
 export async function endWithHidingNodes(t: TestContext, seed: string, n: number): Promise<void> {
   const random = randomStream(seed, "hiding", n);

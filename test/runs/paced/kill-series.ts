@@ -22,7 +22,7 @@ type Program = Pick<StartOptions, "env" | "program">;
 export async function killRunner(t: TestContext, n: number, program: Program = {}): Promise<void> {
   const cwd = scratch(t);
   const run = start(t, [scenario("chaos"), "--profile", "fast", "--seed", `kill-${n}`], { cwd, ...program });
-  // Any five kills in a row cover the whole time. More of them come early, when the guardian and the nodes start.
+  // Any five consecutive kills span the whole time range. Most come early, when the guardian and the nodes start.
   const share = ((n % 5) + randomStream("kill-runner", n).float()) / 5;
   await systemClock.sleep(share ** 2 * LONGEST_LIFE_MS);
   run.child.kill("SIGKILL");

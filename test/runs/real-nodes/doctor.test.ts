@@ -10,7 +10,7 @@ import { scratch } from "../../support/program.ts";
 import { STEADY_CLOCK } from "./steady-clock.ts";
 
 describe("doctor --node-bin", { concurrency: 3 }, () => {
-  it("a node whose wallet is late at times meets all assumptions, and the saved trial has no secret", async (t) => {
+  it("a node with an occasionally slow wallet meets all assumptions, and the recording has no secret", async (t) => {
     const env = { STAND_IN_VERSION: "0.4.0-rc.2", STAND_IN_CHANGE: "late-wallet" };
     const { code, differing, saved } = await doctor(t, env, REAL_NODE);
     assert.deepEqual([code, differing, replay(saved)], [0, [], []]);

@@ -46,7 +46,7 @@ describe("runs on the fast clock", { skip, concurrency: 2 }, () => {
     assert.match(stdout, /PASSED +a, \w+ in \S+ on the fast clock/);
     const { endedAt, fastClockMs = 0 } = readReport(latestRun(cwd));
     assert.ok(Date.parse(endedAt) <= Date.now() && fastClockMs >= 180_000, stdout);
-    // A busy machine slows the clock down, so the whole run may be slow. Only a jump makes a second shorter.
+    // A busy machine slows the clock, so the whole run may be slow. Only a jump makes a clock second pass faster.
     const seconds = readEvents(latestRun(cwd)).flatMap((event) =>
       event.type === "observation" && event.by === "timer" ? Number(event.data["realMs"]) : [],
     );
@@ -91,7 +91,7 @@ describe("runs on the fast clock", { skip, concurrency: 2 }, () => {
     });
   }
 
-  it("what can't follow the clock is refused before a run folder exists", async (t) => {
+  it("the fast clock is refused with compose, sim or --keep, before a run folder exists", async (t) => {
     const cwd = project(t, ".topologyWith((t) => t.validators(1))");
     for (const [flags, says] of [
       [["--backend", "compose"], /NR-CLOCK-UNSUPPORTED.*local\s+processes/s],
@@ -118,7 +118,7 @@ describe("runs on the fast clock", { skip, concurrency: 2 }, () => {
     assert.match(bisected.stderr, /NR-CLOCK-UNSUPPORTED/);
   });
 
-  it("bisect keeps real time for a failure that a search found there", async (t) => {
+  it("bisect runs in real time for a failure that a search found in real time", async (t) => {
     const cwd = project(t, SEARCHED);
     const path = join(cwd, "a.scenario.ts");
     writeFileSync(path, `// Fails ledger:\n// nomos-run run a.scenario.ts\n${readFileSync(path, "utf8")}`);
@@ -145,7 +145,7 @@ describe("runs on the fast clock", { skip, concurrency: 2 }, () => {
   });
 });
 
-it("values that the node refuses only together are our error, and no crash of the node", async (t) => {
+it("settings that the node refuses only in combination give a usage error, not a node crash", async (t) => {
   const cwd = project(
     t,
     ".topologyWith((t) => t.validators(1).securityParam(10)).chainWith({ settings: { uncleWindow: 12 } })",

@@ -7,7 +7,7 @@ import { STEADY_CLOCK } from "./steady-clock.ts";
 
 const STAND_IN = resolve(import.meta.dirname, "../../stand-in/logos-blockchain-node");
 
-/** Most slots have a block, and few make it final, so that the run is short. Such nodes may disagree by chance. */
+/** Most slots have a block and k is small, so that the run is short. Such nodes may disagree by chance. */
 const scenarioWith = (duration: string) => `import { leaders, scenario } from "nomos-run";
 export default scenario("leaders")
   .topologyWith((t) => t.networkFull().validators(3).activeSlotCoeff(0.8).securityParam(6))

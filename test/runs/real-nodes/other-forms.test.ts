@@ -46,7 +46,7 @@ describe("a node build that reads its configuration files differently", { concur
         /the declarations of the genesis as 0 providers, but the run expects 2 providers/,
       ],
     ],
-    // The next two tests have this build too.
+    // The next two tests use this build too.
     thorough: [["genesis-time", scenarioWith(ADVANCE), /reports the chain's start time as \S+, but the run expects /]],
   })) {
     it(`a build that misreads its files ends the run with an error before the workloads start: ${change}`, async (t) => {

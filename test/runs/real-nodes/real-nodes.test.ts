@@ -17,7 +17,7 @@ function program(folder: string, asNode: string): string {
 
 /** Shortens the minute of silence after a restart, which is too long for this run. */
 const QUICK = `STAND_IN_PAUSE_FACTOR=0.05 exec ${LOGOS_NODE} "$@"`;
-/** Nothing shortens that minute on real nodes, so finality must take longer. */
+/** Real nodes are silent for a minute after a restart, and nothing shortens that. So finality must take longer. */
 const K = REAL_NODE === undefined ? 9 : 40;
 const SCENARIO = `import { scenario } from "nomos-run";
 export default scenario("real")

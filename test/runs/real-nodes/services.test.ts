@@ -44,7 +44,7 @@ export default scenario("services")
   .build();
 `;
 
-test("a logos node funds transactions, tells about its blocks, and says why it can't claim a reward", async (t) => {
+test("a logos node funds transactions, reports block details, and says why it can't claim a reward", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "services.scenario.ts"), SCENARIO);
   const { stdout, stderr } = await nomosRun(t, ["services.scenario.ts", "--node-bin", STAND_IN], { cwd });

@@ -22,7 +22,7 @@ export default scenario("alone")
   return readReport(latestRun(cwd)).why;
 }
 
-/** Writes a program that answers questions as the node does, and runs these lines as a node. */
+/** Writes a program that passes --version and --check-config on to the node, and otherwise runs these lines. */
 function program(folder: string, asNode: string): string {
   const path = join(folder, "node");
   const questions = `case "$*" in *--version*|*--check-config*) exec ${LOGOS_NODE} "$@";; esac`;

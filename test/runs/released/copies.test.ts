@@ -43,7 +43,7 @@ function zipOf(files: readonly (readonly [name: string, content: Buffer])[]): Bu
   return Buffer.concat([...entries.map(({ body }) => body), directory, ...end]);
 }
 
-/** Returns the files of the run, with this in front of their names. */
+/** Returns the files of the run, with `prefix` in front of their names. */
 function filesIn(prefix: string): (readonly [string, Buffer])[] {
   return readdirSync(RED, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())

@@ -5,7 +5,7 @@ import test, { type TestContext } from "node:test";
 import { ask } from "../../support/ask.ts";
 import { scratch } from "../../support/program.ts";
 
-/** A run that passed, so that any green answer would be wrong. */
+/** A run that passed. Once it is cut off, no command may show it as passed. */
 const PASSED = join(import.meta.dirname, "d27e257/sim-additions");
 const STREAM = readFileSync(join(PASSED, "events.ndjson"), "utf8");
 
@@ -41,7 +41,7 @@ async function assertCutOff(command: ReturnType<typeof copyWith>, stream: string
 
 test("why, report and export open a run that was cut off at any point, and never show it as passed", async (t) => {
   const types = new Set([...STREAM.matchAll(/"type":"[\w.]+"/g)].map(([type]) => type));
-  // Half of the line that follows the first event of each type, and two places within the drive.
+  // Cut the stream inside the line after the first event of each type, and at two places within the drive.
   const ends = [...types].map((type) => STREAM.indexOf("\n", STREAM.indexOf(type)) + 20);
   for (const end of [0, 10, ...ends, STREAM.length >> 1, STREAM.indexOf("\n", STREAM.length >> 2) + 1]) {
     const stream = STREAM.slice(0, end);
@@ -49,7 +49,7 @@ test("why, report and export open a run that was cut off at any point, and never
   }
 });
 
-test("a run without events, and one whose report outlived its events, count as cut off", async (t) => {
+test("a run counts as cut off if it has no events, or has a report but truncated events", async (t) => {
   await assertCutOff(copyWith(t, null), "");
   const half = STREAM.slice(0, STREAM.length >> 1);
   await assertCutOff(copyWith(t, half, { hasReport: true }), half);

@@ -1,4 +1,4 @@
-/** What the searches of a2e2bdb7 stored must guide later searches, and stay as it is. */
+/** Later searches must use the files that the searches of build a2e2bdb7 stored, and must not change them. */
 import assert from "node:assert/strict";
 import { cpSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";

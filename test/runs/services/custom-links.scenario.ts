@@ -1,6 +1,6 @@
 import { nodeKind, scenario } from "nomos-run";
 
-/** Sends its name to every other node ten times a second, and answers HTTP with the time since it heard each, in ms. */
+/** Sends its name to every other node ten times a second. Over HTTP, it reports the ms since it heard from each. */
 const SCRIPT = `
 const net = require("node:net");
 const [own, ...others] = JSON.parse(process.argv[1]);

@@ -1,6 +1,6 @@
 import { scenario } from "nomos-run";
 
-/** Asks the node that each line of its input names, and logs whether an answer came in the time that it gives. */
+/** Reads lines with a time limit and a node. It queries that node, and logs whether the answer came in time. */
 const SCRIPT = `
 require("node:readline").createInterface({ input: process.stdin }).on("line", async (line) => {
   const [ms, name] = line.split(" ");

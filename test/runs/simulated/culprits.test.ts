@@ -26,7 +26,7 @@ const paying = (builder: Builder, max: "3s" | "4s" | "5s") =>
     .expect("transaction-inclusion", { max });
 const gapless = (builder: Builder) => builder.expectConsensusLiveness().expectThreshold("liveness.longestGap < 1");
 
-/** Injected causes of failure, each with the expectation that it must fail the counted cause, and its example. */
+/** Injected causes of failure, each with the expectation that must fail, the counted cause, and its example. */
 const PLANTED: readonly [cause: string, written: Builder, fails: string, counted: RegExp, named: RegExp][] = [
   [
     "a withheld block",

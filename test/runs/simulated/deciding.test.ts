@@ -21,7 +21,7 @@ function starved({ plan, events }: SimulatedRun, from: number, to: number) {
   return again({ plan, events: events.toSpliced(at, 0, waits).map((event, seq): RunEvent => ({ ...event, seq })) });
 }
 
-test("CPU starvation excuses a node that doesn't recover only if it covers the wait for the recovery", async () => {
+test("CPU starvation excuses a node's failure to recover only if it covers the wait for the recovery", async () => {
   const written = scenario("banned")
     .topologyWith((t) =>
       t
@@ -86,7 +86,7 @@ test("a run ends soon after a node has died, and leaves the checks that it cut s
   assert.equal(again({ plan: { ...plan, expectations }, events }).verdict, "inconclusive");
 });
 
-test("a run ends soon after final blocks conflict, and CPU starvation that could have split the nodes excuses it", async () => {
+test("a run ends soon after final blocks conflict, and CPU starvation that could cause this excuses it", async () => {
   const written = scenario("split")
     .topologyWith((t) => t.validators(3).nodeConfigPatch(2, { misbehave: { kind: "ban-peers-after-pause" } }))
     .enableNodeControl()

@@ -85,7 +85,7 @@ test("the why command blames the fault during which a metric was bad, unless it 
   assert.ok(life?.steps.some(({ text }) => text === "was 1s on validator-1 during chaos 1 (pause of validator-1)"));
 });
 
-test("the report has a chart for each metric, and begins with the one that broke the run", async () => {
+test("the report has a chart for each metric, and begins with the metric that failed the run", async () => {
   const { metrics, limits, focus, failure, why } = pageOf(await pausedRun());
   const titled = (title: string) =>
     must(

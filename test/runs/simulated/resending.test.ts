@@ -4,7 +4,7 @@ import type { RunEvent } from "../../../lib/model/events/events.ts";
 import { type ScenarioBuilder, scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { simulate } from "../../support/simulate.ts";
 
-/** One node stalls, so the stage `heal` lasts long. Two drop most of what they accept. */
+/** One node stalls, so the stage `heal` lasts long. Two nodes drop most of what they accept. */
 const lossy = () =>
   scenario("long-heal")
     .topologyWith((t) =>

@@ -37,7 +37,7 @@ for (const [kind, faults] of Object.entries({
   });
 }
 
-test("a node that has lost blocks gets the time until the next ones to converge", async () => {
+test("a node that has missed blocks may take until the next blocks arrive to converge", async () => {
   const plan = rareBlocks((chaos) => chaos.partition({ ...TIMES, for: "8s", targets: "validator-0", oneWay: true }));
   const { report } = await passes(plan.expectConvergence().build(), "a-1");
   const { figures, limits } = report.expectations.find(({ kind }) => kind === "convergence") ?? assert.fail();
@@ -79,7 +79,7 @@ for (const offset of ["-2s", "-7300ms"] as const) {
   });
 }
 
-test("diverged nodes get the time to recover that their own stake needs", async () => {
+test("the recovery time of diverged nodes depends on their own stake", async () => {
   const plan = scenario("small-stake")
     .topologyWith((t) =>
       t.networkFull().validators(3).securityParam(1).slotDuration("5s").stake(0, 100).stake(1, 100).stake(2, 4),

@@ -29,7 +29,7 @@ function dropping(drops: (message: Message) => boolean) {
   return { seed: "dropping", begin };
 }
 
-test("healthy nodes pass the whole table, and keep one chain while the source is cut off", async () => {
+test("healthy nodes pass every test peer case, and keep one chain while the source node is cut off", async () => {
   const star = pair().topologyWith((t) => t.validators(3).stake(2, 5_000));
   const run = await simulate(table(star).withRunDuration("150s").build(), { seed: "table" });
   assertPassed(run);
@@ -47,7 +47,7 @@ test("healthy nodes pass the whole table, and keep one chain while the source is
   assert.deepEqual(run.events.findLast((event) => event.type === "links.set")?.conditions, []);
 });
 
-test("a node that trusts blocks fails exactly the cases whose check it lacks, by both ways", async () => {
+test("a node that trusts blocks fails exactly the cases whose check it lacks, by gossip and download", async () => {
   const run = await simulate(table(trusting(pair())).build(), { seed: "trusting" });
   assert.equal(judged(run)?.outcome, "failed");
   const taken = triedIn(run).filter(({ outcome }) => outcome === "invalid-block-taken");
@@ -61,7 +61,7 @@ test("a node that trusts blocks fails exactly the cases whose check it lacks, by
   );
 });
 
-test("a node that gets none of the peer's blocks is not tested, although it has no invalid block", async () => {
+test("a node that receives none of the test peer's blocks counts as untested instead of passing", async () => {
   const plan = pair().testPeerWith((peer) => peer.send("false-leader-proof"));
   const run = await simulate(
     plan.withRunDuration("60s").build(),
@@ -71,7 +71,7 @@ test("a node that gets none of the peer's blocks is not tested, although it has 
   assert.match(judged(run)?.summary ?? "", /didn't take a true block by gossip, so a refusal would prove nothing/);
 });
 
-test("a node that remembers the id of a damaged copy fails for the true block", async () => {
+test("a node fails if it refuses a valid block because it remembers the id of a damaged copy", async () => {
   const seen = new Set<string>();
   const isRepeat = (message: Message) => message.type === "block" && seen.size === seen.add(message.block.id).size;
   const plan = pair().testPeerWith((peer) => peer.send("damaged-signature"));
@@ -122,7 +122,7 @@ function slowToVerify() {
 }
 
 for (const name of ["false-signature", "damaged-signature"] as const) {
-  test(`a node fails if it takes ${name} only after the peer's first look`, async () => {
+  test(`a node fails if it accepts ${name} only after the test peer's first check`, async () => {
     const run = await simulate(offering(trusting(pair()), name), slowToVerify());
     const left = run.events.find((event) => event.type === "peer.left");
     assert.deepEqual(
@@ -136,7 +136,7 @@ for (const name of ["false-signature", "damaged-signature"] as const) {
   });
 }
 
-test("the refusal of a final block's rival proves nothing", async () => {
+test("a case counts as untested if the refused block competes with a final block", async () => {
   const hasty = pair().topologyWith((t) => t.securityParam(1).stake(0, 1).activeSlotCoeff(0.9));
   const plan = trusting(hasty).testPeerWith((peer) => peer.send("false-leader-proof", { at: "10s" }));
   const [tried] = triedIn(await simulate(plan.withRunDuration("30s").build(), { seed: "final" }));
@@ -151,7 +151,7 @@ test("a node that takes false signatures fails even if the newest block's parent
   assert.equal(tried?.outcome, "invalid-block-taken");
 });
 
-test("a node with a shared stake is no source, because the other node may make the same blocks", async () => {
+test("the test peer doesn't take valid blocks from a node that shares its stake with another", async () => {
   const shared = (size: number) => scenario("peer").topologyWith((t) => t.validators(size).networkFull().sharedStake());
   await assert.rejects(
     async () => await simulate(offering(shared(2), "cut-off"), { seed: "shared" }),
@@ -167,7 +167,7 @@ test("plan refuses a source in the middle of a chain, whose cut would split heal
   await assert.rejects(async () => await simulate(plan.build(), { seed: "chain" }), /would split the network/);
 });
 
-test("steps take the true blocks from a node that runs", async () => {
+test("in steps, the test peer takes its valid blocks from a running node", async () => {
   const network = scenario("peer").topologyWith((t) => t.validators(3).startedBySteps());
   const run = await simulateSteps(async ({ nodes: [a, , c], testPeer, expect }) => {
     await a.start();
@@ -186,7 +186,7 @@ for (const name of ["false-leader-proof", "changed-body"] as const) {
   });
 }
 
-test("steps refuse an address, a case that doesn't apply, and a network that isn't prepared", async () => {
+test("the test peer's steps refuse a plain address, an inapplicable case, and an unprepared network", async () => {
   const mistake = async (steps: Parameters<typeof simulateSteps>[0], network = pair().allowTestPeer()) =>
     wrongUseIn(await simulateSteps(steps, network)).message;
   assert.match(await mistake(({ testPeer }) => testPeer({ to: { name: "validator-0:3000" } })), /is not a node/);
@@ -197,7 +197,7 @@ test("steps refuse an address, a case that doesn't apply, and a network that isn
   );
 });
 
-test("plan refuses a single node, faults beside the peer, and a way that a case lacks", async () => {
+test("plan refuses a test peer with a single node, with faults, or with an unsupported way of delivery", async () => {
   const refused = (write: () => ScenarioBuilder, message: RegExp) =>
     assert.rejects(async () => await simulate(write().build(), { seed: "refused" }), message);
   await refused(() => table(scenario("one").topologyWith((t) => t.validators(1))), /the network has only one/);
@@ -215,7 +215,7 @@ const gossiping = (network: ScenarioBuilder) =>
 const gossipedIn = ({ events }: SimulatedRun) =>
   events.flatMap((event) => (event.type === "operation.offered" && event.by ? event.answer : []));
 
-test("a wrong transaction follows a valid one by gossip, and fails a node that includes it", async () => {
+test("an invalid transaction is gossiped after a valid one, and a node that includes it fails", async () => {
   const healthy = await simulate(gossiping(pair()), { seed: "gossip" });
   assertPassed(healthy);
   assert.equal(gossipedIn(healthy).length, 2);
@@ -229,7 +229,7 @@ test("a wrong transaction follows a valid one by gossip, and fails a node that i
   assert.equal(report.expectations.find(({ kind }) => kind === "operations")?.violations?.[0]?.kind, "wrong-included");
 });
 
-test("no wrong transaction counts as kept out if the node takes none by gossip", async () => {
+test("an invalid transaction doesn't count as rejected if the node accepts no gossiped transaction", async () => {
   const run = await simulate(
     gossiping(pair()),
     dropping(({ type }) => type === "tx"),
@@ -238,7 +238,7 @@ test("no wrong transaction counts as kept out if the node takes none by gossip",
   assert.equal(run.report.verdict, "inconclusive", run.report.why);
 });
 
-test("no wrong transaction counts as kept out if the node stops taking gossip after the first payment", async () => {
+test("an invalid transaction doesn't count as rejected if the node ignores gossip after one payment", async () => {
   let gossiped = 0;
   const run = await simulate(
     gossiping(pair()),
@@ -267,7 +267,7 @@ test("steps refuse an offer if a clock fault begins in the middle of it", async 
 });
 
 for (const time of ["2s", "15s"] as const) {
-  test(`a partition of ${time} that begins during an offer and the peer's cut keep each other`, async () => {
+  test(`a partition of ${time} during an offer and the test peer's cut don't undo each other`, async () => {
     const run = await simulateSteps(async ({ nodes: [a, , c], testPeer, faults, sleep }) => {
       const offer = (await testPeer({ to: a })).offer("false-signature");
       await Promise.all([offer, sleep("1s").then(() => faults.partition({ targets: c, for: time }))]);

@@ -13,7 +13,7 @@ import { type SimulatedRun, simulate } from "../../support/simulate.ts";
 import { assertPassed, failureIn, mesh, simulateSteps, wrongUseIn } from "../../support/steps.ts";
 
 const two = (patch: JsonObject = { mempoolCapacity: 100 }) => mesh().program("old").program("new", { patch });
-/** Only the node finds out that it has no such peer, and exits. */
+/** A patch with an unknown peer. Only the node itself notices the mistake, and then exits. */
 const CRASHES = { peers: { neighbours: ["nobody"] } };
 
 function upgraded(options: Partial<Upgrade>, network = two(), simulation: SimulationOptions = {}) {

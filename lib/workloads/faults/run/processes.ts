@@ -36,7 +36,7 @@ async function failDownload(ctx: RunContext, target: string): Promise<void> {
     await cluster.control.start(target, signal);
     const until = clock.now() + GIVE_UP_MS;
     while (cluster.node(target).state === "running" && isAlone() && clock.now() < until) await clock.sleep(200, signal);
-    // A node may also keep waiting. `chain-rules` fails it only if it has gone online.
+    // The node may keep waiting instead of giving up. `chain-rules` fails the node only if it has gone online.
     await killRunning(ctx, [target]);
   } finally {
     cluster.starts.choose(target, earlier);

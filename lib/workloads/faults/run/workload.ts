@@ -70,8 +70,8 @@ export class ChaosWorkload implements Workload {
   }
 
   async #runOne(ctx: RunContext, foreseen: ForeseenFault): Promise<void> {
-    // Faults that are due at the same time must see each other, so a fault that awaits no moment must not yield to the
-    // event loop.
+    // Faults that are due at the same time must see each other. So a fault must not yield to the event loop unless it
+    // waits for a trigger.
     const missed = foreseen.skipped ?? (awaitedBy(foreseen.options) && (await this.#missedMoment(ctx, foreseen)));
     const leader = foreseen.targets.length > 0 ? null : await newestLeader(ctx);
     const planned = leader === null ? foreseen : { ...foreseen, targets: [leader] };
@@ -132,7 +132,7 @@ export class ChaosWorkload implements Workload {
     return [...this.#runs.values()].filter(({ isOpen }) => isOpen);
   }
 
-  /** Waits for a fault's moment, until its next start is due or it no longer fits. Returns why it never came, or null. */
+  /** Waits for a fault's trigger until the fault is due again or no longer fits. Returns why it never came, or null. */
   async #missedMoment(ctx: RunContext, planned: ForeseenFault): Promise<string | null> {
     const { options, follows, targets } = planned;
     const moment = awaitedBy(options);

@@ -6,10 +6,10 @@ import { HEX_32 } from "../wallets/arguments.ts";
 import type { Loose } from "./bodies.ts";
 import { servicesFor } from "./service-calls.ts";
 
-/** A block of `node.chain().blocks` or `tx.block()`, or its id. Both can lack a block, which is refused. */
+/** A block from `node.chain().blocks` or `tx.block()`, or its id. Both can give `undefined`, which is refused. */
 export type BlockRef = string | { readonly id: string } | undefined;
 
-/** Reads facts about a block from a `logos` node. These calls are no steps, so `expect(() => ...)` can repeat them. */
+/** Reads facts about a block from a `logos` node. These calls aren't steps, so `expect(() => ...)` can repeat them. */
 export interface BlockReads {
   /**
    * Returns the gas prices after a block, by default the tip. A node forgets the prices of blocks that are older than

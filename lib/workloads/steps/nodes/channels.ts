@@ -27,7 +27,7 @@ export interface ChannelMessage {
   readonly isFinal: boolean;
 }
 
-/** Reads channels from a node's own chain. These calls are no steps, so `expect(() => ...)` can repeat them. */
+/** Reads channels from a node's own chain. These calls aren't steps, so `expect(() => ...)` can repeat them. */
 export interface ChannelReads {
   /** Returns the ids of all channels that have a message, oldest channel first. */
   channels(): Promise<readonly string[]>;

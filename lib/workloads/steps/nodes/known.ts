@@ -1,7 +1,7 @@
 import { shown } from "../../../plan/shown.ts";
 import { wrongUse } from "../failure.ts";
 
-/** The nodes that steps were given, with their names. An object that only looks like one isn't here. */
+/** Maps the node objects that the steps were given to their names. Objects that only look like nodes aren't in it. */
 export const STEP_NODES = new WeakMap<object, string>();
 
 /** Returns the names of a node or of a list of nodes. @param option the option that the user passed them as */

@@ -34,7 +34,7 @@ export class Launch {
     await ctx.cluster.control.start(this.#name, ctx.signal);
   }
 
-  /** A node that keeps no chain would begin one of its own, unless it downloads that of its peers. */
+  /** A node that doesn't store its chain would start a new one, so it must download the chain from its peers. */
   #withSources(): StartSettings {
     const { feed, nodeKind } = this.#tools.ctx;
     const { peers, downloadFrom } = this.#settings;

@@ -28,7 +28,7 @@ export interface MinerWaits {
   toHaveMined(rewards: Quantity, options?: WaitOptions): Promise<void>;
 }
 
-/** The time that a node gets for its search, besides that for a block to search on. */
+/** The time that a node gets to find a proof of work, on top of the wait for a block to mine on. */
 const SEARCH_MS = 120_000;
 
 export function miner(tools: StepTools, name: string): Miner {

@@ -148,7 +148,7 @@ function fund(
   const title = `let ${node} fund ${isSent ? "and submit " : ""}${label}`;
   const turns = [...payers.map(({ key }) => key), ...(message ? [message.channel] : [])];
   return tools.step({ title, nodes: [node] }, async () => {
-    // A few payments reach the node together, so that a test can race its wallet. The others take turns.
+    // A few payments reach the node concurrently, so that a test can provoke races in its wallet. The rest queue.
     const first = message ? undefined : await claims.outOfTurn(node, ask);
     const isEarly = !first || first instanceof NotYet || ("refusal" in first && first.isEarly);
     return await (isEarly ? claims.inTurn(turns, () => finish(ask)) : finish(async () => first));
@@ -158,7 +158,7 @@ function fund(
 /** A node gives the same refusal whether the money is missing or only reserved, and doesn't say how much it has. */
 async function lackOfMoney(tools: StepTools, node: string, payers: readonly Account[], amount: number, said: string) {
   const notes = await Promise.all(payers.map(({ key }) => notesOn(tools, node, key))).catch(() => undefined);
-  // Without the notes, the node's own answer is all that is known.
+  // If the notes couldn't be read, only the node's own answer is known.
   if (!notes || total(notes.flat()) > amount) return undefined;
   const has = `the notes hold ${amountOf(total(notes.flat()))}, and must cover ${amountOf(amount)} and the fee`;
   return new NotYet(`it refused: ${said}; ${has}`, "transaction");

@@ -60,7 +60,7 @@ export function provider(tools: StepTools, name: string): Provider {
       const namesNote = !argument(readFlag("nodeChoosesNote", options.nodeChoosesNote ?? false));
       const task = action("declare itself for Blend", options.within);
       return tools.step(titled(task), async () => {
-        // An earlier declaration has the same id, so it would pass for the new one.
+        // An earlier declaration has the same id, so it would be mistaken for the new one.
         const earlier = await until(task, own);
         if (earlier) throw failure(task, earlier);
         const note = namesNote ? await until(task, () => noteToLock(tools, name)) : undefined;

@@ -45,7 +45,7 @@ export function restorable(tools: StepTools, name: string): Restorable {
   };
 }
 
-/** A copy of an open database may be inconsistent, so the nodes that run are stopped for the work. */
+/** Stops the running nodes during `work`, because a copy of an open database may be inconsistent. */
 export async function whileStopped<T>(tools: StepTools, nodes: readonly string[], work: () => Promise<T>): Promise<T> {
   const { cluster, signal } = tools.ctx;
   const running = nodes.filter((name) => cluster.node(name).state === "running");

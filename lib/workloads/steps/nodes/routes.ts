@@ -31,7 +31,7 @@ export interface RequestOptions {
 
 /** A node's answer, whatever its status. */
 export interface RouteAnswer<Body = Loose> extends NodeResponse {
-  /** The parsed JSON, or the text if it is none. */
+  /** The parsed JSON, or the text if it isn't JSON. */
   readonly body: Body;
 }
 
@@ -79,7 +79,7 @@ export function nodeRoutes(tools: StepTools, name: string): NodeRoutes {
       return await work(runningNode(tools, name).client.transport);
     } catch (thrown) {
       request.signal?.throwIfAborted();
-      // An error that is made here has the user's line in its stack.
+      // Create a new error here, so that its stack has the user's line.
       throw thrown instanceof CodedError && countsAsFailure(thrown) ? failure(request, errorText(thrown)) : thrown;
     }
   };

@@ -22,7 +22,7 @@ export function servicesFor(tools: StepTools, call: string): (node: string) => S
   return (node) => services(node, runningNode(tools, node).client.transport, signal);
 }
 
-/** Without the option, the nodes' settings and the run's deadlines don't suit Blend. */
+/** Requires the chain option `blend`. Without it, the nodes' settings and the run's deadlines don't suit Blend. */
 export function checkBlend(tools: StepTools, call: string): void {
   servicesFor(tools, call);
   if (tools.ctx.plan.chain?.blend) return;
@@ -44,8 +44,8 @@ export interface NodeAction {
 }
 
 /**
- * Asks a node until it is able to do something. Any other refusal fails at once. So does a missing answer, because the
- * node may have acted.
+ * Repeats a request while the node answers that it can't do it yet. Any other refusal fails at once. A missing answer
+ * also fails at once, because the node may have acted.
  */
 export async function onceAble<T>(
   tools: StepTools,

@@ -20,7 +20,7 @@ export function startsOf({ ctx: { cluster } }: StepTools, call: string): NodeSta
 /** Returns the settings of a node's next start: its earlier ones, with these options on top. */
 export function settingsWith(tools: StepTools, call: string, name: string, options: StartOptions): StartSettings {
   const { bound, ctx } = tools;
-  // The runner of an attached network starts a node as it was.
+  // In an attached network, the network's own runner starts a node with its previous settings.
   const isAsBefore = SETTINGS.every((option) => !(option in options));
   if (isAsBefore && !ctx.cluster.starts && tools.able.includes("node.stop")) return {};
   const program = options.program !== undefined && { program: readProgram(tools, call, options.program) };
@@ -34,7 +34,7 @@ export function settingsWith(tools: StepTools, call: string, name: string, optio
   }
   const { downloadFrom: sources, ...earlier } = startsOf(tools, call).settingsOf(name);
   const given = (option: "peers" | "downloadFrom") =>
-    // A node that the network lacks is undefined, and must not count as no peers.
+    // A node that the network lacks is undefined. Don't treat that value as an empty list of peers.
     option in options ? peerNames(tools, option, name, options[option]) : undefined;
   const apart = ctx.plan.topology.startedBySteps && known.includes("peers") ? [] : undefined;
   const dialled = given("peers") ?? earlier.peers ?? apart;

@@ -25,9 +25,9 @@ export interface LogOptions extends WaitOptions {
   readonly fromNow?: boolean;
 }
 
-/** A line may come with a block, which is why its default deadline allows for some. */
+/** A node may log a line only when a block arrives, so the default deadline of `toLog` allows for this many blocks. */
 const LOG_BLOCKS = 2;
-/** A log is read from its start, so it is read at most this often, in ms. */
+/** Each poll reads a log from its start, so polls are at least this many ms apart. */
 const LOG_LOOK_MS = 150;
 
 export function stateWaits(tools: StepTools, nodes: readonly string[], check: Check): StateWaits {

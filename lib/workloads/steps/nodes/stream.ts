@@ -5,7 +5,7 @@ import type { Sight } from "../sight.ts";
 import type { StepTools } from "../tools.ts";
 import { type Loose, readBody } from "./bodies.ts";
 
-/** The lines that a route sends, each parsed as JSON if it is JSON. `for await` yields those that `next` hasn't. */
+/** The lines that a route sends, parsed if they are JSON. `for await` yields the lines that `next` hasn't returned. */
 export interface NodeStream<Line = Loose> extends AsyncIterable<Line> {
   /** All lines that have arrived so far. */
   readonly lines: readonly Line[];

@@ -18,7 +18,7 @@ export interface NodeTime {
   epoch(): Promise<number>;
 }
 
-/** Waits for the time of nodes. The ledger follows only with the next block. */
+/** Waits for the clocks of nodes. A node's ledger reaches the new slot or epoch only with the next block. */
 export interface TimeWaits {
   /** Waits until each node's clock is at this slot or a later one. */
   toReachSlot(slot: number, options?: WaitOptions): Promise<void>;
@@ -87,7 +87,7 @@ export function timeWaits(tools: StepTools, nodes: readonly string[], check: Che
           const time = formatDuration(100 * Math.round(Math.abs(left) / 100));
           const state = holds ? "awaits the genesis" : `follows the chain at height ${height}`;
           const seen = `${name} ${state}, ${time} ${left > 0 ? "before" : "after"} slot 0`;
-          // A chain that has begun never waits again.
+          // Once the chain has begun, a node never waits for the genesis again.
           return { holds, seen, isFinal: !holds && left <= 0 };
         });
       const extraMs = 1_000 * Math.ceil(msUntil(0) / 1_000);
@@ -96,7 +96,7 @@ export function timeWaits(tools: StepTools, nodes: readonly string[], check: Che
   };
 }
 
-/** Nodes that don't tell their slot are taken to have the run's, as long as they answer. */
+/** Returns a node's slot. If the node answers but doesn't report a slot, this returns the run's slot. */
 async function slotOf({ ctx }: StepTools, { client }: RunningNode): Promise<number> {
   const { chainStart, clock, nodeKind, plan, signal } = ctx;
   if (client.currentSlot) return await client.currentSlot({ signal });

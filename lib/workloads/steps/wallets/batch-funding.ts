@@ -4,7 +4,7 @@ import { type Funded, fund, type Order, type Shortage, total } from "./funding.t
 type Price = (draft: TxDraft) => Fees;
 type Terms = Pick<Order, "sender" | "fee" | "inputs">;
 
-/** Stands for the change of the transaction before, whose id is known only once that one is signed. */
+/** A placeholder for the previous transaction's change, whose id is known only once that transaction is signed. */
 export const EARLIER_CHANGE = "earlier change";
 
 /**
@@ -28,7 +28,7 @@ export function fundApart(
   return all;
 }
 
-/** Lets the first transaction spend enough notes for all, and each further one the change of the one before. */
+/** Funds a chain of transactions. The first spends enough notes for all, and each later one spends the last change. */
 export function fundChained(
   terms: Terms,
   parts: readonly (readonly Output[])[],

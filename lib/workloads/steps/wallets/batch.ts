@@ -31,11 +31,11 @@ export interface StepTransactions extends ReadonlyArray<StepTransaction> {
 export interface Batch {
   /** The outputs of each transaction. */
   readonly parts: readonly (readonly Output[])[];
-  /** True if each spends the change of the one before. Otherwise each spends a note of its own. */
+  /** True if each transaction spends the change of the previous one. Otherwise each spends a note of its own. */
   readonly isChained: boolean;
 }
 
-/** Embedded wallets sign without any I/O. A pause after this many lets the run watch its nodes meanwhile. */
+/** Embedded wallets sign without I/O. Signing pauses after this many transactions, so the run can poll its nodes. */
 const SIGNED_AT_ONCE = 16;
 
 /** Builds, signs and perhaps submits several transactions, as one step. It sends none before all are signed. */

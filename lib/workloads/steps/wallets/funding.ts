@@ -9,9 +9,9 @@ export interface Order extends Pick<TxDraft, "outputs" | "message" | "deposit"> 
   readonly sender: NotePublicKey;
   /** Pays the fee instead of the sender. */
   readonly payer?: NotePublicKey | undefined;
-  /** The sender's inputs, if they are not to be chosen. */
+  /** The sender's inputs, if the caller has already chosen them. */
   readonly inputs?: readonly OwnedNote[] | undefined;
-  /** Gets all that is left of the inputs, instead of the sender. */
+  /** The key that gets the remainder of the inputs, instead of the sender. */
   readonly restTo?: NotePublicKey | undefined;
   readonly fee?: Fee | undefined;
   readonly largestFirst?: boolean;

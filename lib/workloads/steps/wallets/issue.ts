@@ -29,7 +29,7 @@ export interface Purpose {
   /** Completes "alice's ...", such as `payment of 10 units to bob`. */
   readonly noun: string;
   readonly outputs: readonly Output[];
-  /** Gets all notes of the sender as one. */
+  /** The key that receives all of the sender's notes, merged into one note. */
   readonly restTo?: NotePublicKey;
   readonly message?: { readonly channel: ChannelId; readonly inscription: Uint8Array };
   readonly deposit?: { readonly channel: ChannelId; readonly value: number };

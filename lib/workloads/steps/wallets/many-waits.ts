@@ -13,7 +13,7 @@ type State = "pending" | "included" | "final";
 
 /** A wait for more transactions than this counts them, instead of describing each. */
 export const MOST_DESCRIBED = 4;
-/** While a node's chain stays the same, a poll is repeated only after this many ms for each transaction. */
+/** While a node's chain is unchanged, polls are this many ms apart for each watched transaction. */
 const REST_MS = 1;
 
 /**

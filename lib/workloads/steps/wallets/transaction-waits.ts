@@ -36,7 +36,7 @@ export interface RefusalOptions {
   readonly reason?: string | RegExp;
 }
 
-/** The waits for a transaction, or for each of several. Its hash is enough for them. */
+/** The waits for a transaction, or for each of several. These waits need only the transaction's hash. */
 export interface InclusionWaits {
   /** Waits until the transaction is in each node's mempool, which it may leave again with the next block. */
   toBePending(options?: OnOptions): Promise<void>;
@@ -102,7 +102,7 @@ export function transactionWaits(
     return check({ subject, verb, nodes, blocks, extraMs, options, ownOptions: ["on"], look });
   };
   return {
-    // It takes no block to enter a mempool, but one to leave it.
+    // A transaction enters a mempool without a block, but needs a block to leave it.
     toBePending: (options) => wait("pending", isWanted ? 0 : toInclude(), options),
     toBeIncluded: (options) => wait("included", toInclude(), options),
     toBeFinal: (options) => wait("final", toInclude() + tools.ctx.plan.consensus.k, options),

@@ -102,7 +102,7 @@ function newestWithTransactions(tools: StepTools, tip: string): string {
 /** One request asks a mempool for at most this many transactions. */
 export const ASKED_AT_ONCE = 1_000;
 
-/** A mempool may keep transactions that no block can take: invalid ones, those that lost a note, and included ones. */
+/** Ignores mempool entries that no block can include: invalid ones, included ones, and those with a spent input. */
 async function hasLiveTransaction(tools: StepTools, { client }: RunningNode, view: NodeView): Promise<boolean> {
   const options = { signal: tools.ctx.signal };
   const { pendingItems } = await client.mempool(options);

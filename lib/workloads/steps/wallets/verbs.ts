@@ -47,7 +47,7 @@ export function chainFor({ outputs }: Purpose): Batch {
   return { parts, isChained: true };
 }
 
-/** Each of its outputs is meant for a transaction of its own. */
+/** Describes the payments of `payMany`. Each output goes into a transaction of its own. */
 export function manyPayments(count: number, to: Account, amount: number, isChained: boolean): Purpose {
   argument(readWhole("the number of payments of payMany", count, 1, MOST_AT_ONCE));
   const output = { pk: to.key, value: argument(readWhole("the amount of payMany", amount, 1)) };

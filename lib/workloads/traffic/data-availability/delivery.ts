@@ -38,7 +38,7 @@ export class Delivery extends WorkloadStage {
   #trackerOf(channel: Channel): Tracker<Message> {
     const tracker = new Tracker<Message>({
       attempt: (_, message) => this.#deliver(channel, message),
-      // The channel follows the chain by position, and knows itself what is final.
+      // The channel tracks its messages by their position in the chain, and decides itself which are final.
       depthOf: (message) => (channel.isConfirmed(message) ? 0 : undefined),
       finalDepth: Infinity,
       // If only a node can compute an id, the parent of a message is unknown until the chain has the one before it.
@@ -202,7 +202,7 @@ export class Delivery extends WorkloadStage {
     return (await offerTx(this.ctx, this.random, offer, this.ctx.signal)) !== null;
   }
 
-  /** Asks each running executor once, in random order. */
+  /** Asks each running executor once, in random order, to disperse a blob. */
   async #disperse(channel: Channel, message: Message): Promise<boolean> {
     const { cluster } = this.ctx;
     const executors = cluster.running().filter(({ planned }) => planned.role === "executor");

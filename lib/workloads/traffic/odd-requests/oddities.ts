@@ -57,7 +57,7 @@ function changesOf(value: Value, unknown: string): readonly Change[] {
   ];
 }
 
-/** Yields the value with each change of each of its parts. Of a list, only the first item changes. */
+/** Yields every variant of the value in which one part is changed. In a list, only the first item is changed. */
 function* variants(value: Value, unknown: string, path: readonly string[]): Generator<readonly [string, Change]> {
   for (const change of changesOf(value, unknown)) yield [path.join("."), change];
   if (typeof value !== "object" || value === null) return;

@@ -21,7 +21,7 @@ import {
 } from "./options.ts";
 
 const QUOTED = 400;
-/** A node that a request has ended is gone within this time, in ms. */
+/** If a request crashes a node, the node exits within this time, in ms. */
 const EXIT_MS = 5_000;
 /** Peers keep the connections of a dead node for 10 s, and ignore a node that is back sooner. */
 const DOWN_MS = 12_000;
@@ -223,7 +223,7 @@ interface Prepared {
   readonly request: OddRequest | undefined;
 }
 
-/** Sends a request, and returns true if it has ended the node. That node then runs again. */
+/** Sends a request, and returns true if it crashed the node. A crashed node is started again. */
 async function endsNode(ctx: RunContext, node: RunningNode, send: () => Promise<void>): Promise<boolean> {
   const { clock, cluster, signal } = ctx;
   if (!cluster.starts) return false;
@@ -304,7 +304,7 @@ async function answerTo(
     signal.throwIfAborted();
     if (!(thrown instanceof CodedError)) throw thrown;
     const said = errorText(thrown).slice(0, QUOTED);
-    // The answer for all blocks of a chain can be that long, so only its status is judged.
+    // A valid answer with all blocks of a chain can exceed the size limit, so only its status is judged.
     if (thrown instanceof LongAnswerError) return { status: thrown.status, said, isTooLong: true as const };
     return { status: null, said, ...(thrown.code === "NR-NODE-TIMEOUT" && { timedOut: true as const }) };
   }

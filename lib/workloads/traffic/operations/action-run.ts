@@ -188,7 +188,7 @@ export class ActionRun {
     throw new Abandoned(`${posted.node} didn't accept a transaction`, answer === "none" ? "unknown" : "refused");
   }
 
-  /** Records a valid transaction, which the wallet sends whenever the chain has lacked it for long. */
+  /** Records a valid transaction. The wallet resends it whenever it has been missing from the chain for too long. */
   track(what: string, tx: BuiltTx, change?: OwnedNote, more: Pick<Made, "twinOf" | "isEarly"> = {}): Posted {
     const { wallet } = this;
     const posted = { tx, node: this.node.planned.name, takers: new Set<string>() };

@@ -11,7 +11,7 @@ import type { ChannelAct } from "./flaws.ts";
 import type { KindOfOperation } from "./kind.ts";
 import { ownNotes } from "./payments.ts";
 
-/** A message up to this size is no `large-message`. */
+/** A message up to this size doesn't count as a `large-message`. */
 const SMALL_BYTES = 4_096;
 const MOST_KEYS = 64;
 const MOST_SEQUENCERS = 4;
@@ -72,7 +72,7 @@ export const largeMessage: KindOfOperation = {
   },
 };
 
-/** Sends more bytes at once than a block holds. All are signed first, so that no block takes a part meanwhile. */
+/** Sends more bytes at once than a block holds. It signs all messages first, so that no block takes some early. */
 export const byteBurst: KindOfOperation = {
   needs: null,
   sizes: { bytes: { least: LEAST_BURST_BYTES, most: ({ messageBytes }) => messageBytes } },
@@ -124,7 +124,7 @@ async function paidApart(action: ActionRun, messages: readonly Act[]) {
   return txs;
 }
 
-/** Returns as many signatures as the channel needs, by keys that are drawn. */
+/** Returns as many signatures as the channel needs, made with randomly chosen keys. */
 export function signaturesOf({ random }: ActionRun, channel: Channel, type: ChannelAct): ChannelSignature[] {
   const { signers } = channel;
   const threshold = type === "configure" ? channel.threshold : channel.transferThreshold;
@@ -140,7 +140,7 @@ export async function openChannel(action: ActionRun, isConfigured = action.perha
   return isConfigured && action.canSend("configure") ? await configure(action, opened) : opened;
 }
 
-/** Gives a channel new keys. @param both the value of both thresholds, which are otherwise drawn */
+/** Gives a channel new keys. @param both the value of both thresholds; random by default */
 export async function configure(
   action: ActionRun,
   old: Channel,
@@ -176,7 +176,7 @@ export const configuration: KindOfOperation = {
   },
 };
 
-/** Each key of a channel offers the next message. Exactly one of them has its turn, whichever slot a block has. */
+/** Each key of a channel offers the next message. In any slot, it is the turn of exactly one key. */
 export const sequencers: KindOfOperation = {
   needs: "channels",
   sizes: { count: { least: 2, most: () => MOST_SEQUENCERS } },
@@ -203,7 +203,7 @@ export const sequencers: KindOfOperation = {
       const tx = await action.build(await action.paid({ acts: [{ ...next, signer }] }, note, action.unknownId()));
       offers.push({ tx, node: action.node.planned.name, takers: new Set<string>() });
     }
-    // In the block of the configuration, the turn is always the first key's.
+    // In the block that includes the configuration, it is always the first key's turn.
     await action.included();
     for (const { tx } of offers)
       action.record(tx.id, { role: "rival", what: "the message of one of several sequencers" });

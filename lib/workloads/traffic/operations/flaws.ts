@@ -8,7 +8,7 @@ interface KindOfFlaw {
   readonly needs: ChainFeature | null;
   /** Text that completes "a transaction that ...". */
   readonly words: string;
-  /** What is sent first, in words. A bug may need only that. */
+  /** Describes what is sent before the invalid transaction. That alone may trigger a bug. */
   readonly setUp?: string;
   /**
    * Set if the flaw is visible without the ledger, so a node must refuse it. Other flaws only have to stay out of

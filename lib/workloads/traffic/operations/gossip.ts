@@ -12,8 +12,8 @@ const REFUSED_MS = 1_000;
 export type Gossip = (tx: BuiltTx) => Promise<"accepted" | "refused">;
 
 /**
- * Lends the test peer to `work`, once a valid payment has got into the node's mempool by that way. A lost message looks
- * like a refused one, so refusals are recorded only after a second payment has got in.
+ * Runs `work` with the test peer, once a valid payment has reached the node's mempool by gossip. A lost message looks
+ * like a refused one, so refusals are recorded only after a second payment has reached the mempool.
  */
 export async function withGossip(action: ActionRun, work: (gossip: Gossip) => Promise<void>): Promise<void> {
   let link: PeerLink | undefined;

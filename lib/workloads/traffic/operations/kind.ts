@@ -29,7 +29,7 @@ export interface Size {
 
 /** Defines a kind of operation. */
 export interface KindOfOperation {
-  /** The feature that the chain must have for it. Null if every node takes it, the embedded one too. */
+  /** The chain feature that the operation needs. Null if every node accepts it, including the embedded node. */
   readonly needs: ChainFeature | null;
   readonly sizes: Readonly<Partial<Record<SizeName, Size>>>;
   /** Set if the operation fills whole blocks and so delays other traffic. It is sent only if a scenario asks for it. */

@@ -154,7 +154,7 @@ export class Outbox {
     return true;
   }
 
-  /** Returns how many entries nodes took. It ends at the first that none took, because the later ones depend on it. */
+  /** Returns how many entries nodes accepted. Stops at the first that none accepts, as later ones depend on it. */
   async #resendAll(ctx: RunContext, entries: readonly Entry[], round: number): Promise<number> {
     for (const [taken, { rivals }] of entries.entries()) if (!(await this.#resend(ctx, rivals, round))) return taken;
     return entries.length;

@@ -110,7 +110,7 @@ export class OperationsWorkload implements Workload {
       if (KINDS[due.kind].isBurst) burstFromMs = ms + BURST_BLOCKS * intervalMs;
       const wallet = random.pick(free);
       const { drawn, node } = turns?.place(due, nodes, [...busy.values()]) ?? { drawn: due, node: random.pick(nodes) };
-      // In a list, an action without a time waits for all earlier ones. So only the first may lack it.
+      // In a list, an action without a time waits for all earlier actions. So only the first action may have no time.
       const time = timeOf(n === 0 ? 0 : Math.max(1, ms));
       const action = { ...drawn, ...time, node: node.planned.name, wallet: wallets.all.indexOf(wallet) };
       busy.set(wallet, action);
@@ -147,7 +147,7 @@ export class OperationsWorkload implements Workload {
   /** Runs `main`. Meanwhile, each wallet sends again what gets lost. */
   async #repairing(ctx: RunContext, main: (stage: WorkloadStage) => Promise<void>): Promise<void> {
     const done = new AbortController();
-    // A copy would read `ctx.$`, which opens a shell.
+    // Don't copy the context: copying would read `ctx.$`, which opens a shell.
     const inner: RunContext = Object.create(ctx, { signal: { value: AbortSignal.any([ctx.signal, done.signal]) } });
     const stage = new WorkloadStage(this.name, inner);
     const repair = async (wallet: OwnWallet) => {

@@ -95,7 +95,7 @@ test("passes the chaos scenario in containers and removes all of them", (t) =>
       [false, true],
     );
     const listed = await system("docker-compose", ["-p", project, "-f", join(folder, "docker-compose.yml"), "ps"]);
-    // One of them may be down because it is restarting.
+    // One node may be down because it is restarting.
     for (const node of NODES) assert.match(listed, new RegExp(`^${project}_${node}_1 .* (Up|Exit) `, "m"));
 
     const { code, stdout, stderr } = await run.finished;

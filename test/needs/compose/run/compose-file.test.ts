@@ -40,7 +40,7 @@ async function chainOf({ bound }: ComposeNode): Promise<{ readonly height: numbe
     });
     return (await answer.json()) as { height: number; tip: string };
   } catch {
-    // It hasn't started yet or has already ended.
+    // The node hasn't started yet or has already ended.
     return null;
   }
 }

@@ -29,7 +29,7 @@ const LISTS = {
 
 type Kind = keyof typeof LISTS;
 
-/** Lists a run's things of one kind as `kind name`, using the Docker CLI and our label. */
+/** Lists a run's Docker resources of one kind as `kind name`, using the Docker CLI and our label. */
 export async function thingsOfKind(kind: Kind, runId: string, env: Record<string, string> = {}): Promise<string[]> {
   const label = `label=nomos-run.run${runId === "" ? "" : `=${runId}`}`;
   const list = await system("docker", [...LISTS[kind], "--filter", label], env);

@@ -23,7 +23,7 @@ const SOON_MS = 15_000;
 async function driven(t: TestContext, engine?: OwnEngine) {
   const cwd = scratch(t);
   const own = engine && { env: { DOCKER_HOST: engine.url }, program: [...engine.inside, EXECUTABLE] as const };
-  // The end of an engine hits all nodes alike, so two are enough.
+  // When an engine stops, all nodes are affected alike, so two nodes are enough.
   const run = start(t, engine ? [...SMOKE, "--set", "nodes=2"] : SMOKE, { cwd, ...own });
   const isDriven = awaitEvent(
     cwd,

@@ -12,9 +12,9 @@ export const NODE_PACKAGE = `node-${process.platform}-${process.arch}`;
 
 /** The versions that the gate tests. test/soak/node-versions.ts tests the newest ones of the registry. */
 export const PINNED = {
-  /** The oldest that `engines` allows. The command fetches another Node there. */
+  /** The oldest version that `engines` allows. On it, the command fetches a newer Node. */
   oldest: "20.0.0",
-  /** The oldest that runs the program itself. */
+  /** The oldest version that runs the program without fetching another Node. */
   oldestOwn: "22.19.0",
   newest: "26.15.1",
 } as const;

@@ -12,7 +12,7 @@ function lineAt(source: Source | undefined): string {
   return readFileSync(source.file, "utf8").split("\n")[source.line - 1]?.trim() ?? "";
 }
 
-test("the run ends when its steps do, and records each with its line and duration", async () => {
+test("a run ends when its steps end, and records each step with its line and duration", async () => {
   const run = await simulateSteps(async ({ nodes: [a], expect, sleep, step }) => {
     await step("warm up", async () => {
       await sleep("3s");

@@ -73,7 +73,7 @@ const HOPELESS: Readonly<Record<string, readonly [Body, RegExp]>> = {
   "more peers than there are nodes": [({ nodes, expect }) => expect(nodes).toHavePeers(3, LONG), /has 2 peers/],
 };
 for (const [what, [body, seen]] of Object.entries(HOPELESS)) {
-  test(`a hopeless wait for ${what} fails within seconds, and has shown what it saw`, async () => {
+  test(`a hopeless wait for ${what} fails within seconds, and reports what it saw`, async () => {
     const simulated = await run(body);
     const failure = failureIn(simulated);
     assert.match(failure.seen, seen);

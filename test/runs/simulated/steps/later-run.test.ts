@@ -75,7 +75,7 @@ test("a run that starts from a snapshot has the saved chain and wallets, and its
   assert.ok(run.stream === (await simulate(later, { seed: SEED })).stream, "the run repeats exactly");
 });
 
-test("workloads go on after a snapshot without steps, and only the new slots are judged (slow)", async () => {
+test("workloads continue from a snapshot in a run without steps, and only new slots are judged (slow)", async () => {
   const later = loaded(network().wallets(8).fromSnapshot(SAVED)).expectConsensusLiveness().expectConservation();
   const run = await simulate(later.build(), { seed: SEED });
   assertPassed(run);

@@ -28,7 +28,7 @@ test("a node starts alone with the chain of another node's saved state", async (
   const [saved, restored] = run.events.filter(({ type }) => type === "snapshot.saved" || type === "node.restored");
   assert.partialDeepStrictEqual(saved, { name: "six", path: "snapshots/six", nodes: ["validator-0"] });
   assert.partialDeepStrictEqual(restored, { node: "validator-1", snapshot: "six", of: "validator-0", height: 6 });
-  // Beside running peers, only the log would show that this first start had dropped the state.
+  // If peers were running, only the log would reveal that this first start had dropped the state.
   const logged = run.events.filter((event) => event.type === "chain.logged").find(({ node }) => node === "validator-1");
   assert.deepEqual(logged?.loads, [{ height: 6 }]);
 });
@@ -47,7 +47,7 @@ test("running nodes are stopped for a snapshot or a restore, and run again after
   assert.deepEqual(starts, ["validator-0", "validator-1"]);
 });
 
-test("no node is blamed when the whole network goes back behind its final blocks", async () => {
+test("no node is blamed when the whole network is restored to a state before its final blocks", async () => {
   const rewind: StepsFunction = async ({ nodes, expect, snapshots }) => {
     const [a] = nodes;
     const saved = await snapshots.save("early");
@@ -108,7 +108,7 @@ test("a snapshot replaces an older one at its path, but no other files", async (
   assertPassed(await simulateSteps(({ nodes: [a], snapshots }) => snapshots.save("one", { nodes: a, to })));
   assert.deepEqual(readdirSync(to).sort(), ["snapshot.json", "validator-0.tgz"]);
 
-  // The last two take the places of the snapshot's own files.
+  // The last two names replace the snapshot's own files.
   for (const name of ["notes.txt", "backup-1.tgz", "validator-1.tgz", "validator-0.tgz", "snapshot.json"]) {
     writeFileSync(join(to, name), "mine");
     const { message } = wrongUseIn(await simulateSteps(({ snapshots }) => snapshots.save("all", { to })));
@@ -127,7 +127,7 @@ test("a run leaves its snapshots in its folder, and no unpacked state", async ()
   assert.ok(existsSync(join(folder.path, "snapshots/kept/validator-2.tgz")));
 });
 
-test("a wrong use of snapshots says what to write instead", async () => {
+test("misusing snapshots in a step gives an error that says what to write instead", async () => {
   const cases: [StepsFunction, RegExp][] = [
     [({ snapshots }) => snapshots.save("../out"), /"\.\.\/out" can't be the name of a snapshot .* \{ to: "PATH" \}/],
     [({ snapshots }) => snapshots.save("x", { path: "y" } as object), /no option "path" Its options are nodes and to/],

@@ -5,7 +5,7 @@ import type { StepsFunction } from "../../../../lib/workloads/steps/steps.ts";
 import { simulate } from "../../../support/simulate.ts";
 import { assertPassed, failureIn, mesh, simulateSteps, wrongUseIn } from "../../../support/steps.ts";
 
-/** The genesis is later than any deadline would allow for by chance. */
+/** The genesis is so late that no default deadline covers it by chance. */
 const late = () =>
   scenario("late")
     .topologyWith((t) => t.validators(2).startedBySteps())
@@ -46,7 +46,7 @@ test("a run with a workload completes its heal stage if the steps end before the
   assert.equal(heal?.outcome, "done");
 });
 
-test("no default expectation takes the time before the genesis for a stall", async () => {
+test("no default expectation mistakes the time before the genesis for a stall", async () => {
   const run = await simulateSteps(async ({ nodes: [a], expect }) => {
     await a.start();
     await expect(a).toAwaitGenesis({ staysFor: "9m" });

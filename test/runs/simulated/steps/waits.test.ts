@@ -81,7 +81,7 @@ test("a default deadline follows the block rate, and catches a node that stalls 
 });
 
 test("the deadline for n blocks is the fewest slots that a healthy chain misses at most once in a million times", () => {
-  // One block is missed with probability 2^-n, and two blocks with (n + 1) * 2^-n.
+  // In n slots, the chain gets no block with probability 2^-n, and fewer than two with (n + 1) * 2^-n.
   assert.deepEqual([slotsForBlocks(0, 0.5), slotsForBlocks(1, 0.5), slotsForBlocks(2, 0.5)], [0, 20, 25]);
   assert.equal(slotsForBlocks(7, 1), 7);
 });
