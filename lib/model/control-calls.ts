@@ -56,7 +56,7 @@ interface Call {
   readonly summary: string;
   readonly body: v.GenericSchema;
   readonly answer: v.GenericSchema;
-  /** Set if only `attach --run` makes this call. It verifies its faults itself, so these calls don't. */
+  /** Set if only `attach --run` makes this call. That command verifies its faults itself, so the call doesn't. */
   readonly isForAttach?: true;
 }
 

@@ -1,6 +1,6 @@
 import type { Detail, Judgement } from "./verdict.ts";
 
-/** Puts lines before the findings of a judgement, and records what they are. */
+/** Prepends lines to the findings of a judgement, and records their kind in its details. */
 export function withFirst(judgement: Judgement, kind: "machine" | "cause", texts: readonly string[]): Judgement {
   if (texts.length === 0) return judgement;
   const details = [...texts.map((text) => ({ kind, text })), ...(judgement.details ?? [])];
@@ -10,7 +10,7 @@ export function withFirst(judgement: Judgement, kind: "machine" | "cause", texts
 /**
  * Returns the findings of a judgement, each with its kind. A finding without a detail counts as `summarised` if the
  * summary quotes it, because custom checks and stored runs have no other way to mark that.
- * @param added the lines that the run itself adds. They replace the details that records of earlier versions lack
+ * @param added the lines that the run itself adds. Used for records of earlier versions, which have no details
  */
 export function findingsOf(
   { summary, findings, details }: Pick<Judgement, "summary" | "findings" | "details">,

@@ -47,16 +47,16 @@ export interface Expectation {
   judge(evidence: Evidence): OwnJudgement;
 }
 
-/** Nodes that may be broken, although the evidence doesn't prove it yet. None, if it only needs more time. */
+/** Nodes that may be broken, although the evidence doesn't prove it yet. Empty if the check only needs more time. */
 export interface Suspicion {
   readonly nodes: readonly string[];
   /** The longest time for which the run should go on to find out, in ms. */
   readonly forMs: number;
-  /** Set if a run whose steps have passed goes on for it too. */
+  /** Set if the run should continue for this suspicion even after all its steps have passed. */
   readonly alsoAfterSteps?: true;
 }
 
-/** A kill often has to come at a certain moment, so a look before it must not wait for anything. */
+/** How a step ends a node. A kill often has to come at an exact moment, so checks must not wait before it. */
 export type StopKind = "stop" | "kill";
 
 /** An object schema whose keys are the option names. Authors can also write a key that ends in `Ms` as a duration. */
@@ -165,7 +165,7 @@ interface Observing<Options> {
   readonly awaitsFinality?: true;
   /** Set if it judges how nodes stop, so that the run stops them before it is judged. */
   readonly judgesStops?: true;
-  /** Set if it needs every slot that the plan foresees, so that the settle stage must not end early. */
+  /** Set if the check needs every planned slot, so that the settle stage must not end early. */
   readonly countsSlots?: true;
 }
 
@@ -175,7 +175,7 @@ interface Results<Options> {
   figures?(options: Options): readonly string[];
   /** Pairs the metrics of a judgement with their limits. Absent if the expectation has no numeric limits. */
   margins?(judgement: Judgement): readonly Margin[];
-  /** The metric whose limit each kind of violation breaks, so that the page of one broken limit doesn't describe another. */
+  /** The metric whose limit each kind of violation breaks, so that a limit's page shows only its own violations. */
   readonly metricBrokenBy?: Readonly<Record<string, string>>;
   /** Further topics in which to look for the culprits of a failure, besides the topics of its margins. */
   readonly topics?: readonly Topic[];
@@ -186,6 +186,9 @@ interface Results<Options> {
   kindsOfViolation?(judgement: Judgement, recorded: Pick<Evidence, "plan" | "events">): readonly string[];
   /** Set if the check distinguishes known bugs from new ones, so that a scenario can declare a known bug for it. */
   readonly hasKnownFaults?: true;
-  /** Returns true if an inconclusive judgement only means that less was tested than planned. A search counts such a trial. */
+  /**
+   * Returns true if a judgement is inconclusive only because less was tested than planned. A search then still counts
+   * the trial.
+   */
   testedLess?(judgement: Judgement): boolean;
 }

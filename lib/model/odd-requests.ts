@@ -42,16 +42,16 @@ export interface RequestParts {
   readonly body?: Value | undefined;
 }
 
-/** One route of a node's API, with a request whose fields the workload makes odd. */
+/** One route of a node's API, with a sample request whose fields the workload replaces with odd values. */
 export interface RouteSample {
   readonly method: NodeRequest["method"];
   /** `{name}` stands for the field of that name in `url`. Its other fields make the query. */
   readonly path: string;
-  /** Has only fields that the node reads. */
+  /** Returns a sample request. It has only fields that the node reads. */
   sample?(material: RequestMaterial): RequestParts;
   /**
-   * Returns the requests with which a comparison samples the route, by names that describe their parameters. None may
-   * change the chain. By default, a GET route gets its sample.
+   * Returns the requests that a comparison sends to this route, keyed by names that describe their parameters. They
+   * must not change the chain. The default for a GET route is its `sample`.
    */
   probes?(material: ProbeMaterial): Readonly<Record<string, RequestParts | RequestParts[]>>;
   /**
@@ -65,7 +65,7 @@ export interface RouteSample {
   readonly isCostly?: true;
   /** Set if the answer has a value on each line. */
   readonly lines?: "finite" | "endless";
-  /** Set if a request that the node can read would change its settings, or never end. It gets only others. */
+  /** Set if the route gets only malformed requests, because others would change the node's settings or never end. */
   readonly onlyMalformed?: true;
   /** The status with which this API refuses by design, if that isn't a 4xx. */
   readonly refusesWith?: number;

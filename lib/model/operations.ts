@@ -1,4 +1,4 @@
-/** The terms in which workloads write any transaction. A node kind only prices, encodes and signs them. */
+/** The types with which workloads describe any transaction. A node kind only prices, encodes and signs it. */
 
 import type { RunningNode } from "./backend/cluster.ts";
 import type { Signer } from "./chain/keys.ts";
@@ -32,7 +32,7 @@ export type Act =
       readonly parent: MessageId;
       readonly inscription: Uint8Array;
       readonly signer: Signer;
-      /** A configuration that came after `parent`. Some builds take it for the channel's latest message. */
+      /** A configuration that came after `parent`. Some builds treat it as the channel's latest message. */
       readonly configured?: Act | undefined;
     }
   /** Gives a channel its keys. `threshold` of them must sign each later change and each move of its notes. */
@@ -42,7 +42,10 @@ export type Act =
       readonly threshold: number;
       /** The number of signatures needed to move the channel's notes, if it differs from `threshold`. */
       readonly transferThreshold?: number;
-      /** The slots after which the next key writes: in any case, and without a message. By default, only the first writes. */
+      /**
+       * The next key gets its turn after `timeframe` slots, or after `timeout` slots without a message. By default,
+       * only the first key writes.
+       */
       readonly turns?: { readonly timeframe: number; readonly timeout: number } | undefined;
       /** The channel's latest configuration, if it has one. */
       readonly after?: Act | undefined;
@@ -60,7 +63,7 @@ export type Act =
       readonly isUndeclared?: true;
     };
 
-/** What a chain has beyond transfers and messages, which all have. */
+/** The optional features of a chain. Every chain has transfers and messages. */
 export type ChainFeature =
   | "fees"
   /** Channels have configurations, deposits and withdrawals. */
@@ -105,8 +108,8 @@ export interface BuiltTx {
 export type TxAnswer =
   | { readonly type: "accepted" }
   /**
-   * `busy`: it has no room or time now. `refused`: it blames the transaction, with the status that its API has for that.
-   * `unread`: it doesn't know this form. `failed`: it reports an error of its own.
+   * `busy`: the node has no room or time now. `refused`: it rejects the transaction, with its API's status for that.
+   * `unread`: it doesn't know this format. `failed`: it reports an internal error.
    */
   | ({ readonly type: "busy" | "refused" | "unread" | "failed" } & NodeResponse);
 
@@ -119,7 +122,7 @@ export type ClaimAnswer =
 export interface OperationsClient {
   /** Asks which of the chain's features this build lacks. Absent if builds don't differ in their operations. */
   lacks?(signal: AbortSignal): Promise<readonly ChainFeature[]>;
-  /** Returns a function that tells a fee which covers several rises of the prices. */
+  /** Returns a function that computes a fee which is high enough for several price increases. */
   prices(signal: AbortSignal): Promise<(acts: readonly Act[]) => number>;
   build(acts: readonly Act[], signal: AbortSignal): Promise<BuiltTx>;
   submit(tx: BuiltTx, signal: AbortSignal): Promise<TxAnswer>;

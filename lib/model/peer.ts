@@ -1,4 +1,4 @@
-/** The terms of the test peer, which checks that a run's own nodes refuse invalid blocks. */
+/** The types of the test peer, which checks that a run's own nodes refuse invalid blocks. */
 
 import type { Random } from "../core/random.ts";
 import type { Binding, BoundNode } from "./backend/binding.ts";
@@ -7,7 +7,7 @@ import type { HeaderId } from "./chain/types.ts";
 /** The kind and name of the workload, and of the expectation that judges it. Embedded nodes admit peers of this name. */
 export const TEST_PEER = "test-peer";
 
-/** Ends the reason of each case that is untested because the peer can't read the build's blocks. */
+/** If the peer can't read the build's blocks, the reason of each untested case ends with this text. */
 export const UNKNOWN_FORMAT = "a format that the test peer doesn't know";
 
 /** The ways in which a block reaches a node. */
@@ -17,12 +17,12 @@ export type Way = (typeof WAYS)[number];
 /** Bytes in hex, which pass unchanged between processes. */
 type Hex = string;
 
-/** The peer's answer to the next request for the block `want`. Without one, it says that it lacks the block. */
+/** The peer's answer to the next request for the block `want`. Without one, the peer says that it lacks the block. */
 export interface DownloadAnswer {
   readonly want: HeaderId;
   readonly delayMs?: number;
   readonly blocks: readonly Hex[];
-  /** What follows the blocks. `overlong` is a message that exceeds the protocol's limit. */
+  /** What the peer does after it has sent the blocks. `overlong` sends a message that exceeds the protocol's limit. */
   readonly ending: "end" | "silence" | "break" | "refusal" | "overlong";
 }
 
@@ -77,13 +77,13 @@ export type ForgedFlaw =
   | "uncle-with-false-proof"
   | "too-many-uncles";
 
-/** The flaws of copies, which claim the id of a true block. */
+/** The ways to damage a copy of a true block. The copy still claims the original's id. */
 export type Damage = "damaged-signature" | "changed-body" | "unknown-version" | "trailing-bytes" | "cut-off";
 
 /** A block in the forms in which it can travel. */
 export interface Offer extends Partial<Readonly<Record<Way, Hex>>> {
   readonly id: HeaderId;
-  /** Set if the block's proof is false too. Only a line of the node's log with this reason then shows the rule. */
+  /** Set if the block's proof is invalid too. Only a log line with this reason then shows which rule applied. */
   readonly reason?: RegExp;
 }
 
@@ -103,14 +103,14 @@ export interface PeerRules {
   lacks(): string | null;
   contactOf(node: BoundNode, binding: Binding): PeerContact;
   readonly limits: readonly PeerLimit[];
-  /** Each flaw that these nodes' blocks can have. A forgery without `only` travels both ways. */
+  /** The flaws that the peer can forge for these nodes. A forgery without `only` is sent by gossip and by download. */
   readonly forges: { readonly [Flaw in ForgedFlaw]?: { readonly only?: Way; make(material: Material): Offer } };
   readonly damages: { readonly [Flaw in Damage]?: (block: TrueBlock) => Offer };
-  /** Returns true if the bytes have the format that the peer knows, which their id proves. */
+  /** Returns true if the block has the format that the peer knows. A matching block id proves that. */
   canRead(block: TrueBlock): boolean;
-  /** Returns a true block's forms. It has none for gossip if the node might lack its transactions. */
+  /** Encodes a true block for sending. Omits the gossip form if the node might lack the block's transactions. */
   offerOf(block: TrueBlock): Offer;
-  /** Returns a message that makes the node ask for the block `id`, and that block if a download must end with it. */
+  /** Returns a message that makes the node ask for the block `id`. Adds that block if a download must end with it. */
   pointer(near: TrueBlock, random: Random): Offer & { readonly gossip: Hex };
   /** Returns the gossip message of a transaction, or null if it has no binary form. */
   transaction(tx: { readonly body: unknown; readonly binary?: () => Uint8Array }): Hex | null;

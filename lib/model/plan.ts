@@ -45,7 +45,7 @@ export type PlannedNode = v.InferOutput<typeof plannedNode>;
 
 const plannedProgram = v.object({
   name: v.string(),
-  /** A file, an image, a release for `setup-node`, or a checkout. Absent for the program that the run has anyway. */
+  /** A file, an image, a release for `setup-node`, or a checkout. Absent for the run's default program. */
   source: v.optional(v.object({ type: v.picklist(["file", "image", "release", "checkout"]), name: v.string() })),
   /** Merged into the configuration of the nodes that run it, after their own patch. */
   configPatch: v.optional(json),
@@ -153,7 +153,7 @@ export const OBSERVABILITY_URLS = v.keyof(observability).options;
 /** Addresses of existing metrics servers. */
 export type Observability = v.InferOutput<typeof observability>;
 
-/** Schema of a value that was changed because the nodes can't carry what the scenario says. */
+/** Schema of a value that the planner changed, because the nodes can't handle the scenario's value. */
 export const FittedSchema = v.object({
   /** Dotted path of the field, as for `--set`. */
   path: v.string(),
@@ -223,7 +223,7 @@ export const PlanSchema = v.object({
   services: v.optional(v.array(plannedService)),
   workloads: v.array(component),
   expectations: v.array(component),
-  /** The faults that the scenario lists with `knownBug`. Those of the nodes' kind are no part of a plan. */
+  /** The bugs that the scenario lists with `knownBug`. A plan doesn't contain the known bugs of the node kind. */
   knownFaults: v.optional(v.array(KnownFaultSchema)),
   /** Set if known bugs fail the run like new ones. */
   failOnKnownFaults: v.optional(v.literal(true)),

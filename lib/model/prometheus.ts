@@ -8,7 +8,7 @@ export interface PrometheusSample {
   readonly value: number;
 }
 
-/** The result of a query, with everything that speaks against relying on it. */
+/** The result of a query, with any signs that it may be incomplete. */
 export interface PrometheusAnswer {
   readonly samples: readonly PrometheusSample[];
   /** The server's reasons why data may be missing; empty if the answer is complete. */

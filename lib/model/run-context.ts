@@ -12,7 +12,7 @@ import type { Prometheus } from "./prometheus.ts";
 import type { Shell } from "./shell.ts";
 import type { SignAhead, SigningRow, Wallet } from "./sign-ahead.ts";
 
-/** The kind of a run's nodes. Custom code may read the members of its program and its chain directly from it. */
+/** The kind of a run's nodes. It also has the members of its program and its chain, for custom code. */
 export type RunningKind = NodeKind &
   NodeChain &
   Omit<NodeProgram, "prepare" | "attach"> &

@@ -6,7 +6,7 @@ import type { Address } from "./backend/binding.ts";
 import type { CallOptions, NodeResponse } from "./node/node-client.ts";
 import type { Plan, PlannedNode, PlannedService } from "./plan.ts";
 
-/** An address, and the same as an HTTP URL without a final slash. */
+/** An address, together with its HTTP URL. The URL has no final slash. */
 export interface Endpoint extends Address {
   readonly url: string;
 }
@@ -88,7 +88,7 @@ export interface ServiceOptions<Port extends string = string> extends ServiceCod
 export interface ServiceRequest extends CallOptions {
   /** The name of the port; the first by default. */
   readonly port?: string | undefined;
-  /** Is sent as JSON, with POST. */
+  /** The request body. If it is set, the request is a POST with this value as JSON. */
   readonly body?: unknown;
 }
 
@@ -141,7 +141,7 @@ export function startsWithRun({ topology }: Plan, service: PlannedService): bool
 
 const LOOK_MS = 100;
 
-/** Waits until a service is ready, and returns null. If it ends or the time is up, returns what it lacks. */
+/** Waits until a service is ready, and returns null. If it exits or the time is up, returns why it isn't ready. */
 export async function untilReady(
   service: Service,
   withinMs: number,

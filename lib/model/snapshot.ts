@@ -10,7 +10,7 @@ export const MANIFEST = "snapshot.json";
 export const SNAPSHOT_FORMAT = 1;
 
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
-/** The name becomes that of a file, so it must not lead out of the folder. */
+/** A node's name becomes a file name, so it must not lead out of the folder. */
 const nodeName = v.pipe(v.string(), v.regex(/^[a-z]+-\d+$/, "it must be the name of a node"));
 const { chain, consensus, wallets } = PlanSchema.entries;
 
@@ -18,7 +18,7 @@ const state = v.object({
   node: nodeName,
   /** The last height that the run saw. */
   height: count,
-  /** What the state is sure to have: a chain of this height, and this final block. Absent if the run couldn't tell. */
+  /** The state is guaranteed to contain a chain of this height, and this final block. Absent if that is unknown. */
   stored: v.optional(v.object({ height: count, lib: v.string(), libHeight: v.nullable(count) })),
   /** Set if the node itself was restored to a state that has the notes of this other node. */
   walletOf: v.optional(nodeName),
@@ -71,7 +71,7 @@ export function archiveOf(node: string): string {
 /** Returns the parts of a plan that its keys, its genesis and the rules of its chain depend on. */
 export function networkOfPlan(plan: Plan): Manifest["network"] {
   const { seed, consensus, topology, wallets } = plan;
-  // The time of the genesis is a fact by now.
+  // Leave out the options for the genesis time, which is already fixed when a snapshot is taken.
   const { genesisInMs: _in, genesisAgoMs: _ago, settings, ...others }: ChainDefinition = plan.chain ?? {};
   const shared = chainSettingsOf(settings);
   const rules = { ...others, ...(Object.keys(shared).length > 0 && { settings: shared }) };
@@ -79,13 +79,13 @@ export function networkOfPlan(plan: Plan): Manifest["network"] {
   return { seed, consensus, nodes, wallets, ...(Object.keys(rules).length > 0 && { chain: rules }) };
 }
 
-/** The rules by which nodes of a kind take a copy of a state. */
+/** Describes how the nodes of a kind start from a copy of a saved state. */
 export interface SnapshotSupport {
-  /** Makes the copy in a folder fit for this node. */
+  /** Adapts the copied state in `folder` to this node. */
   handOver?(folder: string, node: string): Promise<void>;
   /** Set if a state has only the notes of the node that made it, so that no other node finds its stake there. */
   readonly holdsWallet?: true;
-  /** Set if nodes lower the bar for leaders after each epoch without blocks, until each node wins every slot. */
+  /** Set if nodes make the lottery easier after each epoch without blocks, until each node wins every slot. */
   readonly infersStake?: true;
 }
 

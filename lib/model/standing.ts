@@ -1,6 +1,6 @@
 import type { Judgement, Outcome } from "./verdict.ts";
 
-/** What outputs show for a judgement. A check that examined nothing fails nothing, but it hasn't passed either. */
+/** The status that reports show for a judgement. A check that examined nothing neither fails nor passes. */
 export type Standing = Outcome | "not judged";
 
 export function standingOf({ outcome, notJudged }: Pick<Judgement, "outcome" | "notJudged">): Standing {

@@ -1,6 +1,6 @@
 /**
- * What the built-in parts do, for code that has only a plan or a stored run and so knows a part only by its name. Such
- * code asks for a trait and never compares names, so a new part works everywhere once it has its line here.
+ * The traits of the built-in parts, for code that has only a plan or a stored run and so knows only a part's name. Such
+ * code asks for a trait and never compares names, so a new part works everywhere once it is listed here.
  */
 
 /** The traits that fault planning needs, because it can't import the checks. Other traits are in each check's file. */

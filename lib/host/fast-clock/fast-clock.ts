@@ -10,13 +10,13 @@ import { checkProcess, checkProgram, programsUnder } from "./followers.ts";
 import { type Keeper, type NativeParts, type Pace, startKeeper } from "./keeper.ts";
 import { RealWaits } from "./real-waits.ts";
 
-/** Nothing announces the end of a real timer, so the clock looks this often, in real ms. */
+/** The polling interval for real timers, in real ms. No event reports that such a timer has ended. */
 const REAL_WAIT_POLL_MS = 5;
 /** A new process is checked after each of these pauses, in ms. A wrapper may start the real program later. */
 const CHECK_PAUSES_MS = [50, 1_000];
-/** From then on, it is looked at on multiples of this, so that all processes share one wake-up. */
+/** After the first checks, a process is polled at multiples of this time, so that all processes share one wake-up. */
 const LOOK_MS = 5_000;
-/** A program that is awake may hide that it lacks the clock, so each one gets this many checks. */
+/** The number of checks for each program. A check can miss that a program lacks the clock while it is awake. */
 const CHECKS = 2;
 
 interface Sleeper {
@@ -43,7 +43,7 @@ export class FastClock implements Clock, AsyncDisposable {
   readonly #failed = new AbortController();
   readonly #stopped = new AbortController();
   #phase: "before the first process" | "fast" | "cleaning up" = "before the first process";
-  /** The lead over the system's clock. It is set once the keeper has ended, so that the run can still clean up. */
+  /** How far this clock is ahead of the system clock. Set once the keeper has ended, so that the run can clean up. */
   #leadMs: number | null = null;
   #sent: { readonly pace: Pace; readonly deadline: number | null } = { pace: "real time", deadline: null };
   #holds = 0;
@@ -102,18 +102,18 @@ export class FastClock implements Clock, AsyncDisposable {
   }
 
   /**
-   * Returns a process's variables with those that put it on the clock.
-   * @param isService true to give it none of the shortcuts that are known to do the chain's nodes no harm
+   * Returns `env` plus the variables that make a process use this clock.
+   * @param isService true to turn off the clock's shortcuts, which are known to be harmless only for the chain's nodes
    */
   variablesFor(env: Readonly<Record<string, string>>, isService = false): Record<string, string> {
     const { variables } = this.#keeper;
-    // A sanitizer's library must stay first. One that is linked into the program can't, and mustn't insist on it.
+    // A preloaded sanitizer must stay first. A sanitizer that the program links can't be first, so turn off its check.
     const LD_PRELOAD = `${env["LD_PRELOAD"] ?? ""} ${variables.LD_PRELOAD}`.trim();
     const ASAN_OPTIONS = `verify_asan_link_order=0 ${env["ASAN_OPTIONS"] ?? ""}`.trim();
     return { ...env, ...variables, LD_PRELOAD, ASAN_OPTIONS, ...(isService && { NOMOS_RUN_CLOCK_EXACT: "1" }) };
   }
 
-  /** Makes time wait for a process that has those variables, and for its children. */
+  /** Makes the clock wait for a process and its children. The process must have the variables of `variablesFor`. */
   add(name: string, pid: number, exited: Promise<unknown>): void {
     this.#keeper.watch(pid);
     this.realWaits.watchCommands();
@@ -140,7 +140,8 @@ export class FastClock implements Clock, AsyncDisposable {
   /** Keeps the pace of real time until the result is disposed, except during {@link skip}. */
   async holdRealPace(): Promise<Disposable> {
     this.#holds++;
-    // The keeper lets time jump beside a child that started at the real pace. The second wake-up shows that it has that pace.
+    // Wait until the keeper has the real pace, which the second wake-up confirms. A child that starts at that pace
+    // doesn't keep time from jumping.
     await this.sleep(1);
     await this.sleep(1);
     return {
@@ -166,7 +167,7 @@ export class FastClock implements Clock, AsyncDisposable {
     return this.realWaits.ignore(work);
   }
 
-  /** Goes on at the pace of real time, whatever the processes do. */
+  /** Switches the clock to the pace of real time for good, whatever the processes do. */
   keepRealPace(): void {
     this.#phase = "cleaning up";
     this.#changed();
@@ -198,7 +199,7 @@ export class FastClock implements Clock, AsyncDisposable {
     this.#changed();
   }
 
-  /** Tells the keeper before this process sleeps again, once for all changes of this turn. */
+  /** Schedules one update of the keeper for all changes of this event loop turn, before this process sleeps again. */
   #changed(): void {
     if (this.#hasChanged) return;
     this.#hasChanged = true;

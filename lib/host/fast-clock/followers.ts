@@ -28,13 +28,13 @@ async function obstacleIn(path: string): Promise<string | null> {
   }
 }
 
-/** Checks a program by its file. A script passes. @throws CodedError NR-CLOCK-UNSUPPORTED */
+/** Checks that a program file can follow a fast clock. Scripts always pass. @throws CodedError NR-CLOCK-UNSUPPORTED */
 export async function checkProgram(path: string): Promise<void> {
   const obstacle = await obstacleIn(path);
   if (obstacle) throw noFastClock(`${basename(path)} ${obstacle}`);
 }
 
-/** Returns a text that changes when a process or its children start another program. It costs far less than a check. */
+/** Returns a fingerprint of the programs that a process and its children run. It is far cheaper than a full check. */
 export function programsUnder(pid: number | string): string {
   const children = readSystemFile(`/proc/${pid}/task/${pid}/children`)?.match(/\d+/g) ?? [];
   return [pid, attempt(() => readlinkSync(`/proc/${pid}/exe`)), ...children.map(programsUnder)].join(" ");
@@ -51,7 +51,7 @@ export async function checkProcess(name: string, root: number): Promise<void> {
     const isOutside = lacksClock() && sleeps() && lacksClock() && sleeps();
     const program = read("comm").trim();
     const own = `/proc/${pid}/exe`;
-    // The program that a loader has started is one of the files whose code is mapped.
+    // If the process is the dynamic loader, the real program is among the files that it has mapped as code.
     const isLoader = LOADER.test(basename(attempt(() => readlinkSync(own)) ?? ""));
     for (const path of (isLoader && read("maps").match(/(?<= r-xp [^/\n]*)\/.*/g)) || []) {
       if ((await obstacleIn(path)) === IN_GO) throw noFastClock(`the program ${basename(path)} of ${name} ${IN_GO}`);

@@ -10,7 +10,7 @@ import { temporaryFolder } from "../files/temporary-folder.ts";
 import { systemClock } from "../machine/system-clock.ts";
 import { builtFile } from "../runtime/self.ts";
 
-/** The positions in these lists are the keeper's numbers. */
+/** The keeper identifies each command and pace by its index in these lists. */
 const COMMANDS = ["deadline", "pace", "process", "tcp", "udp"] as const;
 const PACES = ["real time", "no jumps", "jumps"] as const;
 export type Pace = (typeof PACES)[number];
@@ -35,10 +35,10 @@ export interface Keeper {
   /** Replaces the time at which the listener of `onDue` is called. */
   wakeAt(time: number): void;
   onDue(listener: () => void): void;
-  /** The listener gets the reason if a program does something that the clock can neither follow nor wait for. */
+  /** Calls the listener with the reason if a program does something that the clock can neither follow nor wait for. */
   onRefusal(listener: (why: string) => void): void;
   setPace(pace: Pace): void;
-  /** Makes time wait for a process that has those variables, and for its children. */
+  /** Makes the clock wait for a process and its children. The process must have been started with `variables`. */
   watch(pid: number): void;
   /** Lets time jump while processes use this port of the runner. */
   addServer(protocol: "tcp" | "udp", port: number): void;
@@ -61,7 +61,7 @@ function launch(parts: NativeParts, wallOffset: bigint): ChildProcessWithoutNull
   writeFileSync(library, parts.preload);
   const file = openSync(library, "r");
   try {
-    // In its own session, it doesn't get the terminal's Ctrl-C, and keeps the time while the nodes stop.
+    // The keeper has its own session, so it doesn't get the terminal's Ctrl-C and keeps the time while the nodes stop.
     const child = spawn(program, [`${wallOffset}`], { env: {}, detached: true, stdio: ["pipe", "pipe", "pipe", file] });
     return child as ChildProcessWithoutNullStreams;
   } finally {
@@ -70,7 +70,7 @@ function launch(parts: NativeParts, wallOffset: bigint): ChildProcessWithoutNull
 }
 
 /**
- * Starts a keeper at the pace of real time, once it has tried its waits. It ends with this process at the latest.
+ * Starts a keeper at the pace of real time, and waits for its self-test. It ends with this process at the latest.
  * @param wallAtStart the time of day that its clock shows now, in ms since 1970
  * @throws CodedError NR-CLOCK-UNSUPPORTED
  */
@@ -121,7 +121,7 @@ function connect(child: ChildProcessWithoutNullStreams, ended: Promise<string>, 
     variables,
     ended,
     now() {
-      // The kernel may copy the bytes while they change, so a second reading must confirm a step.
+      // The bytes may change while the kernel copies them, so a second read must confirm a jump in time.
       const time = read();
       last = Math.max(last, time - last < 1 ? time : Math.min(time, read()));
       return last;

@@ -14,14 +14,14 @@ interface Timer {
   readonly _destroyed?: boolean;
 }
 
-/** Nodes and services have loopback addresses of their own. Any server may listen on the usual one. */
+/** Returns true for the loopback addresses of nodes and services. Any other server may listen on 127.0.0.x. */
 const isOfRun = (address = "") => /^(::ffff:)?127\.(?!0\.0\.)/.test(address);
 
 /** An HTTP agent has a listener of its own for each event, and only closes idle connections. */
 const awaitsTimeout = (socket: Socket) =>
   Boolean(socket.timeout) && socket.listenerCount("timeout") > socket.listenerCount("free");
 
-/** Returns true if a scenario's own file makes the present timer. Those of Node and of packages mostly keep house. */
+/** Returns true if a scenario's file creates the current timer. Node and packages mostly set housekeeping timers. */
 function isTimerOfScenario(): boolean {
   // The first two calls are this function and the hook. The executable's own files have no paths.
   const files = getCallSites().map(({ scriptName }) => scriptName);
@@ -47,7 +47,7 @@ export class RealWaits implements Disposable {
   readonly #sockets = new Set<Socket>();
   #watchesCommands = false;
 
-  /** Nothing shows whether anybody still waits for such a signal, so in a run it follows the run's clock. */
+  /** Replaces `AbortSignal.timeout`. Nothing shows if its signal is still awaited, so it follows the run's clock. */
   static #timeout(this: void, ms: number): AbortSignal {
     const run = [...RealWaits.#open].find((waits) => waits.#isWatched.getStore());
     if (!run || !Number.isInteger(ms) || ms < 0) return realTimeout(ms);
@@ -66,7 +66,7 @@ export class RealWaits implements Disposable {
     this.#onServer = onServer;
     const init = (_id: number, type: string, _trigger: number, timer: Timer) => {
       if (type !== "Timeout" && type !== "WORKER") return;
-      // A scenario's time limit often has no reference, so that it doesn't keep the process alive.
+      // A scenario's timeout is often unref'd, so that it doesn't keep the process alive.
       const isLimit = type === "Timeout" && this.#isWatched.getStore() === true && isTimerOfScenario();
       this.#add(() => !timer._destroyed && (isLimit || timer.hasRef() === true));
     };
@@ -75,7 +75,7 @@ export class RealWaits implements Disposable {
     for (const [name, listener] of this.#channels) subscribe(name, listener);
   }
 
-  /** From now on, a new command counts until its output is closed. The keeper can't find its orphans. */
+  /** Counts each later command as a real wait until its output closes. The keeper can't find a command's orphans. */
   watchCommands(): void {
     this.#watchesCommands = true;
   }

@@ -8,13 +8,13 @@ const RETRY_MS = 5;
 const DEADLINE_MS = 60_000;
 
 /**
- * Does a short change to a file that other processes change too. The lock is an empty folder beside the file.
+ * Locks a file that other processes change too, for one short change. The lock is an empty folder beside the file.
  * @param staleMs a lock that stays for this long belongs to a process that was killed
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
  */
 export function withFileLock<T>(path: string, change: () => T, staleMs = 10_000): T {
   const lock = join(dirname(path), `.${basename(path)}.lock`);
-  // The wait is counted here, because the disk may belong to a machine with another clock.
+  // Measure the lock's age by our own waiting time, because the disk may belong to a machine with another clock.
   let seen = { madeAt: 0, afterMs: 0 };
   for (let waitedMs = 0; !take(lock, path); waitedMs += RETRY_MS) {
     if (waitedMs > DEADLINE_MS) throw writeError(path, new Error(`${lock} keeps it locked`));

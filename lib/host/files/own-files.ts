@@ -3,7 +3,7 @@ import { lstatSync, readFileSync, rmSync } from "node:fs";
 import { CodedError } from "../../core/errors.ts";
 import { attempt } from "./attempt.ts";
 
-/** Returns true for a text that only nomos-run writes. */
+/** A test of a file's content. It returns true only if nomos-run wrote the file. */
 export type Proof = (text: string) => boolean;
 
 /** Returns true if anything has this path, even a link that leads nowhere. */
@@ -33,7 +33,7 @@ export function foreignError(path: string): CodedError {
   });
 }
 
-/** Every page begins like this. */
+/** Every HTML page that nomos-run writes begins like this. */
 const PAGE_START = /^<!doctype html>\n<html lang="en">\n(<meta .*\n){2,4}<link rel="icon" href="data:,">\n<title>/;
 const POLICY = `content="default-src 'none'; style-src 'unsafe-inline';`;
 const REPORT_DATA = '<script type="application/json" id="data">';

@@ -34,7 +34,7 @@ export async function makeFolder(path: string): Promise<void> {
   }
 }
 
-/** Like {@link makeFolder}, for callers that can't wait. A file in the way shows only when the folder is used. */
+/** Like {@link makeFolder}, but synchronous. If a file has the folder's path, only a later use of the folder fails. */
 export function makeFolderSync(path: string): void {
   const missing = [path, ...foldersAbove(path)].filter((folder) => !existsSync(folder));
   for (const folder of missing.reverse()) attempt(() => mkdirSync(folder), ["EEXIST"]);
@@ -55,7 +55,7 @@ export function isInside(path: string, folder: string): boolean {
   return path === folder || path.startsWith(`${folder}/`);
 }
 
-/** Resolves the links in the folders of an absolute path, as far as those exist. Its last name stays. */
+/** Resolves the symlinks in the existing parent folders of an absolute path. The last segment isn't resolved. */
 export function physicalPath(path: string): string {
   const folder = dirname(path);
   return folder === path

@@ -10,7 +10,7 @@ const LINK_MODE = 0o12;
 /** The last record of an archive has this signature and size. Its last two bytes give the length of a comment. */
 const END = { signature: "PK\x05\x06", bytes: 22, mostCommentBytes: 0xffff };
 
-/** bsdtar pads an archive that it writes to a pipe. yauzl refuses padding, so it gets to see the file without that. */
+/** Opens a zip file without its padding. bsdtar pads an archive that it writes to a pipe, and yauzl refuses that. */
 async function openZip(path: string): Promise<yauzl.ZipFile> {
   const tailStart = Math.max(0, statSync(path).size - END.bytes - END.mostCommentBytes);
   const tail = await buffer(createReadStream(path, { start: tailStart }));

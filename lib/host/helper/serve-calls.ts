@@ -11,7 +11,7 @@ import { writeFileAtomically } from "../files/atomic-files.ts";
 
 /** Describes one kind of helper process. */
 export interface Helper {
-  /** The first argument of this program, which starts it. */
+  /** The nomos-run subcommand that starts the helper process. */
   readonly command: string;
   /** The variable with the secret that the process expects as the header `authorization`. */
   readonly tokenVariable: string;

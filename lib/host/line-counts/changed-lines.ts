@@ -25,7 +25,7 @@ const HUNK = /^@@ -\S+ \+(\d+)(?:,(\d+))? @@/gm;
 /** These flags keep the user's git configuration from changing the output. */
 const DIFF = ["diff", "--unified=0", "--inter-hunk-context=0", "--no-color", "--no-ext-diff", "--no-textconv"];
 
-/** Says how often each changed line ran. Returns null if this machine lacks git, or the sources of either build. */
+/** Returns how often each changed line ran; null if git or the sources of either build are missing. */
 export async function changedLines(lcov: Lcov, old: OldSources, place: ToolPlace): Promise<ChangedPart[] | null> {
   const root = sourceRoot(lcov);
   const files = [...lcov.files.keys()].filter((file) => existsSync(file));

@@ -24,7 +24,7 @@ export interface Unrun {
 /** The test name in the lcov header shows that nomos-run wrote the file, and for which build. */
 const OWN_START = /^TN:nomos_run_([\da-f]{64})\n/;
 /**
- * Counts from here on are negative numbers that wrapped around. LLVM subtracts counters, which a kill can leave uneven.
+ * Counts this high are wrapped negative numbers. LLVM subtracts counters, and a kill can leave them inconsistent.
  */
 const WRAPPED = 2 ** 63;
 
@@ -50,8 +50,8 @@ export function readLcov(text: string, build: string): Lcov {
 const CLOSURE = /\b_RI?NC|\$closure\$/;
 
 /**
- * Returns the names of the functions that contain these lines, judged by where each starts. A generic one has several.
- * lcov doesn't say where a closure ends, so the function around it counts too.
+ * Returns the names of the functions that contain these lines, judged by their first lines. A generic function has
+ * several names. lcov doesn't say where a closure ends, so the enclosing function counts too.
  */
 export function functionsAt(text: string, lines: ReadonlyMap<string, readonly number[]>): ReadonlySet<string> {
   const found = new Set<string>();
@@ -87,7 +87,7 @@ export function sourceRoot({ files }: Lcov): string {
   return foldersAbove(paths[0] ?? sep).find(hasAll) ?? sep;
 }
 
-/** Adds other counts if they are of the same build. */
+/** Returns the sum of two sets of counts. Ignores `other` if it belongs to a different build. */
 export function sumOf(own: Lcov, other: Lcov | null): Lcov {
   if (other?.build !== own.build) return own;
   const files = [...own.files].map(([file, counts]) => {

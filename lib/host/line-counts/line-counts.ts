@@ -50,7 +50,7 @@ export class LineCounts {
     return this.#totals.size === 0 && this.#problems.size === 0;
   }
 
-  /** Adds the folder `counts` of a run. Returns a coverage signal for each counter that the run has raised. */
+  /** Adds the profiles in a run's `counts` folder. Returns a coverage signal for each counter that the run raised. */
   add(folder: string): readonly string[] {
     return countedIn(folder).flatMap((counted) => {
       const { program } = counted;
@@ -80,7 +80,7 @@ export class LineCounts {
     return { ...report, problems: [...this.#problems, ...report.problems] };
   }
 
-  /** Returns what a file had before this command first wrote it, so that a second store counts nothing twice. */
+  /** Returns a file's counts from before this command first wrote it, so that a second `store` counts nothing twice. */
   #before(path: string): Lcov | null {
     if (!this.#earlier.has(path)) this.#earlier.set(path, lcovIn(path));
     return this.#earlier.get(path) ?? null;
@@ -90,7 +90,7 @@ export class LineCounts {
   async changedFunctions(build: string, old: OldSources, place: ToolPlace): Promise<readonly string[]> {
     for (const [program, total] of this.#totals) {
       const exported = (await total.build) === build && (await linesOf(program, total, [], place).catch(asProblem));
-      // The search works without this. If the tools are at fault, `store` says so.
+      // The search works without these signals. If the LLVM tools fail, `store` reports that.
       if (!exported || "problem" in exported) continue;
       const root = sourceRoot(exported.lcov);
       const lines = new Map<string, number[]>();

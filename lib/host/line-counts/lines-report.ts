@@ -53,7 +53,7 @@ export function storeLines(builds: readonly Lcov[], stem: string): LinesReport {
 }
 
 /**
- * Removes the files from a position on, which would pass for the counts of this command.
+ * Removes old lcov files, starting at the index `from`. They could be mistaken for the counts of this command.
  * @param kept the builds whose earlier counts still hold
  */
 export function removeEarlierLines(stem: string, from: number, kept: readonly (string | null)[] = []): void {

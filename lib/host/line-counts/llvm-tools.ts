@@ -13,7 +13,7 @@ type Tool = "llvm-profdata" | "llvm-cov";
 
 export interface ToolPlace {
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Kills the tool when it aborts. */
+  /** Aborting this signal kills the tool. */
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -6,18 +6,18 @@ import { systemClock } from "./system-clock.ts";
 export interface Machine {
   readonly cpus: number;
   freeBytes(): number;
-  /** Starts a measurement. The returned function tells how many of `cpus` any program has kept busy since. */
+  /** Starts a measurement. The returned function gives how many of `cpus` were busy since then, with any program. */
   measure(): () => number;
 }
 
-/** A container that was held back for this share of the time has used up its quota. */
+/** A container that was throttled for this share of the time has used up its CPU quota. */
 const HELD_BACK = 0.1;
 
 export function thisMachine(): Machine {
   const cpus = Math.min(availableParallelism(), measureProcessors()()?.quotaCpus ?? Number.POSITIVE_INFINITY);
   return {
     cpus,
-    // Other systems count their file cache as used, so hardly anything would seem free.
+    // Systems other than Linux count their file cache as used, so hardly any memory would seem free.
     freeBytes: () => (process.platform === "linux" ? process.availableMemory?.() || freemem() : totalmem() / 2),
     measure() {
       const since = systemClock.now();

@@ -85,7 +85,7 @@ export function watchMachine(options: {
       };
     },
     see(event) {
-      // The supervisors measure the nodes on the machines of a cluster.
+      // In a cluster, the supervisors measure the nodes' CPU waits and report them in these events.
       if (event.type === "machine.waits" && event.machine !== undefined) {
         waited.ms += (event.ms * event.percent) / 100;
         waited.of += event.ms;

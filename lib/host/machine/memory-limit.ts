@@ -13,7 +13,7 @@ export function memoryLimit(env: Readonly<Record<string, string | undefined>>): 
   if (memoryMiB !== undefined) {
     return { bytes: memoryMiB * MIB, subject: "NOMOS_RUN_MEMORY_MIB allows", remedy: "raise that variable" };
   }
-  // Loaded only here, because the module is slow to load and most plans never ask.
+  // Load `node:v8` lazily, because it is slow to load and most plans never need the limit.
   const heap = process.getBuiltinModule("node:v8").getHeapStatistics().heap_size_limit;
   const machine = HEAP_SHARE * Math.min(totalmem(), process.constrainedMemory?.() || Number.POSITIVE_INFINITY);
   if (machine <= heap || insideExecutable()) {

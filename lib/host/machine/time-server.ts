@@ -13,8 +13,9 @@ const CLIENT = 3;
 const SERVER = 4;
 
 /**
- * Replies leave only in this part of a second, in ms, because slots begin at whole seconds. A real node that is set back
- * across the start of a slot misses all slots until the next reply, 15 s later; one that is set forward misses one.
+ * The server replies only in this part of each second, in ms, because slots begin at whole seconds. If a reply sets a
+ * real node's clock back across the start of a slot, the node misses all slots until the next reply, 15 s later. If a
+ * reply sets the clock forward across it, the node misses one slot.
  */
 const REPLY_FROM_MS = 100;
 const REPLY_UNTIL_MS = 400;
@@ -67,7 +68,7 @@ export function serveTime(socket: Socket, offsetMs: () => number, time = SYSTEM_
   socket.once("close", () => closed.abort());
   const reply = async (request: Buffer, { address, port }: RemoteInfo) => {
     const arrived = withoutDelay(request, time.wallNow());
-    // A timer can be late, so each turn looks at the time again.
+    // A timer can fire late, so each iteration reads the time again.
     while (!closed.signal.aborted) {
       const now = time.wallNow() + offsetMs();
       const past = (now - REPLY_FROM_MS) % 1_000;
@@ -85,8 +86,8 @@ export function serveTime(socket: Socket, offsetMs: () => number, time = SYSTEM_
 }
 
 /**
- * Returns the time at which a request would have arrived without a delay. A real node notes the time, and then waits for
- * a free thread to send the request. It adds half of the round trip to the answer, so it would lead before its slot.
+ * Returns when a request would have arrived without a delay. A real node timestamps its request, and then waits for a
+ * free thread to send it. It adds half of the round trip to the reply, so a delay would make it lead before its slot.
  */
 function withoutDelay(request: Buffer, arrived: number): number {
   const noted = 1_000 * (request.readUInt32BE(40) - SECONDS_TO_1970 + request.readUInt32BE(44) / 2 ** 32);

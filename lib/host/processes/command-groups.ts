@@ -7,7 +7,7 @@ import { descendantsOf, liveGroups, processTable } from "./process-table.ts";
 import { endings } from "./processes.ts";
 import { SignalInterrupt } from "./signal-interrupt.ts";
 
-/** How long a group has between one signal and the next, harder one. */
+/** How long a process group may take to exit before it gets the next, stronger signal. */
 const GRACE_MS = 3_000;
 /** How long a command itself may clean up after a signal that the user has sent. */
 const CLEAN_UP_MS = 10_000;
@@ -74,9 +74,10 @@ export class CommandGroups {
   }
 
   /**
-   * Signals groups and returns those that outlast the wait. It waits for whole groups, because a shell ends at once while
-   * the script that it has started may still clean up.
-   * @param leaderMs the wait while a leader lives. Others get less, because a shell's background jobs ignore SIGINT
+   * Signals process groups, waits, and returns those that are still alive. It waits for whole groups, because a shell
+   * exits at once while the script that it has started may still clean up.
+   * @param leaderMs the timeout while a group leader is alive. It is shorter otherwise, because a shell's background
+   *   jobs ignore SIGINT
    */
   async #ask(leaders: readonly number[], name: NodeJS.Signals, leaderMs: number): Promise<readonly number[]> {
     const clock = this.#clock;

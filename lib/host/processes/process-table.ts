@@ -146,7 +146,7 @@ function marksOf(row: PsRow, rows: ReadonlyMap<number, PsRow>, seen = new Set<Ps
     const from = rows.get(source);
     const marks = from && marksOf(from, rows, seen);
     if (!marks) continue;
-    // A guardian starts each node in a new group. Its other children, and ours, are tools such as this `ps`.
+    // A guardian starts each node in a new group. Its other children, and those of this process, are tools like `ps`.
     if (pid !== row.group && (isKeeper(marks) || source === process.pid)) return null;
     if (marks.role !== "deputy") return marks.role === "guardian" ? { ...marks, role: "node" } : marks;
   }
@@ -182,7 +182,7 @@ function psRows(args: string[]): PsRow[] {
 /** The process table of this machine. */
 export const processTable: ProcessTable = process.platform === "linux" ? procTable : psTable;
 
-/** A process and its place among the others. */
+/** A process with its parent and its process group. */
 interface Relative {
   readonly pid: number;
   readonly parent: number;

@@ -7,7 +7,7 @@ import type { ProcessIdentity } from "./run-marks.ts";
 const POLL_INTERVAL_MS = 20;
 /** Interval between full scans of the process table during that wait. Each scan takes milliseconds of CPU time. */
 const SEARCH_INTERVAL_MS = 200;
-/** A guardian's clean-up commands extend the grace period by at most this. Hiding secrets reads all logs and state. */
+/** The most extra grace time for a guardian's clean-up commands. `hide-secrets` has to read all logs and state. */
 const CLEAN_UP_MS = 30_000;
 /** The time that a guardian has to exit after its last command. */
 const EXIT_MS = 1_000;
@@ -34,8 +34,8 @@ export function signalProcess(identity: ProcessIdentity, signal: NodeJS.Signals,
 }
 
 /**
- * Returns every live process of a run, except this process. A deputy comes first: it must be killed before its
- * guardian, or it starts another one.
+ * Returns every live process of a run, except this process. Deputies come first: a deputy must be killed before its
+ * guardian, or it starts a new guardian.
  */
 export function processesOf(runId: string, table: ProcessTable = processTable): MarkedProcess[] {
   const found = table.marked().filter((process) => process.runId === runId);
@@ -63,7 +63,7 @@ export interface SweepOptions {
   readonly table?: ProcessTable;
 }
 
-/** Each resolves once some commands have ended, which have already got their SIGTERM. */
+/** The shutdowns of commands that are in progress. These commands have already got their SIGTERM. */
 export const endings = new Set<Promise<void>>();
 
 /**

@@ -58,7 +58,8 @@ export async function cleanRun(options: { runId: string; clock: Clock; graceMs?:
 }
 
 /**
- * Ends the runner that holds a network in the background. It writes its report, and leaves the nodes to the guardian.
+ * Ends the runner that keeps a network up in the background. The guardian takes over the nodes, and the runner writes
+ * its report.
  * @param graceMs time from SIGTERM to SIGKILL; by default enough to hand the pods of a cluster over
  * @returns false if the run has no such runner
  */

@@ -4,7 +4,7 @@ import type { Clock } from "../../core/clock.ts";
 import { withDeadline } from "../../core/wait.ts";
 import { attempt } from "../files/attempt.ts";
 
-/** The end and the output of a program; null if it timed out. */
+/** The exit status and the output of a program; null if it timed out. */
 export type ToolAnswer = {
   readonly code: number | null;
   /** The signal that ended it, if that is known. */
@@ -15,7 +15,7 @@ export type ToolAnswer = {
 
 /** Later output is dropped, so that a program that never stops printing can't fill the memory. */
 const MOST_CHARACTERS = 1_000_000;
-/** A child that a wrapper left in the background keeps the pipes open. It has this long to pass output on. */
+/** How long to wait for more output after the exit. A wrapper's background child can keep the pipes open. */
 const LINGER_MS = 2_000;
 
 /** Runs a program and collects its output. Kills its whole process group if it times out, or leaves its output open. */
@@ -31,7 +31,7 @@ export async function askTool(
     /** True if the folder was made for this call. It is then removed if this process ends meanwhile. */
     readonly isScratch?: boolean;
     readonly mostCharacters?: number;
-    /** Kills the program when it aborts, as the timeout does. */
+    /** Aborting this signal kills the program, as the timeout does. */
     readonly signal?: AbortSignal | undefined;
   },
 ): Promise<ToolAnswer> {

@@ -10,8 +10,8 @@ const LINE_BYTES = 256;
 const DEFAULT_PATH = "/bin:/usr/bin";
 
 /**
- * Explains why the `#!` line of a script keeps it from starting; null if it doesn't. The system's own error blames the
- * script instead.
+ * Explains why a script's `#!` line prevents its start; null if the line is fine. The system's own error blames the
+ * script instead of the interpreter.
  */
 export function interpreterProblem(script: string): { readonly why: string; readonly hint: string } | null {
   const bytes = Buffer.alloc(LINE_BYTES);

@@ -5,13 +5,13 @@ import { kindByName } from "../../plan/choose.ts";
 import { attempt } from "../files/attempt.ts";
 import { withoutProfile } from "../line-counts/counting-program.ts";
 
-/** A program that takes longer is taken for the newer kind, whose check then reports the delay. */
+/** Timeout for `--version`. A slower program is assumed to be of the newer node kind, whose check reports the delay. */
 const VERSION_MS = 5_000;
 
-/** The answers, by the state of each file. A search makes hundreds of plans, and each needs the kind. */
+/** Caches each file's node kind until the file changes. A search makes hundreds of plans, and each needs the kind. */
 const answers = new Map<string, string>();
 
-/** Returns the kind of node that a program is. Asks the program if its name doesn't show that. */
+/** Returns a program's node kind. If the file name doesn't show the kind, runs the program with `--version`. */
 export function kindOfFile(path: string): string | undefined {
   const named = kindByName(path);
   if (named !== undefined || path === "") return named;

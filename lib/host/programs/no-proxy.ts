@@ -1,4 +1,7 @@
-/** Exempts hosts from the caller's proxy, if there is one. Each is listed, because many clients don't understand ranges. */
+/**
+ * Returns the variables that exempt hosts from the caller's proxy, if there is one. They list each host, because many
+ * clients don't understand address ranges.
+ */
 export function proxyExceptions(
   hosts: readonly string[],
   env: Readonly<Record<string, string | undefined>>,

@@ -1,4 +1,4 @@
-/** zx keeps all that a command prints. This store for it moves large output from memory to a file. */
+/** An output store for zx, which keeps all that a command prints. It moves large output from memory to a file. */
 
 import { randomUUID } from "node:crypto";
 import { closeSync, openSync, readSync, unlinkSync, writeSync } from "node:fs";
@@ -42,7 +42,7 @@ export class OutputStore {
   #file: number | undefined;
   #inMemory = 0;
   #inFile = 0;
-  /** zx adds each chunk to two lists in a row. */
+  /** The last chunk, so that it is stored only once: zx adds each chunk to two lists in a row. */
   #last: { readonly chunk: Chunk; readonly kept: Kept } | undefined;
 
   constructor(folder: string) {
@@ -77,7 +77,7 @@ export class OutputStore {
   }
 
   #keep(chunk: Chunk): Kept {
-    // If the disk is full, memory has to do.
+    // If the disk is full, keep the chunk in memory.
     const extent = this.#inMemory < MEMORY_BYTES ? null : attempt(() => this.#write(chunk));
     if (!extent) this.#inMemory += chunk.length;
     return extent ?? chunk;

@@ -22,8 +22,8 @@ export async function programDigest(path: string): Promise<string> {
 }
 
 /**
- * Checks that a process runs the bytes of its named program. Linux shows the file that a process executes. For a
- * script, and on other systems, the file that was started must still have those bytes.
+ * Checks that a process runs the expected build of its named program. On Linux, it hashes the file that the process
+ * executes. For a script, and on other systems, it hashes the file that was started.
  */
 export async function runningProgram(
   pid: number,

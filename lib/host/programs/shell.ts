@@ -20,7 +20,7 @@ const BASH_PREFIX = "set -euo pipefail;";
 export interface OpenShell {
   /** zx's `$`. */
   readonly $: Shell;
-  /** Runs work in which the `$` that zx itself exports belongs to this shell too. */
+  /** Runs `work`. Commands that it starts with zx's global `$` belong to this shell too. */
   lend<T>(work: () => Promise<T>): Promise<T>;
   /** Ends all running commands with their process groups. */
   close(): Promise<void>;
@@ -35,7 +35,7 @@ export interface ShellOptions {
   readonly clock: Clock;
   /** Terminates all commands when it aborts, and prevents new ones. */
   readonly signal: AbortSignal;
-  /** Secrets by the names of variables. A command's text gets the variable, because every user of the machine can read it. */
+  /** Secrets by variable name. Commands refer to the variable, because every user can read a command line. */
   readonly secrets?: Readonly<Record<string, string>>;
   /** Variables that a command gets even if it brings an environment of its own. */
   readonly marks?: Readonly<Record<string, string>>;
@@ -65,7 +65,7 @@ export function openShell(given: ShellOptions): OpenShell {
     const { signal: aborted, ...rest } = options;
     signal.throwIfAborted();
     aborted?.throwIfAborted();
-    // All commands would share the store of zx's settings. `this` is zx's state of this one command.
+    // Give each command its own store instead of the shared one in zx's settings. `this` is zx's state of the command.
     this.store = new OutputStore(given.scratch ?? tmpdir());
     const child = spawn(...invocation(command, { ...marked(rest), detached: true }));
     // A command may end without reading its input.
@@ -103,7 +103,7 @@ export function openShell(given: ShellOptions): OpenShell {
     lend: (work) =>
       within(async () => {
         const before = process.cwd();
-        // The file's own settings hold, and so do its changes to `process.env`.
+        // Keep the zx settings that the user's file has made, and its changes to `process.env`.
         Object.assign($, settings, {
           env: $.env,
           cwd: $.cwd ?? folder,
@@ -137,8 +137,8 @@ let zxKill: typeof defaults.kill | undefined;
 const lender = new AsyncLocalStorage<Pick<typeof defaults, "spawn" | "spawnSync">>();
 
 /**
- * Changes zx's global settings. Its own function behind `timeout` and `kill` needs `ps`, which slim container images
- * lack. A `$({ ... })` from the top of a file keeps the global settings, but its commands must end with their task too.
+ * Changes zx's global settings, for two reasons. zx's `timeout` and `kill` need `ps`, which slim container images lack.
+ * And a top-level `$({ ... })` keeps the global settings, but its commands must end with their task too.
  */
 function replaceDefaults(): void {
   if (zxKill) return;

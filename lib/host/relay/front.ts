@@ -10,7 +10,7 @@ export interface FrontOptions {
   /** The address at which the node behind it listens. */
   readonly target: Address;
   now(): number;
-  /** Opens a socket. Packets that it is given before it is bound wait for that. */
+  /** Opens a socket. The socket queues outgoing packets until it is bound. */
   open(): Socket;
   /** Returns the node that sends from an address; null if it is none of the run's nodes. */
   senderAt(address: Address): string | null;
@@ -25,8 +25,8 @@ interface Flow {
 }
 
 /**
- * Stands before a port that every node dials at the same address, such as that of Blend in the ledger. The address
- * can't tell the links apart then, so the front finds out who sends, and gives each sender a socket of its own.
+ * A UDP proxy for a port that every node dials at the same address, such as the Blend address in the ledger. That
+ * address doesn't identify the link, so the front looks up each sender and gives it a socket of its own.
  */
 export class Front {
   readonly #options: FrontOptions;

@@ -6,7 +6,7 @@ import { Side } from "./side.ts";
 
 /** A sender has to wait once this many bytes are on their way, as with the window of TCP. */
 const WINDOW_BYTES = 2 ** 22;
-/** Stands for the packets that open and close a connection. They have to cross the link too. */
+/** An empty payload that represents the packets which open and close a connection. They have to cross the link too. */
 const NO_DATA = new Uint8Array();
 
 export interface GateOptions {
@@ -14,16 +14,16 @@ export interface GateOptions {
   readonly target: Address;
   /** Returns true while a fault affects any link of that program. */
   isFaulty(): boolean;
-  /** Returns both directions of the link to whoever has connected from an address; null if it is no part of the run. */
+  /** Returns both directions of the link to the caller at this address; null if the caller isn't part of the run. */
   linesTo(caller: Address): { readonly in: Line; readonly out: Line } | null;
 }
 
-/** Stands before a TCP port of a node or service, and passes each connection over the link of its caller. */
+/** A proxy for a TCP port of a node or service. It passes each connection over the link of its caller. */
 export class Gate {
   readonly #options: GateOptions;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
-  /** Each finds the caller of an open connection, if a fault makes that necessary. */
+  /** One function per open connection, which looks up the caller if a fault makes that necessary. */
   readonly #finders = new Set<() => unknown>();
 
   constructor(options: GateOptions) {
@@ -38,7 +38,7 @@ export class Gate {
     this.#server.on("error", () => undefined);
   }
 
-  /** Finds the callers when a fault begins, because one that closes its socket later can't be found any more. */
+  /** Looks up the callers when a fault begins, because a caller can't be identified after it has closed its socket. */
   findCallers(): void {
     for (const find of this.#finders) find();
   }
@@ -75,7 +75,7 @@ export class Gate {
   }
 }
 
-/** Passes on one direction of a connection in order, and then the way in which it has ended. */
+/** Forwards one direction of a connection: first the data in order, then the close or reset. */
 async function pump(source: Side, sink: Side, lineNow: () => Line | undefined): Promise<void> {
   let delivered: Promise<unknown> = Promise.resolve();
   let underWay = 0;

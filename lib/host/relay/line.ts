@@ -4,7 +4,7 @@ import type { Random } from "../../core/random.ts";
 import type { FilteredPeer } from "../../model/backend/cluster.ts";
 import type { LinkCondition } from "../../model/conditions.ts";
 
-/** A narrow link drops packets that would wait longer than this, as a router with a full queue does. */
+/** A rate-limited link drops packets that would wait longer than this, as a router with a full queue does. */
 const MOST_WAIT_MS = 1_000;
 /** The IP and UDP headers of a packet, which count against the bandwidth. */
 const HEADER_BYTES = 28;
@@ -12,7 +12,7 @@ const HEADER_BYTES = 28;
 /** TCP sends a lost packet again after this time, and doubles the time with each further loss. */
 const FIRST_RESEND_MS = 200;
 const LONGEST_RESEND_MS = 3_200;
-/** A narrow link takes a stream in pieces that need about this long, but no smaller ones than a packet. */
+/** A rate-limited link splits a stream into pieces that take about this long to send, but are at least a packet. */
 const PIECE_MS = 50;
 const PACKET_BYTES = 1_400;
 
@@ -24,7 +24,7 @@ interface Waiting {
   readonly deliver: (packet: Uint8Array) => void;
   readonly arrivedAt: number;
   readonly dueAt: number;
-  /** The counts of the condition under which the packet arrived. */
+  /** The counters of the link condition that was in force when the packet arrived. */
   readonly counts: Counts;
 }
 
@@ -37,7 +37,7 @@ export class Line {
   readonly #changes = new Changes();
   #condition: LinkCondition | undefined;
   #counts = noCounts();
-  /** The time at which a narrow link has sent all that it has accepted. */
+  /** The time at which a rate-limited link will have sent everything in its queue. */
   #freeAt = 0;
 
   constructor(clock: Clock, random: Random, deliver: (packet: Uint8Array) => void) {
@@ -85,7 +85,7 @@ export class Line {
     return { arrived: arrive() };
   }
 
-  /** @param deliver for a packet of another port that shares the link */
+  /** @param deliver overrides the receiver, for a packet of another port that shares the link */
   carry(packet: Uint8Array, deliver = this.#deliver): void {
     if (!this.#condition && this.#waiting.length === 0) return deliver(packet);
     const { loss = 0, delayMs = 0, jitterMs = 0, bandwidthKbit } = this.#condition ?? {};
@@ -114,7 +114,7 @@ export class Line {
     ];
   }
 
-  /** Returns the time at which a narrow link has sent the packet. */
+  /** Queues a packet on a rate-limited link, and returns the time at which it will have been sent. */
   #squeeze(packet: Uint8Array, now: number, kbit: number): number {
     const waitMs = Math.max(0, this.#freeAt - now);
     const bytes = packet.length + HEADER_BYTES;
@@ -129,7 +129,7 @@ export class Line {
       const { packet, deliver, arrivedAt, dueAt, counts } = next;
       if (dueAt > this.#clock.now()) await this.#clock.sleep(dueAt - this.#clock.now());
       this.#waiting.shift();
-      // A cut also takes the packets that are on their way.
+      // Cutting a link also drops the packets that are in flight.
       if (this.#condition?.loss === 1) continue;
       this.#countHeld(counts, arrivedAt);
       deliver(packet);

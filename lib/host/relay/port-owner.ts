@@ -9,10 +9,10 @@ const UNREADABLE = ["ENOENT", "ESRCH", "EACCES", "EPERM"];
 /** The inode of a connection that its process has closed. */
 const CLOSED = "0";
 
-/** A newer reading of /proc is used again, because one takes milliseconds and connections come in bursts. In ms. */
+/** How long a scan of /proc is cached, in ms. A scan takes milliseconds, and connections come in bursts. */
 const FRESH_MS = 500;
 
-/** The node that has a socket; null if another process has it, and undefined if it is closed. */
+/** The node that owns a socket; null if another process owns it, and undefined if the socket is closed. */
 export type Owner = string | null | undefined;
 
 /** Finds the nodes of a run by their sockets. */
@@ -43,7 +43,7 @@ export class PortOwners {
   }
 
   #read(open: ReturnType<typeof openSockets>): Map<string, string | null> {
-    // A socket that closes between these readings is missing from the second, and so isn't taken for a stranger's.
+    // List the sockets again, so that one that has closed meanwhile isn't attributed to a process outside the run.
     const before = new Set(open.map(([, inode]) => inode));
     const holders = holdersIn(this.#runId);
     const lasting = openSockets().filter(([, inode]) => before.has(inode) || holders.has(inode));
@@ -51,7 +51,7 @@ export class PortOwners {
   }
 }
 
-/** Writes an IPv4 address as /proc/net does. The table of IPv6 has it at the end of a longer one. */
+/** Formats an IPv4 address as /proc/net does. In the IPv6 table, this text is the end of a longer address. */
 function inProc({ host, port }: Address): string {
   const bytes = Buffer.from(host.split(".").map(Number)).reverse();
   return `${bytes.toString("hex")}:${port.toString(16).padStart(4, "0")}`.toUpperCase();

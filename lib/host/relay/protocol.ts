@@ -6,11 +6,11 @@ export interface RelayedNode {
   readonly name: string;
   /** The address at which the node listens for its peers, and from which it sends to them. */
   readonly source: Address;
-  /** The address that stands for each neighbour, by name. */
+  /** The relay address at which the node reaches each neighbour, by the neighbour's name. */
   readonly ends: Readonly<Record<string, Address>>;
-  /** A further port of the node that all others dial at one address: where it listens, and that address. */
+  /** An extra port that all other nodes dial at one address. The node listens at `target`, and the others dial `at`. */
   readonly front?: { readonly target: Address; readonly at: Address };
-  /** Ports that services and custom nodes reach over TCP and UDP at another host than that of `source`. */
+  /** The TCP and UDP ports that services and custom nodes dial at `host` instead of the host of `source`. */
   readonly gates?: { readonly host: string; readonly ports: readonly number[] };
   /** The address of the node's own time server. */
   readonly time?: Address;

@@ -19,12 +19,12 @@ const BUFFER_BYTES = 2 ** 21;
 const END_OF_NAME = 0;
 
 /**
- * Stands for a caller that closed its socket before it could be found. It is cut off whenever any caller is, so that no
- * cut leaks. Its packets count for no link, because it may be a healthy one.
+ * The name for a caller that closed its socket before it was identified. It is cut off whenever any caller is, so that
+ * no packet gets through a cut. Its packets count for no link, because their real link may be healthy.
  */
 const UNKNOWN = "";
 
-/** The socket that stands for a neighbour, as one node sees it. */
+/** The relay socket through which one node talks to one of its neighbours. */
 interface End {
   readonly node: RelayedNode;
   readonly socket: Socket;
@@ -35,15 +35,15 @@ interface End {
 const linkName = (from: string, to: string) => `${from}>${to}`;
 
 /**
- * Carries UDP packets between nodes, and tells them the time. Each node has its own socket for each neighbour. What it
- * sends there leaves from the socket that the neighbour has for it, so both see a peer with one address. Services and
- * custom nodes reach each other through gates instead.
+ * Forwards UDP packets between nodes, and serves them the time. The relay has one socket for each node and neighbour. A
+ * packet that A sends to its socket for B leaves from B's socket for A, so each node sees its peer at one address.
+ * Services and custom nodes reach each other through gates instead.
  */
 export class Relay {
   readonly #sockets: Socket[] = [];
   readonly #ends = new Map<string, End>();
   readonly #fronts: (Front | Gate)[] = [];
-  /** The links between nodes that are no neighbours. Only fronts and gates use them. */
+  /** The links between nodes that aren't neighbours. Only fronts and gates use them. */
   readonly #otherLines = new Map<string, Line>();
   /** The lines from unknown callers, by the name of the callee. */
   readonly #unknownLines = new Map<string, Line>();
@@ -108,7 +108,7 @@ export class Relay {
     );
     const socket = await this.#bind(at);
     socket.on("message", (packet, { address, port }) => {
-      // Nodes tell each other the addresses of their peers. Whoever learns this one must not be able to use it.
+      // Nodes share their peers' addresses, so accept packets only from the node that this socket serves.
       if (address === node.source.host && port === node.source.port) line.carry(packet);
     });
     this.#ends.set(linkName(node.name, peer), { node, socket, line });
@@ -189,7 +189,7 @@ export class Relay {
     return { host: at.host, port: socket.address().port };
   }
 
-  /** Hands a packet to the node of an end. */
+  /** Delivers a packet to a node, through the relay socket of the link with this name. */
   #arrive(name: string, packet: Uint8Array): void {
     const end = this.#ends.get(name);
     end?.socket.send(packet, end.node.source.port, end.node.source.host);

@@ -3,8 +3,8 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { systemCode } from "../../core/errors.ts";
 
 /**
- * One of the two sockets of a connection through a gate. The kernel lets a program read what arrived before a reset,
- * and so does this. A socket's own stream drops that data with the first error.
+ * One of the two sockets of a connection through a gate. Like the kernel, this class lets the reader get the data that
+ * arrived before a reset. Node's socket stream drops that data at the first error.
  */
 export class Side {
   readonly #socket: Socket;
@@ -28,7 +28,7 @@ export class Side {
       });
   }
 
-  /** Yields all that the peer has sent, then "end" if it has stopped sending in order, and "reset" if it is gone. */
+  /** Yields the peer's data. Then yields "end" if the peer closed its side cleanly, and "reset" if the peer is gone. */
   async *received(): AsyncGenerator<Buffer | "end" | "reset"> {
     const socket = this.#socket;
     for (;;) {
@@ -37,7 +37,7 @@ export class Side {
       else if (socket.readableEnded || socket.destroyed) break;
       else await this.#nextEvent();
     }
-    // If a write has met the reset, reading ends as usual. That write reports EPIPE only if an orderly end came first.
+    // If a write hit the reset, reading ends normally. That write reports EPIPE only if a clean close came first.
     await nextTurn();
     if (socket.readableEnded && (!this.#failure || systemCode(this.#failure) === "EPIPE")) yield "end";
     while (!this.#failure && !socket.destroyed) await this.#nextEvent();
@@ -45,7 +45,7 @@ export class Side {
     if (this.#failure) yield "reset";
   }
 
-  /** Each call must wait for the one before. A peer that is gone takes everything. */
+  /** Sends data, a close or a reset; does nothing if the peer is gone. Each call must wait for the previous one. */
   send(what: Uint8Array | "end" | "reset"): Promise<unknown> {
     const socket = this.#socket;
     return new Promise((done) => {

@@ -17,7 +17,7 @@ export function isRunFolder(folder: string): boolean {
 const MAX_FOLDERS = 5_000;
 const SKIPPED = ["node_modules", ".git"];
 
-/** Returns the folders at or below this one, the nearest first. It follows no link, and enters no run. */
+/** Returns a folder and all folders below it, breadth first. Doesn't follow symlinks or descend into run folders. */
 function foldersIn(top: string): readonly string[] {
   const folders = [top];
   for (const folder of folders) {

@@ -38,7 +38,7 @@ export function readEventFile(path: string): RecordedStream {
   }
 }
 
-/** Returns true if a stream ends with its seal, so that its run has finished. Checks nothing else. */
+/** Returns true if a stream's last line is `run.ended`, which means that its run has finished. Checks nothing else. */
 export function isSealed(path: string): boolean {
   const lastLine = (file: number) => {
     const buffer = Buffer.alloc(TAIL_BYTES);

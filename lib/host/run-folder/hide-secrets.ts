@@ -17,7 +17,7 @@ import { PLACEHOLDER, Secrets } from "../../core/secrets.ts";
 import { withRegular } from "./regular-file.ts";
 
 const CHUNK_BYTES = 1 << 16;
-/** These are written without secrets, and digests protect them against changes. */
+/** These files are written without secrets, and digests protect them against changes. */
 const SEALED = ["events.ndjson", "plan.lock.json", "run.json", "report.html", "sources"];
 /** A snapshot has the digests of its archives, so it couldn't be restored after a change. */
 const SAVED_STATE = /^snapshots\/.*\.tgz$/;
@@ -86,7 +86,7 @@ function replaceFile(path: string, file: number, write: (copy: number) => void):
   }
 }
 
-/** A form as the bytes of one character encoding, with a character for each byte. */
+/** A form of a secret in one character encoding. Its string has one character for each byte. */
 interface EncodedForm extends Form {
   readonly star: Buffer;
 }

@@ -7,7 +7,7 @@ import { foreignError, isOwnFile, isSummaryPage } from "../files/own-files.ts";
 
 const TARGET = /^runs\/[^/]+$/;
 
-/** The page of the newest search. A search keeps only some of its runs, so the link can't stand for it. */
+/** The page of the newest search. A search keeps only some of its runs, so the link `latest` can't represent it. */
 export const SEARCH_PAGE = "search.html";
 
 /** Returns the path of a search's page, unless a run has begun since it was written. */

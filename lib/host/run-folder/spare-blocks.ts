@@ -6,8 +6,8 @@ import { filesIn } from "./written-files.ts";
 const WORTH_BYTES = 2 ** 20;
 
 /**
- * Gives back the space that the nodes of an ended run have reserved beyond the ends of their files. The database of a
- * real node reserves 70 MB for its journal, whatever it holds. No content changes.
+ * Frees the disk space that the nodes of an ended run have preallocated beyond the ends of their files. A real node's
+ * database reserves 70 MB for its journal, however little it holds. The files' contents don't change.
  */
 export function freeSpareBlocks(runFolder: string): void {
   const nodes = join(runFolder, "nodes");

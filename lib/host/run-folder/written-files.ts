@@ -1,4 +1,4 @@
-/** The records by which a run's own files are later told from those that the user has added or changed. */
+/** Records which files a run wrote, to distinguish them later from files that the user has added or changed. */
 import { createHash } from "node:crypto";
 import { lstatSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -25,7 +25,7 @@ const EDITABLE = /^(nodes|logs|snapshots)\/|^docker-compose\.yml$/;
 /** Each file with its digest, or null if it has none. Earlier versions listed only the names. */
 const FileList = v.union([v.array(v.string()), v.record(v.string(), v.nullable(v.string()))]);
 
-/** Records the files of a run that has ended. A failure is ignored, because the usual names then have to do. */
+/** Records the files of an ended run. Ignores failures, because readers then fall back to the usual file names. */
 export async function recordFiles(folder: string): Promise<void> {
   const digests = new Map<string, string | null>();
   for (const path of attempt(() => filesIn(folder).toSorted()) ?? []) {
@@ -57,7 +57,7 @@ export function writtenDigest(name: string, text: string): string {
   return createHash("sha256").update(`${name}\0${text}`).digest("hex");
 }
 
-/** A spreadsheet saves a table with the same first line, so only a digest shows that nobody has worked on it. */
+/** Recognises an exported table by its digest, because a table that was edited in a spreadsheet keeps its header. */
 export function wasExported(folder: string, name: string): Proof {
   return (text) => exportedDigests(folder).includes(writtenDigest(name, text));
 }

@@ -16,9 +16,9 @@ export interface PinnedNode {
 }
 
 export interface FetchOptions {
-  /** Undefined if there is none for this system. */
+  /** The pinned Node package; undefined if there is none for this system. */
   readonly pinned: PinnedNode | undefined;
-  /** Folders that may keep it, best first. */
+  /** The folders in which the fetched Node may be cached, best first. */
   readonly caches: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly note: (text: string) => void;

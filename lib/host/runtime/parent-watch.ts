@@ -11,6 +11,6 @@ const look = setInterval(() => {
 /** Kills this process some time after its parent has gone. A thread does that, because an endless loop stops all timers. */
 export function dieAfterParent(graceMs: number): void {
   const thread = new Worker(WATCH, { eval: true, execArgv: [], workerData: { parent: process.ppid, graceMs } });
-  // A runtime that can't run this thread still has the end of its input, which ends all but a stuck process.
+  // Without this thread, the process still exits when its input closes, unless it is stuck.
   thread.on("error", () => undefined).unref();
 }

@@ -2,7 +2,7 @@ import { Worker } from "node:worker_threads";
 import { checkOpenFiles } from "../machine/open-files.ts";
 
 /**
- * The seconds that the main thread gets to notice a signal, and then for each blocking task, such as a large report.
+ * How many seconds the main thread may block: before it notices a signal, and afterwards, as for a large report.
  */
 const PATIENCE = { unheard: 5, heard: 30 };
 

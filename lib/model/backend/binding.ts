@@ -25,8 +25,8 @@ const boundNodeSchema = v.object({
    */
   reach: v.optional(v.object({ host: v.string(), apiPort: port, testingPort: port })),
   /**
-   * Set if relays carry the node's links: the host that it must send from, the address for each neighbour, and the one
-   * at which all nodes reach its port for Blend.
+   * Set if relays carry the node's links. The node must send from the host `from`, and reaches each neighbour at its
+   * address in `to`. All nodes reach its Blend port at `front`.
    */
   relay: v.optional(
     v.object({ from: v.string(), to: v.record(v.string(), addressSchema), front: v.optional(addressSchema) }),
@@ -45,15 +45,15 @@ export const BindingSchema = v.object({
   chainId: v.optional(v.string()),
   /** Wall-clock time of slot 0, in ms since 1970: the time of the reservation plus 1 s. */
   chainStartMs: v.number(),
-  /** The time of slot 0 in the genesis that the nodes' states have, if a run from a snapshot has moved slot 0. */
+  /** The original time of slot 0, as stored in the nodes' states. Set if a run from a snapshot has moved slot 0. */
   firstStartMs: v.optional(v.number()),
   nodes: v.array(boundNodeSchema),
-  /** The addresses of the plan's services. Their ports take the places of a node's three, in order. */
+  /** The addresses of the plan's services. A service's ports fill the three port fields of a node, in order. */
   services: v.optional(v.array(boundNodeSchema)),
 });
 export type Binding = v.InferOutput<typeof BindingSchema>;
 
-/** Returns the addresses that services and custom nodes dial, so that faults of links come between them. */
+/** Returns the addresses that services and custom nodes dial. These go through any gate, so that link faults apply. */
 export function asDialled(bound: BoundNode): BoundNode {
   return { ...bound, host: bound.gate ?? bound.host };
 }

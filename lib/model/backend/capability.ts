@@ -15,7 +15,7 @@ export const CAPABILITIES = [
   "disk.wipe",
   /** Make every write to a node's disk fail. */
   "disk.full",
-  /** Take the newest writes from the disk of a killed node. */
+  /** Discard the newest writes on the disk of a killed node. */
   "disk.power-cut",
   /** Start a planned node during the run. */
   "node.join",

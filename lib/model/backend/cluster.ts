@@ -49,8 +49,8 @@ export interface NodeEnd extends Pick<EventData<"node.ended">, "signal" | "code"
 }
 
 /**
- * On a `full` disk, every write fails. A `volatile` one takes writes, but loses them if the node has ended by the time
- * it becomes `sound` again.
+ * On a `full` disk, every write fails. A `volatile` disk accepts writes, but loses them if the node exits before the
+ * disk becomes `sound` again.
  */
 export type DiskCondition = "sound" | "full" | "volatile";
 
@@ -91,7 +91,7 @@ export interface NodeControl {
   release(signal?: AbortSignal): Promise<void>;
 }
 
-/** Decides how nodes start from now on, whoever starts them. */
+/** Manages the settings for later starts of nodes, regardless of who starts them. */
 export interface NodeStarts {
   settingsOf(name: string): StartSettings;
   /** Replaces a node's settings. A running node gets them at its next start. */
@@ -167,7 +167,7 @@ export interface Cluster {
    * nothing in time, and so still runs. Only a simulation can do that.
    */
   killAtWrite?(name: string, withinMs: number, signal: AbortSignal): Promise<boolean>;
-  /** Set if relays carry the links. The counts of `filtered` are then theirs, not the kernel's. */
+  /** Set if relays carry the links. `filtered` then returns the relays' counts instead of the kernel's. */
   readonly isRelayed?: true;
   /** Returns the conditions of the links that are in force. Absent if the run didn't start the nodes' processes. */
   links?(): readonly LinkCondition[];

@@ -92,7 +92,7 @@ export interface SimulatedTime extends Clock {
 /** Runs a node's program in its image, to check it before the deployment. */
 export interface ImageChecks {
   readonly runInImage: RunInImage;
-  /** Refuses further checks, and waits until nothing is left of the earlier ones. */
+  /** Refuses further checks, and waits until the earlier checks have been cleaned up. */
   close(): Promise<void>;
 }
 
@@ -112,11 +112,11 @@ export interface Deployer {
    * True if the backend can put a relay in front of any program's ports, which makes all link faults possible for it.
    */
   readonly hasGates?: boolean;
-  /** The only node kinds that it can run; absent when it can run all. */
+  /** The only node kinds that the backend can run; absent if it can run all. */
   readonly nodeKinds?: readonly string[];
-  /** Maximum number of nodes that it has addresses for; absent when it has no limit. */
+  /** Maximum number of nodes that the backend has addresses for; absent if there is no limit. */
   readonly mostNodes?: number;
-  /** Set when it enforces the plan's limits on memory and CPU time. */
+  /** Set if the backend enforces the plan's limits on memory and CPU time. */
   readonly holdsLimits?: true;
   /** True if nodes are processes on a system without /proc, such as macOS, so their usage and sockets are unknown. */
   readonly lacksProc?: boolean;

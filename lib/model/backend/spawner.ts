@@ -11,7 +11,7 @@ export interface SpawnSpec {
   readonly env: Readonly<Record<string, string>>;
   /** Standard output and error are appended here. */
   readonly logFile: string;
-  /** Set if the spawner writes the log for the process, so that the log goes on when the process can write no file. */
+  /** Set if the spawner writes the process's log, so that logging continues when the process can't write files. */
   readonly pipesLog?: true;
   /** Set if the standard input stays open for `write`. By default it is empty. */
   readonly takesInput?: true;

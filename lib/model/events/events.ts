@@ -19,11 +19,11 @@ const programBuild = v.object({
   name: v.string(),
   version: v.string(),
   sha256: v.optional(v.string()),
-  /** Covers the genesis tool and its inputs, if a checkout makes the program's files. */
+  /** The digest of the genesis tool and its inputs. Set if a checkout generates the program's files. */
   genesisDigest: v.optional(v.string()),
   isUntried: v.optional(v.boolean()),
 });
-/** A named program, its version, and the checksum of its file or image. A simulation has no file to take one of. */
+/** A named program, its version, and the checksum of its file or image. A simulation has no checksum. */
 export type ProgramBuild = v.InferOutput<typeof programBuild>;
 
 /** A message on a channel: an inscription, or a blob's reference. */
@@ -78,18 +78,18 @@ export const EVENT_SCHEMAS = {
   }),
   /** A step gave the node these peers. With `atStart`, it dials no others. */
   "node.dialled": v.object({ node: id, peers: v.array(id), atStart: v.boolean() }),
-  /** The stopped node got the state that `snapshot` has of the node `of`, which last showed `height`. */
+  /** The stopped node got the state of the node `of` from `snapshot`. `height` is the last height that `of` showed. */
   "node.restored": v.object({
     node: id,
     snapshot: v.string(),
     of: id,
     height: int,
-    /** What the state is sure to have: a chain of this height, and this final block. */
+    /** The state is guaranteed to contain a chain of this height, and this final block. */
     stored: v.optional(v.object({ height: int, lib: id, libHeight: v.nullable(int) })),
     /** Set if the state has only the notes of this other node. The node then makes no blocks. */
     walletOf: v.optional(id),
   }),
-  /** A step used the wallet that has the node's stake. From then on, the node may have none. */
+  /** A step used the wallet that holds the node's stake. From then on, the node may have no stake. */
   "stake.used": v.object({ node: id }),
   /** A step saved the states of these nodes. `path` is as the step gave it, or else relative to the run folder. */
   "snapshot.saved": v.object({ name: v.string(), path: v.string(), nodes: v.array(id) }),
@@ -124,7 +124,7 @@ export const EVENT_SCHEMAS = {
   "node.paused": v.object({ node: id, paused: v.boolean() }),
   /** A control call set the node's clock ahead, or behind when negative; 0 corrects it. */
   "node.clock": v.object({ node: id, offsetMs: v.number() }),
-  /** A control call set the condition of the node's disk. A `volatile` one loses its newer writes with the node's end. */
+  /** A control call set the condition of the node's disk. A `volatile` disk loses new writes when the node exits. */
   "node.disk": v.object({ node: id, condition: v.picklist(["sound", "full", "volatile"]) }),
   /** A service's process started. The fields are those of `node.started`. */
   "service.started": v.object({
@@ -216,7 +216,7 @@ export const EVENT_SCHEMAS = {
    */
   "window.opened": v.object({ slot: int, height: int }),
   "window.closed": v.object({ slot: int, height: int }),
-  /** The run stops its workloads and waits no longer, because this expectation has failed for good, or else its search has ended. */
+  /** The run stops its workloads early, because `expectation` has failed for good. Without it, a search has ended. */
   "window.cut": v.object({ expectation: v.optional(v.string()) }),
   /**
    * CPU usage of the runner's machine, in percent: the time that it was busy, and the time stolen by its hypervisor.
@@ -242,8 +242,8 @@ export const EVENT_SCHEMAS = {
   /** The wall clock of this machine, or of a cluster's `machine`, has jumped by `stepMs` since the last such event. */
   "machine.clock": v.object({ stepMs: v.number(), machine: v.optional(id) }),
   /**
-   * Average share of the last `ms` that the nodes' processes waited for a CPU. For this machine it is omitted
-   * when it is small. For a cluster it is that of the `machine` on which they waited longest.
+   * Average share of the last `ms` that the nodes' processes waited for a CPU. On this machine, small values aren't
+   * recorded. In a cluster, the value comes from the `machine` on which the nodes waited longest.
    */
   "machine.waits": v.object({ ms, percent: v.number(), machine: v.optional(id) }),
   ...TRAFFIC_EVENTS,
@@ -255,7 +255,7 @@ export const EVENT_SCHEMAS = {
     at: ms,
     /** The program that an upgrade or its rollback must change the target to. */
     program: v.optional(v.string()),
-    /** Set if the upgrade repeats without an end, so that a whole round may be left out. It names the round's first fault. */
+    /** The first fault of this round. Set if the upgrade repeats endlessly, so that a whole round may be skipped. */
     round: v.optional(v.string()),
   }),
   /** The fault was not started, because of its cooldown, the quorum or the judged window. */
@@ -335,7 +335,7 @@ export const EVENT_SCHEMAS = {
     ms,
     /** The failure. `nodes` are those that didn't do what was expected. */
     failure: v.optional(v.object({ nodes: v.array(id), expected: v.string(), seen: v.string() })),
-    /** Set if a check without a deadline failed, which no trouble of the machine explains. */
+    /** Set if the failed check has no deadline, so that a slow machine can't explain the failure. */
     isProof: v.optional(v.literal(true)),
     /** Identifies the check that failed: a digest of the code that made it, and the user's words for it. */
     check: v.optional(v.object({ code: v.string(), label: v.optional(v.string()) })),
@@ -358,7 +358,7 @@ export const EVENT_SCHEMAS = {
     text: v.string(),
     /** Set if the run gave up on something. The verdict then repeats the text. */
     gaveUp: v.optional(v.literal(true)),
-    /** The expectation that has stopped looking. It can then fail, but can't pass. */
+    /** The expectation that has stopped observing. It can still fail, but can't pass. */
     observer: v.optional(v.string()),
   }),
   error: v.object({

@@ -24,7 +24,7 @@ export const LOG_EVENTS = {
     logs: int,
     lines: int,
     errors: int,
-    /** Errors that differ only in numbers and ids, with the first of them. At most 100 are new, and 100 known. */
+    /** Groups of errors that differ only in numbers and ids, with their first lines. At most 100 new and 100 known. */
     groups: v.array(
       v.object({
         module: v.string(),
@@ -34,13 +34,13 @@ export const LOG_EVENTS = {
         lastAt: v.optional(ms),
         counts: v.record(id, int),
         usual: v.optional(v.string()),
-        /** For a usual error, the lines that each node logged in the window while no fault explained them. */
+        /** For a usual error: how many lines each node logged in the window while no fault explained them. */
         calmCounts: v.optional(v.record(id, int)),
         /** Set if each line reports the end of a service while its node kept running. */
         endsService: v.optional(v.literal(true)),
         /** Set if the nodes' kind lists this error as the proof of a bug. */
         isGrave: v.optional(v.literal(true)),
-        /** Set if each line says that its node lacks a transaction, which that node's own chain had by then. */
+        /** Set if each line reports a missing transaction that was already in the node's own chain. */
         lacksOwnTx: v.optional(v.literal(true)),
       }),
     ),

@@ -6,9 +6,9 @@ const way = v.picklist(WAYS);
 
 /** The events of the test peer. `EVENT_SCHEMAS` includes them. */
 export const PEER_EVENTS = {
-  /** The test peer has connected to `node`. It gets true blocks from `source`, which it cuts off for that. */
+  /** The test peer has connected to `node`. It cuts off the node `source`, to get true blocks from it. */
   "peer.joined": v.object({ node: id, source: v.optional(id) }),
-  /** The test peer has offered a true block, to show that its messages arrive. `isLast`: it followed the cases. */
+  /** The test peer has offered a true block, to show that its messages arrive. `isLast` is true after the cases. */
   "peer.proved": v.object({
     node: id,
     by: way,
@@ -32,20 +32,20 @@ export const PEER_EVENTS = {
       "limit-ignored",
     ]),
     said: v.string(),
-    /** The invalid block, if the case has one. A copy has the id of its true block. */
+    /** The invalid block, if the case has one. A damaged copy has the same id as the original block. */
     block: v.optional(id),
     isCopy: v.optional(v.literal(true)),
-    /** Set if only the reason in the node's log could show the rule. */
+    /** Set if only the reason in the node's log could show which rule rejected the block. */
     isFromLog: v.optional(v.literal(true)),
     since: v.number(),
   }),
   /** The resident memory of a node grew by this many bytes during the test peer's cases. */
   "peer.measured": v.object({ node: id, grownBytes: v.number() }),
-  /** The test peer has ended its cases for `node`. `taken` lists the invalid blocks that nodes have now. */
+  /** The test peer has finished its cases for `node`. `taken` lists the invalid blocks that nodes have accepted. */
   "peer.left": v.object({
     node: id,
     taken: v.array(v.object({ node: id, block: id })),
-    /** Why the peer couldn't test whether the node still takes true blocks. */
+    /** Why the peer couldn't test whether the node still accepts true blocks. */
     doubt: v.optional(v.string()),
   }),
 } as const;

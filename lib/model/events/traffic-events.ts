@@ -62,8 +62,8 @@ export const TRAFFIC_EVENTS = {
     reconnectMs: ms,
   }),
   /**
-   * The nodes were asked at `askedAt` about a transaction that a block had passed over, as one of `waiting` such
-   * transactions. `pending` and `unknown` list the nodes that gave these answers.
+   * At `askedAt`, the run asked the nodes about a transaction that a block had left out. `waiting` is the number of
+   * such transactions. `pending` and `unknown` list the nodes that gave these answers.
    */
   "tx.traced": v.object({ tx: id, askedAt: ms, waiting: int, pending: v.array(id), unknown: v.array(id) }),
   /** A node refused the transaction. `final` is true when no other node will be asked. */
@@ -171,8 +171,8 @@ export const TRAFFIC_EVENTS = {
   /** An operation ended before it had sent all its transactions. Only runs without `action.ended` have this. */
   "operation.abandoned": v.object({ n: int, why: v.string() }),
   /**
-   * An operation made a transaction. A `valid` one must get into the chain, and a `wrong` one never may. Of the `rival`
-   * ones of an operation, exactly one must. `what` describes it, and `flaw` names what is wrong with it.
+   * An operation made a transaction. A `valid` one must get into the chain, and a `wrong` one must not. Exactly one of
+   * an operation's `rival` transactions must get in. `what` describes the transaction, and `flaw` names its defect.
    */
   "operation.made": v.object({
     n: int,
@@ -190,7 +190,7 @@ export const TRAFFIC_EVENTS = {
     twinOf: v.optional(v.array(id)),
     /** The wallet's previous transaction, whose change this one spends. */
     after: v.optional(id),
-    /** Set if a node may get it before that one, and may refuse it then. */
+    /** Set if a node may get this transaction before the previous one, and may then refuse it. */
     isEarly: v.optional(v.literal(true)),
   }),
   /** A node has just made this many proofs for one transaction of an operation. */
@@ -223,7 +223,7 @@ export const TRAFFIC_EVENTS = {
     status: v.optional(int),
     said: v.optional(v.string()),
     again: v.optional(v.literal(true)),
-    /** Set if it goes to this node because its own running node didn't get it into the chain. */
+    /** Set if the transaction is sent here because its first node, though running, didn't get it into the chain. */
     handedOver: v.optional(v.literal(true)),
     /** Set if the test peer sent it. The answer then tells whether the node has it in its mempool. */
     by: v.optional(v.literal("gossip")),
@@ -250,14 +250,14 @@ export const TRAFFIC_EVENTS = {
     sentAt: ms,
     status: v.nullable(int),
     said: v.string(),
-    /** Set if no node can read it. */
+    /** Set if the request is malformed, so that no node can parse it. */
     isMalformed: v.optional(v.literal(true)),
     /** Set if the status is the one with which this API refuses by design. */
     isRefusal: v.optional(v.literal(true)),
     timedOut: v.optional(v.literal(true)),
     /** Set if the answer was too long to read to its end. */
     isTooLong: v.optional(v.literal(true)),
-    /** Whether the node answered a plain request afterwards. It did so just before. */
+    /** Whether the node answered a normal request afterwards. It had answered one just before the odd request. */
     isUpAfter: v.boolean(),
   }),
   /** The wallets' notes in the genesis. Amounts are decimal text. */
@@ -295,7 +295,7 @@ export const TRAFFIC_EVENTS = {
   "ledger.unknown": v.object({ operation: v.string(), block: id, height: int, touches: v.array(v.string()) }),
   /** At the end, a node had a pending transaction for `ms`, and its neighbour `peer` didn't know it. */
   "ledger.stuck": v.object({ node: id, peer: id, tx: id, ms }),
-  /** How much the model replayed and compared in the whole run. `unanswered` lists the nodes that the last look missed. */
+  /** How much the model replayed and compared in the whole run. `unanswered` lists nodes that the last poll missed. */
   "ledger.compared": v.object({
     nodes: int,
     looks: int,
@@ -307,7 +307,7 @@ export const TRAFFIC_EVENTS = {
     declarations: int,
     fundings: int,
     unanswered: v.array(v.object({ node: id, why: v.string() })),
-    /** What these nodes can't be asked. */
+    /** Describes the queries that these nodes don't support. */
     limits: v.optional(v.string()),
   }),
   /** The model can't follow this chain. */

@@ -6,35 +6,35 @@ interface Grace {
 /** All grace periods. No profile scales them. */
 export const GRACES = {
   /**
-   * Excuses a node, before its silence is recorded. A request times out after 2 s, and nodes are polled every 0.4 s.
+   * Excuses a node just before its silence is recorded. Requests time out after 2 s; nodes are polled every 0.4 s.
    */
   notice: { ms: 2_400 },
-  /** Excuses failed requests, before a planned exit. The exit is recorded a moment later. */
+  /** Excuses failed requests just before a planned exit, because the exit is recorded a moment late. */
   exit: { ms: 2_000 },
-  /** Excuses errors, before any exit. A node's services end one after the other. */
+  /** Excuses errors just before any exit, because a node's services end one after the other. */
   ending: { ms: 5_000 },
-  /** Excuses silence, before any exit. A node closes its API before it ends. */
+  /** Excuses silence just before any exit, because a node closes its API before it ends. */
   stopping: { ms: 15_000 },
-  /** Excuses failed requests, before the machine ends a node. A node that runs out of memory is slow first. */
+  /** Excuses failed requests just before the machine kills a node. A node that runs out of memory slows down first. */
   failing: { ms: 30_000 },
   /**
-   * Excuses failed requests and refusals, after a restart or a recovery. A node answers before all its services do.
+   * Excuses failed requests and refusals after a restart or a recovery. A node answers before all its services do.
    */
   answers: { ms: 10_000 },
   /**
-   * Excuses missing blocks of a node that never answers after a start or a pause. It may load its state for that long.
+   * Excuses missing blocks of a node that never answers after a start or pause. Loading its state may take this long.
    */
   returning: { ms: 30_000 },
   /**
-   * Excuses a node that doesn't lead or take its role in Blend, after it went online or an epoch began. It still starts
-   * its services.
+   * Excuses a node that doesn't lead or take its role in Blend just after it went online or an epoch began. The node is
+   * still starting its services.
    */
   warmUp: { ms: 10_000 },
-  /** Excuses early blocks, before a change of a node's clock is recorded. The node confirms the change only later. */
+  /** Excuses early blocks just before a change of a node's clock is recorded. The node confirms the change late. */
   clockChange: { ms: 10_000 },
   /**
-   * Excuses late blocks in a simulation, after a fault; at least a slot. Nodes repeat the requests that the fault has
-   * swallowed.
+   * Excuses late blocks after a fault in a simulation, for at least a slot. Nodes have to repeat the requests that were
+   * lost in the fault.
    */
   retry: { ms: 1_000 },
   /**
@@ -43,39 +43,41 @@ export const GRACES = {
    */
   dial: { ms: 3_000 },
   /**
-   * Excuses shares and transactions that a node doesn't pass on, after a fault. It has to connect first, and sends
-   * neither again.
+   * Excuses shares and transactions that a node doesn't pass on after a fault. The node has to connect first, and
+   * doesn't resend them.
    */
   connect: { ms: 10_000 },
   /**
-   * Excuses transactions that an embedded node doesn't receive, after a fault. Its peers may still write to the old
+   * Excuses transactions that an embedded node doesn't receive after a fault. Its peers may still write to the old
    * connection.
    */
   embeddedGossip: { ms: 30_000 },
-  /** Excuses transactions that a `logos` node misses, after a fault. Gossip takes a peer back only after a minute. */
+  /** Excuses transactions that a `logos` node misses after a fault. Gossip readmits a peer only after a minute. */
   realGossip: { ms: 70_000 },
-  /** Excuses a lost declaration or withdrawal, after a fault. The node may still lack its peers. */
+  /** Excuses a declaration or withdrawal that is lost after a fault. The node may still lack its peers. */
   providerRequest: { ms: 30_000 },
   /**
-   * Excuses a node that is behind, after a fault; `keep-up` adds 20 slots and the time of slow links. It has to connect
-   * and download.
+   * Excuses a node that is behind after a fault, because it has to connect and download. `keep-up` adds 20 slots and
+   * the delay of slow links.
    */
   catchUp: { ms: 30_000 },
-  /** Excuses lost connections and their errors, after a fault. Nodes drop a dead connection only when it times out. */
+  /** Excuses lost connections and their errors after a fault. Nodes drop a dead connection only when it times out. */
   deadConnection: { ms: 60_000 },
-  /** Excuses lost blocks, after a fault. Peers can take over a minute to hear a real node again. */
+  /** Excuses lost blocks after a fault. Peers can take over a minute to receive from a real node again. */
   unheard: { ms: 90_000 },
   /**
-   * Excuses lateness, after a stall or too little CPU, whose own length is added; lost blocks and transactions, after a
-   * short silence. Nodes work off their backlog, and then reconnect.
+   * Excuses lateness after a stall or CPU starvation, whose duration is added to this time. Also excuses lost blocks
+   * and transactions after a short silence. Nodes work off their backlog, and then reconnect.
    */
   overload: { ms: 5_000 },
   /**
-   * Excuses silence, after an outage of the API server or of pods. A restarted API server forwards no requests at
-   * first.
+   * Excuses silence after an outage of the API server or of pods. A restarted API server forwards no requests at first.
    */
   apiServer: { ms: 5_000 },
-  /** Excuses lateness, after such an outage; its own length is added. The API server has to reach every pod again. */
+  /**
+   * Excuses lateness after an outage of the API server or of pods, whose duration is added to this time. The API server
+   * has to reach every pod again.
+   */
   cluster: { ms: 60_000 },
 } as const satisfies Readonly<Record<string, Grace>>;
 

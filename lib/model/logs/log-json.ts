@@ -36,7 +36,7 @@ function objectIn(line: string): Readonly<Record<string, unknown>> | undefined {
   try {
     return JSON.parse(line) as Record<string, unknown>;
   } catch {
-    // Another line may have cut it off. It is then read as text.
+    // Another line may have cut this line off. The caller then reads it as plain text.
     return undefined;
   }
 }

@@ -50,13 +50,13 @@ export function loggedNumber(digits = ""): number {
 const LAST_LINES = 200;
 const MOST_CHARACTERS = 300;
 
-/** Real nodes log a panic as an event with these fields. One that isn't a string has no payload. */
+/** Real nodes log a panic as an event with these fields. The payload is missing if the panic's value isn't a string. */
 const PAYLOAD = /\bpanic[_.]payload(?:=|": ?)"((?:[^"\\]|\\.)*)"/;
 const LOCATION = /\bpanic[_.]location(?:=|": ?)"([^"]*)"/;
 const EVENT = /A panic occurred\b:? ?/g;
 /** The limit on matches that are examined, because each match costs a scan of its whole line. */
 const MOST_MENTIONS = 20;
-/** What precedes the event's message in a line of text, and in one that names it as a field. */
+/** Matches the text before an event's message, in a plain line or in a line with a `msg` or `message` field. */
 const AS_MESSAGE = /^(?:.{0,40}\bERROR\s+(?:\S+: )*)?$|\b(?:msg|message)(?:=|": ?)"$/;
 /** Rust's own report. Its message follows, usually on the next line. Before Rust 1.73, it came first. */
 const REPORT =

@@ -61,7 +61,7 @@ export function testnetName(publicNetwork: true | TestnetName): TestnetName {
 
 /** Schema of the settings that `chainWith` makes. */
 export const ChainDefinitionSchema = v.object({
-  /** Set if the chain has a public network's values wherever the scenario names no others. */
+  /** Set if the chain uses a public network's values for all settings that the scenario leaves out. */
   publicNetwork: v.optional(v.union([v.literal(true), v.picklist(TESTNET_NAMES)])),
   blend: v.optional(blend),
   epoch: v.optional(epoch),

@@ -1,6 +1,6 @@
 /**
- * The terms in which a node kind describes its chain to the model of the ledger. A kind only decodes: it says what a
- * block does and what a node claims. Whether either is right is for the model to say.
+ * The types with which a node kind describes its chain to the ledger model. A kind only decodes: it reports what a
+ * block does and what a node claims. The model decides whether they are correct.
  */
 
 import type { RunningNode } from "../backend/cluster.ts";
@@ -49,7 +49,7 @@ export type Operation =
       readonly parent: MessageId;
       readonly signer: string;
     }
-  /** Gives a channel other keys and a tip that the kind can't compute. */
+  /** Replaces a channel's keys. The node kind can't compute the channel's new tip. */
   | { readonly type: "configure"; readonly channel: ChannelId }
   /** Declares a service, and locks a note until the declaration is withdrawn. */
   | {
@@ -60,7 +60,7 @@ export type Operation =
       readonly aliases?: readonly string[];
     }
   | { readonly type: "activity" | "withdraw"; readonly declaration: string; readonly nonce: number }
-  /** Something that the kind can't decode, such as `opcode 19`, and all that it might change. */
+  /** An operation that the node kind can't decode, such as `opcode 19`, and the ledger parts that it might change. */
   | { readonly type: "unknown"; readonly name: string; readonly touches: readonly LedgerPart[] };
 
 export interface DecodedTx {
@@ -78,7 +78,7 @@ export interface DecodedBlock {
   readonly txs: readonly DecodedTx[];
   /** The prices that its transactions paid. Absent if the chain has none, or if the node no longer tells them. */
   readonly prices?: { readonly execution: number; readonly storage: number };
-  /** Set if a limit of blocks may have kept a payment out. */
+  /** Set if the block is so close to its size or gas limits that it may have had no room for a payment. */
   readonly mayBeFull?: true;
 }
 
@@ -86,7 +86,7 @@ export interface DecodedBlock {
 export interface Account {
   readonly name: string;
   readonly key: NotePublicKey;
-  /** The only node that follows its notes; absent if all do. */
+  /** The only node that tracks this key's notes; absent if all nodes do. */
   readonly keeper?: string;
 }
 
@@ -151,7 +151,7 @@ export interface ChainLedger {
   readonly declarationsLapse?: boolean;
   /** A node's wallet reserves the notes of a payment for this many blocks. Absent if that is unknown. */
   readonly reservedBlocks?: number;
-  /** Says what these nodes can't be asked, for the verdict. */
+  /** Describes the queries that these nodes don't support, for the verdict. */
   readonly limits?: string;
   readerOf(node: RunningNode): LedgerReader;
   /** Calls `listener` whenever a node's wallet has funded a transaction. Absent if nodes fund none. */

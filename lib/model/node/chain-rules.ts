@@ -35,7 +35,7 @@ export type BlockUsage = v.InferOutput<v.ObjectSchema<typeof usage, undefined>>;
 export const CHAIN_RULE_EVENTS = {
   /** The node reported for the first time since that start that it has finished bootstrapping. */
   "node.online": v.object(ofStart),
-  /** The node was bootstrapping when it first answered, and the plan lets it do that for `periodMs` after its download. */
+  /** The node was bootstrapping when it first answered. The plan allows that for `periodMs` after its download. */
   "node.bootstrapping": v.object({ ...ofStart, periodMs: v.number() }),
   /** A control call deleted the stopped node's state. */
   "node.wiped": v.object({ node: id }),
@@ -83,7 +83,7 @@ export const CHAIN_RULE_EVENTS = {
   "finals.opened": v.object({ ...ofStart, lib: id }),
   "finals.streamed": v.object({ ...ofStart, height: int, block: id }),
   "finals.closed": v.object(ofStart),
-  /** Whether a node works as a core node of Blend, and the declarations of its ledger at a tip of this `slot`. */
+  /** Whether a node works as a core node of Blend, and the declarations in its ledger. `slot` is that of its tip. */
   "blend.seen": v.object({
     ...ofStart,
     slot: int,
@@ -91,7 +91,7 @@ export const CHAIN_RULE_EVENTS = {
     peers: v.optional(int),
     providers: v.array(v.object({ provider: id, created: int, active: int, withdrawn: v.nullable(int), nonce: int })),
   }),
-  /** A node took a provider's request at `since`, but its ledger doesn't show the change after this many blocks. */
+  /** A node accepted a provider's request at `since`, but its ledger doesn't show the change after `blocks` blocks. */
   "blend.dropped": v.object({ node: id, request: id, since: v.number(), blocks: int, isNonceTaken: v.boolean() }),
   "block.used": v.object({ block: id, ...usage }),
   /** The prices that a node reports for the state after a block. */

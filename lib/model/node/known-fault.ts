@@ -10,7 +10,7 @@ const condition = v.union([
   v.strictObject({ pattern: v.string(), flags: v.optional(v.string()) }),
   v.strictObject({ atLeast: v.optional(v.number()), atMost: v.optional(v.number()) }),
 ]);
-/** What one field of a finding must be: this value, a text that matches, or a number in a range. */
+/** A condition on one field of a finding: an exact value, a pattern for a text, or a range for a number. */
 export type FieldCondition = v.InferOutput<typeof condition>;
 
 export const KnownFaultSchema = v.object({

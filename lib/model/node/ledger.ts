@@ -56,7 +56,7 @@ export interface LedgerClient {
   inscriptions(block: HeaderId, signal: AbortSignal): Promise<readonly Inscribed[] | null>;
   /** Returns a function that prices transactions as the node's tip does. */
   prices(signal: AbortSignal): Promise<(draft: TxDraft) => Fees>;
-  /** @param author signs if the draft has no inputs */
+  /** Signs a draft. @param author the key that signs if the draft has no inputs */
   sign(draft: TxDraft, author: NotePublicKey, signal: AbortSignal): Promise<SealedTx>;
   /** Returns the node's reason if it refuses the transaction, and null if it accepts it. */
   submit(tx: SealedTx, signal: AbortSignal): Promise<string | null>;

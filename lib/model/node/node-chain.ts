@@ -49,7 +49,10 @@ export interface NamedWallets {
   at(client: NodeClient): LedgerClient;
 }
 
-/** What a node's mempool does with a transaction. Any node keeps one while it runs, and takes it back from an abandoned block. */
+/**
+ * The rules of a node's mempool. Every node keeps a pending transaction while it runs, and returns the transactions of
+ * an abandoned block to its mempool.
+ */
 export interface MempoolRules {
   /** True if a leader removes the transactions that don't apply to its block. */
   readonly evictsWhenLeading: boolean;
@@ -100,7 +103,7 @@ export interface NodeChain {
   namedWallets?(plan: Plan): NamedWallets;
   /** Returns all operations that the named wallets can send. Absent if clients can't write transactions. */
   operations?(plan: Plan): ChainOperations;
-  /** Returns how the test peer deals with these nodes. Absent if it doesn't speak their protocol. */
+  /** Returns the test peer's rules for these nodes. Absent if the test peer doesn't speak their protocol. */
   peer?(plan: Plan): PeerRules;
   /** Returns the routes of the nodes' API, for odd requests. Absent if they aren't described. */
   routes?(): readonly RouteSample[];

@@ -66,7 +66,7 @@ export interface Transport {
    */
   changed?(): Promise<void> | null;
   /**
-   * Called for an answer that lacks a field, or has it with another type. Set if the node's version may explain that.
+   * Called if an answer lacks a field or has one of the wrong type. Set only if the node's version may be the cause.
    */
   onUnknownForm?(route: string, difference: string): void;
   /** Called for an answer whose status isn't 2xx, because the node's version may explain that too. */
@@ -75,7 +75,7 @@ export interface Transport {
   close(): Promise<void>;
 }
 
-/** When slot 0 began, in ms since 1970, and the length of slots. If that can't be read, the current slot hints at it. */
+/** The start of slot 0, in ms since 1970, and the slot length. Has the current slot if the length is unknown. */
 export type ReportedSlots = { readonly chainStartMs: number } & (
   | { readonly slotMs: number }
   | { readonly slotMs: null; readonly slot: number }

@@ -22,7 +22,7 @@ interface NamedProgram {
   readonly knownFaults?: readonly BuildFault[];
   /** Finds settings that nodes of this kind don't support. Paths start at the plan's root. */
   validationErrors?(plan: Plan): readonly ValidationError[];
-  /** Finds settings that suit these nodes badly. Each is adjusted if that is allowed, and otherwise left alone. */
+  /** Finds settings that suit these nodes badly. The planner adjusts each one if it may, and otherwise keeps it. */
   suggestions?(plan: Plan): readonly ValidationError[];
   /** Returns the secrets in files that the user gives the nodes. They are hidden like variables with these names. */
   secretsOf?(plan: Plan): Promise<Readonly<Record<string, string>>>;

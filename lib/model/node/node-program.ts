@@ -104,7 +104,7 @@ export interface PrepareRequest {
   readonly runInImage?: RunInImage;
 }
 
-/** This program itself, a file that the user named, the usual places on this machine, or an image. */
+/** Where to find a node's program: nomos-run itself, a file that the user named, the usual folders, or an image. */
 export type ProgramSource =
   | { readonly type: "embedded" | "file" | "search" }
   | { readonly type: "image"; readonly name: string };
@@ -127,7 +127,7 @@ export interface PreparedProgram {
 /** The quickest chain on which a program's healthy nodes still agree. */
 export interface FastProfile {
   readonly consensus: Readonly<Partial<Pick<Plan["consensus"], "slotMs" | "k" | "f">>>;
-  /** The profile shortens a longer drive towards this, in ms. It leaves a shorter one alone. */
+  /** The target length of the drive, in ms. The profile shortens longer drives towards it, and keeps shorter ones. */
   readonly driveMs: number;
   /** The smallest factor for the scenario's durations. The nodes' own timers don't shrink with them. */
   readonly leastScale: number;
@@ -161,7 +161,7 @@ export interface NodeProgram {
   readonly metrics?: readonly string[];
   /** The errors that its healthy nodes log. `log-errors` warns about all others. */
   readonly usualErrors?: readonly UsualError[];
-  /** Match the errors that prove a bug, because no fault or load can cause them. `log-errors` fails on these. */
+  /** Patterns for errors that prove a bug, because no fault or load can cause them. `log-errors` fails on these. */
   readonly graveErrors?: readonly RegExp[];
   /** Matches the error with which a service of a node ends. `log-errors` fails on it if the node runs on. */
   readonly serviceEnded?: RegExp;
@@ -197,7 +197,7 @@ export interface NodeProgram {
    */
   prepare(request: PrepareRequest): Promise<PreparedNodes>;
   /**
-   * Returns the access to nodes that were running before this run.
+   * Returns the means to talk to nodes that were running before this run.
    * @param isForeign true if nomos-run didn't start them, so they may have another version
    * @param giveUp ends the run with an error, because a node answers in a form that its kind doesn't know
    */
@@ -210,7 +210,7 @@ export interface PreparedNodes {
   readonly found?: FoundProgram;
   /** The version by which known bugs are looked up, with `+` and the commit if the program names one. */
   readonly build?: string;
-  /** The plan's named programs, in its order. Any node may come to run any of them. */
+  /** The plan's named programs, in the plan's order. Any node may switch to any of them. */
   readonly programs?: readonly PreparedProgram[];
   /** Set if a node refuses its state once the time of slot 0 has changed. */
   readonly keepsChainStart?: boolean;

@@ -61,7 +61,7 @@ export interface AcceptedBlock {
   readonly parent: HeaderId;
   readonly slot: number;
   readonly txs: readonly TxHash[];
-  /** Identifies the win of the lottery: it is the same for all blocks that one note leads in one slot. */
+  /** Identifies the lottery win. All blocks that one note leads in one slot have the same value. */
   readonly win: string;
 }
 

@@ -2,7 +2,7 @@ import { derivedWallets } from "../chain/derived-wallets.ts";
 import type { Plan } from "../plan.ts";
 import type { NodeKind } from "./node-kind.ts";
 
-/** A scenario for load can have 100,000 numbered wallets, and each embedded node derives the keys of those offered. */
+/** Caps the numbered wallets offered to nodes. A plan can have 100,000, and each embedded node derives their keys. */
 export const MOST_OFFERED = 100;
 
 /** A wallet that the scenario names with `.wallet`. Every node can pay from it. */

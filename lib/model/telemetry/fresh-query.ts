@@ -17,7 +17,7 @@ export function freshQuery(formatted: string, maxAgeMs: number): string {
   const onlyFresh = (expression: string, selector: string) =>
     `(${expression} and last_over_time(${selector}[${Math.max(1, Math.floor(maxAgeMs))}ms] @ end()))`;
   const written: string[] = [];
-  /** The open parentheses: where their function begins in `written`, and the selector whose range it takes. */
+  /** One entry per open parenthesis: where its function begins in `written`, and the range selector that it takes. */
   const calls: { readonly from: number; ranged?: string }[] = [];
   for (let i = 0; i < tokens.length; i++) {
     let token = tokens[i] ?? "";
@@ -27,7 +27,7 @@ export function freshQuery(formatted: string, maxAgeMs: number): string {
       if (isName && tokens[i + 1]?.startsWith("{")) token += tokens[++i];
       const isRange = /^\[[^:]*\]$/.test(tokens[i + 1] ?? "");
       const isPast = ["offset", "@"].includes(significantFrom(i + (isRange ? 2 : 1)));
-      // A range can't be filtered, so the result of the function that takes it is.
+      // PromQL can't filter a range, so filter the result of the function that takes the range instead.
       const call = calls.findLast(({ from }) => written[from] !== "(");
       if (isRange && !isPast && call) call.ranged = token;
       if (!isRange && !isPast) token = onlyFresh(token, token);

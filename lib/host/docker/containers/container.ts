@@ -24,7 +24,7 @@ import type { ContainerState } from "./container-state.ts";
 import { usageOf } from "./container-usage.ts";
 import { ranOutOfMemory } from "./memory-kill.ts";
 
-/** The settings that follow from a node's program. They can't change once a container is created. */
+/** The container settings that depend on a node's program. They can't change once a container is created. */
 export type ContainerProgram = Pick<
   ContainerSpec,
   "image" | "user" | "entrypoint" | "takesCarried" | "args" | "env" | "state" | "stopSignal" | "takesInput"
@@ -68,7 +68,7 @@ export class NodeContainer {
   #id: string | null = null;
   /** Bytes of the container's output that are in its log, counted since it was created. */
   #logged = 0;
-  /** The connection to the standard input of the present start, once something was written. */
+  /** The connection to the running container's standard input. It is opened by the first write after each start. */
   #input: Promise<Duplex> | undefined;
   #detach: () => Promise<void> = async () => undefined;
 

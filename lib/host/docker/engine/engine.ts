@@ -137,8 +137,8 @@ function withoutVariable<T>(name: string, work: () => T): T {
 }
 
 /**
- * Connects to the engine that may have containers of runs. Returns null if no engine is configured or found, or if runs
- * don't support that kind of engine.
+ * Connects to the engine in which runs may have created containers. Returns null if no engine is configured or found,
+ * or if runs don't support that kind of engine.
  * @throws CodedError NR-DOCKER-* if a configured or existing engine can't be reached
  */
 export async function presentEngine(env: Environment, clock: Clock): Promise<Engine | null> {

@@ -60,7 +60,7 @@ export class SshConnections {
   readonly #url: string;
   /** The local path of the engine's forwarded socket, while the shared connection is open. */
   #tunnel: Promise<string> | undefined;
-  /** True if the connections can share one ssh; undefined before the first. */
+  /** True if the connections can share one ssh process; undefined until the first connection. */
   #canShare: boolean | undefined;
   #loggingIn = 0;
   readonly #waiting: (() => void)[] = [];
@@ -121,7 +121,7 @@ const OVERRIDES = ["ControlMaster=yes", "ControlPersist=no", "ClearAllForwarding
 
 /**
  * Forwards an engine's socket to this machine through one ssh connection; the socket accepts any number of connections.
- * The command on the other side reads from this program, so the tunnel ends with it, even if it is killed.
+ * The remote command reads this program's pipe, so the tunnel closes when this program exits or is killed.
  * @param ended called when the connection has ended or failed
  * @returns the path of the socket here, which only this user can open
  */

@@ -34,7 +34,7 @@ export async function buildImage(engine: Engine, options: BuildOptions): Promise
   });
 }
 
-/** Returns the name of the image that `buildImage` would make, and the files from which Docker builds it by itself. */
+/** Returns the name of the image that `buildImage` would make, and a build context for the same image. */
 export async function buildContextOf(options: BuildOptions) {
   const inputs = await inputsOf(options);
   const dockerfile = ["FROM scratch", "ADD root.tar /", ...instructionsOf(options, inputs), ""].join("\n");

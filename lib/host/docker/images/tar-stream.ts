@@ -17,7 +17,7 @@ export interface TarEntry {
 }
 
 /**
- * If the folder already exists, unpacking this entry changes its mode and owner.
+ * Returns a folder's entry. If the folder already exists, unpacking the entry changes its mode and owner.
  * @param path ends with a slash
  */
 export function folderEntry(path: string, mode: number, owner: number): TarEntry {

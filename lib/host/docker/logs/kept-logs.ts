@@ -134,8 +134,8 @@ async function* entriesAfter(
 }
 
 /**
- * Finds the position in the engine's log of a container at which a file ends: by byte count if the engine still has the
- * whole log, otherwise by the file's last bytes.
+ * Finds the position in a container's engine log that matches the end of our log file. Uses the byte count if the
+ * engine still has the whole log, and otherwise the file's last bytes.
  * @param logged number of bytes of the container's output that are in the file
  * @param tail the last bytes of the file
  * @returns null if the engine no longer has that part of the log

@@ -13,7 +13,7 @@ const FEW_BYTES = 4_096;
  */
 export class NodeLog extends Writable {
   readonly path: string;
-  /** True to write a few lines synchronously. That may wait for the disk, but costs far less than a thread's turn. */
+  /** True to write a few lines synchronously. That may block on the disk, but is far cheaper than the thread pool. */
   writesAtOnce = false;
   readonly #maxBytes: number;
   readonly #onCut: () => void;

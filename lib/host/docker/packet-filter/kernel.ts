@@ -25,7 +25,7 @@ export interface Kernel {
 type Tool = Pick<Kernel, "program" | "capabilities">;
 
 const NFTABLES: Tool = { program: "xtables-nft-multi", capabilities: ["NET_ADMIN"] };
-/** The fallback. It talks to the kernel through a raw socket. */
+/** The legacy iptables, used as a fallback. It talks to the kernel through a raw socket. */
 const LEGACY: Tool = { program: "xtables-legacy-multi", capabilities: ["NET_ADMIN", "NET_RAW"] };
 
 const WORKS = "works";

@@ -13,7 +13,7 @@ const TOOLS_IMAGE = "nomos-run-tools";
 
 /**
  * Builds or finds the image of the tools that cause network faults. It is made from this machine's own programs. If
- * those don't fit the engine's machine, uses an image in the engine, or else an archive beside this program.
+ * those can't run on the engine's machine, uses an image that the engine has, or else an archive beside this program.
  *
  * @throws CodedError NR-DOCKER-TOOLS, and other NR-DOCKER-*
  */

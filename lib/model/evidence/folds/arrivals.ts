@@ -20,8 +20,8 @@ export interface Arrival {
 }
 
 /**
- * Returns when the window's canonical blocks reached each other node. It leaves out blocks with a rival at their
- * height, which a node may have without showing them, and nodes that were down, paused or cut off meanwhile.
+ * Returns when each canonical block of the window reached each of the other nodes. Skips blocks with a rival at their
+ * height, because a node may have them without showing them. Also skips nodes that were down, paused or cut off.
  */
 export function foldArrivals(
   { events, plan }: Pick<Evidence, "events" | "plan">,

@@ -11,7 +11,7 @@ export interface BlockFate {
   readonly slot: number;
   /** Null if the block is in the canonical chain. */
   readonly loss: {
-    /** The canonical block at its height. If no observer saw the lost block, the canonical one nearest to its slot. */
+    /** The canonical block at the same height. If no observer saw the lost block, the one nearest to its slot. */
     readonly rival: SeenEvent;
     /** The canonical block on top of the rival, if there is one and an observer saw the lost block. */
     readonly successor: SeenEvent | null;
@@ -20,7 +20,7 @@ export interface BlockFate {
   } | null;
 }
 
-/** Returns the fate of each block of the window whose leader is known, unless the chain ends before it is decided. */
+/** Returns the fate of each block in the window with a known leader. Skips blocks whose fate is still undecided. */
 export function foldBlockFates(
   events: readonly RunEvent[],
   { blocks, canonical, isCanonical }: ChainEvidence,

@@ -11,9 +11,9 @@ export interface Convergence {
   readonly endedAt: number;
   /** Time when all nodes first shared a chain again; null if that was never seen. */
   readonly sharedAt: number | null;
-  /** The time until then in which only ties kept the nodes apart, in ms. It doesn't count against the limit. */
+  /** How long only ties kept the nodes apart before they converged, in ms. It doesn't count against the limit. */
   readonly tiedMs: number;
-  /** True if another fault began within the time limit, before the nodes had converged. That one is judged instead. */
+  /** True if another fault began within the time limit, before the nodes converged. That fault is judged instead. */
   readonly isOvertaken: boolean;
   /** Nodes that had not converged when they were last observed. */
   readonly apart: readonly Apart[];
@@ -105,7 +105,7 @@ function firstShared(
   const all = new Map<RunEvent, Aftermath>();
   const open = new Map<RunEvent, Aftermath>();
   let before = 0;
-  /** The height that the network had last. It outlasts a time in which no node is up. */
+  /** The last known height of the network. It keeps its value while no node is up. */
   let height = 0;
   for (const event of events) {
     for (const after of open.values()) if (after.isTied) after.tiedMs += event.t - before;

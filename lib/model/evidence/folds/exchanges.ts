@@ -1,4 +1,4 @@
-/** Follows the blocks of each named program into the chains of the nodes that run another. */
+/** Tracks whether the blocks that one named program makes reach the chains of nodes that run another program. */
 
 import type { HeaderId } from "../../chain/types.ts";
 import type { ProgramBuild, RunEvent } from "../../events/events.ts";
@@ -26,9 +26,9 @@ interface Missed {
 export interface Exchange {
   readonly maker: ProgramBuild;
   readonly taker: ProgramBuild;
-  /** The number of blocks that a node of the taker had in its chain. */
+  /** The number of the maker's blocks that a node running `taker` had in its chain. */
   readonly accepted: number;
-  /** The missed blocks. An accepted block ends a streak. */
+  /** The missed blocks, in streaks. An accepted block ends a streak. */
   readonly streaks: readonly (readonly Missed[])[];
 }
 
@@ -104,7 +104,7 @@ function everInChain({ views }: ProgramStart, blocks: Blocks): ReadonlySet<Heade
   return ids;
 }
 
-/** Returns a function that finds the nodes which a node's block could reach at a time, with no fault in its way. */
+/** Returns a function that lists the nodes that a given node's block could reach at a given time, past all faults. */
 function reachOf({ events, plan }: Evidence, { closedSeq, slotMs }: Window, rejoinMs: number) {
   const { nodes } = plan.topology;
   const timeline = new Timeline({ events, plan }, closedSeq);

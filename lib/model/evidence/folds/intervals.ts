@@ -27,7 +27,7 @@ type Disturbance =
       readonly fault: string;
       readonly kind: string;
       readonly targets: readonly string[] | undefined;
-      /** The time from which it can do no more harm. Absent if it was never undone, or never healed. */
+      /** The time from which the fault can do no more harm. Absent if it was never undone, or never healed. */
       readonly harmlessAt?: number | undefined;
     }
   /** The runner's machine stood still. */
@@ -39,7 +39,7 @@ type Disturbance =
   /** A machine's clock was set, which shifts every later slot. */
   | { readonly cause: "machine-clock" };
 
-/** A disturbance, with the numbers of the events that showed its beginning and its end. Unknown ends are infinite. */
+/** A disturbance, with the sequence numbers of its first and last event. An unknown start or end is infinite. */
 export type Interval = Disturbance & Span & { readonly fromSeq: number; readonly toSeq: number };
 export type IntervalOf<Cause extends Interval["cause"]> = Extract<Interval, { readonly cause: Cause }>;
 

@@ -9,7 +9,7 @@ import { Timeline, withCatchUp } from "./timeline.ts";
 import type { Window } from "./window.ts";
 
 /**
- * A period in which a node lacked blocks that reachable nodes had long built on, and didn't catch up with those nodes.
+ * A period in which a node stayed behind: it lacked blocks that reachable nodes had built on long before.
  */
 export interface Lag extends Span {
   readonly node: string;
@@ -56,12 +56,12 @@ export function foldLags({ events, plan }: Evidence, window: Window, rules: LagR
   const nodes = plan.topology.nodes.filter(({ name }) => !forked.has(name));
   const timeline = new Timeline({ events, plan }, window.closedSeq);
   const extended = (one: Obstacle) => ({ ...one, to: one.to + rules.afterFaultMs });
-  // All nodes share a tip when the window opens, so what was over by then needs no excuse.
+  // All nodes share a tip when the window opens, so faults that ended before then don't matter.
   const faults = timeline
     .of("stopped", "paused", "clock", "links")
     .filter(({ toSeq }) => toSeq > window.openedSeq)
     .map((one) => extended(one.cause === "links" ? impairedLinks(one) : withCatchUp(one)));
-  // Nodes that steps have just connected get as long to catch up as after a partition.
+  // Nodes that steps have just connected get the same time to catch up as after a partition.
   const groupsIn = groupFinder(nodes, [...faults, ...foldUnconnected(events, plan.topology.nodes).map(extended)]);
   const groupsAt = (t: number) => groupsIn({ from: t, to: t });
   const race = new Race(rules.blocks);

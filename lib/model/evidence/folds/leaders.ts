@@ -26,7 +26,7 @@ export const foldLeaders: (events: readonly RunEvent[]) => ReadonlyMap<HeaderId,
     if (event.type === "block.seen" && event.leader !== undefined) note(event.block, event.leader);
     if (event.type === "block.proposed") note(event.block, event.node, event.at);
   }
-  // The test peer signs its blocks with the keys of leaders. A damaged copy has the id of a block that a leader did make.
+  // Drop the blocks that the test peer forged with leaders' keys. Keep damaged copies, which have a real block's id.
   for (const event of events) {
     if (event.type === "peer.tried" && event.block !== undefined && !event.isCopy) made.delete(event.block);
   }

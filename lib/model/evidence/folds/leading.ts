@@ -50,7 +50,7 @@ export interface Leading {
   readonly led: ReadonlyMap<string, number>;
   /** The gaps that are less likely than {@link UNUSUAL}, the least likely first. */
   readonly gaps: readonly LeadingGap[];
-  /** The nodes that followed the chain, but said that they were bootstrapping, with the number of slots that others won. */
+  /** The nodes that followed the chain but reported bootstrapping, each with the number of slots that others won. */
   readonly bootstrapping: ReadonlyMap<string, number>;
 }
 
@@ -58,7 +58,7 @@ export interface Leading {
 const UNUSUAL = 0.01;
 /** A gap that is less likely than this counts as a fault of the node. */
 export const PROVEN = 1e-6;
-/** A node that is further below a new block is catching up or stalled. Other checks judge that. */
+/** A node that is more blocks than this behind a new block is catching up or stalled. Other checks judge that. */
 const FOLLOWS_WITHIN = 4;
 
 /**
@@ -163,7 +163,7 @@ function sharesOf({ events, plan, occupancy }: Omit<Evidence, "judgementOf">): R
   // At any pace of the chain, the chance is at least the share of the stake.
   const knowsPace = events.some((event) => event.type === "chain.protocol" && event.isPlanned);
   if (!knowsPace) return new Map(nodes.map(({ name, stake }) => [name, stake / total]));
-  // Occupancy leaves out the blocks that Blend turns into rivals, but their leaders did lead.
+  // `occupancy` leaves out blocks that become rivals through Blend's delay. Add them back, because their leaders won.
   const won = (stakes: readonly number[]) => 1 / (1 / occupancy(stakes, total) - blendDelaySlots(plan));
   const byAny = won(nodes.map(({ stake }) => stake));
   const known = new Map<number, number>();

@@ -31,7 +31,7 @@ export function foldProgramStarts(events: readonly RunEvent[], untilSeq = Infini
   return starts;
 }
 
-/** A start with another program than the node had before. */
+/** A start in which the node runs a different program than before. */
 export type ProgramChange = ProgramStart & { readonly earlier: ProgramStart };
 
 export function isChange(start: ProgramStart): start is ProgramChange {

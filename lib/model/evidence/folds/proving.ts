@@ -1,4 +1,4 @@
-/** When the provers of real nodes were busy. One loop of a node makes its wallet's proofs and checks its lottery. */
+/** Finds when the provers of real nodes were busy. A node makes wallet proofs and checks its lottery in one loop. */
 
 import { getOrMake } from "../../../core/get-or-make.ts";
 import type { RunEvent } from "../../events/events.ts";
@@ -31,8 +31,8 @@ const costlyProof = (events: readonly RunEvent[]) =>
   events.filter((event) => event.type === "proof.timed").find(({ ms }) => ms >= COSTLY_PROOF_MS);
 
 /**
- * Returns the times in which each node made proofs for transactions. They follow from the requests and the time of one
- * proof, and not from how long an answer took: a wallet that hangs is no busy prover.
+ * Returns the periods in which each node made proofs for transactions. They are computed from the requests and the time
+ * of one proof. Response times aren't used, because a wallet that hangs would then count as a busy prover.
  */
 export function foldProving(events: readonly RunEvent[]): ReadonlyMap<string, readonly Span[]> {
   const spans = new Map<string, { from: number; to: number }[]>();

@@ -3,10 +3,10 @@ import type { Window } from "./window.ts";
 
 /** The pause between an answer and the next query. */
 export const QUERY_INTERVAL_MS = 1_000;
-/** A query is given up after 5 s. If an answer comes much later than that, nobody was asking. */
+/** A query times out after 5 s. A much longer gap between answers means that no query was running. */
 const LONGEST_CYCLE_MS = QUERY_INTERVAL_MS + 6_000;
 
-/** How the judged window divides among the answers to one query, in ms. */
+/** How long one query had each kind of answer during the judged window, in ms. */
 export interface QueryCoverage {
   readonly wholeMs: number;
   /** Time without a complete answer: the server was silent, reported an error, or said that data was missing. */
@@ -17,7 +17,7 @@ export interface QueryCoverage {
   readonly valuedMs: number;
 }
 
-/** Weighs answers by time, because a timeout takes six times as long as a success. Each covers the time before it. */
+/** Weights each answer by the time since the previous one, because a timeout takes six times as long as a success. */
 export function foldQueryCoverage(
   answers: readonly EventOf<"promql.answered">[],
   { openedAt, closedAt }: Pick<Window, "openedAt" | "closedAt">,

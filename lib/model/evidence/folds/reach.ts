@@ -22,12 +22,12 @@ export interface Obstacle extends Span {
   readonly cut?: readonly string[];
 }
 
-/** Returns an obstacle of all links that were slow or lossy. */
+/** Returns an obstacle that blocks all links that were slow or lossy. */
 export function impairedLinks({ from, to, conditions }: IntervalOf<"links">): Required<Omit<Obstacle, "node">> {
   return { from, to, cut: conditions.map((link) => `${link.from}>${link.to}`) };
 }
 
-/** Returns an obstacle of the links that lost all messages. */
+/** Returns an obstacle that blocks only the links that lost all messages. */
 export function cutLinks(links: IntervalOf<"links">): Required<Omit<Obstacle, "node">> {
   return impairedLinks({ ...links, conditions: links.conditions.filter(({ loss }) => loss === 1) });
 }
@@ -60,7 +60,8 @@ export interface StakeAlive {
   /** Returns true if no link was impaired between two times, and the node counts in every slot that they touch. */
   isUndisturbed(node: string, from: number, to: number): boolean;
   /**
-   * The same for a period and a grace before it. A silence that is too short to break a connection has a short grace.
+   * Like `isUndisturbed`, but also covers a grace period before the span. The grace period is short after a silence
+   * that is too brief to break a connection.
    * @param earliest the time before which nothing counts; by default, the start of the window's first slot
    */
   wasLinked(node: string, span: Span, graceMs: number, earliest?: number): boolean;

@@ -1,6 +1,6 @@
 import type { RunEvent } from "../../events/events.ts";
 
-/** Returns a function that shows whether a node had a state in which it can't see its stake, at a time in ms. */
+/** Returns a function that tells whether, at a time in ms, a node ran on a restored state that hides its stake. */
 export function foldStakeless(events: readonly RunEvent[]): (node: string, t: number) => boolean {
   const restores = events.filter((event) => event.type === "node.restored");
   return (node, t) => restores.findLast((one) => one.node === node && one.t <= t)?.walletOf !== undefined;

@@ -42,8 +42,8 @@ export function foldSteps(events: readonly RunEvent[]): readonly StepLife[] {
 }
 
 /**
- * Returns the step that failed first. A step fails before the steps that it is part of. If a group around it has the
- * very same place, as a sentence of a feature has, the step gets that group's title.
+ * Returns the step that failed first. A step fails before its parent steps. If an enclosing group has exactly the same
+ * source position, as a sentence in a feature file does, the step gets that group's title.
  */
 export function failedStep(events: readonly RunEvent[]): StepLife | undefined {
   const first = events.find((event) => event.type === "step.ended" && event.outcome === "failed");

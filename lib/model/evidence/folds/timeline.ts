@@ -48,7 +48,7 @@ export class Timeline {
   #staleTimes: readonly StaleTime[] | undefined;
   #lossyTimes: readonly Span[] | undefined;
 
-  /** @param untilSeq the last event that counts. What had not ended by then has no end */
+  /** @param untilSeq the last event that counts. Intervals that are still open then get an infinite end */
   constructor({ events, plan }: Pick<Evidence, "events" | "plan">, untilSeq = Infinity) {
     const all = foldIntervals(events);
     const known = new Set(withCause(all, "ended").map(({ node }) => node));

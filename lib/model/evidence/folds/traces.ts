@@ -9,7 +9,7 @@ export function tracedFromMs(slotMs: number): number {
   return Math.min(slotMs, 500);
 }
 
-/** A transaction about which the nodes were asked. One that a node builds has a new id each time it is sent. */
+/** A transaction about which the nodes were asked. If a node builds it, it has a new id each time it is sent. */
 export interface Traced {
   readonly tx: TxHash;
   /** True if a node built it. */
@@ -105,5 +105,5 @@ export class Forgetting {
   }
 }
 
-/** A transaction is sent again long before its block is this deep. */
+/** How many recent blocks to search. A transaction is resent long before its block is this deep. */
 const RECENT_BLOCKS = 100;

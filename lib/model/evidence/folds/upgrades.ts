@@ -6,7 +6,7 @@ export interface PlannedChange extends FaultLife {
   readonly program: string;
 }
 
-/** Returns the planned changes of program that were never seen to happen. An optional round counts once it has begun. */
+/** Returns the planned program changes that were never observed. Skips optional rounds that never began. */
 export function foldUnfinishedUpgrades(events: readonly RunEvent[]): readonly PlannedChange[] {
   const planned = new Map(events.flatMap((event) => (event.type === "fault.planned" ? [[event.fault, event]] : [])));
   const faults = foldFaults(events);

@@ -12,16 +12,16 @@ import { LEAST_TIE_MS, type Limits, TIE_MEDIANS } from "./lost-blocks.ts";
 
 /** A link can fail late in a run, so the test also looks at only the last half and the last quarter of its samples. */
 const LAST_SHARES = [1, 1 / 2, 1 / 4];
-/** A link is worth watching if a healthy one misses as much with at most this probability. */
+/** A link is suspect if a healthy link would miss as many blocks with at most this probability. */
 const SUSPECT_CHANCE = 0.01;
 
-/** A block of a link's sender, and the first block that its receiver made once it should have had that one. */
+/** A block that a link's sender made, and the receiver's first own block after the sent block should have arrived. */
 export interface Turn {
   readonly sent: SeenEvent;
   readonly next: SeenEvent;
 }
 
-/** One direction of a link, whose receiver too often built below the sender's blocks. */
+/** One direction of a link whose receiver too often made blocks as if it hadn't received the sender's. */
 export interface DeadLink {
   readonly from: string;
   readonly to: string;
@@ -32,8 +32,8 @@ export interface DeadLink {
 }
 
 /**
- * Finds the directions of links that carry no blocks. Downloads hide those from the count of a leader's lost blocks.
- * `suspects` are the senders of links that missed many, but too few to tell.
+ * Finds link directions that carry no blocks. The count of a leader's lost blocks misses them, because nodes download
+ * the blocks instead. `suspects` are the senders of links that missed many blocks, but too few to be sure.
  */
 export function judgeLinks(
   { events, plan }: Evidence,
@@ -63,7 +63,7 @@ export function judgeLinks(
   const suspects = new Set<string>();
   const dead = links.flatMap(({ from, to }): DeadLink[] => {
     const turnsAfter = (ms: number) => turnsOf(byLeader.get(from) ?? [], byLeader.get(to) ?? [], ms + blendMs, window);
-    // Few links get past this line, and the rest takes long in a large network.
+    // Return early for most links, because the code below is slow in a large network.
     if (!turnsAfter(LEAST_TIE_MS).some(isMissed)) return [];
     tieMs ??= Math.max(LEAST_TIE_MS, TIE_MEDIANS * workingWayMs(arrivals()));
     const calm = turnsAfter(tieMs).filter((turn) => {

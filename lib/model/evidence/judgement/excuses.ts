@@ -8,7 +8,7 @@ import type { Silence } from "../folds/timeline.ts";
 import { GRACES, NOTICE_MS } from "../graces.ts";
 import { joined, type Span, touch } from "../span.ts";
 
-/** Limits leave healthy nodes ample time, so trouble must take at least this share of a wait to explain a timeout. */
+/** Machine trouble explains a timeout only if it covers this share of the wait, because time limits are generous. */
 const LEAST_SHARE = 0.25;
 
 /** The part of a finding that says when something was late. */
@@ -41,8 +41,9 @@ export class Excuses {
   }
 
   /**
-   * Makes a failed judgement inconclusive if the machine explains all its violations. Without violations, nothing says
-   * when it failed, so any trouble in the window counts if the expectation depends on the machine's pace.
+   * Makes a failed judgement inconclusive if machine trouble explains all its violations. A judgement without
+   * violations has no time of failure. Then any trouble in the window counts, if the expectation depends on the
+   * machine's pace.
    */
   weigh(judgement: Judgement, dependsOnPace: boolean): Judgement {
     if (judgement.outcome !== "failed") return judgement;
@@ -53,8 +54,8 @@ export class Excuses {
   }
 
   /**
-   * Returns the case that exceeds a limit of `allowed` cases. It is chosen so that the machine explains it exactly if
-   * the limit holds without the cases that the machine explains.
+   * Picks the case to report when more than `allowed` cases occurred. If the unexplained cases alone exceed the limit,
+   * it picks one of them. Otherwise it prefers a case that machine trouble explains.
    */
   decisive<Case extends Lateness>(cases: readonly Case[], allowed: number): Case | undefined {
     const unexplained = cases.filter((one) => !this.explains(one));

@@ -37,7 +37,7 @@ export function lossyChainConflict({ wins, losses, k }: LossyChain, slots: numbe
   return Math.min(1, (longEnough * tooSlow * slots) / fatal);
 }
 
-/** Returns, for each link, the probability per slot that a new block from the nodes before it crosses it. */
+/** Returns each link's probability per slot of delivering a new block from the nodes earlier in the row. */
 function crossings(wins: readonly number[], losses: readonly number[]): number[] {
   let arrives = 0;
   return losses.map((loss, link) => {

@@ -15,7 +15,7 @@ import { unexplainedMs, wasClockSet } from "./excuses.ts";
  */
 export const LEAST_TIE_MS = 1_000;
 export const TIE_MEDIANS = 2;
-/** A node is suspect if it lost this many blocks outside ties and faults, and none got in since. */
+/** A node is suspect if it lost this many blocks, not counting ties and faults, since its last block in the chain. */
 const SUSPECT_LOSSES = 2;
 /** Like `SUSPECT_LOSSES`, but including blocks lost in ties. A healthy node wins about every second tie. */
 const SUSPECT_TIES = 15;
@@ -53,8 +53,9 @@ export interface Limits {
 }
 
 /**
- * Finds the nodes that lost too many blocks without an explanation, the worst first: in the whole window, or since their
- * last block in the chain. `suspects` are running nodes whose last blocks were lost, but too few to tell.
+ * Finds the nodes that lost too many blocks without an explanation, the worst first. It tests the whole window, and the
+ * time since each node's last block in the chain. `suspects` are running nodes whose last blocks were lost, but too few
+ * to be sure.
  */
 export function judgeLostBlocks(
   { events, plan }: Evidence,
@@ -80,7 +81,7 @@ export function judgeLostBlocks(
   // No leader can know of a block while Blend holds it back, so that time doesn't count.
   const apartMs = ({ slot, loss }: Lost) =>
     Math.max(0, Math.abs(loss.rival.slot - slot) - blendDelaySlots(plan)) * window.slotMs;
-  // If the smaller id wins ties, such a block had time to win until somebody built on its rival.
+  // If the smaller id wins ties, a block with the smaller id could still win until a node built on its rival.
   const unheardMs = (one: Lost) => {
     const { rival, successor } = one.loss;
     const shouldWin = plan.consensus.tieBreak === "smaller-id" && successor && one.id < rival.block;
@@ -92,7 +93,7 @@ export function judgeLostBlocks(
     events.flatMap((event) => (event.type === "node.started" && event.start > 1 ? event.node : [])),
   );
   const judgesStreaks = plan.consensus.tieBreak === "smaller-id" || restarted.size === 0;
-  // With short slots, hardly any loss would count otherwise. One block in the chain clears a node that is merely slow.
+  // Cap this at a slot, or few losses would count with short slots. A slow node is cleared by one block in the chain.
   const leastInStreakMs = Math.min(LEAST_TIE_MS, window.slotMs);
 
   const byNode = Map.groupBy(
@@ -108,7 +109,7 @@ export function judgeLostBlocks(
     const since = judgesStreaks || (restarted.has(node) && inRow.length >= RESTARTED_STREAK) ? inRow : [];
     const last = since.filter((one) => unheardMs(one) > leastInStreakMs);
     const isQuiet = last.length === 0 && since.length < SUSPECT_TIES;
-    // Few nodes get past this line, and the rest takes long in a large network.
+    // Return early for most nodes, because the code below is slow in a large network.
     if (isQuiet && !tooMany(lost.filter((one) => apartMs(one) > LEAST_TIE_MS).length, inChain)) return [];
     const tie = tieMs(node, arrivals(), window);
     const unexplained = lost.filter((one) => apartMs(one) > Math.max(LEAST_TIE_MS, tie) && !isFault(node, one));
@@ -144,8 +145,8 @@ export function judgeLostBlocks(
 }
 
 /**
- * Returns the slot of a node's last block that another node built on; -1 if there is none. Its blocks at the very top
- * prove nothing, because a chain that it keeps to itself can be the longest for a moment.
+ * Returns the slot of a node's last block that another node built on; -1 if there is none. The node's blocks at the tip
+ * prove nothing, because a branch that no other node receives can be the longest for a moment.
  */
 function lastSlotIn(node: string, canonical: readonly SeenEvent[], made: ReadonlyMap<string, Made>): number {
   const leaders = ({ block }: SeenEvent) => made.get(block)?.leaders ?? [];

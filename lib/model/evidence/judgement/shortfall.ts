@@ -7,7 +7,7 @@ import type { StakeAlive } from "../folds/reach.ts";
 import { slotsOf, type Window } from "../folds/window.ts";
 import { counted } from "../text.ts";
 
-/** A count is worth a remark if a healthy network has one as low in less than this fraction of runs. */
+/** A block count gets a remark if a healthy network has such a low count in less than this fraction of runs. */
 const UNUSUAL = 0.025;
 
 /** How many blocks the nodes proposed in the window, by their logs. */

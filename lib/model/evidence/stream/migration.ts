@@ -46,7 +46,7 @@ export class Migration {
 const STOPPED_LOOKING = /^expectation (.+?) (?:stopped observing|failed to collect its evidence|missed evidence): /;
 const QUOTING = new Set(["NR-HOST-COMMAND", "NR-RUN-NODE-DIED", "NR-RUN-READY"]);
 
-/** Adds the lines that an error quotes. `run.json` has copies of the errors, which need the same. */
+/** Fills an error's `quoted` field from its message. The copies of errors in `run.json` need this too. */
 export function withQuoted<Recorded extends EventData<"error">>(error: Recorded): Recorded {
   const [, ...quoted] = error.message.split("\n    ");
   return error.quoted || quoted.length === 0 || !QUOTING.has(error.code) ? error : { ...error, quoted };
