@@ -43,7 +43,7 @@ function project(t: TestContext): string {
   return cwd;
 }
 
-test("running a folder selects features by tag, explains skips, and ignores another tool's feature", async (t) => {
+test("a folder runs its features by tag, explains each skip, and ignores another tool's feature file", async (t) => {
   const cwd = project(t);
   writeFileSync(
     join(cwd, "tests/login.feature"),

@@ -24,8 +24,7 @@ export function wrongUse(message: string, hint: string): CodedError {
 }
 
 /**
- * Returns the value of an argument. Unlike a plan, a step refuses doubtful values: `staysFor: 30` would pass after 30
- * ms.
+ * Returns an argument's value. Unlike a plan, a step refuses doubtful values: `staysFor: 30` would pass after 30 ms.
  * @throws CodedError NR-STEP-USE
  */
 export function argument<T>(read: Read<T>): T {
