@@ -31,7 +31,7 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
   return performance.now() - began;
 }
 
-/** Returns the round trips of calls, less the time that the run has recorded for their work. */
+/** Returns the round-trip time of each call, minus the time that the run recorded for the call's work. */
 async function addedMs(url: string, folder: string) {
   const trips: number[] = [];
   for (let i = 0; i < 2 * Math.ceil(Number(values.calls) / 2); i++) {

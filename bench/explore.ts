@@ -16,7 +16,7 @@ import { childSeconds } from "../test/support/search.ts";
 
 const EXECUTABLE = resolve(import.meta.dirname, "../dist/nomos-run");
 const CHAOS = resolve(import.meta.dirname, "../scenarios/chaos.scenario.ts");
-/** With these bounds, a trial has the network, the load and about the restarts of an ordinary run. */
+/** These bounds give a trial the same network and load as an ordinary run, and about as many restarts. */
 const BOUNDS = { nodes: 5, layouts: ["star"], stakes: 1_000, load: 1, faults: ["restart"], faultCount: [4, 5] };
 
 const { values } = parseArgs({
@@ -58,7 +58,7 @@ async function measure(executable: string, args: readonly string[], runs: number
   };
 }
 
-/** Each worker makes equally many trials, so that warming up weighs the same. */
+/** Each worker runs the same number of trials, so that its warm-up has the same share of the time. */
 function explore(jobs: number) {
   const trials = jobs * Math.ceil(Number(values.trials) / 2);
   const flags = ["--trials", String(trials), "--jobs", String(jobs), "--duration", "90s", "--shrink-budget", "0s"];

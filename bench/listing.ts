@@ -38,7 +38,7 @@ try {
           .join(""),
     );
   }
-  // One file that imports all others loads them, and has only one test to list.
+  // This file imports all others but has only one test, so listing it measures little more than the loading.
   const imports = upTo(values.files).map((file) => `import "./f${file}.scenario.ts";\n`);
   writeFileSync(join(cwd, "all.ts"), HEAD + imports.join("") + testText(0, 0));
   const commands = {

@@ -15,7 +15,7 @@ import { deploy, scenario } from "../lib/index.ts";
 import { aggregate } from "../lib/model/evidence/folds/samples.ts";
 
 const EXECUTABLE = resolve(import.meta.dirname, "../dist/nomos-run");
-/** An observer of its own asks the node this often, in ms, to learn when the height really changed. */
+/** A separate observer polls the node at this interval, in ms, to learn when the height really changed. */
 const OBSERVER_MS = 2;
 
 const { values } = parseArgs({

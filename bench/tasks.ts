@@ -45,7 +45,7 @@ function measure(executable: string, task: string, expected: RegExp) {
   return { ms, cpuMs, memoryMb: Math.round((usage.maxRSS * 1_024) / 1e6) };
 }
 
-/** Returns the skip with the median CPU time. */
+/** Runs an up-to-date task several times, and returns the measurement with the median CPU time. */
 function skipping(executable: string, task: string) {
   measure(executable, task, / done | skipped/);
   const runs = Array.from({ length: Number(values.runs) }, () => measure(executable, task, / skipped/));

@@ -10,9 +10,9 @@ export interface OptionSpec {
   readonly repeatable?: boolean;
   /** The long name in earlier versions, without dashes. It still works, but only the reference shows it. */
   readonly formerName?: string;
-  /** Set if `run` has a flag of this name with another meaning, so that help doesn't put it into that flag's group. */
+  /** Set if `run` has a flag with the same name but another meaning. Help then keeps this flag out of that group. */
   readonly isOwn?: true;
-  /** Set if a task may have an option with the name of this switch. With a value, it is then that option. */
+  /** Set if a task's option may have the same name as this switch. If the flag has a value, it means the option. */
   readonly isShared?: true;
 }
 
@@ -41,7 +41,7 @@ export interface CommandDetail {
    * command with `--config` uses all options, and any other command uses only `out` and `retireBug`.
    */
   fromProject?(args: Arguments): readonly ProjectKey[];
-  /** Returns the exit code if another process runs this command line, before this one has loaded any of the user's code. */
+  /** May hand the command line to another process before any user code is loaded. Returns its exit code if so. */
   elsewhere?(args: Arguments, argv: readonly string[], context: CliContext): Promise<number> | undefined;
   /** Called instead of `run` if the arguments or the project file are refused. It must not throw. */
   onRefused?(args: Arguments, context: CliContext): void;

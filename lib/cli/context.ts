@@ -15,7 +15,7 @@ export interface CliContext {
   readonly namedProject?: string | undefined;
   /** True if this process is the runner that `up` leaves in the background. */
   readonly isHolder?: true;
-  /** Set if this process makes one round of `--watch`. */
+  /** Set if this process runs one round of `--watch`. */
   readonly round?: Round | undefined;
   /**
    * Handles uncaught errors, which otherwise end the program with exit code 3. Returns a function that removes the

@@ -10,7 +10,7 @@ import { renderError } from "../report/error-text.ts";
 import { errorExit } from "./exit-codes.ts";
 import { cacheFolder } from "./setup/cache-folder.ts";
 
-/** Node 23 got the features of 22.19 one by one, and has them all only in its last release. */
+/** Node 23 gained the features of 22.19 gradually, and only its last release has all of them. */
 const EARLY_23 = /^23\.(\d|10)\./;
 
 /**

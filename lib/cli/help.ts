@@ -11,7 +11,7 @@ const FIRST_COMMANDS = ["init", "demo", "doctor", "run", "plan", "task", "up", "
 
 type Groups = readonly (readonly [title: string, names: readonly string[]])[];
 
-/** The other commands by the task that they serve. The last group takes those that no other names. */
+/** The other commands, grouped by purpose. The last group also gets every command that no group lists. */
 const GROUPS: Groups = [
   ["Write scenarios", ["check", "types", "bundle"]],
   ["Understand a run", ["report", "logs", "list", "explain", "export"]],
@@ -21,7 +21,7 @@ const GROUPS: Groups = [
   ["This program", []],
 ];
 
-/** Flags by what they are about. Those in no group are their command's own, and come first. */
+/** Flags, grouped by topic. A flag in no group is specific to its command, and is listed first. */
 const FLAG_GROUPS: Groups = [
   ["Selection", ["grep", "grep-invert", "tag", "list", "phrases"]],
   ["Project", ["preset", "config", "no-config"]],
@@ -73,7 +73,7 @@ const FIRST_EXAMPLES: Command["examples"] = [
   ["run --help", "show a command's flags and examples"],
 ];
 
-/** Width of the help in a pipe, and at most on a terminal. */
+/** The width of the help in a pipe, and its maximum width on a terminal. */
 const MOST_COLUMNS = 100;
 
 interface Section {

@@ -89,8 +89,7 @@ export function listenForSignals(context: CliContext, onFirst?: (signal: EndSign
   const listeners = handledSignals().map((name) => [name, () => onSignal(name)] as const);
   for (const [name, listener] of listeners) process.on(name, listener);
   const removeUncaughtHandler = context.onUncaught((error) => {
-    // A failed step rejects all steps beside it. An error that has its source line is already recorded, and decides the
-    // verdict.
+    // A failed step also rejects concurrent steps. Ignore step errors with a source line: the run has recorded them.
     if (error instanceof CodedError && error.code.startsWith("NR-STEP-") && error.at !== undefined) return;
     if (first.signal.aborted) context.errors.write(renderError(uncaughtError(error), { debug: true }));
     first.abort(uncaughtError(error));

@@ -152,7 +152,7 @@ async function configure(command: Command, args: Arguments, context: CliContext)
   return configured;
 }
 
-/** Reads the arguments. If they are refused, the command learns of those that make sense, with the project's defaults. */
+/** Parses the arguments. If some are invalid, passes the valid ones and the project's defaults to `onRefused`. */
 async function argumentsOf(command: Command, argv: readonly string[], context: CliContext): Promise<Arguments> {
   try {
     return readArguments(command, argv);

@@ -117,7 +117,7 @@ function shareTerminal(write: (text: string) => void, makeRoom: () => void): Pan
   return {
     write(text) {
       isOwn = true;
-      // The panel would overwrite a line that lacks its end.
+      // End an unfinished line first, or the panel would overwrite it.
       write(isMidLine ? `\n${text}` : text);
       isOwn = isMidLine = false;
     },

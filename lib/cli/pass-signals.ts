@@ -1,8 +1,8 @@
 import { signalCommands } from "../host/processes/command-groups.ts";
 
 /**
- * Passes on the signals that don't interrupt this program. Commands have their own sessions, so those of the terminal
- * wouldn't reach them. Returns a function that stops it.
+ * Forwards the signals that don't interrupt this program to its commands. The commands run in their own sessions, so
+ * the terminal's signals don't reach them. Returns a function that stops the forwarding.
  */
 export function passSignalsToCommands(): () => void {
   const listeners = Object.entries({

@@ -48,7 +48,7 @@ function parsed(command: Command, argv: readonly string[]): { args: Arguments; m
   const mistakes: CodedError[] = [];
   let trailing: readonly string[] | undefined;
   for (const token of tokens) {
-    // Before the file, `--` only says that the file's name is no flag.
+    // Before the file argument, `--` only marks the end of the flags.
     if (token.kind === "option-terminator" && command.takesTrailing && positionals.length > 0) {
       trailing = argv.slice(token.index + 1);
       break;

@@ -8,10 +8,10 @@ export const RULES_PAGE = "reference/expectations";
 /** The manual's text about a name. */
 export interface RuleText {
   readonly name: string;
-  /** The check that it is, or that it belongs to. */
+  /** The check that this name denotes or belongs to. */
   readonly check: string;
   readonly isCheck: boolean;
-  /** Sentences, each after the heading of its column. */
+  /** The sentences of the name's table row, each prefixed with its column heading. */
   readonly lines: readonly string[];
 }
 

@@ -52,7 +52,7 @@ export function textRedactor(secrets: readonly (string | Uint8Array)[]): <T>(val
 
 /** Secrets shorter than this match only as whole words, because they often occur inside other words by chance. */
 const SHORT = 4;
-/** The encodings that have only a piece of a secret. A piece that is shorter than `MIN_PIECE` stays visible. */
+/** The encodings that contain only a piece of a secret. A piece shorter than `MIN_PIECE` isn't redacted. */
 const PIECE = /^(bare|line\d+|base64_\d)$/;
 const MIN_PIECE = 8;
 

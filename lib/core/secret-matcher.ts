@@ -3,7 +3,7 @@ import { isOrdinary } from "./secret-variables.ts";
 
 /** A secret is recognised by this many of its first characters. A shorter piece of one stays visible. */
 const HEAD = 12;
-/** Follows a text that was shortened. The third is the ellipsis in UTF-8, read byte by byte. */
+/** Matches the mark after a shortened text. The third alternative is the ellipsis in UTF-8, read byte by byte. */
 const CUT_MARK = /^(\.\.\.|…|\u00e2\u0080\u00a6|$)/;
 /** The start of a URL, which is no secret unless it has a password. */
 const ORIGIN = /^\w+:\/\/[^/@]*\//;
@@ -34,7 +34,7 @@ export function formsOf(secret: string | Uint8Array): ReadonlyMap<string, string
 }
 
 function byteForms(bytes: Buffer): readonly (readonly [string, string])[] {
-  // Within longer data, as in a Basic login, only the characters that depend on no other byte are always the same.
+  // Inside longer base64 data, such as a Basic login, only the characters that depend on the secret alone are fixed.
   const within = (before: number) =>
     Buffer.concat([Buffer.alloc(before), bytes])
       .toString("base64")
@@ -66,7 +66,7 @@ export interface Match<F extends Form> {
   readonly form: F;
   readonly start: number;
   readonly end: number;
-  /** The number of the form's characters that are there, if the text was cut within it. */
+  /** If the text was cut in the middle of the form, the number of the form's characters that remain. */
   readonly cutAfter?: number;
 }
 

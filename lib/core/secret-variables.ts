@@ -7,12 +7,12 @@ export function isSecretName(name: string): boolean {
   return SECRET_NAME.test(inWords(name));
 }
 
-/** Variables also join such words to others, or go on after them: `PGPASSWORD`, `TOKEN_STAGING`. */
+/** In variable names, such a word may also be joined to another or have a suffix: `PGPASSWORD`, `TOKEN_STAGING`. */
 const SECRET_WORD =
   /(token|secret|password|passwd|passphrase|credential|mnemonic|seed_?phrase|(api|access|priv|private|secret|signing)_?key)s?(_|\d|$)/i;
-/** Words that also name harmless things, such as `CACHE_KEY`. The value decides. */
+/** Words that also name harmless things, such as `CACHE_KEY`. The value decides whether such a variable is a secret. */
 const DOUBTFUL_WORD = /(^|_)(keys?|auth|authorization|bearer|jwt|pass|pw|pat|cookie|dsn|webhook)(_|\d|$)|._pwd$/i;
-/** Names that say where a secret is, or which one: `TOKEN_FILE`, `SECRET_NAME`. */
+/** Names of variables that only locate or identify a secret: `TOKEN_FILE`, `SECRET_NAME`. */
 const ABOUT_A_SECRET = /_(file|path|dir|sock|name|user|type)$|(^|_)(public|pub)_?key/i;
 const MIN_DOUBTFUL_LENGTH = 12;
 
@@ -49,7 +49,7 @@ const ORDINARY = [
 /** Values with fewer different characters are fillers, such as a key of zeros. */
 const MIN_DIFFERENT = 4;
 
-/** Returns true if a text also occurs where it is no secret, so that hiding it would garble names and messages. */
+/** Returns true if a text is too ordinary to treat as a secret, because hiding it would garble names and messages. */
 export function isOrdinary(text: string): boolean {
   return ORDINARY.some((pattern) => pattern.test(text)) || new Set(text).size < MIN_DIFFERENT;
 }

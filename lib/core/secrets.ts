@@ -56,7 +56,7 @@ export class Secrets {
    * @throws CodedError NR-PLAN-ENVIRONMENT if a variable is not set
    */
   reveal<T>(value: T, subject: string): T {
-    // A run folder may come from anybody, so it can't ask for just any variable.
+    // A run folder is untrusted input, so its placeholders may read only variables whose names suggest a secret.
     const valueOf = (name: string) => (maySuggestSecret(name) && this.#env[name]) || "";
     const missing = hiddenVariables(value).filter((name) => valueOf(name) === "");
     if (missing.length > 0) {

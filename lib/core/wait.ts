@@ -69,7 +69,7 @@ export async function orAbort<T>(work: Promise<T>, signal: AbortSignal): Promise
 /** A timer that fires this late shows that this process was blocked, for example by a scenario's own code. */
 export const BLOCKED_MS = 250;
 
-/** Returns a clock for time limits. A sleep starts once more if this process was blocked at its end. */
+/** Returns a clock for time limits. It repeats a sleep once if this process was blocked when the sleep ended. */
 export function patientClock(clock: Clock): Clock {
   return {
     now: () => clock.now(),

@@ -24,7 +24,7 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
   readonly #events: EventSink;
   readonly #members = new Map<string, Member>();
   readonly #listeners = new Set<(end: NodeEnd) => void>();
-  /** The length of each node's log at its last crash. A log covers all starts, and a panic explains only one end. */
+  /** The length of each node's log at its last crash. A log covers all starts, but a panic explains only one crash. */
   readonly #linesAtCrash = new Map<string, number>();
   /** The nodes that may exit, with the length that their logs had when that was allowed. */
   readonly #mayExit = new Map<string, number>();
@@ -42,7 +42,7 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
   readonly nodes = (): readonly Node[] => this.members().map((member) => member.view());
   readonly node = (name: string): Node => this.member(name).view();
   readonly running = (): readonly RunningNode[] => this.nodes().filter((node) => node.state === "running");
-  /** A run with services replaces this. */
+  /** A run with services overrides this function. */
   readonly service = (name: string): never => {
     const hint = "Declare it with .service(...) in the scenario.";
     throw new CodedError("NR-SERVICE-USE", `the plan has no service ${JSON.stringify(name)}`, { hint });
@@ -99,7 +99,7 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
     const expected = mayExit && exit.cause === undefined;
     const panics = exit.expected ? [] : this.#finalPanics(exit.node, this);
     const end = exit.expected ? exit : { ...exit, expected, why: exit.why + panicText(panics[0]) };
-    // The panics of a full disk are told from earlier ones by their times.
+    // An exit on a full disk lists no panics. Their timestamps distinguish them from earlier panics instead.
     const own = this.#mayExit.has(exit.node) && { panics };
     this.#events.emit("node.ended", { ...end, ...(!exit.expected && expected && { allowed: true, ...own }) });
     for (const listener of this.#listeners) listener(end);

@@ -37,7 +37,7 @@ export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "sta
     await this.inTurn(() => this.#perform(act, signal), signal);
   }
 
-  /** Works on the state of the stopped node. It can't start meanwhile. @param act names the work in an error */
+  /** Runs `work` on the stopped node's state. The node can't start meanwhile. @param act names the work in an error */
   async whileStopped(act: string, work: () => Promise<void>): Promise<void> {
     await this.inTurn(() => {
       this.#checkStopped(act);

@@ -152,7 +152,7 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
   },
 };
 
-/** Returns a node that finalised two of the conflicting blocks without a restart, which may have cost it its disk. */
+/** Returns a node that finalised two of the conflicting blocks. Skips restarted nodes, which may have lost a disk. */
 function reverterIn({ blocks }: Divergence, events: readonly RunEvent[]): string | undefined {
   const restarted = new Set(events.flatMap((event) => (event.type === "node.ended" ? [event.node] : [])));
   const holders = blocks.flatMap(({ nodes }) => [...new Set(nodes)]);
@@ -171,7 +171,7 @@ function reachText(chains: FinalityEvidence["chains"], nodes: ReadonlySet<string
   const highest = largest(compared.map(([, height]) => height));
   const lagging = compared.filter(([, height]) => height === lowest).map(([node]) => node);
   const who = lagging.length > MOST_NAMED ? counted(lagging.length, "node") : names(lagging);
-  // Nodes are polled one after the other, so a block's difference means nothing.
+  // Nodes are polled one after the other, so a difference of one block means nothing.
   const further = highest - lowest > 1 ? ` (${who} got no further, others to ${highest})` : "";
   const none = [...own.keys()].filter((node) => !nodes.has(node));
   return `height ${lowest}${further}${none.length === 0 ? "" : `; no final block was seen on ${names(none)}`}`;

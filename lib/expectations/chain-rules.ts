@@ -17,7 +17,7 @@ export const chainRules = standingCheck<typeof schema>({
   kind: "chain-rules",
   rule: "each node keeps the rules of consensus, and its routes agree with its chain",
   options: schema,
-  // Most violations don't depend on timing. The others record since when something was late.
+  // Most violations don't depend on timing. Those that do record when the delay began.
   dependsOnPace: false,
 
   planning: {

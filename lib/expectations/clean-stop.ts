@@ -27,7 +27,7 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
   options: schema,
   comes: "always",
   needsChain: true,
-  // A wrong exit doesn't depend on timing. The other violations record since when the node was late.
+  // A wrong exit doesn't depend on timing. The other violations record when the node became overdue.
   dependsOnPace: false,
 
   planning: {

@@ -51,7 +51,7 @@ const schema = v.strictObject({
 });
 type Options = v.InferOutput<typeof schema>;
 
-/** Expects that named programs go on from each other's state, and accept each other's blocks. */
+/** Expects that named programs continue from each other's stored state, and accept each other's blocks. */
 export const compatibility: BuiltInExpectation<typeof schema> = {
   kind: KIND,
   rule: "a node keeps its final blocks when its program changes, and programs accept each other's blocks",

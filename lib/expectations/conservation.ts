@@ -57,7 +57,7 @@ function judge({ events }: Evidence): Judgement {
   if (!funding || balances.length === 0)
     return undecided("no balance was read: the run ended first, or no validator answered");
   const funded = funding.wallets;
-  // The final readings begin with that event, so mempool sizes that were polled during the drive don't count.
+  // The final readings begin with the funding event, so mempool sizes that were polled during the drive don't count.
   const sizes = events.filter((event) => event.type === "node.mempool").filter(({ seq }) => seq > funding.seq);
   const mempools = [...new Map(sizes.map((size) => [size.node, size])).values()];
   const ledgerAt = recordedLedgers(events, funded);

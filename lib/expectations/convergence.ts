@@ -16,7 +16,7 @@ import { marginsOf } from "./judging/margins.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 const USUAL_MS = 10_000;
-/** The slots that nodes get to exchange their blocks, if that is longer. */
+/** Nodes get this many slots to exchange their blocks, if that is longer than the usual time. */
 const EXCHANGE_SLOTS = 5;
 
 /** The time that nodes get to converge on one chain after a fault. */
@@ -93,7 +93,7 @@ export const convergence: BuiltInExpectation<typeof schema> = {
       stale: stale.length,
       longestLagMs: Math.round(longestLagMs),
     };
-    // A fault is not to blame for nodes that fell behind without one.
+    // Don't blame a fault for nodes that also fell behind without any fault.
     const isStale = ({ node }: Apart) => stale.some((one) => one.node === node);
     const unconverged = [...late, ...open].filter(({ apart }) => apart.length === 0 || !apart.every(isStale));
     const findings = listed([...stale.map((one) => staleText(one, inSlots)), ...unconverged.map(convergenceText)]);

@@ -206,7 +206,7 @@ function foldOutages(evidence: Pick<Evidence, "events" | "plan">, window: Window
   let open = null as Omit<Outage, "to"> | null;
   for (const [t, changes] of Map.groupBy(edges, ({ t }) => Math.max(t, window.openedAt))) {
     if (t >= window.closedAt) break;
-    // The first edge of a disruption begins it, and the second ends it.
+    // Each disruption occurs twice among the changes: first when it begins, and then when it ends.
     for (const { disruption } of changes) if (!active.delete(disruption)) active.add(disruption);
     const what = outageDuring([...active], nodes);
     if (open?.what === what) continue;

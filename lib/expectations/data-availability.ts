@@ -133,7 +133,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
       ? "no blob read back"
       : `${read.length} of ${asked.length} read back (${percentText(readPercent)}, at least ${limits.minReadPercent} % needed)`;
   const opening = `${inscribed.length} of ${counted(channels.length, "inscription")} included (at least ${limits.minInscribedPercent} % needed)`;
-  // The terminal shortens a green line to its beginning, which should be about the blobs.
+  // The terminal shows only the beginning of a passed check's line, so the facts about blobs come first.
   const facts = `${inclusion}, ${reading}, ${opening}${spoiled ? `; ${blame}` : ""}${unsampled > 0 ? `; ${missingSamples}` : ""}`;
   const untilEnd = (from: number) => lateIn({ from, to: window.closedAt });
   const ofReads = (lives: readonly BlobLife[]) =>

@@ -16,7 +16,7 @@ const MIB = KIB * KIB;
 const SAMPLE_MS = 5_000;
 /** A node's blocks are split into this many parts. The first one is its warm-up, and isn't judged. */
 const PARTS = 5;
-/** Growth speeds up if each part adds this many times what the one before it added. */
+/** Growth counts as accelerating if each part adds this many times as much as the part before it. */
 const FASTER = 1.2;
 
 const schema = v.strictObject({
@@ -40,7 +40,7 @@ const MEASURES = [
 ] as const;
 type Measure = (typeof MEASURES)[number];
 
-/** A node needs a bounded number of these, so any lasting gain is a leak. */
+/** A node needs only a bounded number of open files and threads, so any lasting gain is a leak. */
 const COUNTS = [
   { name: "open files", field: "openFiles", kind: "files-keep-growing" },
   { name: "threads", field: "threads", kind: "threads-keep-growing" },
@@ -171,7 +171,7 @@ function blocksIn(samples: readonly Sample[]): number {
   return (samples.at(-1)?.height ?? 0) - (samples[0]?.height ?? 0);
 }
 
-/** Compares the least use in each part, because garbage and a database's journal come and go on top of that. */
+/** Compares the minimum use in each part, because garbage and a database's journal only add temporary peaks. */
 function stepsOf(samples: readonly Sample[], field: keyof Sample): number[] | null {
   const blocks = blocksIn(samples);
   const from = samples[0]?.height ?? 0;

@@ -19,7 +19,7 @@ import { inWindow, listed, notJudged, resultWith, suspectsIn, switchedOffBy } fr
 import { lateIn, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
-/** Busy nodes miss requests and messages for a few seconds. The limit on a lag is this time, plus some slots. */
+/** Busy nodes miss requests and messages for a few seconds. The default limit on a lag is this time plus some slots. */
 const BUSY_MS = 30_000;
 const LAG_SLOTS = 5;
 const RECOVERY_SLOTS = 20;
@@ -44,14 +44,14 @@ const SUSPECT_GAP = 1e-3;
 /** Findings name all nodes, but the summary only this many. */
 const MOST_NAMED = 5;
 
-/** The finding of a lag that has passed its limit. Unlike a standstill, it stays when the chain goes on. */
+/** The finding for a lag beyond its limit. Unlike a standstill, it remains a finding if the chain grows again. */
 export const NODE_BEHIND = "node behind";
 
 const OFF = switchedOffBy("keep-up");
 
 /**
- * Expects that every node that should be running follows the chain. Being behind counts in blocks first and in time
- * second, so that the rule is as fair to a slow chain as to a fast one: a node may learn of a block only from the next.
+ * Expects that every node that should be running follows the chain. A lag is measured first in blocks and then in time.
+ * That is fair to slow chains too, because a node may learn of a block only from the next one.
  */
 export const keepUp: BuiltInExpectation<typeof schema> = {
   kind: "keep-up",
@@ -59,7 +59,7 @@ export const keepUp: BuiltInExpectation<typeof schema> = {
   options: schema,
   comes: "always",
   needsChain: false,
-  // The machine's trouble explains a lag only while it lasts, which `judge` sorts out.
+  // An overloaded machine excuses a lag only while the overload lasts, so `judge` decides that itself.
   dependsOnPace: false,
   traits: ["limitsLag", "seesSymptoms"],
 
@@ -145,7 +145,7 @@ function judgeChains(evidence: Evidence, window: Window, options: Options): Judg
   return result("passed", `${counted(figures.nodes, "node")} kept up: ${lag}${forked}`);
 }
 
-/** Nodes without a chain have no height, so the only sign is whether the stage `heal` found them all ready. */
+/** Nodes without a chain have no height, so this checks only whether all were ready in the `heal` stage. */
 function judgeServices({ events }: Evidence): Judgement {
   const result = resultWith({ figures: {}, limits: {}, findings: [] });
   const heal = healOf(events);

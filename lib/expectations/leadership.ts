@@ -110,7 +110,7 @@ function judge(evidence: Evidence, window: Window, falseAlarm: number): Judgemen
   });
 }
 
-/** Says why it is no violation that these nodes have no known block. */
+/** Explains why it isn't a violation that these nodes made no known block. */
 function whyNoBlocks({ plan: { topology } }: Evidence, without: readonly string[]): string {
   const twins = topology.sharedStake ? topology.nodes.slice(0, TWIN.index + 1).map(({ name }) => name) : [];
   const reasons: string[] = [];

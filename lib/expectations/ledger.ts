@@ -31,7 +31,7 @@ export const ledger: BuiltInExpectation<typeof noOptions> = {
   traits: ["judgesFees"],
 
   observing: {
-    // The wrappers keep the model lazy: a direct reference would load it on every `plan`.
+    // The wrapper functions let the model load lazily. A direct reference would load it on every `plan`.
     observe: (ctx) => watchLedger(ctx),
     lookBeforeStop: (ctx, node, stop) => compareBeforeStop(ctx, node, stop),
     collect: (ctx) => closeLedger(ctx),

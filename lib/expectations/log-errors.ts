@@ -124,7 +124,7 @@ function unreadWarning({ node, why }: { readonly node: string; readonly why: str
   return { kind: "log-unread", text: `the log of ${node} could not be read: ${why}`, node, fields: {} };
 }
 
-/** Returns true for the panic that ended a node's last stop. It is one finding, so one known bug can list it. */
+/** Returns true if a panic ended a node's last stop. `clean-stop` reports it, so that it is only a single finding. */
 function isLeftToCleanStop(panic: EventOf<"log.panicked">, { events, judgementOf }: Evidence): boolean {
   const { node, location, message, count, seq } = panic;
   const stop = events.findLast((event) => event.type === "node.stopped" && event.node === node);
@@ -135,7 +135,7 @@ function isLeftToCleanStop(panic: EventOf<"log.panicked">, { events, judgementOf
   return isLast && isJudged && judgementOf(cleanStop.kind)?.figures["stops"] !== undefined;
 }
 
-/** Returns true if a panic at this time belongs to a start whose failure a step expected, or to its full disk. */
+/** Returns true if a panic at this time is excused: a step expected that start to fail, or the node's disk was full. */
 function wasAllowed(node: string, at: number | undefined, events: readonly RunEvent[]): boolean {
   return events.some((end) => {
     if (end.type !== "node.ended" || end.node !== node || !end.allowed) return false;
@@ -143,7 +143,7 @@ function wasAllowed(node: string, at: number | undefined, events: readonly RunEv
     // A full disk explains nothing that happened before it.
     if (disk?.type === "node.disk" && disk.condition === "full")
       return at !== undefined && disk.t <= at && at <= end.t + 1;
-    // Newer runs name the panics of an allowed exit, and leave them out when they read the log.
+    // Newer runs list the panics in the event of an allowed exit, and skip them when they read the log.
     if (end.panics) return false;
     const began = events.find((one) => one.type === "node.started" && one.node === node && one.start === end.start);
     return at === undefined || (at >= (began?.t ?? 0) - CLOCK_SLACK_MS && at <= end.t + CLOCK_SLACK_MS);

@@ -100,7 +100,7 @@ function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined, isAllow
   if (end && (isAllowed || status === null || (status >= 500 && !asked.isUpAfter))) {
     return finding(EXIT, `ended on ${what}: ${end.why}`, { fields: { ...fields, said: end.why } });
   }
-  // The process lives on, so no check of exits reports this.
+  // The process is still alive, so no check of exits reports this.
   if (!asked.isUpAfter && (status === null || status === 408)) {
     return finding("silent-after-request", `answered neither ${what} nor a plain request after it`, {
       lateSinceMs: sentAt,

@@ -20,8 +20,9 @@ import {
 import { recordBeatenRivals, recordEmptySlots, recordPeers, recordUneven } from "./promptness/record.ts";
 
 /**
- * Expects that simulated nodes take each turn, and pass on each block and transaction at once. Other expectations must
- * allow for a busy machine, so they miss a fault that the next block repairs. In virtual time, nothing is late by chance.
+ * Expects that simulated nodes make a block in each slot that they win, and pass on each block and transaction at once.
+ * Other expectations must allow for a busy machine, so they miss a fault that the next block repairs. In virtual time,
+ * nothing is late by chance.
  */
 export const createPromptness = (
   others: ReadonlyMap<string, ExpectationKind>,

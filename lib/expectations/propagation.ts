@@ -22,10 +22,7 @@ import type { Sample } from "./judging/percentiles.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { restartFinder } from "./transactions/transaction-spread.ts";
 
-/**
- * A suspected node is watched for the mean time of this many blocks. That gives enough evidence against one of five
- * nodes.
- */
+/** A suspect node is watched for this many mean block intervals. That is enough evidence in a five-node network. */
 const WATCHED_BLOCKS = 100;
 
 /** Options for checking that every node's blocks reach the chain. */
@@ -43,8 +40,8 @@ type Options = v.InferOutput<typeof schema>;
 
 /**
  * Expects that every node's blocks reach the chain, and measures how quickly blocks spread. A leader builds on the
- * longest chain that it knows. So where blocks spread, a block can only lose to one of about the same time, however
- * often the lottery has several winners.
+ * longest chain that it knows. So if blocks spread, a block can lose only to one from about the same time, even if many
+ * slots have several winners.
  */
 export const propagation: BuiltInExpectation<typeof schema> = {
   kind: "propagation",
@@ -52,7 +49,7 @@ export const propagation: BuiltInExpectation<typeof schema> = {
   options: schema,
   comes: "always",
   needsChain: true,
-  // The machine's trouble explains only the blocks that were lost while it lasted, which `judge` sorts out.
+  // An overloaded machine excuses only the blocks lost during the overload, so `judge` decides that itself.
   dependsOnPace: false,
   traits: ["seesSymptoms"],
 
@@ -72,7 +69,7 @@ export const propagation: BuiltInExpectation<typeof schema> = {
       const blocks = { ...chain, fates, arrivals: ways };
       const { unheard, suspects } = judgeLostBlocks(evidence, window, blocks, options);
       const links = judgeLinks(evidence, window, blocks, options);
-      // A dead link may be the first sign of a node that nobody hears, so the watch for that node goes on.
+      // A dead link may be the first sign of a node whose blocks reach no peer, so keep watching that node.
       const nodes = suspects.length > 0 || links.dead.length > 0 ? suspects : links.suspects;
       const forMs = options.afterFaultMs + (WATCHED_BLOCKS * window.slotMs) / fullOccupancy(evidence);
       return unheard.length > 0 || nodes.length === 0 ? null : { nodes, forMs };
@@ -166,7 +163,7 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   return { outcome: "passed", summary, figures, limits, findings: [], ...known };
 }
 
-/** Describes an unheard node by the restarts before its first loss, by what gossip carried, and by its log. */
+/** Describes a node whose blocks reach no peer by its restarts before the first loss, its gossip, and its log. */
 function findingOf(
   unheard: Unheard,
   { events, plan }: Evidence,
@@ -212,7 +209,7 @@ function findingOf(
   return { kind: "unheard", text: unheardText(unheard), node, atMs, fields };
 }
 
-/** Describes a dead link by its sender's last restart before the middle miss, because a stray miss may come earlier. */
+/** Describes a dead link by its sender's last restart before the median missed block. An earlier miss may be chance. */
 function linkViolation(link: DeadLink, { events }: Evidence): Violation {
   const { from, to, missed } = link;
   const atMs = missed[Math.floor(missed.length / 2)]?.sent.t ?? 0;

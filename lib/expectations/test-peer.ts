@@ -16,7 +16,7 @@ const MOST_GROWN_MIB = 256;
 
 type Tried = EventOf<"peer.tried">;
 
-/** Expects that nodes refuse what the test peer offers, and still take true blocks. */
+/** Expects that nodes refuse the test peer's invalid messages, and still accept valid blocks. */
 export const testPeer: BuiltInExpectation<typeof noOptions> = {
   kind: TEST_PEER,
   rule: "no node takes an invalid block or one that no node made, and each node still takes valid blocks",
@@ -31,7 +31,7 @@ export const testPeer: BuiltInExpectation<typeof noOptions> = {
     hasKnownFaults: true,
     figures: () => ["offers", "tested", "untested"],
     kindsOfViolation: kindsBy("case"),
-    // Another trial would test no more if the build's log hides the rules. Any other gap leaves a trial undecided.
+    // If the build's log hides which rule applied, another trial won't help. Any other gap leaves a trial undecided.
     testedLess: ({ figures, warnings = [] }) =>
       Number(figures["tested"]) > 0 && warnings.length > 0 && warnings.every(({ fields }) => fields["isFromLog"]),
   },
@@ -76,7 +76,7 @@ function judge(evidence: Evidence): Judgement {
   return { ...judgement, outcome: "inconclusive", doubt, summary: `${doubt}; ${facts}` };
 }
 
-/** Describes each visit of the peer that didn't end with true blocks. One visit ends before the next begins. */
+/** Describes each visit of the test peer that didn't end with the test of valid blocks. Visits never overlap. */
 function unconcluded(events: readonly RunEvent[]): string[] {
   const joins = events.filter((event) => event.type === "peer.joined").filter(({ source }) => source !== undefined);
   const ends = events.filter((event) => event.type === "peer.left");
@@ -87,7 +87,7 @@ function unconcluded(events: readonly RunEvent[]): string[] {
   });
 }
 
-/** A node that names no flaw before the leader's proof may simply check that proof first, which hides every rule. */
+/** Counts skipped rules as untested if a node's log names no flaw: the node may check the leader's proof first. */
 function withoutHidden(all: readonly Tried[]): readonly Tried[] {
   const telling = new Set(
     all.flatMap(({ node, isFromLog, outcome }) => (isFromLog && outcome === "passed" ? node : [])),
@@ -114,7 +114,7 @@ function violationOf({ node, case: name, by, outcome, said, block, n, since, t }
   };
 }
 
-/** Finds the invalid blocks that a node showed although the peer's own look had missed them. */
+/** Finds invalid blocks that a node turned out to have accepted, although the test peer's own check had missed that. */
 function takenLater(events: readonly RunEvent[], all: readonly Tried[]): Violation[] {
   const refused = all.filter(({ isCopy, outcome }) => !isCopy && outcome !== "invalid-block-taken");
   const forged = new Map(refused.map((tried) => [tried.block, tried]));
@@ -127,7 +127,7 @@ function takenLater(events: readonly RunEvent[], all: readonly Tried[]): Violati
   });
 }
 
-/** Finds other blocks without a maker, if the run knows all makers: a node that ends may not have logged its last block. */
+/** Finds other blocks that no node made. Needs complete logs: a node that ends may not have logged its last block. */
 function foreignBlocks({ events, plan }: Evidence, all: readonly Tried[]): Violation[] {
   const made = foldLeaders(events);
   const judged = events.find((event) => event.type === "stage.started" && event.stage === "judge")?.seq ?? Infinity;

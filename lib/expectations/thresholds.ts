@@ -41,7 +41,7 @@ import { hopelessLimit } from "./transactions/healthy-latency.ts";
 const subject = v.pipe(v.string(), v.minLength(1));
 const op = v.picklist(COMPARISONS);
 
-/** Limits on metrics of other expectations and on metrics. */
+/** Limits on the metrics of other expectations, of nodes and of custom code. */
 const schema = v.strictObject({
   limits: v.optional(
     v.array(
@@ -145,7 +145,7 @@ export function createThresholds(
           outcome,
           results.map(({ text }) => text),
         ),
-        // The two ends of a range have different worst nodes, and the end that was broken counts.
+        // If a metric has both a lower and an upper limit, their worst values differ. Report that of the broken limit.
         figures: Object.fromEntries([...checked, ...broken].map(({ limit, value }) => [limit.subject, value])),
         limits: Object.fromEntries(limits.map((limit) => [`${limit.subject} ${limit.op}`, limitOf(limit)])),
         findings: listed(details.map(({ text }) => text)),
@@ -265,7 +265,7 @@ function checkValue(
   const values = samples.map((one) => one.value);
   const { outcome, few } = judgePercentile(values, percent, value, percentileLimit(limit, context));
   const text = `it was ${valueText(limit, value)}${few && ` ${few}`}`;
-  // The run counts the causes of such a latency, and names the worst sample itself.
+  // The diagnosis already counts the causes of such a latency, and names the worst sample.
   const isCounted = outcome === "failed" && limit.op.startsWith("<") && topicOf(limit.subject) !== undefined;
   if (outcome === "passed" || samples.length === 0 || isCounted) return { outcome, text, value };
   const beyond = samples.filter((one) => !keepsTo(one.value, limit.op, limitOf(limit)));
@@ -324,7 +324,7 @@ function valueText(limit: ThresholdLimit, value: number): string {
   return `${misleads(rounded) ? value : rounded}${isTime ? "ms" : ""}`;
 }
 
-/** Returns the time that a reader takes from the usual text of a duration. */
+/** Returns a duration as a reader sees it, after the rounding of `formatDuration`. */
 function readBack(ms: number): number {
   return Number((parseDuration(formatDuration(ms)) ?? ms).toFixed(3));
 }

@@ -1,5 +1,5 @@
 /**
- * The titles of all that built-in checks find, and the ways in which one rule can be broken.
+ * The titles for the findings of built-in checks, and the ways in which one rule can be broken.
  *
  * A title is one short sentence in the present tense. It has nothing that differs from run to run, such as ids, names of
  * nodes, times and counts. It doesn't say what came before, because a search puts the trigger in front of it.
@@ -13,8 +13,8 @@ import type { Violation } from "../model/verdict.ts";
 export interface Named {
   readonly title: string;
   /**
-   * Tells bugs apart that break one rule. It is part of a bug's stored name, so never reword it. Each way becomes a
-   * separate finding, so define only ways that a single bug rarely causes together.
+   * Distinguishes bugs that break the same rule. It is part of a bug's stored name, so never reword it. Each way
+   * becomes a separate finding, so define only ways that a single bug rarely causes together.
    */
   readonly way?: string | undefined;
   /** Set if the rule is judged only at fixed moments, so that the time of a violation says nothing about its cause. */
@@ -61,7 +61,7 @@ function messageIn({ status, said }: Fields): string | undefined {
   return message === "" || /^internal server error$/i.test(message) ? undefined : message.replace(/0x[\da-f]+/gi, "N");
 }
 
-/** Returns that message without its numbers and ids, so that its repeats are equal. */
+/** Returns a node's refusal message without its numbers and ids, so that repeated refusals compare equal. */
 export function refusalIn(fields: Fields): string | undefined {
   const message = messageIn(fields);
   return message && fingerprint(message);
@@ -318,7 +318,7 @@ const CONSERVATION: Readonly<Record<string, string>> = {
   pending: "transactions stay in a mempool at the end",
 };
 
-/** The checks that can fail without a violation. Each gets the kind of its finding. */
+/** Title functions for the checks that can fail without a violation. Each function gets the kind of the finding. */
 const OF_CHECKS: Readonly<
   Record<string, (finding: string, events: readonly RunEvent[]) => string | Named | undefined>
 > = {

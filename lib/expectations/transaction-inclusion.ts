@@ -23,7 +23,7 @@ import { judgeInvalid } from "./transactions/transaction-invalid.ts";
 import { examineLosses } from "./transactions/transaction-losses.ts";
 import { SPREAD_FALSE_ALARM } from "./transactions/transaction-spread.ts";
 
-/** Drops that are only inferred from blocks need this margin for error. */
+/** The default drop limit. Drops that are only inferred from blocks need this margin for error. */
 const USUAL_DROPPED_PERCENT = 1;
 
 /** An optional latency limit in ms. */

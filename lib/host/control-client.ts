@@ -44,11 +44,11 @@ export async function callControl<Name extends CallName>(
   const { method, path, answer } = CONTROL_CALLS[call];
   let sent: unknown;
   try {
-    // Without an agent, a proxy in the environment never sees the secret.
+    // Bypass the default agent, so that a proxy from the environment never sees the secret URL.
     const asking = request(url + path.replace("{name}", encodeURIComponent(name)), { method, agent: false, signal });
     asking.end(body && JSON.stringify(body));
     const [response] = (await once(asking, "response")) as [IncomingMessage];
-    asking.on("error", () => undefined); // Reading the response reports it.
+    asking.on("error", () => undefined); // Reading the response reports the error.
     sent = JSON.parse(await text(response));
   } catch (thrown) {
     signal?.throwIfAborted();

@@ -183,7 +183,7 @@ function givenBy(up: UpRun | null): Pick<Settings, "seed" | "profile" | "nodeKin
   return { seed, profile, nodeKind };
 }
 
-/** Takes over the security parameter that a network was fitted to, unless the scenario names another. */
+/** Reuses the security parameter that the planner chose for the running network, unless the scenario sets its own. */
 function fittedChain(up: UpRun | null, { document }: WrittenPlan): SetField[] {
   const fitted = up?.lock.plan.fitted?.find(({ path }) => path === "consensus.k");
   if (!fitted || document.consensus.k !== undefined) return [];

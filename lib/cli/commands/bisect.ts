@@ -129,7 +129,7 @@ export const bisectCommand: CommandDetail = {
   },
 };
 
-/** Runs a file until a run is bad or ends with an error, or `needed` runs have passed. As many may be undecided. */
+/** Repeats a file until a run is bad or has an error, `needed` runs have passed, or more than that are undecided. */
 async function repeat(
   job: Omit<Extract<Job, { type: "file" }>, "round">,
   { needed, jobs, isBad }: { readonly needed: number; readonly jobs: number; isBad(trial: Trial): boolean },
@@ -139,7 +139,7 @@ async function repeat(
   const signal = AbortSignal.any([over.signal, session.interrupts.first]);
   const trials: Trial[] = [];
   let [round, undecided] = [0, 0];
-  // A run counts as it does for `run`, unless the user asks for the failures of one expectation.
+  // An expected failure counts as a pass, as in `run`, unless the user asks for the failures of one expectation.
   const asCounted = (trial: Trial): Trial => {
     if (job.bisect?.expectation !== undefined) return { ...trial, marked: undefined };
     return trial.marked?.state === "failed as expected" ? { ...trial, verdict: "passed", failures: [] } : trial;

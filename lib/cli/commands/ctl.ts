@@ -156,7 +156,7 @@ function urlOf(written: string | undefined, { env, folder: here }: CliContext): 
         : up.filter(({ runId }) => runId.startsWith(idIn(written, here)));
   const [first, second] = meant;
   if (first && !second) return first.url;
-  // The folder shows that a network belongs to another project.
+  // Networks of other projects are listed by their folder, so that the user can tell them apart.
   const choices = (first ? meant : up).map(({ runId, folder, isHere }) => (isHere ? runId : folder));
   const choose = `Choose one with --run: ${choices.join(", ")}.`;
   if (first) throw noNetwork(`${meant.length} networks are up`, choose);
@@ -164,7 +164,7 @@ function urlOf(written: string | undefined, { env, folder: here }: CliContext): 
   throw noNetwork("no network takes calls", "Start one with nomos-run up FILE. Those that --keep left up take none.");
 }
 
-/** Returns the run's id, or its start. A path may lead through a link, such as `.nomos-run/latest`. */
+/** Returns the run id, or id prefix, in an argument. A path may lead through a link, such as `.nomos-run/latest`. */
 function idIn(written: string, here: string): string {
   const real = written.includes("/") ? attempt(() => realpathSync(resolve(here, written))) : null;
   return basename(real ?? written);

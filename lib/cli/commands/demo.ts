@@ -63,7 +63,7 @@ export const demoCommand: CommandDetail = {
     const validators = count(args, "validators") ?? values.demoValidators ?? DEFAULT_NODES;
     const executors = count(args, "executors") ?? values.demoExecutors ?? DEFAULT_NODES;
     if (validators + executors === 0) throw valueError("a demo needs at least one node", "Set -v or -e to 1 or more.");
-    // The flag beats variables that name other programs. A checkout is built, as the Rust framework's script does.
+    // The flag overrides variables that name other programs. A checkout is built, as in the Rust framework's script.
     const isNomos = bundle !== undefined || (env["NOMOS_NODE_PATH"] && !from.nodeBinary && !from.nodeImage);
     const settings: Settings = {
       ...given,

@@ -34,7 +34,7 @@ export const diffCommand: CommandDetail = {
     const [old, judged] = [samplesOf(before, notes.warn), samplesOf(after, notes.warn)];
     const comparisons = compareRuns(old, judged, tolerances ?? {});
     const ofJudged = tolerances && outcomeOf(comparisons);
-    // A run may have broken off because of the very change that is being measured.
+    // Unfinished runs prevent a pass, because the change that is being measured may have broken them.
     const broken = ofJudged === "passed" ? after.folders.length - judged.length : 0;
     const lacking = ofJudged === "passed" && broken === 0 && !after.isRun ? lackingIn(second, first, context) : [];
     const outcome = broken > 0 || lacking.length > 0 ? "inconclusive" : ofJudged;
@@ -53,7 +53,7 @@ export const diffCommand: CommandDetail = {
   },
 };
 
-/** Names the shards and runs that the records in a folder promise, but that aren't there. They may hold a regression. */
+/** Lists the shards and runs that a folder's records mention but that are missing. They may hide a regression. */
 function lackingIn(written: string, baseline: string, context: CliContext): readonly string[] {
   const joined = (folder: string) => joinFolders([resolve(context.folder, folder)]);
   // One shard can be compared with the same shard of the baseline.

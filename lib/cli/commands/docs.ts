@@ -24,7 +24,7 @@ export const docsCommand: CommandDetail = {
     const wanted = shortName(written.replace(/#.*|\/$/, ""));
     const to = args.value("to");
     const file = all.find(([path]) => shortName(path) === wanted);
-    // The list of a folder also includes a page with the same name as the folder.
+    // The listing of a folder also includes the page that has the same name as the folder.
     const isWanted = (path: string) =>
       `/${path}`.includes(`/${wanted}/`) || (to === undefined && path.endsWith(`/${wanted}.md`));
     const files = file ? [file] : all.filter(([path]) => wanted === "" || isWanted(path));

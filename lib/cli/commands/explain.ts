@@ -30,7 +30,7 @@ export const explainCommand: CommandDetail = {
     const code = codes.find((each) => each === wanted || each === `NR-${wanted}`);
     if (code !== undefined) return output.write(errorPage(code, output.columns()));
     const rules = ruleTexts();
-    // A search names a bug `check (rule): way`.
+    // A search names bugs in the format `check (rule): way`.
     const [, check, rule] = /^(\S+) \((.*?)\)/.exec(written) ?? [];
     const known = [written.toLowerCase(), rule, check].find((one) => rules.some(({ name }) => name === one));
     const found = rules.filter(({ name }) => name === known);

@@ -134,7 +134,7 @@ function forgetSuccess(args: Arguments, context: CliContext): void {
   });
 }
 
-/** Names a search's file in one way, however the command spells it. */
+/** Returns the normalised path of a search's file, so that different spellings of the path are equal. */
 function targetOf({ positionals: [file] }: Arguments, { folder }: CliContext): string {
   return file === undefined ? "" : relative(folder, absolute(folder, file));
 }
@@ -158,7 +158,7 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
   const proofs = new ProofPace(given.nodeBinary, registry, context);
   const resolved = resolveWith(client ? [] : await proofs.slots(resolveWith));
   const { plan } = resolved;
-  // A search in a cluster chooses its clock there.
+  // With --in-cluster, the Job chooses the clock.
   const clock = client ? "real" : await searchClock(given.clock, resolved, parts, context);
   const common = {
     clock,
@@ -284,8 +284,7 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
 }
 
 /**
- * A search with a file can do without its stored coverage and findings, so it accepts a folder that has another
- * coverage.json.
+ * Opens the stored coverage and findings. A search with a file goes on without them if another tool owns coverage.json.
  */
 function memoryIfPossible(saved: string, name: string, { errors }: CliContext): Memory | undefined {
   if (!hasForeignCoverage(saved)) return new Memory(saved, name, "");

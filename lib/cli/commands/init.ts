@@ -39,7 +39,7 @@ export const initCommand: CommandDetail = {
       throw valueError(`${written} is a file`, "Name a new or existing folder.");
     });
     const shown = (name: string) => relative(folder, join(target, name));
-    // The pipeline would run the example beside the user's own scenarios.
+    // Skip the example if there are scenarios already, because the pipeline would run it with them.
     const starter = pipeline && folderContent(target).files.length > 0 ? [] : [[STARTER_NAME, STARTER] as const];
     for (const [name, content] of [
       ...starter,

@@ -47,7 +47,7 @@ interface ListedRun {
    * its report.
    */
   readonly verdict: Verdict | "running" | "cut off" | "unreadable";
-  /** Set if the test is marked to fail, so that the run doesn't count as its verdict says. */
+  /** Set if the test is marked as expected to fail. The verdict alone then doesn't say whether the run succeeded. */
   readonly marked?: MarkedEnd | undefined;
   readonly name: string | null;
   readonly startedAt: string | null;

@@ -47,7 +47,7 @@ export const pruneCommand: CommandDetail = {
     for (const { folder, at } of runs.slice(keep)) {
       if (olderThanMs !== undefined && now - at <= olderThanMs) continue;
       const report = reportOf(folder);
-      // The pass of a test that is marked to fail has failed its command.
+      // Keep a run that passed although it was marked to fail, because that counts as a failure.
       if (args.has("passed") && (report?.verdict !== "passed" || report.expectedFailure)) continue;
       const name = printable(basename(folder));
       const reason = reasonToKeep(report, alive.has(basename(folder)), now - madeOrWritten(folder));
@@ -109,7 +109,7 @@ function readRule(args: Arguments): { readonly keep: number; readonly olderThanM
   return { keep: Number(keep ?? 0), olderThanMs };
 }
 
-/** Returns the user's files, which stay in the folder; null if the run can't be deleted. */
+/** Deletes a run except for the user's own files, and returns those. Returns null if the run can't be deleted. */
 function remove(folder: string, isDry: boolean): readonly string[] | null {
   try {
     const { own, foreign } = filesOfRun(folder);

@@ -93,7 +93,7 @@ export const recheckCommand: CommandDetail = {
   },
 };
 
-/** Returns the standing checks that a plan would get today, but doesn't have. */
+/** Returns the default checks that a new plan would get, but that this recorded plan lacks. */
 function lackingChecks({ customNodeKind, expectations, wallets }: Plan, registry: Registry): string[] {
   const hasWallets = wallets.count > 0 || Boolean(wallets.named?.length);
   return [...registry.expectations.values()]

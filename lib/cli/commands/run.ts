@@ -162,7 +162,7 @@ async function failedCalls(
   const calls = new Map<string, Invocation>();
   for (const { again, origin, ...rest } of owed) {
     const [, target = "", ...flags] = again;
-    // The preset's variables are in no flag.
+    // Apply the project file again, because the recorded flags don't include the preset's variables.
     const { args: own } = await withProject(AS_COMMAND, readArguments(AS_COMMAND, again.slice(1)), home);
     for (const now of origin ? await targetsNow(target, origin, loadingContext(own, home)) : [target]) {
       const fields = rest.fields.map(

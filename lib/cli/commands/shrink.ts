@@ -159,7 +159,7 @@ function savedPath(args: Arguments, name: string, { folder }: CliContext): strin
   return path;
 }
 
-/** The title's first words if no run showed the failure before the shrinking. */
+/** The first words of the title if no run reproduced the failure before shrinking began. */
 const UNSHRUNK: Readonly<Record<Shrunk["end"], string>> = {
   lost: "Couldn't repeat",
   smallest: "Couldn't repeat",

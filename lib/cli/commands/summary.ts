@@ -94,7 +94,7 @@ export const summaryCommand: CommandDetail = {
   },
 };
 
-/** Returns false after a warning if the page can't be written, because that changes no verdict. */
+/** Writes the summary page. On failure it only warns and returns false, because the page changes no verdict. */
 async function writePage(path: string, html: string, { errors }: CliContext): Promise<boolean> {
   try {
     await writeFileAtomically(replaceable(path, isSummaryPage), html);
@@ -117,7 +117,7 @@ function reported({ folder, title, fields = [], command }: Listed, reporting: Re
   const { lock, report } = readRunDocuments(folder);
   const { runId, verdict } = report;
   const reporter = reporting.open({ runId, plan: lock.plan, folder, title });
-  // Of all events, these reporters need only a few of a run that didn't pass.
+  // These reporters need only a few types of event, and only from runs that didn't pass.
   const events = join(folder, "events.ndjson");
   for (const line of verdict !== "passed" && existsSync(events) ? eventLines(events) : []) {
     if (WATCHED_EVENTS.some((type) => line.includes(`"type":"${type}"`)) && line.trimEnd().endsWith("}"))

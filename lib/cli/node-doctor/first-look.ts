@@ -100,7 +100,7 @@ export async function differencesOf(
     hopeless.abort(new CodedError("NR-NODE-FORM", message, { hint }));
   };
   const check = (site: Site) => {
-    // An attempt on a clock that the nodes didn't follow says nothing about them.
+    // Start again from zero, because results on a clock that the nodes didn't follow are meaningless.
     [tried, hopeless] = [0, new AbortController()];
     return tryAll({ ...site, signal: AbortSignal.any([site.signal, hopeless.signal]) }, note);
   };

@@ -37,7 +37,7 @@ export async function examineNode(
   const { nodeVersion } = readEnvironment(context.env).values;
   const program = await findProgram({ path, image: undefined, version: nodeVersion }, context.env).catch(
     (thrown: unknown) => {
-      // That is a finding too, and a user should be able to report it.
+      // A refused version is a finding too, and the user should be able to report it.
       if (nodeVersion === undefined && hasCode(thrown, "NR-NODE-VERSION")) return { refusal: errorText(thrown) };
       throw thrown;
     },

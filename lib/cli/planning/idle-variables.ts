@@ -9,12 +9,12 @@ export const IS_CHILD = "NOMOS_RUN_CHILD";
 export async function warnOfIdleVariables(env: CliContext["env"], plans: readonly Plan[]): Promise<void> {
   const texts = idleVariables(env, plans);
   if (texts.length === 0) return;
-  // Imported on demand: most commands have nothing to warn of, and these load slow modules.
+  // Imported on demand: most commands print no warning, and these imports are slow to load.
   const [{ notes }, { JOB_RUN_ID }] = await Promise.all([
     import("../notes.ts"),
     import("../../host/run-folder/run-id.ts"),
   ]);
-  // With --jobs and --in-cluster, the process that started this one has printed them.
+  // With --jobs and --in-cluster, the process that started this one has already printed the warnings.
   if (env[IS_CHILD] !== undefined || env[JOB_RUN_ID] !== undefined) return;
   for (const text of texts) notes.warn(text);
 }

@@ -13,7 +13,7 @@ import { phrasesAt } from "./load-plans.ts";
 import { planSettings } from "./plan-flags.ts";
 import { selectTests } from "./select-tests.ts";
 
-/** Prints the phrases that the features of the first file or folder can use, by default those of this folder. */
+/** Prints the phrases that feature files can use, for the first argument or else for the current folder. */
 export async function listPhrases(args: Arguments, context: CliContext): Promise<void> {
   const { output } = context;
   const subjects = await phrasesAt(args.positionals[0] ?? ".", context);

@@ -131,7 +131,7 @@ interface Target {
   readonly isInFolder: boolean;
 }
 
-/** Is told of each thing that a run of a folder leaves out. */
+/** A callback for each item that is left out when a folder is run. */
 export type Leave = (one: LeftOut) => void;
 
 /** Returns the scenario files of a folder. Anything else stays as it is, and loading it says what is wrong with it. */

@@ -5,7 +5,7 @@ import type { Registry } from "../../model/registry.ts";
 import type { Forecast } from "../../model/workload.ts";
 import { notes } from "../notes.ts";
 
-/** A longer wait for finality is probably not what somebody wants who only looks at a network. */
+/** A longer wait for finality gets a warning, because a user who only observes a network probably doesn't want it. */
 const LONG_SETTLE_MS = 10 * 60_000;
 
 /** Returns the expectations for `--no-finality`. They judge what is final when the drive ends, instead of waiting for more. */

@@ -24,7 +24,7 @@ export function canLookAt(plan: Plan, { nodeKinds }: Registry): boolean {
   );
 }
 
-/** Records that the slots were lengthened from those of the `usual` plan, so that the verdict lists the change. */
+/** Records that this plan has longer slots than the `usual` plan, so that the verdict lists the change. */
 export function withSlotsListed(resolved: ResolvedPlan, usual: Plan): ResolvedPlan {
   const [from, to] = [usual.consensus.slotMs, resolved.plan.consensus.slotMs];
   const reason = "the proof of a block needs that long on this machine";

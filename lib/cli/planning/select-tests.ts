@@ -52,7 +52,7 @@ export async function selectTests(args: Arguments, context: CliContext, leave: L
   const named: Selected[] = [];
   for (const written of args.positionals) named.push(...(await testsOf(written, isFiltered, context, leave)));
   const found = eachOnce(named);
-  // The other files of the watch may have the tests and the tags.
+  // A partial round of `--watch` may find nothing, because the matching tests can be in other files.
   if (context.round?.isPartial) return found.filter(matches);
   if (found.length === 0) {
     throw noTestsError(
@@ -90,7 +90,7 @@ async function testsOf(given: string, isFiltered: boolean, context: CliContext, 
       loaded,
       isNamed: name !== undefined,
     }));
-    // A module lists its exports by name.
+    // Sort by line, because a module lists its exports alphabetically.
     tests.push(...own.toSorted((a, b) => (a.test.line ?? 0) - (b.test.line ?? 0)));
   }
   return lines.length === 0 ? tests : lines.flatMap((digits) => testsAt(digits, tests, file));

@@ -23,10 +23,10 @@ import type { Project } from "./load.ts";
 type Key = Exclude<keyof ProjectDefaults, keyof FormerDefaults | "tests" | "env"> | "out";
 
 interface Entry {
-  /** `plan` describes a run, `choice` says which runs a suite makes, and `command` how they are made. */
+  /** `plan` options describe a run, `choice` options select a suite's runs, and `command` options control execution. */
   readonly about: "plan" | "choice" | "command";
   readonly isPath?: true;
-  /** The other flags and the variables that decide the same thing, and so beat it. */
+  /** Other flags and variables that control the same setting, and so override this entry. */
   readonly flags?: readonly string[];
   readonly variables?: readonly (keyof Environment["values"])[];
 }
@@ -64,7 +64,7 @@ const ENTRIES: Readonly<Record<Key, Entry>> = {
   out: { about: "command", isPath: true, variables: ["out"] },
 };
 
-/** Their values are `name=value`, and each name is decided by itself. Without a name, it is the nodes' program. */
+/** These flags take `name=value`; each name is overridden separately. A value without a name is the nodes' program. */
 const PROGRAM_FLAGS = ["node-bin", "node-source", "node-image", "node-release"];
 /** A set-up's entries for these options are merged with the defaults, instead of replacing them all. */
 const MERGED: readonly Key[] = ["set", "nodeEnv"];
@@ -77,7 +77,7 @@ const FIELD_VARIABLES = new Map<string | undefined, string>(
 interface Default {
   readonly key: Key;
   readonly flag: string;
-  /** Set if the file gives it under a name. */
+  /** The key of the value, if the project file has the option as a map from names to values. */
   readonly name: string | undefined;
   readonly value: string;
   readonly at: string;
@@ -109,9 +109,9 @@ export function applyProject(
   const applies = ({ key, flag }: Default) =>
     flags.includes(flag) &&
     (isWhole || key === "out" || (flags.includes("config") ? ENTRIES[key].about === "command" : key === "retireBug")) &&
-    // The reporters of a suite write its results, which `up` must not replace.
+    // Only suites take the project's reporters, so that `up` doesn't overwrite a suite's results.
     (key !== "reporter" || flags.includes("last-failed")) &&
-    // The parent of a job has decided these, and no flag could take `keepOnFailure` back.
+    // A child of `--jobs` gets these options from its parent, and no flag could turn `keepOnFailure` off again.
     (context.env[IS_CHILD] === undefined || ENTRIES[key].about !== "command") &&
     (isSuite || ENTRIES[key].about !== "choice");
   const offered = defaultsOf(layers, project, near).filter((one) => applies(one) && !isBeaten(one, args, context.env));
@@ -120,7 +120,7 @@ export function applyProject(
     key === "out" ||
     key === "retireBug" ||
     taken.includes(name !== undefined && PROGRAM_FLAGS.includes(flag) ? "programs" : key);
-  // One project file serves jobs with checkouts and jobs with executables, which would refuse a template.
+  // The template applies only with a checkout: CI jobs with executables share the project file, and would refuse it.
   const hasCheckout = args.has("node-source") || offered.some((one) => one.key === "nodeSource" && isTaken(one));
   const defaults = offered.filter((one) => isTaken(one) && (hasCheckout || one.key !== "nodeTemplate"));
   const left = offered.filter((one) => !isTaken(one) && ENTRIES[one.key].about === "plan").map(({ key }) => key);
@@ -133,7 +133,7 @@ export function applyProject(
   const places = new Map(
     defaults.flatMap(({ flag, value, at }) => [[`--${flag}`, at] as const, [`--${flag} ${value}`, at]]),
   );
-  // Each round of a watch reads the file again, and an inherited value would beat it.
+  // The watch itself sets no variables: its rounds would inherit them, which would override a changed project file.
   const variables = (!args.has("watch") || context.round ? layers : [])
     .toReversed()
     .flatMap(({ values, keys }) => Object.entries(values.env ?? {}).map(([name, value]) => ({ name, value, keys })))

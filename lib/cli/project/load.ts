@@ -22,7 +22,7 @@ export async function loadProject(path: string, context: CliContext): Promise<Pr
   const current = (inner: readonly string[]) => inner.map((key) => FORMER_KEYS.get(key) ?? key);
   const renamed = keys.map((key) => ({ ...key, path: current(key.path) }));
   const placeOf = (inner: readonly string[]) => at(lineOf(renamed, current(inner)));
-  // Phrases are functions, in whose code a word between commas is no key.
+  // Skip `phrases`: they are functions, and words in their code can look like repeated keys.
   const twice = repeatedKeys(keys).filter((key) => key.path[0] !== "phrases" && isIn(config, key.path));
   const problems = [
     ...mistakesIn(config).map(({ path: inner, ...mistake }) => ({ ...mistake, at: placeOf(inner) })),

@@ -44,7 +44,7 @@ function strayOut(out: string, folder: string): string | undefined {
   return isAbove && own !== out && isFolder(join(own, "runs")) ? own : undefined;
 }
 
-/** Returns the folder to delete runs from. A folder that has its own runs never loses the project's instead. */
+/** Returns the folder to delete runs from. If the current folder has its own runs, the project's runs are spared. */
 export function folderToPrune(args: Arguments, context: CliContext): string {
   const out = outFolder(args, context);
   const stray = strayOut(out, context.folder);
@@ -133,7 +133,7 @@ async function runAt(root: string, written: string, folder: string): Promise<str
   }
   if (isRunFolder(path)) return path;
   const top = isArchive ? await unpackedArchive(path, join(root, "unpacked")) : path;
-  // A folder above the current one is no copy of a run, whatever lies somewhere below it.
+  // Don't search an ancestor of the current folder. It isn't a copy of a run, even if it contains one.
   const found = /^\.\.(\/\.\.)*$/.test(relative(folder, path)) ? [] : runsBelow(top);
   const [only] = found;
   if (only === undefined) {

@@ -19,7 +19,7 @@ import { notesTo } from "../notes.ts";
 export interface JobClient {
   readonly context: CliContext;
   readonly interrupts: Interrupts;
-  /** The signals that interrupt the run. Any other ends only this client. */
+  /** The signals that interrupt the run. Any other signal ends only this client. */
   readonly interruptsOn: readonly Interrupts["signal"][];
 }
 
@@ -28,7 +28,7 @@ interface Follower extends JobClient {
   onEvent(event: RunEvent): Promise<void> | void;
 }
 
-/** Takes the lines of a runner, and then its files. */
+/** Receives a runner's output lines, and then fetches its files. */
 interface Receiver {
   line(text: string, signal: AbortSignal): Promise<void> | void;
   fetch(signal: AbortSignal): Promise<void>;
@@ -56,7 +56,7 @@ export function noVerdictError(exit: ProgramExit): CodedError {
 }
 
 /**
- * Passes on all that a Job leaves, and then removes it from the cluster.
+ * Passes a Job's output and files to the receiver, and then removes the Job from the cluster.
  * @throws CodedError NR-RUN-DETACHED if the Job stays in the cluster; NR-RUN-LEFTOVER, NR-K8S-*
  */
 export async function receiveJob(job: RunningJob, client: JobClient, receiver: Receiver): Promise<ProgramExit> {

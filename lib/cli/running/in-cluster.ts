@@ -96,7 +96,7 @@ export async function runInCluster(
 ): Promise<Outcome> {
   checkSettings(context.env);
   const [, target = "", ...words] = again;
-  // The Job has no project file. The other flags and its variables already have all values from there.
+  // Drop the flags for the project file, which the Job lacks. The other flags and the variables carry its values.
   const isOfProject = (word = "") => ["--config", "--preset", "--setup"].includes(word);
   const flags = words.filter((word, i) => !isOfProject(word.split("=")[0]) && !isOfProject(words[i - 1]));
   const { content, name } = await packed(target, context);
@@ -134,7 +134,7 @@ export async function launchJob(
     ...launch,
     // The runner in the Job can hide only the secrets that it knows.
     env: { ...jobVariables(env), ...secretsAmong(launch.args, env) },
-    // A guardian that ended later would kill the runner too, if the cluster is on this machine.
+    // Dismiss the guardian now. If the cluster is on this machine, the guardian would otherwise kill the runner too.
     onTakeOver: dismissGuardian,
   };
   const start = async () => {
@@ -150,7 +150,7 @@ export async function launchJob(
   return job;
 }
 
-/** Starts the Job and lets go of it. Removes all that it has created if the Job doesn't start. */
+/** Starts the Job and leaves it running. If the Job doesn't start, removes everything that was created for it. */
 async function startJob(options: TenancyOptions, runner: RunnerJob, interrupt: AbortSignal) {
   const tenancy = await orAbort(Tenancy.connect(options), interrupt);
   try {

@@ -25,7 +25,7 @@ export function enterFolderOf([first]: readonly OwedRun[], args: Arguments, cont
 }
 
 /**
- * Returns the arguments that select a recorded test now. If several tests could be it, they all run.
+ * Returns the arguments that select a recorded test now. If several tests match, all of them are selected.
  * @param target the argument that selected it then
  * @throws CodedError NR-CLI-NO-TESTS if it is gone
  */

@@ -72,12 +72,12 @@ export function openReporting(asked: readonly ReporterRequest[], context: CliCon
   };
 }
 
-/** Empties the reports of an earlier command, which would stand in for one that is refused before it writes its own. */
+/** Empties the reports of an earlier command, so that they aren't taken for the result if this command is refused. */
 export function forgetReports(requests: readonly ReporterRequest[]): void {
   for (const { name, file } of requests) if (file !== null && isReplaced(file, name)) attempt(() => truncateSync(file));
 }
 
-/** Empties the reports that these arguments name. One wrong reporter doesn't save the files of the others. */
+/** Empties the reports that these arguments name. An invalid `--reporter` is skipped, and the others are emptied. */
 export function forgetNamedReports(args: Arguments, context: CliContext): void {
   forgetReports(args.values("reporter").flatMap((text) => unlessRefused(() => readReporters([text], context)) ?? []));
 }
@@ -146,7 +146,7 @@ function forBuildServer(channel: Channel, context: CliContext): Channel {
   return { ...channel, open: (header) => channel.open(withRelativeSites(header, context)) };
 }
 
-/** Programs take the last line for the end of the command, so it must not be a result that says something else. */
+/** Programs read the last line as the command's outcome, so it must not be a run's result that contradicts that. */
 function jsonChannel(open: CallReporter["open"], write: (text: string) => void): Channel {
   let hasBegun = false;
   let last: Verdict | undefined;

@@ -290,7 +290,7 @@ function finished(run: PreparedRun, report: RunReport, folder: string, begunAt: 
   };
 }
 
-/** Adds `isRepeated` to the report of a run that a repeat replaces. */
+/** Adds `isRepeated` to the report of a run that will be retried. */
 type Marking = (report: RunReport) => Parameters<Reporter["end"]>[0];
 
 async function runHere(run: PreparedRun, call: Call, marking: Marking): Promise<Ended> {

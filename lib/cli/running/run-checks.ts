@@ -20,7 +20,7 @@ export async function askPrometheus(
   { env }: CliContext,
 ): Promise<void> {
   const plans = prepared.map(({ resolved }) => resolved).filter(({ plan }) => plan.observability?.metricsQueryUrl);
-  // A runner in the cluster asks by itself, and the parent of a job has already asked.
+  // A runner in the cluster checks the queries itself. For a child of `--jobs`, the parent has checked them.
   if (plans.length === 0 || inCluster || env[IS_CHILD] !== undefined) return;
   const { checkQueries } = await import("../../runner/telemetry/check-queries.ts");
   for (const warning of await checkQueries(plans, env)) notes.warn(printable(warning));

@@ -127,7 +127,7 @@ function readReporter(text: string, { folder }: CliContext): ReporterRequest {
   return { name, file: file === "-" ? null : resolve(folder, file) };
 }
 
-/** Flags for the time in which a person writes a test. */
+/** Flags that help while writing and debugging a test. */
 export const LOOP_OPTIONS: readonly OptionSpec[] = [
   {
     flags: "-w, --watch",

@@ -159,7 +159,7 @@ export function forgetComparison(out: string): void {
   removeOwnFile(join(out, PAGE), isUnedited);
 }
 
-/** Removes an earlier comparison's page only if that has passed. */
+/** Removes an earlier comparison's page, but only if that comparison passed. */
 export function forgetPassedComparison(out: string): void {
   removeOwnFile(join(out, PAGE), (text) => isUnedited(text) && /^## PASSED: /m.test(text));
 }

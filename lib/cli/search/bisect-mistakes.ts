@@ -1,4 +1,4 @@
-/** Tells the mistakes that stop a bisection from the troubles that another commit may not have. */
+/** Distinguishes mistakes that must stop a bisection from errors that may affect only the current commit. */
 import { spawnSync } from "node:child_process";
 import { CodedError } from "../../core/errors.ts";
 import { invalidFlag } from "../../core/refusals.ts";
@@ -15,7 +15,7 @@ export function checkExpectation({ expectations, workloads }: Plan, wanted: stri
   throw invalidFlag("--expectation", wanted, `The plan has no such expectation. ${nearestOrAll(wanted, names)}`);
 }
 
-/** Returns true if an error of loading or planning a file would come on every commit. */
+/** Returns true if an error from loading or planning a file would occur on every commit. */
 export function isIncurable(thrown: unknown, file: string, context: CliContext): boolean {
   if (!(thrown instanceof CodedError)) return false;
   if (thrown.code.startsWith("NR-CLI-")) return true;

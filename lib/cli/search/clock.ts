@@ -22,7 +22,7 @@ export function realTimeNote(refusal: string): string {
   return `${refusal}; going on in real time`;
 }
 
-/** @throws CodedError NR-CLOCK-UNSUPPORTED if the user asks for a fast clock that can't be had */
+/** @throws CodedError NR-CLOCK-UNSUPPORTED if the user asks for the fast clock and it isn't available */
 export async function searchClock(
   asked: ClockName | undefined,
   resolved: ResolvedPlan,
@@ -45,7 +45,7 @@ export async function searchClock(
   }
 }
 
-/** Does work on a clock, and again in real time if the fast one was only a default and turns out not to work. */
+/** Runs `work` on the chosen clock. If the fast clock was only the default and doesn't work, retries in real time. */
 export async function onSomeClock<T>(
   clock: SearchClock,
   work: (clock: ClockName) => Promise<T>,

@@ -86,9 +86,9 @@ export async function publishPage(search: JoinedSearch, path: string, { errors }
 }
 
 const LOOK_MS = 1_000;
-/** A search that is killed leaves a page of at most this age, unless writing it is slow. */
+/** The page is rewritten at this interval unless writing is slow, so a killed search leaves a recent page. */
 const WRITE_EVERY_MS = 10_000;
-/** The search needs the rest of this thread's time to keep its workers busy. */
+/** Writing the page takes at most this share of the thread's time. The search needs the rest for its workers. */
 const MAX_BUSY_SHARE = 0.02;
 
 /** The page of a search that is under way. */
@@ -107,7 +107,7 @@ export class GrowingPage implements AsyncDisposable {
     this.#context = context;
     let kept = 0;
     const look = () => {
-      // A run that is kept shows something new. It also becomes `latest`, which `report` compares with the page.
+      // Write at once if a run was kept: it shows something new, and `report` compares the `latest` run with the page.
       if (this.#writing || (systemClock.now() < this.#nextAt && kept === session.workers.keptRuns.length)) return;
       kept = session.workers.keptRuns.length;
       // The last write reports any problem.

@@ -28,7 +28,7 @@ import { commandLine } from "../running/again.ts";
 import { readJobCount } from "../running/batch.ts";
 import { realTimeNote } from "./clock.ts";
 
-/** A log gets a sign of life after this time without a line. */
+/** A progress line is logged after this long without output. */
 const QUIET_MS = 60_000;
 
 /** The workers, the signals and the progress of one command. */
@@ -122,7 +122,7 @@ export class Session implements SearchSession, AsyncDisposable {
     return printable(`${formatDuration(1_000 * Math.ceil(this.seconds))}  ${text}`);
   }
 
-  /** Ends the progress, and prints the command's result. */
+  /** Stops the progress display, and prints the command's result. */
   finish(text: string): void {
     this.#stopProgress();
     this.context.output.write(text);
@@ -130,7 +130,7 @@ export class Session implements SearchSession, AsyncDisposable {
 
   shown(path: string): string {
     const near = relative(this.context.folder, path);
-    // A Job has a copy of the user's folders, so only a relative path holds on both sides.
+    // A Job works in a copy of the user's folders, so only a relative path is valid both there and for the user.
     if (this.isInJob) return near.replace(/^-/, "./-");
     return near.startsWith("..") || near.startsWith("-") ? path : near;
   }
@@ -152,7 +152,7 @@ export const JOBS_OPTION: OptionSpec = {
 /** How many runs a search makes at a time. */
 export interface Pace {
   readonly jobs: number;
-  /** Set if that number is only the most, and each run waits until the machine has room. */
+  /** Set if the number of runs is only an upper limit. Each run then waits until the machine has capacity. */
   readonly admit?: SearchSession["admit"];
   /** Set in the Job of `--in-cluster`, whose workers are in other pods. */
   readonly launcher?: WorkerLauncher;

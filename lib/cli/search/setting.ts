@@ -31,7 +31,7 @@ const FLAGS_ONLY = {
   run: async () => 0,
 };
 
-/** A written scenario borrows these parts of a plan from the original, so their `--set` flags have to stay flags. */
+/** A generated scenario imports these parts of the plan from the original, so their `--set` flags must be repeated. */
 const BORROWED = [
   "allowed",
   "customNodeKind",
@@ -119,7 +119,7 @@ export function flagsFor(
     ...(plan.deployer === (values.deployer ?? DEFAULT_DEPLOYER) && !projectKeys.includes("backend")
       ? []
       : ["--backend", plan.deployer]),
-    // The written durations are already scaled.
+    // The generated scenario's durations are already scaled, so no profile may scale them again.
     ...(values.profile === undefined && !projectKeys.includes("profile") ? [] : ["--profile", "default"]),
     ...(isKindClear ? [] : ["--node-kind", kindName(plan.nodeKind)]),
     ...paths.flatMap(([flag, path]) => (path === undefined ? [] : flagWords(flag, path))),

@@ -151,7 +151,7 @@ async function prepare(job: Job, setting: OpenSetting, context: CliContext, cloc
   return { resolved, loaded, command, otherTests: job.saved && (await setting.namedTestsIn(job.file)) };
 }
 
-/** Returns the reply for a finding of the fast clock that would take hours in real time. */
+/** Returns a reply that skips a finding from the fast clock if it would take hours in real time; otherwise null. */
 function skipped(job: Job, { plan, marks }: ResolvedPlan): Reply | null {
   if (job.type !== "file" || job.saved?.foundOn !== "fast" || plan.clock || !plan.chain?.publicNetwork) return null;
   const why = "it takes hours without the fast clock";
@@ -216,7 +216,7 @@ async function runJob(
   const remains = { folder: started.folder, plan, events, report };
   const nodeKind = must(withCustomNodeKind(parts.registry, customs).nodeKinds.get(plan.nodeKind), "the node kind");
   const failures = tracedFailures({ ...remains, unstarted }, nodeKind);
-  // A repeat must have the leads that its trial would have, or a comparison would blame the difference on a build.
+  // A repeated run must report leads as its trial does, or a comparison would blame the difference on a build.
   const leads = leadsIn(report.expectations, doubtsOf(asTrial || { verdict, why }, judged, events), { plan, events });
   const isEvidence = verdict === "failed" || (isTrial && leads.length > 0);
   const faults = fixedSchedule(plan, events);

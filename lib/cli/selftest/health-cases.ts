@@ -2,7 +2,7 @@ import { cleanStop } from "../../expectations/clean-stop.ts";
 import { logErrors } from "../../expectations/log-errors.ts";
 import type { SelftestCase } from "./case.ts";
 
-/** Nodes that work on the chain like all others, and whose sickness shows only in their logs or when they stop. */
+/** Nodes that follow the chain normally, and whose defects show only in their logs or when they stop. */
 export const HEALTH_CASES: readonly SelftestCase[] = [
   {
     name: "panic-in-task",

@@ -13,7 +13,7 @@ import { SIGNAL_EXIT } from "../exit-codes.ts";
 import { listenForSignals } from "../interrupts.ts";
 import type { Output } from "../output.ts";
 
-/** The holder ends both its outputs with this text once the network is up. */
+/** The holder writes this text last to standard output and standard error, once the network is up. */
 const UP = "\0\0up\n";
 
 /** What the holder must know of the terminal that shows its standard error. */
@@ -58,7 +58,7 @@ async function show(from: Readable, to: Output): Promise<boolean> {
   return false;
 }
 
-/** Lets the command line end. Whatever this process writes later is lost. */
+/** Tells the process that started the holder to exit. Any later output of the holder is lost. */
 export function sayUp({ output, errors }: CliContext): void {
   for (const stream of [errors, output]) stream.write(UP);
 }

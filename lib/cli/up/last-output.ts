@@ -19,7 +19,7 @@ const LINE_LENGTH = 300;
 const DRAIN_MS = 2_000;
 
 export class LastOutput {
-  /** The command's standard output and standard error. A terminal stays its own, so that it keeps its colours. */
+  /** The command's standard output and standard error. A terminal is passed on directly, to keep the colours. */
   readonly stdio: readonly [number, number];
   readonly #readers: Socket[] = [];
   readonly #writeEnds: number[] = [];
@@ -29,7 +29,7 @@ export class LastOutput {
   constructor() {
     const output = this.#copyTo(process.stdout);
     const [first, second] = [fstatSync(1), fstatSync(2)];
-    // With two pipes, lines that go to one place would lose their order.
+    // Share one pipe if both outputs go to the same place, because two pipes would reorder the lines.
     const isOnePlace = output !== 1 && first.dev === second.dev && first.ino === second.ino;
     this.stdio = [output, isOnePlace ? output : this.#copyTo(process.stderr)];
   }
@@ -44,7 +44,7 @@ export class LastOutput {
     do await pause(systemClock, DRAIN_MS, drained.signal);
     while (!drained.signal.aborted && open.some((reader) => !reader.closed && reader.isPaused()));
     for (const reader of open) reader.destroy();
-    // A line that lacks its start could have the rest of a secret.
+    // Drop a first line that was cut, because it could begin with the end of a secret.
     const lines = stripVTControlCharacters(this.#kept.toString())
       .split(/[\r\n]+/)
       .slice(this.#isCut ? 1 : 0);
@@ -74,7 +74,7 @@ export class LastOutput {
   }
 }
 
-/** Shortens a line whose secrets are hidden. */
+/** Shortens a line. Hide its secrets first. */
 export function shortLine(line: string): string {
   return line.length > LINE_LENGTH ? `${line.slice(0, LINE_LENGTH)}...` : line;
 }

@@ -46,7 +46,7 @@ const NOT_FOUND = 127;
 const NOT_EXECUTABLE = 126;
 /** The run's own limit is this much later than the command's, which leaves time to end the command. */
 const SPARE_MS = 60_000;
-/** Node control brings this check, and the user hasn't asked for it. */
+/** Enabling node control adds this check, although the user hasn't asked for it. */
 const countsFaults = isExpectationThat("countsSkippedFaults");
 const LABEL = "up:command";
 /** These checks need neither a workload nor a run of some length. */
@@ -89,12 +89,12 @@ export class UserCommand {
       expectations: [steps, ...standing],
     };
     const customs = { ...network.customs, steps: (tools: Steps) => this.#step(tools) };
-    // The command's limit is in real time, so skips come on top of it.
+    // The command's limit is in real time, so add the time that a fast clock may skip.
     const whole = plan.clock ? { ...plan, durationMs: plan.durationMs + MOST_SKIPPED_MS } : plan;
     return { ...network, plan: whole, customs, digest: digestOf(whole), forecast: forecast(plan, kind, registry) };
   }
 
-  /** Ends the command on an interrupt. Returns the run's interrupt, which follows later: a clean-up may need the nodes. */
+  /** Ends the command on an interrupt. Returns a signal that aborts the run later: a clean-up may need the nodes. */
   endsBefore(interrupt: AbortSignal): AbortSignal {
     const later = new AbortController();
     interrupt.addEventListener("abort", () => {

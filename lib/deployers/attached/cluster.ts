@@ -58,7 +58,7 @@ export async function remoteControlOf(folder: string): Promise<RemoteControl | u
 }
 
 const POLL_MS = 1_000;
-/** The checks excuse a fault from the time at which this run learns of it. */
+/** The polling interval is short, because checks excuse a fault only from the time at which this run learns of it. */
 const FOLLOW_MS = 200;
 const CALL_TIMEOUT_MS = 2_000;
 /** A node that isn't a local process counts as down if it hasn't responded for this long. */
@@ -72,7 +72,7 @@ interface Member extends AttachedNode {
   process?: NodeProcess;
   /** This run's own pauses are recorded by its node control. */
   pausedBy: "run" | "call" | null;
-  /** The last start that has ended, as the network's runner counts them. Absent until that was asked. */
+  /** The number of the node's last start that has ended, as the network's runner counts. Absent until first queried. */
   endedStart?: number;
   /** Number of starts. A node that responds again after an outage counts as restarted. */
   start: number;
@@ -180,7 +180,7 @@ export class AttachedCluster extends BackendCluster<Member> {
     return done;
   }
 
-  /** Records what the network's runner has seen or done since the last time, for this run or for any other caller. */
+  /** Records what the network's runner has seen or done since the last poll, whether for this run or another caller. */
   #follow(url: string, signal?: AbortSignal): Promise<void> {
     return this.#inTurn(async () => {
       const { nodes, links } = await callControl(url, "conditions", { signal });
@@ -212,7 +212,7 @@ export class AttachedCluster extends BackendCluster<Member> {
     });
   }
 
-  /** Reports nodes that go down or come back, until the signal aborts. Without their runner, it polls each of them. */
+  /** Reports nodes that go down or come back, until the signal aborts. Polls each node if their runner is gone. */
   async watch(signal: AbortSignal): Promise<void> {
     const url = this.#own?.control?.url;
     while (!signal.aborted) {

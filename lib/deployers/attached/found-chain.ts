@@ -31,7 +31,7 @@ export async function findRoot(
   const recent = new RecentBlocks(signal);
   const tips = await Promise.all(nodes.map(async (node) => ({ node, info: await node.client.info({ signal }) })));
   const chains: { node: FoundNode; root: SeenBlock }[] = [];
-  // One node after the other, because the first one's blocks are also most of the others'.
+  // Read the nodes one at a time, because the blocks fetched from the first cover most blocks of the others.
   for (const { node, info } of tips) chains.push({ node, root: await finalBlock(node, info, recent, signal) });
   const lowest = must(chains.toSorted((a, b) => a.root.height - b.root.height)[0], "a node to attach to");
   const { root } = lowest;

@@ -45,7 +45,7 @@ export function* candidatesOf(runId: string, names: readonly string[], host: str
   }
 }
 
-/** Returns the addresses of an exported project. It boots later and reserves nothing, so no run may ever take them. */
+/** Returns the addresses of an exported project. It reserves nothing, so they are from a range that runs never use. */
 export function exportAddresses(runId: string, names: readonly string[]): Candidate {
   const cell = addressHash(runId) % EXPORT_CELLS;
   return candidateAt(2 * (CELLS + cell), { host: "127.0.0.1", port: FIRST_EXPORT_PORT + cell * CELL_PORTS }, names);

@@ -106,9 +106,9 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
       const { binding } = access;
       const { engine, imageOf, subnets, ...networks } = must(reserved, "the reservation");
       const delivered = await deliver(context, { imageOf, nodes: access, networks }, signal);
-      // Nodes that only know their relays couldn't find each other after the run.
+      // Write no compose file with relays: the nodes know only the relays' addresses, which are gone after the run.
       if (!isRelayed) {
-        // Only a run can start services in their order.
+        // Leave out services, because only the runner can start them in the right order.
         const specs = delivered.flatMap(({ planned, spec }) => (isService(planned) ? [] : [spec]));
         const content = await composeFile({ runId, subnets, nodes: specs });
         await writeNodeFiles(folder, [{ path: COMPOSE_FILE, content }]);

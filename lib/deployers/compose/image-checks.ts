@@ -5,10 +5,7 @@ import type { ImageChecks } from "../../model/backend/deployer.ts";
 import type { Spawner } from "../../model/backend/spawner.ts";
 import { dockerRunner, type Variables } from "../../nodes/real/ask-program.ts";
 
-/**
- * Runs the checks of a program in containers that are removed with the run, even if it ends before its deployment
- * exists.
- */
+/** Runs a program's checks in containers. They are removed with the run, even if the run ends before it deploys. */
 export function openImageChecks(runId: string, spawner: Spawner, env: Variables): ImageChecks {
   const run = dockerRunner(runId, env);
   const checks: Promise<unknown>[] = [];

@@ -93,7 +93,7 @@ async function makeNetworks(
   return { nodes, peers: `${project}_peers`, control: `${project}_control`, subnets };
 }
 
-/** The option of a network whose containers reach only the host. */
+/** The network option that lets containers reach only the host, and not each other. */
 const KEPT_APART = { "com.docker.network.bridge.enable_icc": "false" } as const;
 
 /** Settings of a run's two networks, whether this program or the compose tools create them. */

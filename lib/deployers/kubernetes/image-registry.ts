@@ -25,7 +25,7 @@ export class ImageRegistry {
   async has(image: LocalImage): Promise<boolean> {
     const [repository, tag] = this.#locate(image);
     const isThere = await hasTag(repository, tag);
-    // If the user may neither read nor push, the image may still be there for the cluster. So that is an error here.
+    // If reading was denied, the image may still exist. Try an upload, which throws if the user may not push either.
     if (repository.wasDenied) await repository.ask("blobs/uploads/", { method: "POST" }, [202]);
     return isThere;
   }

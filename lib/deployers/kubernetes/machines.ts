@@ -95,14 +95,14 @@ export class Machines {
   async #followUp(pod: Pod, supervisor: SupervisorClient, began: number, fails: Promise<boolean>): Promise<void> {
     const { clock } = this.#api;
     const hasFailed = await fails;
-    // The pause limits the probes. It also lets the cluster report a container that has crashed.
+    // The pause limits the rate of probes. It also gives the cluster time to report a crashed container.
     await pause(clock, hasFailed ? 2 * HEARTBEAT_MS : HEARTBEAT_MS / 4, this.#signal);
     if (!hasFailed || !pod.runsProgram || this.#signal.aborted) return;
     void podRoute(this.#api).compare(supervisor);
     await this.#recordAway([pod.machine], began);
   }
 
-  /** Returns the smallest offset that the readings prove. The supervisor read its clock between question and answer. */
+  /** Returns the smallest clock offset that fits the readings. Each was taken between a request and its response. */
   async #aheadMs(supervisor: SupervisorClient): Promise<number> {
     let [least, most] = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
     for (let reads = 0; reads < CLOCK_READS; reads++) {
@@ -131,7 +131,7 @@ export class Machines {
       void this.#recordAway(this.silent, this.#api.clock.now() - ms - SILENT_LOOKS * HEARTBEAT_MS);
   }
 
-  /** Names the machines only if the API server has answered meanwhile, since it is on the way to all of them. */
+  /** Records an outage. Blames the machines only if the API server was up, because all requests pass through it. */
   async #recordAway(machines: readonly string[], since: number): Promise<void> {
     const { clock } = this.#api;
     if (!(await this.#api.answers())) this.#apiFailedAt = clock.now();

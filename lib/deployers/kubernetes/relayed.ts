@@ -1,4 +1,4 @@
 import type { Capability } from "../../model/backend/capability.ts";
 
-/** The faults that a NetworkPolicy can't make. */
+/** The faults that need relays, because a NetworkPolicy can't inject them. */
 export const RELAYED: readonly Capability[] = ["link.delay", "link.loss", "link.bandwidth", "clock.offset"];

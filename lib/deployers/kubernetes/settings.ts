@@ -17,7 +17,7 @@ export type PodPlan = Pick<Plan, "kubernetes" | "nodeKind"> & {
   readonly topology: Pick<Plan["topology"], "nodes" | "limits">;
 };
 
-/** This variable passes the settings that a client has found out to the runner in its Job. */
+/** This variable passes the settings that the client has determined to the runner in the Job. */
 const JOB_SETTINGS = "NOMOS_RUN_JOB_SETTINGS";
 
 export function jobSettings({ ownImage: image, pullSecrets }: PodSettings): Record<string, string> {

@@ -36,9 +36,9 @@ export class SupervisorClient {
   machine: MachineReading | undefined;
   /** The number of updates so far. */
   updates = 0;
-  /** Set it before `follow` if the program must run on without a follower. */
+  /** Set this before `follow` if the program must keep running when nobody follows its output. */
   isKept = false;
-  /** Receives the watched answers that have changed. It gets none when the updates stop. */
+  /** Receives the changed answers to watched requests. It is called with an empty list when the updates stop. */
   onAnswers: (answers: readonly WatchedAnswer[]) => void = () => undefined;
   readonly namespace: string;
   readonly pod: string;
@@ -99,7 +99,7 @@ export class SupervisorClient {
 
   /** Streams output and state changes until the signal aborts. After a disconnect, resumes where it left off. */
   async follow(receive: (output: Buffer, state: ProgramState) => Promise<void>, signal: AbortSignal): Promise<void> {
-    // Once the program runs, the requests to it show a blocked route. Until then, only this stream can.
+    // Until the program runs, only this stream can reveal a blocked route. After that, requests to the program do.
     const started = new AbortController();
     let heard = 0;
     const isSilent = () => {
@@ -141,7 +141,7 @@ export class SupervisorClient {
     if (build !== undefined && answers.length > 0) this.onAnswers(answers);
   }
 
-  /** Compares the routes while a request stays unanswered. A firewall may drop it without any error. */
+  /** Compares the routes while a request stays unanswered. A firewall may drop a request without any error. */
   async #findRoute(signal: AbortSignal, isSilent = () => true): Promise<void> {
     for (;;) {
       await pause(this.#api.clock, PATIENCE_MS, signal);

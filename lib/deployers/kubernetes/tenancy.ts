@@ -46,7 +46,7 @@ export class Tenancy {
   readonly api: KubeApi;
   readonly place: PlaceRecord & { readonly part?: RunPart };
   readonly release: Release;
-  /** The rights that the user has, of those that only some runs need. */
+  /** The optional permissions that the user has. Only some runs need them. */
   readonly optionalRules: readonly Rule[];
   /** Ensures that only this run can control its supervisors. */
   readonly token = randomUUID();
@@ -181,8 +181,8 @@ export class Tenancy {
   }
 
   /**
-   * In a Job, returns the Job's Lease, or the worker's pod. It owns the network, so the network is removed even if the
-   * pod is killed.
+   * In a Job, returns the owner of the network: the Job's Lease, or the worker's pod. The cluster then removes the
+   * network even if the pod is killed.
    */
   async #jobOwners(): Promise<V1OwnerReference[]> {
     const worker = this.#options.env[JOB_OWNER];

@@ -47,7 +47,7 @@ export class WatchedTransport implements Transport {
       const answer = this.#answers.get(this.#current.get(route) ?? "");
       if (answer) return this.#responseOf(request, answer);
     }
-    // The pushed answer may be older than this one, and a node must never seem to go back.
+    // The pushed answer may be older than the direct one, so stop using it. A node must never seem to go back.
     return await this.#askDirectly(request).finally(() => this.#current.delete(route));
   }
 

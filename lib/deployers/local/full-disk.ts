@@ -16,13 +16,13 @@ export function findPrlimit(): string | null {
   return findTool("prlimit", { PATH: "/usr/bin:/bin:/usr/local/bin:/run/current-system/sw/bin" });
 }
 
-/** Lets a process survive the limit. By default, a signal would end it at its first write, and its log would stop too. */
+/** Wraps a command so that it survives the file size limit. Otherwise SIGXFSZ would kill it, and its log would stop. */
 export function readyForFullDisk(spec: SpawnSpec, isFull: boolean): SpawnSpec {
   const script = `trap "" XFSZ; ${isFull ? "ulimit -S -f 0; " : ""}exec "$@"`;
   return { ...spec, command: "/bin/sh", args: ["-c", script, "sh", spec.command, ...spec.args], pipesLog: true };
 }
 
-/** Sets the limit, or raises it to the hard one. Does nothing to a process that has ended. @throws CodedError */
+/** Sets a process's file size limit to 0 or to the hard limit, unless the process has ended. @throws CodedError */
 export async function setFull(pid: number, isFull: boolean): Promise<void> {
   const hard = limitsOf(pid)?.hard;
   if (hard === undefined) return;
@@ -35,7 +35,7 @@ export async function setFull(pid: number, isFull: boolean): Promise<void> {
   }
 }
 
-/** Asks the kernel whether a process can't write. */
+/** Returns true if the kernel reports a file size limit of 0 for a process. */
 export function isFull(pid: number): boolean {
   return limitsOf(pid)?.soft === "0";
 }

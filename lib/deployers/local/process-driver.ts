@@ -24,7 +24,7 @@ import { describeTaken } from "./reserve.ts";
 
 /** Exit code of a node that could not listen on one of its ports; its log says `NR-NODE-PORT`. */
 const EXIT_PORT_TAKEN = 3;
-/** The folder, within a node's own, that has the state which a power cut leaves. */
+/** The subfolder of a node's folder that holds the state that would survive a power cut. */
 const DURABLE = ".durable-state";
 
 /** Controls a node that runs as a local process. */
@@ -130,7 +130,7 @@ export class ProcessDriver implements NodeDriver {
     return usage && { ...usage, ...(await this.#diskUsage()) };
   }
 
-  /** Returns nothing if the node deletes a folder or file while they are listed. The next sample has the size again. */
+  /** Measures the node's disk use. Returns no size if the node deletes a file meanwhile; the next sample has one. */
   async #diskUsage(): Promise<{ readonly diskBytes?: number }> {
     const { home, rendered } = this.#node;
     try {

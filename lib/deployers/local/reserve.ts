@@ -11,7 +11,7 @@ const BATCH_SIZE = 64;
 /** Addresses that belong to this run until it releases them. */
 export interface Reservation extends Candidate {
   release(): Promise<void>;
-  /** Asks the run's own listeners, because another run may listen on the same addresses right after the release. */
+  /** Checks this run's own listeners, because another run may listen on the same addresses right after the release. */
   isHeld(): boolean;
 }
 

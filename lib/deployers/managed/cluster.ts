@@ -33,7 +33,7 @@ export interface ManagedClusterOptions {
   openTransport(node: BoundNode): Transport;
   /** Returns the link conditions that the nodes must apply themselves. Set only if drivers filter traffic. */
   ownLinks?(links: readonly LinkCondition[]): readonly LinkCondition[];
-  /** Makes faults in place of the drivers and the nodes. */
+  /** If set, the relays inject faults instead of the drivers and the nodes. */
   readonly relays?: Relays | undefined;
   readonly joinPeer?: Cluster["joinPeer"];
 }

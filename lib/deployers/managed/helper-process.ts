@@ -24,7 +24,7 @@ interface NamedHelper extends Helper {
   readonly code: ErrorCode;
 }
 
-/** A process of this program that serves one run. The guardian owns it, so it lives no longer than the nodes. */
+/** A nomos-run process that serves one run. The guardian owns the process, so it doesn't outlive the nodes. */
 export class HelperProcess {
   readonly #context: DeployContext;
   readonly #helper: NamedHelper;

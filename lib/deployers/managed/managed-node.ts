@@ -42,7 +42,7 @@ export class ManagedNode extends BackendNode<NodeLife> {
   #starts = 0;
   /** The settings that were last written to the node's files. */
   #rendered = { conditions: CLEAR_CONDITIONS, settings: this.settings };
-  /** A node stores the links that it was sent, and starts with them unless its files name others. */
+  /** A node stores the link conditions that it receives, and restarts with them unless its files give others. */
   #mayHaveStoredLinks = false;
   /** Aborts when the run is being removed. */
   readonly #removing = new AbortController();
@@ -145,7 +145,7 @@ export class ManagedNode extends BackendNode<NodeLife> {
   /** Starts the node with the same addresses as before. @throws CodedError if an address was taken */
   protected async begin(cause: "run" | "fault"): Promise<void> {
     const { planned, events, clock, restMs } = this.#options;
-    // A service always starts after the nodes, and no fault is behind that.
+    // A service always starts after the nodes, so its first start counts as the run's and not as a fault's.
     const by = isService(planned) && this.#starts === 0 ? "run" : cause;
     const rest = this.#endedAt + restMs - clock.now();
     if (rest > 0) await clock.sleep(rest, this.#removing.signal);

@@ -95,7 +95,7 @@ export class NodeLife {
     await this.kill();
   }
 
-  /** Says how the node took the request to stop. Undefined without a request, or if something else ended the node. */
+  /** Describes how the node reacted to the stop request. Undefined without a request, or if something else ended it. */
   stopOf({ code, signal, why }: NodeExit, endedAt: number): NodeStop | undefined {
     if (!this.#request || why !== undefined || (code === null && signal === null)) return undefined;
     const { at, isOverdue } = this.#request;

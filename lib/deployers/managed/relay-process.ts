@@ -41,7 +41,7 @@ export class RelayProcess implements Relays {
       const ends = Object.fromEntries(this.links ? neighbours.map((peer) => [peer, anyPort]) : []);
       const source = { host: bound.host, port: bound.peerPort };
       const front = { target: { host: bound.host, port: bound.testingPort }, at: anyPort };
-      // Services know only the API of a chain's node.
+      // Relay only the API port of a chain's node, because services use no other.
       const isOwn = isService(planned) || nodeKind.program.needsGates;
       const ports = isOwn ? [bound.apiPort, bound.testingPort, bound.peerPort] : [bound.apiPort];
       return {

@@ -5,16 +5,13 @@ import type { FilteredPeer } from "../../model/backend/cluster.ts";
 import type { DeployContext } from "../../model/backend/deployer.ts";
 import { isService } from "../../model/service.ts";
 
-/** The tasks of a run's relays. */
+/** What the relays must do in a run. */
 export interface RelayTasks {
   /** True if the relays carry all packets between nodes, and so inject all link faults. */
   readonly links: boolean;
   /** True if the relays serve each node its own time. */
   readonly clocks: boolean;
-  /**
-   * Set if the relays carry the connections of services and custom nodes. Returns the host that stands for a member's
-   * own.
-   */
+  /** Set if relays carry the connections of services and custom nodes. Maps a member's host to that of its relay. */
   readonly gateOf?: ((host: string) => string) | undefined;
 }
 

@@ -63,7 +63,7 @@ export class SimulatedNode extends BackendNode<Life> {
   #starts = 0;
   #paused: PromiseWithResolvers<void> | null = null;
   #clockOffsetMs: number;
-  /** What a power cut would leave of the disk. Set while that is volatile. */
+  /** The disk contents that would survive a power cut. Set while the disk is volatile. */
   #durable: VirtualDisk | undefined;
 
   constructor(options: SimulatedNodeOptions) {

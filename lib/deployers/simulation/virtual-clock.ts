@@ -10,8 +10,8 @@ import type { SimulatedTime, Standstill } from "../../model/backend/deployer.ts"
 const GRACE_MS = 2_000;
 
 /**
- * Code that does more than this within one ms of virtual time is in a busy loop. A normal run with 200 nodes sleeps for
- * no time once or twice, and schedules one event for the present for each link that a partition cuts.
+ * Code that exceeds one of these counts within one ms of virtual time is in a busy loop. A normal run with 200 nodes
+ * sleeps for no time once or twice, and schedules one event for the present for each link that a partition cuts.
  */
 const MOST_IDLE: Readonly<Record<Standstill, number>> = { sleeps: 100_000, events: 1_000_000, reads: 20_000_000 };
 
@@ -41,7 +41,7 @@ export class VirtualClock implements SimulatedTime {
     this.#now = start;
   }
 
-  /** @throws CodedError NR-SIM-STANDSTILL to a loop that waits for the time without sleeping; nothing else ends it */
+  /** @throws CodedError NR-SIM-STANDSTILL to end a loop that polls the time without sleeping */
   now(): number {
     if (this.#countIdle("reads")) {
       this.#idle.reads = 0;
@@ -141,7 +141,7 @@ export class VirtualClock implements SimulatedTime {
     return work;
   }
 
-  /** Counts something that lets no time pass. Returns true if it has happened so often that the code is in a loop. */
+  /** Counts an action that takes no virtual time. Returns true if the count shows that the code is in a busy loop. */
   #countIdle(what: Standstill): boolean {
     if (this.#now >= this.#idleSince + 1) {
       this.#idleSince = this.#now;

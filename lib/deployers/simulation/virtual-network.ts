@@ -43,7 +43,7 @@ interface Node {
   tickAt: number;
   /** How many more records the node writes before it crashes. Infinity if no crash is planned. */
   recordsLeft: number;
-  /** Set if the node dies after the records of its next step that has any, before that step's messages. */
+  /** Set if the node must die in the next step that writes records: after the write, before it sends messages. */
   onLastWrite?: (() => void) | undefined;
   /** Inputs that arrived during a pause; null if it isn't paused. */
   waiting: Input[] | null;
@@ -177,8 +177,8 @@ export class VirtualNetwork {
   }
 
   /**
-   * Lets a node die between its next write and the messages that follow, and calls back then. A call without a callback
-   * cancels the kill.
+   * Kills a node between its next write and the messages that follow, and then calls `onKilled`. A call without a
+   * callback cancels the kill.
    */
   killAtWrite(name: string, onKilled?: () => void): void {
     this.#node(name).onLastWrite = onKilled;
@@ -296,7 +296,7 @@ export class VirtualNetwork {
     try {
       const step = node.machine.handle(input, this.#timeOf(node));
       this.#apply(name, node, step);
-      // A node that died in this step has answered nobody.
+      // If the node died in this step, it has sent no answer.
       return node.machine ? step.outputs : [];
     } catch (error) {
       this.#crash(name, error);

@@ -1,4 +1,4 @@
-/** A node's own blocks show whether it takes back the transactions of a branch that it leaves, whoever has sent them. */
+/** Checks from a node's own blocks that it returns the transactions of an abandoned branch to its mempool. */
 import type { HeaderId } from "../../model/chain/types.ts";
 import type { SeenEvent } from "../../model/evidence/folds/chain.ts";
 import { atTime, counted } from "../../model/evidence/text.ts";
@@ -6,12 +6,12 @@ import type { Violation } from "../../model/verdict.ts";
 import { ROOMY } from "../judging/resends.ts";
 import { breach, type Facts, isOnlineAt, moves, short } from "./facts.ts";
 
-/** A node puts the transactions back a moment after it has changed its tip. In ms. */
+/** A node returns the transactions to its mempool within this time after it changes its tip, in ms. */
 const RETURN_MS = 500;
 /** The run's view of a node can be this old, in ms. */
 const STALE_MS = 2_000;
 
-/** A leader's next block has the transactions of its abandoned blocks, except for as many as it logs as removed. */
+/** A leader's next block must contain the transactions of its abandoned blocks, minus as many as it logs as removed. */
 export function* abandonedTransactionsReturn(facts: Facts): Iterable<Violation> {
   if (!facts.protocol.isPlanned) return;
   const proposals = Map.groupBy(facts.all("block.proposed"), ({ node }) => node);
@@ -48,7 +48,7 @@ export function hadRoom(facts: Facts, { block, txs }: SeenEvent): boolean {
   return txs.length === 0 || (txs.length < ROOMY.txs && bytes < ROOMY.bytes);
 }
 
-/** Returns the transactions that the chain of one tip has, and that of another lacks. None if a block is unknown. */
+/** Returns the transactions in the chain of `tip` that aren't in that of `otherTip`; none if a block is unknown. */
 function onlyBelow({ blocks }: Facts, tip: HeaderId, otherTip: HeaderId): string[] {
   const ours = { id: tip, txs: new Set<string>() };
   const theirs = { id: otherTip, txs: new Set<string>() };

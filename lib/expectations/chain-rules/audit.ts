@@ -18,10 +18,10 @@ type Mismatch = Omit<EventData<"chain.mismatch">, "node" | "start">;
 const REQUEST_TIMEOUT_MS = 2_000;
 /** A node lists at most this many headers in one answer. */
 const MOST_HEADERS = 512;
-/** An audit reads no more blocks once they had this many transactions, because decoding them costs the runner time. */
+/** An audit stops reading blocks after this many transactions, because decoding them costs the runner time. */
 const MOST_TRANSACTIONS = 500;
 
-/** Asks nodes about their chains by other routes than the feed does, and records the answers that don't fit. */
+/** Queries nodes about their chains by routes that the block feed doesn't use, and records inconsistent answers. */
 export class Auditor {
   /** The number of answers that were compared. */
   answers = 0;
@@ -103,7 +103,7 @@ export class Auditor {
     }
   }
 
-  /** Warns about a node that fails to answer only for a block. Other checks report a node that answers nothing. */
+  /** Warns about a node that answers other requests but not one for a block. Other checks report a silent node. */
   async #warnOfSilence(node: RunningNode, { id, height }: SeenBlock, call: Call): Promise<void> {
     if (!(await this.ask(node, call.signal, () => node.client.info(call)))) return;
     const text = `${node.planned.name} didn't serve its final block ${short(id)} at height ${height}, so its old blocks are unchecked`;
@@ -165,7 +165,7 @@ export class Auditor {
     return [];
   }
 
-  /** Asks for the final blocks from the slot after a block's parent to its own. That is the block alone, if it is final. */
+  /** Requests the final blocks in the slots after a block's parent, up to its own. Only that block may be returned. */
   async #finalBySlot(
     node: RunningNode,
     { lib }: ChainInfo,
@@ -202,7 +202,7 @@ export class Auditor {
     return [{ about: "better-branch", block: better.id, said, seen: `height ${better.height}` }];
   }
 
-  /** Draws blocks of a chain. Its last entry is the root, which may be the genesis: no node serves that. */
+  /** Picks random blocks of a chain. Skips its last entry, the root, which may be the genesis that no node serves. */
   #sample(chain: readonly SeenBlock[], count: number): readonly SeenBlock[] {
     const blocks = chain.slice(0, -1);
     if (blocks.length <= count) return blocks;

@@ -22,7 +22,7 @@ const LEAST_BLOCKS = 4;
 /** A network without faults delivers at least this share of an epoch's messages. */
 const DELIVERED = 0.8;
 
-/** The judged epochs that a provider has served since its last proof. */
+/** A provider's missed proofs: the judged epochs that it has served since its last proof. */
 interface Misses {
   readonly node: string;
   readonly epochs: readonly number[];

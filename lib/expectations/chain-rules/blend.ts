@@ -91,7 +91,7 @@ export function* membersMatchLedger(facts: Facts): Iterable<Violation> {
   const epochs = epochsOf(facts);
   for (const life of facts.lives.filter(({ isAltered }) => !isAltered)) {
     const own = facts.all("blend.seen").filter(({ node }) => node === life.node);
-    // A node takes the members when it goes online. If it is still catching up then, they are wrong until the next epoch.
+    // A node reads the member list when it goes online. If it is still catching up, the list is wrong for that epoch.
     const onlineAt = life.online?.t ?? 0;
     const tipThen = life.views.findLast(({ t }) => t <= onlineAt - NOTICE_MS) ?? life.views[0];
     const isBehind = (t: number) =>
@@ -161,7 +161,7 @@ export function* coresHavePeers(facts: Facts): Iterable<Violation> {
   }
 }
 
-/** A node carries out a provider's request that it has taken, unless a fault gets in the way. */
+/** A node must carry out a provider's request that it has accepted, unless a fault prevents that. */
 export function* requestsTakeEffect(facts: Facts): Iterable<Violation> {
   facts.tally(facts.all("fault.started").filter(({ kind }) => faultHas(kind, "asksProvider")).length);
   for (const dropped of facts.all("blend.dropped")) {

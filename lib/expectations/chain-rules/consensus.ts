@@ -45,7 +45,7 @@ function* finalMove(facts: Facts, before: View, after: View, ended?: Life): Iter
   }
 }
 
-/** A block becomes final when k blocks lie on it: never sooner, and no later once the node is online. */
+/** A block becomes final when k blocks follow it: never sooner, and no later once the node is online. */
 export function* finalBlocksAreDeep(facts: Facts): Iterable<Violation> {
   const { k } = facts.plan.consensus;
   for (const life of facts.lives.filter((one) => keepsPlan(facts, one))) {
@@ -57,7 +57,7 @@ export function* finalBlocksAreDeep(facts: Facts): Iterable<Violation> {
         continue;
       }
       const depth = height - libHeight;
-      // A node that has lost blocks keeps its final one. Another rule reports the loss.
+      // A node that has lost blocks keeps its last final block. Another rule reports the loss.
       const hasMoved = lib !== (life.views[i - 1] ?? view).lib;
       if (hasMoved) facts.tally();
       const isEarly = hasMoved && libHeight > 0 && depth < k;
@@ -85,7 +85,7 @@ export function* restartsKeepBlocks(facts: Facts): Iterable<Violation> {
   }
 }
 
-/** A node that is given a saved state goes on with its blocks. */
+/** A node that is restored from a snapshot must continue from the snapshot's blocks. */
 export function* restoredStatesLoad(facts: Facts): Iterable<Violation> {
   const renewals = [...facts.all("node.restored"), ...facts.all("node.wiped")];
   for (const { node, seq, snapshot, stored } of facts.all("node.restored")) {
@@ -172,12 +172,12 @@ function* steadyMoves(facts: Facts, life: Life): Iterable<readonly [View, View]>
   }
 }
 
-/** Returns the last view before this start that the node had time to store. */
+/** Returns the last view before this start that the node had time to write to its disk. */
 function storedView({ protocol: { storesWithinMs } }: Facts, { previous, isAltered }: Life): View | undefined {
   return previous && !isAltered && storesWithinMs !== undefined ? lastStored(previous, storesWithinMs) : undefined;
 }
 
-/** Returns what a node's log says about this start. Its lines can be matched only if each start has one. */
+/** Returns what a node logged about loading its chain at this start. This needs exactly one such line per start. */
 function loadOf({ all }: Facts, { node, start }: Life) {
   const loads = all("chain.logged").find((logged) => logged.node === node)?.loads ?? [];
   const starts = all("node.started").filter((started) => started.node === node);

@@ -27,7 +27,7 @@ export interface Life {
   isAltered: boolean;
 }
 
-/** What the rules are judged on. */
+/** The evidence that the rules judge. */
 export interface Facts extends Evidence {
   readonly protocol: EventData<"chain.protocol">;
   readonly slots: SlotClock;
@@ -77,7 +77,7 @@ export function foldLives(events: readonly RunEvent[]): readonly Life[] {
   const pauses = Map.groupBy(withCause(foldIntervals(events), "paused"), ({ node }) => node);
   const current = new Map<string, Life>();
   const programs = new Map<string, string | undefined>();
-  /** The nodes whose next start needn't go on from their last one. */
+  /** The nodes whose next start needn't continue from their previous state. */
   const renewed = new Set<string>();
   /** A power cut can begin before a node has answered for the first time since its start. */
   const volatileFrom = new Map<string, number | undefined>();
@@ -116,7 +116,7 @@ export function isOnlineAt({ online }: Life, view: View): boolean {
   return online !== undefined && online.seq < view.seq;
 }
 
-/** Returns true if this view is from the answer that first showed the node online. Their events follow each other. */
+/** Returns true if this view is from the answer that first showed the node online. The two events are consecutive. */
 export function cameWithOnline({ online }: Life, view: View): boolean {
   return online?.seq === view.seq - 1;
 }
@@ -134,7 +134,7 @@ export function lastStored(life: Life, storesWithinMs: number): View | undefined
   return life.views.findLast(({ t }) => runningMs(life, { from: t, to }) >= storesWithinMs);
 }
 
-/** Yields each of a start's views with the one before it. */
+/** Yields each pair of consecutive views of one start. */
 export function* moves({ views }: Life): Generator<readonly [View, View]> {
   for (const [i, after] of views.entries()) {
     const before = views[i - 1];

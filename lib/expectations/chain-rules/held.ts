@@ -10,7 +10,7 @@ import { ancestorAt, breach, type Facts, short } from "./facts.ts";
 
 /** The time in a node's log can differ from the run's by this much, in ms. */
 const SLACK_MS = 100;
-/** A node sets its clock by a time server, so a late answer can make it begin a slot this early, in ms. */
+/** A node sets its clock by a time server, so a late answer can make the node begin a slot this early, in ms. */
 const EARLY_MS = 500;
 
 /**

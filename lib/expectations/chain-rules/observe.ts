@@ -11,9 +11,9 @@ import { STREAMED_WITHIN_MS } from "./routes.ts";
 /** The pause between two audits is two slots, but at least this long. It grows with the transactions that were read. */
 const LEAST_PAUSE_MS = 1_000;
 const PAUSE_MS_PER_TRANSACTION = 50;
-/** The blocks that an audit reads again: usually, and after a restart or at the end. */
+/** The number of blocks that an audit reads again: normally, and after a restart or at the end. */
 const BLOCKS = { usual: 1, thorough: 8 } as const;
-/** In a large network, only so many nodes are streamed from, or audited at the end. */
+/** The maximum number of nodes whose streams are followed, and of nodes that are audited at the end. */
 const MOST_NODES = 8;
 /** The interval for polling whether a stream can be opened, or has caught up. */
 const LOOK_MS = 250;
@@ -135,7 +135,7 @@ async function readFinals({ events, feed, signal: over }: RunContext, { auditor,
   return odd > MOST_ODD_LINES ? "flooded" : "ended";
 }
 
-/** The last reading of old blocks gets this time, in ms. */
+/** The time limit for reading old blocks again at the end, in ms. */
 const REREAD_MS = 3_000;
 
 /** Audits a node before it stops, because the final audit won't see its present state. */

@@ -26,7 +26,7 @@ interface Use {
   /** The bytes of this epoch so far, and the moving average of the bytes of the earlier epochs. */
   readonly bytes: Range;
   readonly averageBytes: Range;
-  /** The range of the factor by which each epoch that ended with this block has changed the price of storage. */
+  /** For each epoch that ended with this block, the range of the factor by which it changed the storage price. */
   readonly factors: readonly Range[];
 }
 
@@ -78,7 +78,7 @@ function both(at: (end: 0 | 1) => number): Range {
   return [at(0), at(1)];
 }
 
-/** Follows the use along every branch. A block is always seen after its parent. */
+/** Computes the use of gas and storage after each block of every branch. A block is always seen after its parent. */
 function usesOf({ all, blocks, protocol }: Facts): ReadonlyMap<HeaderId, Use> {
   const used = new Map(all("block.used").map((event) => [event.block, event]));
   const epochOf = (block?: SeenEvent) => Math.floor((block?.slot ?? 0) / (protocol.epochs?.slots ?? Infinity));

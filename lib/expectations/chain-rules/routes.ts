@@ -152,7 +152,7 @@ function* wrongLines(facts: Facts, { life, lines }: Stream): Iterable<Violation>
         : height;
     if (finalHeight < height && !facts.isAttached) {
       const did = `streamed height ${height} as final ${atTime(t)}, but its last final block was still at height ${finalHeight} later`;
-      // Older runs don't say when they asked for a report, so a busy machine can make it look late.
+      // Older runs don't record when they queried the node, so on a busy machine its answer can look later than it was.
       yield { ...breach("final-stream-early", lastBelow ?? line, did, { block, height }), lateSinceMs: t };
     }
   }

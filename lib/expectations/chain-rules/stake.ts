@@ -7,7 +7,7 @@ import type { Epochs } from "../../model/node/chain-rules.ts";
 import type { Violation } from "../../model/verdict.ts";
 import { breach, type Facts, short } from "./facts.ts";
 
-/** Each change of epoch begins with the estimate that the change before it has made, on some branch. */
+/** In each epoch, a node must use the stake estimate that was computed for that epoch on some branch. */
 export function* estimatesCarryOver({ all, slots, tally }: Facts): Iterable<Violation> {
   const made = Map.groupBy(
     all("chain.logged").flatMap(({ estimates }) => estimates),
@@ -43,7 +43,7 @@ export function* estimatesFollowBlocks(facts: Facts): Iterable<Violation> {
     const epoch = Math.floor((parent?.slot ?? 0) / epochs.slots);
     const passed = Math.floor(slot / epochs.slots) - epoch;
     if (!parent || passed <= 0) continue;
-    // The node that showed the block has applied it. Its lines about rival blocks of that slot needn't fit.
+    // The node that reported the block has applied it. Its log lines about rival blocks of that slot needn't match.
     const lines = logs.get(node)?.filter((line) => line.slot === slot && line.fromEpoch === epoch) ?? [];
     const filled = filledSlots(facts, uncles, parent, epoch * epochs.slots, epochs);
     const [line] = lines;

@@ -10,7 +10,7 @@ import { breach, type Facts } from "./facts.ts";
 /** A start or a change of the links is recorded within this time after it happens, in ms. */
 const RECORDED_WITHIN_MS = 2_000;
 
-/** A node that comes with an empty disk, or says that it bootstraps, does so for the whole period of the plan. */
+/** A node that starts with an empty disk, or reports that it bootstraps, must bootstrap for the plan's whole period. */
 export function* bootstrapsLast({ all, lives, plan, tally }: Facts): Iterable<Violation> {
   const periodMs = bootstrapMs(plan);
   // A step or a patch may give a node another period.
@@ -47,7 +47,7 @@ export function* downloadsComeFirst({ all, lives, plan, tally, timeline }: Facts
     const life = lives.find((one) => one.node === node && one.start === start);
     const until = Math.min(healedAt - RECORDED_WITHIN_MS, life?.ended?.t ?? Infinity);
     const led = all("block.proposed").find((one) => one.node === node && (one.at ?? 0) > t);
-    // A node that has final blocks calls itself online even while it downloads, so only a block that it makes shows
+    // A node that has final blocks reports itself online even while it downloads. Only a block that it makes proves
     // that it is online.
     const online = life?.views[0]?.libHeight === 0 ? life.online : undefined;
     const atMs = Math.min(online?.t ?? Infinity, led?.at ?? Infinity);

@@ -60,7 +60,7 @@ function clockErrorMs({ all, slots }: Facts): number | null {
   return Math.max(slots.slotMs / 2, SAME_CLOCK_MS) + (isElsewhere ? OTHER_CLOCK_MS : 0);
 }
 
-/** A leader's block is higher than the tip that it had shown before that block's slot. */
+/** A leader's block must be higher than the tip that the leader reported before the block's slot. */
 export function* leadersBuildOnTheirTips(facts: Facts): Iterable<Violation> {
   const { all, blocks, events, slots } = facts;
   const errorMs = clockErrorMs(facts);
@@ -86,10 +86,10 @@ export function* leadersBuildOnTheirTips(facts: Facts): Iterable<Violation> {
   }
 }
 
-/** Returns, for each node, the latest time that its clock may have shown up to a time on the run's clock. */
+/** Returns a function that gives the latest time that a node's clock may have shown by time `t` of the run. */
 function clocksOf({ all, plan, timeline }: Facts): (node: string) => (t: number) => number {
   const changes = Map.groupBy(all("node.clock"), ({ node }) => node);
-  // A real node learns of a change with its next request, and one request may get lost.
+  // A real node learns of a clock change with its next time request, and one request may get lost.
   const lagMs = nodeKindHas(plan.nodeKind, "isEmbedded")
     ? 0
     : 2 * (plan.chain?.settings?.timeRequestMs ?? TIME_REQUEST_MS);
@@ -111,7 +111,7 @@ function clocksOf({ all, plan, timeline }: Facts): (node: string) => (t: number)
 
 /** On a busy machine, a block may take this long to be made and seen. */
 const BUSY_MS = 5_000;
-/** Nodes that estimate the total stake win at least this share of their slots while the estimate is too high. */
+/** While their estimate of the total stake is too high, nodes still win at least this share of their usual slots. */
 const LEAST_PACE = 0.5;
 
 /** While nodes with stake are running, no gap between blocks is longer than chance explains. */
@@ -145,8 +145,8 @@ export function* chainMoves(facts: Facts): Iterable<Violation> {
 }
 
 /**
- * Yields the times at which a node's chain grew. The runner doesn't see that while it reads earlier blocks over a slow
- * path, or while a pod's answers are on their way. The slots of the blocks then tell.
+ * Yields the times at which a node's chain grew. The runner sees growth late if it reads earlier blocks over a slow
+ * path, or if a pod's answers are delayed. The times then come from the blocks' slots too.
  */
 function* growthsOf({ all, blocks, slots }: Facts, life: Life): Iterable<number> {
   const isInPod = all("node.started").some(({ node, machine }) => node === life.node && machine !== undefined);

@@ -1,4 +1,4 @@
-/* Finds the samples that broke a limit on a metric, and what was going on when they were taken. */
+/* Finds the samples that broke a limit on a metric, and the likely cause of each. */
 
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { TimedSample } from "../../model/evidence/folds/samples.ts";
@@ -17,7 +17,7 @@ export interface BrokenMetric {
   readonly isTooHigh: boolean;
 }
 
-/** Returns the limits on metrics whose metrics in this judgement are beyond them. */
+/** Returns the limits on metrics that this judgement's `figures` violate. */
 export function brokenMetrics(
   { figures }: Pick<Judgement, "figures">,
   { metrics = [] }: Pick<History, "metrics">,
@@ -32,7 +32,7 @@ export function brokenMetrics(
   );
 }
 
-/** Returns true if the limit is on what the samples add up to, and not on their size. */
+/** Returns true if the limit applies to a total of the samples, and not to their individual values. */
 export function limitsTotal({ over }: MetricLimit): boolean {
   return over === "count" || over === "sum" || over === "increase";
 }
@@ -84,12 +84,12 @@ function causeOf(span: Span, nodes: readonly string[], suspects: History["faults
   const isAtItsTime = ({ inForce }: FaultHistory) => inForce !== null && touch(inForce, span);
   const fault = faultBehind(span, nodes, { faults: suspects }, 0) ?? suspects.find(isAtItsTime);
   if (fault) return blameFault(fault, span);
-  // If the fault that took a node down isn't to blame, neither is the node.
+  // If a fault took the node down but isn't to blame, don't blame the node either.
   const trouble = history.faults.some(isAtItsTime) ? undefined : troubleOf(span, nodes, history);
   return trouble ?? blame("unknown", span.to);
 }
 
-/** A fault is named only if bad samples were this many times as frequent in it as outside all faults. */
+/** A fault is blamed only if bad samples were this many times as frequent during it as outside all faults. */
 const STANDS_OUT = 2;
 
 /** Leaves out the faults in which one node's samples were no worse than usual, as when a limit is simply too tight. */
@@ -107,7 +107,7 @@ function faultsThatStandOut(
       if (sample.isBad) count.bad++;
     }
   }
-  // Under a limit on their number, all samples are bad. Their number per ms is compared instead.
+  // If the limit is on the number of samples, all of them count as bad, so compare their number per ms instead.
   const frequency = (name: string | null, ms: number) => {
     const { all = 1, bad = 0 } = counts.get(name) ?? {};
     return bad / (over === "count" ? Math.max(slotMs, ms) : all);

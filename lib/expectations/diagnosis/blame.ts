@@ -14,7 +14,7 @@ export function blame(cause: Cause, at: number, node: string | null = null): Bla
   return { cause, node, fault: null, at };
 }
 
-/** Blames a fault for something that happened in a span. The fault must have been in force in it. */
+/** Blames a fault for something that happened in a span. The fault must have been in force during the span. */
 export function blameFault({ name, targets, inForce }: FaultHistory, { from }: Span): Blame {
   return { cause: "fault", node: targets[0] ?? null, fault: name, at: Math.max(from, inForce?.from ?? from) };
 }
@@ -91,7 +91,7 @@ export function troubleOf(span: Span, names: readonly string[], known: Known, la
   return away && blame(away.absences.find(meets)?.cause === "clock" ? "ahead" : "away", span.from, away.name);
 }
 
-/** Finds what kept one of these nodes from answering the runner: the way through a cluster, or its own trouble. */
+/** Finds why one of these nodes didn't answer the runner: a broken path through the cluster, or its own trouble. */
 export function whyUnanswered(
   span: Span,
   names: readonly string[],
@@ -139,7 +139,7 @@ export function wasProving({ proving }: NodeHistory, t: number): boolean {
   return proving?.some(({ from, to }) => from <= t && t < to) ?? false;
 }
 
-/** Blames the prover if a node's proofs, and those that it had to make first, took most of a wait for its answer. */
+/** Blames the prover if a node spent most of this wait on proofs, including those that were queued earlier. */
 export function blameProver({ from, to }: Span, name: string, { nodes }: Known): Blame | undefined {
   const node = nodes.find((one) => one.name === name);
   return node && wasProving(node, from) && wasProving(node, (from + to) / 2) ? blame("prover", from) : undefined;

@@ -80,7 +80,7 @@ export function tallyText(tally: Tally, history: History): readonly string[] {
     );
     return [...forked.slice(0, 1).map((node) => nodeFate(node, history)), counts];
   }
-  // A slot without a block of the chain can have lost blocks, which come before the gap.
+  // For a slot without a canonical block, the lookup lists any lost blocks first and the gap last.
   const example = lookUp(tally.extreme ?? first.subject, history).at(-1)?.fate;
   return example === undefined ? [counts] : [counts, example];
 }

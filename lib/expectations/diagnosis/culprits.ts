@@ -31,9 +31,9 @@ export interface Tally {
   readonly broken?: BrokenMetric;
   /** The metric and its limit; null if the topic has none. */
   readonly margin: Margin | null;
-  /** The latency, lag or gap above which one counts; null if the limit is on something else. */
+  /** A latency, lag or gap counts as a victim above this value; null if the limit is on something else. */
   readonly above: number | null;
-  /** The metric that a healthy network reaches, in ms, if even that misses the limit; else null. */
+  /** The value that a healthy network reaches, in ms, if even that value misses the limit; otherwise null. */
   readonly healthyMs: number | null;
   /** The worst comes first. */
   readonly culprits: readonly Culprit[];
@@ -49,7 +49,7 @@ type Judged = Judgement & { readonly kind: string };
 
 /** A culprit of a whole run. */
 export interface RunCulprit extends Culprit {
-  /** The expectation that it made fail. */
+  /** The expectation that failed because of this culprit. */
   readonly expectation: string;
   readonly topic: Tally["topic"] | "step" | "rule";
 }
@@ -100,12 +100,12 @@ export function marginsIn(judged: Judged): readonly Margin[] {
 }
 
 /**
- * Counts by cause what made a judgement fail, or nearly fail.
+ * Counts, by cause, the victims that made a judgement fail or nearly fail.
  * @param history called only if there is something to count
  */
 export function talliesOf(judged: Judged, history: () => History): readonly Tally[] {
   const hasFailed = judged.outcome === "failed";
-  // A metric that kept its limit has no share in a failure.
+  // If the judgement failed, ignore the metrics that stayed within their limits.
   const margins = tight(marginsIn(judged)).filter((margin) => !hasFailed || usedBy(margin) >= 1);
   const own = (hasFailed && BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.topics) || [];
   const topics = new Set([...own, ...margins.flatMap(({ topic }) => topic ?? [])]);
@@ -125,9 +125,9 @@ function sampleTallies(judged: Judged, history: History): readonly Tally[] {
   });
 }
 
-/** The topics whose victims have a size, which an upper limit restricts. */
+/** The topics whose victims have a size, such as a latency, that an upper limit applies to. */
 const SIZED: ReadonlySet<Topic> = new Set(["slow-transactions", "slow-blobs", "gaps", "lag"]);
-/** If a limit was only nearly missed, whatever is above this share of the metric counts. */
+/** If a metric only came close to its limit, values above this share of the metric count as victims. */
 const NEARLY = 0.99;
 
 function tally(topic: Topic, margin: Margin | null, history: History): Tally {
@@ -140,7 +140,7 @@ function tally(topic: Topic, margin: Margin | null, history: History): Tally {
   const isMaximum = limited !== null && topic !== "gaps" && atMetric.every(({ size }) => size < limited.value + 1);
   const extreme = isMaximum ? atMetric[0]?.subject : undefined;
   if (!isHopeless) return { topic, margin, above, healthyMs: null, culprits: culpritsAmong(victims), extreme };
-  // The limit would have failed anyway, so faults and nodes count only for what is slow by any measure.
+  // Even a healthy network would miss the limit, so blame faults and nodes only for victims that are clearly slow.
   const slow = slowAbove(null, history);
   const isNamed = ({ cause, size }: Victim) => size > slow && !BLAMELESS.has(cause);
   const ofLimit = victims.map((one): Victim => ({ ...one, cause: "limit", node: null, fault: null }));
@@ -156,7 +156,7 @@ const CIRCUMSTANTIAL: ReadonlySet<Cause> = new Set(["dropped", "unheard", "slow"
 /** Circumstantial evidence blames a node only if the node has at least this share of the worst cause's victims. */
 const TELLING = 0.1;
 
-/** Clears the nodes against which there is almost no evidence. */
+/** Removes the blame from nodes against which there is almost no evidence. */
 function acquitted(victims: readonly Victim[]): readonly Victim[] {
   const groups = [...Map.groupBy(victims, keyOf).values()];
   const least =

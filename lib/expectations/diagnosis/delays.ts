@@ -17,7 +17,7 @@ import { blockName, during, few } from "./words.ts";
 export interface Delay {
   /** The time that each cause took. */
   readonly parts: readonly (Blame & { readonly ms: number })[];
-  /** A function, because counting the causes of many transactions needs none of their sentences. */
+  /** This is a function, because counting the causes of many transactions doesn't need the texts. */
   text(): string;
 }
 

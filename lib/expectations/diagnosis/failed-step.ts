@@ -26,7 +26,7 @@ export function stepTroubles(history: History): readonly Victim[] {
     });
 }
 
-/** Describes the failed step, and then what concerned its nodes at that time; null if no step failed. */
+/** Describes the failed step, and then what affected its nodes at that time; null if no step failed. */
 export function stepText(history: History): { readonly title: string; readonly lines: readonly string[] } | null {
   const { failedStep: step } = history;
   if (!step) return null;

@@ -52,7 +52,7 @@ export function foldFaultHistories(events: readonly RunEvent[], plan: Plan, end:
 
 type Link = EventOf<"links.set">["conditions"][number];
 
-/** The strength of an effect that a link has gained. The events list the links of all faults together, so this tells them apart. */
+/** Measures how much of each effect a link has gained. This separates faults, whose links the events list together. */
 const GAINS: Readonly<Partial<Record<Harm["effect"], (link: Link, before: Link | undefined) => number>>> = {
   cut: ({ loss }) => Math.floor(loss),
   loss: ({ loss }, before) => (before?.loss === 1 ? 0 : 1 - (1 - loss) / (1 - (before?.loss ?? 0))),
@@ -60,7 +60,7 @@ const GAINS: Readonly<Partial<Record<Harm["effect"], (link: Link, before: Link |
   bandwidth: ({ bandwidthKbit = 0 }, before) => (bandwidthKbit === before?.bandwidthKbit ? 0 : bandwidthKbit),
 };
 
-/** Returns the links of the targets that gained an effect in the first change that has any, as `from>to`. */
+/** Finds the first change in which links of the targets gained an effect. Returns their gains, keyed by `from>to`. */
 function gained(
   states: readonly (readonly Link[])[],
   targets: readonly string[],

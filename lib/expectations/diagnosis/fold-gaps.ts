@@ -127,7 +127,7 @@ function byLottery(found: Case): Explained {
   return byMissingStake(found) ?? byProver(found) ?? afterLateBlock(found, byLength(found));
 }
 
-/** Blames the late proof, instead of chance, for the slots in which the block before the gap still lacked its proof. */
+/** If the block before a gap still lacked its proof in some slots, blames the prover for those instead of chance. */
 function afterLateBlock({ unready, starts }: Case, explained: Explained): Explained {
   if (unready === 0 || explained.cause !== "chance") return explained;
   const blames = starts.map((t, i) => blame(i < unready ? "prover" : "chance", t));

@@ -53,7 +53,7 @@ export function foldNodes(
 /** Ties leave a healthy node on a shorter branch of its own now and then. */
 const FORK_BLOCKS = 4;
 
-/** Returns where a node's last view leaves the canonical chain, if that is more than a tie. */
+/** Returns where a node's last view forks from the canonical chain, unless an ordinary tie explains the fork. */
 function forkOf(last: EventOf<"chain.view"> | undefined, chain: ChainEvidence, window: Window): NodeHistory["fork"] {
   if (!last) return undefined;
   let first: SeenEvent | undefined;

@@ -66,7 +66,7 @@ export interface FailedStep extends Span {
   readonly title: string;
   /** Its file and line. */
   readonly source: string | null;
-  /** The nodes that didn't do what it expected, or else all that it concerns. */
+  /** The nodes that didn't do what the step expected, or else all nodes that the step concerns. */
   readonly nodes: readonly string[];
   readonly failure: { readonly expected: string; readonly seen: string } | null;
 }
@@ -176,7 +176,7 @@ export interface FaultHistory {
 /** A fault's effect on the network. */
 export interface Harm {
   readonly effect: FaultEffect;
-  /** The nodes that it took down, and those whose every path to most of the stake it hit. */
+  /** The nodes that the fault took down, or whose paths to the majority of the stake all went through the fault. */
   readonly nodes: readonly string[];
   /** From 0 to 1: roughly the probability that it lost or held up a message of these nodes. */
   readonly severity: number;

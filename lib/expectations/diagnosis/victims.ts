@@ -25,7 +25,7 @@ import {
 } from "./history.ts";
 import { shortId } from "./words.ts";
 
-/** A transaction, blob, slot, block or node that went wrong, with the one cause that it counts for. */
+/** A transaction, blob, slot, block or node that went wrong, with the single cause that it is attributed to. */
 export interface Victim extends Blame {
   /** Its name, which `why` can look up. */
   readonly subject: string;
@@ -106,7 +106,7 @@ function slow<One extends Scheduled>(
 }
 
 /**
- * Returns the cause that took the most time. Chance yields to another cause without which the limit would have held.
+ * Returns the cause that took the most time. Prefers a cause other than chance if that alone broke the limit.
  * @param excessMs the time by which the limit was missed
  */
 function mainCause(delays: readonly Delay[], excessMs = 0): Blame | undefined {
@@ -159,7 +159,7 @@ function lagging(node: NodeHistory, history: History): readonly Victim[] {
   return [{ ...cause, subject: name, size: lag.to - lag.from }];
 }
 
-/** A block that lost to one of its own slot is left out: such ties are normal. */
+/** Leaves out blocks that lost to another block of the same slot, because such ties are normal. */
 function lostBlocks(history: History): readonly Victim[] {
   const winners = new Map(history.blocks.filter((one) => one.isCanonical).map(({ height, slot }) => [height, slot]));
   return history.blocks

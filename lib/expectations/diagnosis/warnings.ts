@@ -14,7 +14,7 @@ export interface Suspect {
   readonly node: string;
   /** Other words by which logs name it, such as its address. */
   readonly aliases: readonly string[];
-  /** Only lines of this time count; null if all do. */
+  /** Only lines logged in this period count; null if all lines count. */
   readonly during: Span | null;
   /** When its trouble began. Absent if that is unknown. */
   readonly since?: number;
@@ -34,14 +34,14 @@ export interface Warning {
 }
 
 const MAX_LENGTH = 200;
-/** A node's own warning is about its trouble only if it logs it this many times as often as the others do. */
+/** A node's own warning counts as unusual only if the node logs it this many times as often as the others do. */
 const UNUSUAL = 3;
 /** A warning is near the start of the trouble if it first appears at most this long before or after it. */
 const NEAR_MS = 20_000;
 
 /**
- * Finds each suspect's most frequent warning or error: one of another node that names it, or one of its own that the
- * other nodes don't log as often. That is often a consequence, so the first unusual one of its own comes before it.
+ * Finds each suspect's most frequent warning or error. Candidates are other nodes' lines that name the suspect, and its
+ * own unusual lines. The most frequent one is often a consequence, so the suspect's first unusual line precedes it.
  * @param nodes the number of nodes
  */
 export function commonestWarnings(

@@ -138,8 +138,8 @@ export function judgeSamples({ events, plan }: Evidence, blobs: readonly BlobLif
 }
 
 /**
- * Returns when a slow machine could have spoiled a read: a share can miss its holder during the dispersal, and a holder
- * can miss a request. Changed data is a proof.
+ * Returns the period in which a slow machine could have spoiled a read. A share can miss its holder during the
+ * dispersal, and a holder can miss a request. Slowness never excuses changed data.
  */
 export function readLateness(blob: BlobLife | undefined, read: Omit<Sample, "type">): Lateness {
   const has = (outcome: Holder["outcome"]) => read.holders.some((holder) => holder.outcome === outcome);

@@ -4,8 +4,8 @@ import type { Judgement, Violation } from "../../model/verdict.ts";
 import { notJudged, undecided } from "./judgements.ts";
 
 /**
- * Withdraws a judgement that lacked the rest of a run which ended early. Passes stay, and so do proofs and the lateness
- * that had broken its limit before the end.
+ * Withdraws a judgement that needed the rest of a run that ended early. A pass is kept. So is a failure that doesn't
+ * depend on timing, or that broke its time limit before the run ended.
  * @param stillFails false if other options have taken away the failure that ended the run
  */
 export function cutShort(judgement: Judgement, cut: EventOf<"window.cut">, stillFails: boolean): Judgement {

@@ -26,7 +26,7 @@ export function faultTimes(
     }));
 }
 
-/** After a fault, it takes this many blocks until what it lost has been sent again and included. */
+/** After a fault, lost transactions and blobs need this many blocks to be sent again and included. */
 const RESEND_BLOCKS = 6;
 /** If faults hold up more than this share of the sends, the run has tested too little of its load. */
 const MOST_HELD_UP = 1 / 3;

@@ -20,7 +20,7 @@ export function notJudged(why: string, figures: Judgement["figures"] = {}): Judg
   return { outcome: "passed", notJudged: true, summary: why, figures, limits: {}, findings: [] };
 }
 
-/** Wraps a judge that needs the judged window. If the run has no window, the result is inconclusive and says why. */
+/** Passes the run's judged time window to `judge`. If the run has none, the result is inconclusive and says why. */
 export function inWindow<Options>(
   judge: (evidence: Evidence, window: Window, options: Options) => Judgement,
 ): (evidence: Evidence, options: Options) => Judgement {
@@ -42,7 +42,7 @@ export function suspectsIn<Options>(
   };
 }
 
-/** Names the setting that restores the verdict of versions without this expectation. */
+/** Returns a hint on how to switch this expectation off, for users of versions that didn't have it. */
 export function switchedOffBy(expectation: string): string {
   return `.without("${expectation}") switches this check off`;
 }

@@ -10,7 +10,7 @@ export function knownFaultsFor({ plan, knownFaults = [] }: Recorded, expectation
   return [...(plan.knownFaults ?? []), ...knownFaults].filter((fault) => fault.expectation === expectation);
 }
 
-/** Tells the findings of known bugs from new ones, and counts the former. */
+/** Distinguishes findings of known bugs from new findings, and counts the known ones. */
 export class KnownFaults {
   readonly #evidence: Recorded;
   readonly #occurred = new Map<string, KnownOccurrence>();

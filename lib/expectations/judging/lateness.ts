@@ -15,7 +15,7 @@ export function violation(kind: string, text: string, late: Lateness = {}, node?
   return { kind, text, ...(node !== undefined && { node }), ...late, fields: {} };
 }
 
-/** Returns a judgement's `violations`. Those that the machine explains come last, so that they displace no other. */
+/** Returns a judgement's `violations`. Those that a busy machine explains come last, so they are cut first. */
 export function violated({ events }: Evidence, all: readonly Violation[]): Pick<Judgement, "violations"> {
   if (all.length === 0) return {};
   const excuses = new Excuses(events);
@@ -36,7 +36,7 @@ function withEachBug(all: readonly Violation[]): readonly Violation[] {
   return all.filter((one) => kept.has(one));
 }
 
-/** A limit on a count of late things. */
+/** A limit on how many cases may be late. */
 interface Counted {
   readonly kind: string;
   readonly text: string;
@@ -44,7 +44,7 @@ interface Counted {
   readonly allowed: number;
 }
 
-/** Returns the violation of a broken limit, dated by the case that decides whether the machine explains it. */
+/** Returns the violation for too many late cases, with the times of the case that decides the machine's blame. */
 export function tooMany(excuses: Excuses, { kind, text, cases, allowed }: Counted): Violation {
   return violation(kind, text, excuses.decisive(cases, allowed));
 }

@@ -50,8 +50,8 @@ function fundedWallets({ genesis, accounts }: ChainLedger): EventData<"wallets.f
 }
 
 /**
- * Waits for an empty mempool. Returns the number of transactions that are left when time is up. A mempool that doesn't
- * look at the chain drops useless transactions only when its node leads, so the result is null if it hasn't.
+ * Waits for an empty mempool. Returns the number of transactions left at the timeout. Some mempools drop useless
+ * transactions only when their node leads a slot. For those, the result is null if the node hasn't led.
  */
 async function emptied(ctx: RunContext, ledger: ChainLedger, node: RunningNode): Promise<number | null> {
   const { clock, feed, nodeKind, plan, signal } = ctx;

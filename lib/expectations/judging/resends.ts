@@ -13,7 +13,7 @@ import { isWorkloadThat, nodeKindHas } from "../../model/traits.ts";
 
 /** A block below both of these sizes had room for more. */
 export const ROOMY = { txs: 100, bytes: 50_000 };
-/** A block that is made this soon after a transaction has reached its leader may lack it, in ms. */
+/** A block may lack a transaction that reached its leader less than this long before, in ms. */
 export const TAKEN_WITHIN_MS = 1_000;
 
 /** The time from a transaction's acceptance until it was sent again. */
@@ -52,7 +52,7 @@ export function missedBlocksFinder(evidence: Evidence, window: Window): (wait: W
   };
   const wasAbandoned = ({ tx, to }: Wait) =>
     abandoned.some(({ slot, txs }) => slotStart(window, slot) <= to && txs.includes(tx));
-  // A leader removes what doesn't apply to its block, and gossip never brings it back.
+  // A leader evicts transactions that don't apply to its block, and gossip never brings them back.
   const mayBeEvicted = ({ from, to }: Span) =>
     (!isEmbedded && leaders.size === 0) || [...leaders].some((node) => forgetting.mayHaveEvicted(node, from, to));
   // The transaction may spend what only an abandoned block had made so far.

@@ -46,7 +46,7 @@ export function judgeViolations(evidence: Evidence, examined: Examined): Judgeme
   };
 }
 
-/** Keeps the first finding of each cause, with the number of all. A known bug never absorbs a new finding. */
+/** Keeps the first finding of each cause, with a count. New findings are never merged with those of a known bug. */
 export function merged(
   evidence: Evidence,
   findings: readonly Violation[],
@@ -59,7 +59,7 @@ export function merged(
   );
 }
 
-/** Returns the kinds of a judgement's violations, each with the field that tells its bugs apart if it has that. */
+/** Returns a function that lists the kinds of a judgement's violations, each with its value of `field`, if any. */
 export function kindsBy(field?: string): (judgement: Judgement) => string[] {
   return ({ violations = [] }) => [
     ...new Set(violations.map(({ kind, fields }) => `${kind} ${(field && fields[field]) ?? ""}`.trim())),

@@ -1,10 +1,10 @@
 /**
- * Compares the nodes with the model while they run. Only then can a node be asked twice, and about older blocks. So the
- * events hold no chain, only the differences and the numbers of what was compared.
+ * Compares the nodes with the model while they run. Only a running node can be asked twice, or about older blocks. So
+ * the events record only the differences and the number of comparisons, and not the chain.
  *
- * A look visits some nodes. A visit reads a node's tip, replays its chain up to there, and asks about a sample of keys,
- * transactions and channels. An answer that names its tip is proof at once. Any other difference is a doubt, which a
- * second visit must find again.
+ * A "look" is one round of visits to some nodes. A "visit" reads a node's tip, replays its chain up to there, and asks
+ * about a sample of keys, transactions and channels. A wrong answer that names its tip is a violation at once. Any
+ * other difference is a "doubt", which a second visit must confirm.
  */
 
 import { CodedError, errorText } from "../../core/errors.ts";
@@ -40,7 +40,7 @@ const SECOND_VISIT_SLOTS = 2;
 const ATTEMPTS = 3;
 /** Between faults, the nodes are audited every this many blocks, or more often if k is small. */
 const BLOCKS_PER_LOOK = 5;
-/** A look during the run visits at most this many nodes in turn, and as many that a fault has hit. */
+/** One round during the run visits at most this many nodes in rotation, plus as many that a fault has hit. */
 const NODES_PER_LOOK = 8;
 /** The model keeps the states of this many blocks beyond k. */
 const SPARE_STATES = 64;
@@ -152,7 +152,7 @@ class Audit {
       lastHeight = height;
       // A node that is far behind would make the model start again from the genesis.
       const nodes = this.#answering(height - this.#replay.depth / 2);
-      // A node that is visited within k blocks still has the ledger of the block at which it went wrong.
+      // Visit each node within k blocks, so that it still has the ledger of the block at which it went wrong.
       const count = Math.min(NODES_PER_LOOK, Math.ceil((nodes.length * every) / plan.consensus.k));
       const inTurn = Array.from({ length: count }, () => nodes[turn++ % nodes.length] ?? []).flat();
       const hit = nodes.filter(({ planned }) => recovered.has(planned.name));
@@ -164,7 +164,7 @@ class Audit {
     const { name } = node.planned;
     if (!this.#answering(0).some(({ planned }) => planned.name === name)) return;
     const accounts = Math.min(FAREWELL.accounts, Math.ceil(NOTES_READ / this.#replay.genesis.notes.size));
-    // This reason stays if the time for the look runs out.
+    // Set the reason in advance. It is reported if the visit times out.
     this.#unanswered.set(name, `it didn't answer in time before its ${stop}`);
     await this.#look([node], () => ({ ...FAREWELL, accounts, isHurried: stop === "kill" }), signal);
   }
@@ -362,7 +362,7 @@ class Audit {
       if (funded.node !== visit.name) continue;
       const state = funded.type === "chosen" ? this.#replay.known(funded.tip) : undefined;
       const result = funded.type === "chosen" ? state && unusableNote(visit, funded, state) : leftOut(visit, funded);
-      // The tip of a funding may be newer than that of this visit.
+      // The funding may refer to a newer tip than this visit has.
       const tip = this.#ctx.feed.block(funded.type === "chosen" ? funded.tip : funded.shownTip);
       if (result === "open" || (tip?.height ?? 0) > visit.state.block.height) continue;
       this.#fundings.delete(funded);
@@ -372,5 +372,5 @@ class Audit {
   }
 }
 
-/** How much one visit asks. A hurried visit has no time for a second one, so only its proven differences count. */
+/** The sample sizes of one visit. A hurried visit leaves no time for a second one, so only proven differences count. */
 type Sizes = typeof GLANCE & { readonly isLate?: () => boolean; readonly isHurried?: boolean };

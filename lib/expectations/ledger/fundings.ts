@@ -9,7 +9,7 @@ import { findingOn, type Visit } from "./visit.ts";
 /** A leader may build its block up to this many slots before the runner's clock reaches the block's slot. */
 const SPARE_SLOTS = 2;
 
-/** A funding, with its time and the last tip that its node had shown. */
+/** A payment that a node's wallet funded, with its time and the last tip that the node had reported. */
 export type Funded = Funding & { readonly t: number; readonly slot: number; readonly shownTip: HeaderId };
 
 /** Checks that the notes which a wallet chose could be spent at the tip that it named. */
@@ -33,9 +33,9 @@ export function unusableNote(
 }
 
 /**
- * Checks that a payment which a node built and submitted is in the node's own next block at the latest. The node doesn't
- * tell its notes, so the model excuses whatever could have spoilt it: another use of the payer's notes, a fork, a fault,
- * a new price or a full block.
+ * Checks that a payment which a node built and submitted is in the node's own next block at the latest. The node
+ * doesn't report which notes it used, so the model excuses anything that could have invalidated the payment: another
+ * use of the payer's notes, a fork, a fault, a new price or a full block.
  * @returns `open` if the node hasn't made that block yet
  */
 export function leftOut(visit: Visit, funded: Extract<Funded, { type: "submitted" }>): Violation | "open" | null {

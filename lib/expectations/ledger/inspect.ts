@@ -14,7 +14,7 @@ const MOST_EXPLAINED = 8;
 /** A second visit rechecks at most this many unconfirmed differences from the first visit. */
 const MOST_DOUBTS = 200;
 
-/** What a visit asks: a sample, or the subjects of earlier doubts. */
+/** What a visit queries: a sample, or the subjects of earlier unconfirmed differences. */
 export type Scope = { readonly accounts: readonly Account[] } & (
   | { readonly txs: number; readonly channels: number; readonly isLate?: () => boolean }
   | { readonly subjects: ReadonlySet<string> }

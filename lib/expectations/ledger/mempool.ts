@@ -8,7 +8,7 @@ import { type Doubt, findingOn, type Visit } from "./visit.ts";
 /** The number of listed transactions whose status is asked for. */
 const SAMPLE = 4;
 
-/** Returns a node's pending transactions, and a doubt if it counts another number of them. */
+/** Returns a node's pending transactions, and an unconfirmed difference if the node reports another count. */
 export async function readMempool(visit: Visit): Promise<{ listed: readonly TxHash[]; doubts: Doubt[] }> {
   const { node, reader, options, state } = visit;
   if (!reader.pending) return { listed: [], doubts: [] };

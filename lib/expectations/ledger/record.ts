@@ -36,7 +36,7 @@ export class AuditRecord {
     this.#events = events;
   }
 
-  /** Records the first violation of its kind and way on its node. */
+  /** Records a violation, unless its node already has a similar one or enough nodes have shown it. */
   violation(finding: Violation): void {
     const { kind, node, text, fields } = finding;
     // A known bug must not use up the limit on recorded violations, and so hide an unknown bug.

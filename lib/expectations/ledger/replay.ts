@@ -23,10 +23,7 @@ export class Replay {
   /** The number of blocks below a tip whose states are kept. */
   readonly depth: number;
   readonly #states = new Map<HeaderId, ModelState>();
-  /**
-   * The blocks that were already replayed. A node that is far behind makes the model replay them, but they count only
-   * once.
-   */
+  /** The blocks that were already replayed. A lagging node makes the model replay them again, but they count once. */
   readonly #seen = new Set<HeaderId>();
   #queue: Promise<unknown> = Promise.resolve();
 

@@ -1,4 +1,4 @@
-/** A node's wallet reserves the notes of a payment. Otherwise it gives them to another, and only one of the two gets in. */
+/** A node's wallet must reserve a payment's notes. Otherwise two payments share a note, and one of them is lost. */
 
 import { BoundedMap } from "../../core/bounded-map.ts";
 import type { NoteId, TxHash } from "../../model/chain/types.ts";
@@ -10,7 +10,7 @@ const REMEMBERED = 5_000;
 /** The run's view of a node can be this many blocks old. */
 const STALE_BLOCKS = 2;
 
-/** A funding, and the state of its node. */
+/** A payment that a node's wallet funded, and the node's state at that time. */
 export type Reservation = Funding & {
   readonly start: number;
   readonly t: number;
@@ -24,7 +24,7 @@ export type Reservation = Funding & {
 export class Reservations {
   readonly #reservedBlocks: number;
   readonly #report: (finding: Violation) => void;
-  /** The payments whose notes only a block can show. */
+  /** The payments whose notes are unknown until a block contains them. */
   readonly #unread = new BoundedMap<TxHash, Reservation>(REMEMBERED);
   /** The reservations by node, start and note. */
   readonly #known = new BoundedMap<string, Reservation>(REMEMBERED);

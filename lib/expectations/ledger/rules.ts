@@ -222,7 +222,7 @@ class Draft {
       this.#breach("declarations", "nonce-reused", does);
     }
     const isWithdrawn = before.isWithdrawn || type === "withdraw";
-    // The note is free only some epochs later. The model knows no epochs, so it no longer objects.
+    // The note is unlocked only some epochs later. The model doesn't track epochs, so it unlocks the note at once.
     if (isWithdrawn) this.#locked = this.#locked.delete(before.note);
     this.#declarations = this.#declarations.set(id, { ...before, nonce, isWithdrawn, changedIn: this.#place });
   }

@@ -36,7 +36,7 @@ export interface ModelDeclaration {
   readonly changedIn: BlockPlace;
 }
 
-/** A soak has millions of transactions, so the model remembers between this many and twice as many. */
+/** A soak test has millions of transactions, so the model remembers at least this many and at most twice as many. */
 const REMEMBERED = 10_000;
 
 /** An immutable map that forgets its oldest entries. */

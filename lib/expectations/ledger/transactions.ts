@@ -49,7 +49,7 @@ function stillPending(visit: Visit, inclusion: Inclusion | undefined): Doubt[] {
   return [{ subject: tx, finding: findingOn(visit, "included-but-pending", text, block, fields) }];
 }
 
-/** True if the node may have got the block as part of a side branch, or the transaction back from one. */
+/** True if the node may have got the block as part of a side branch, or got the transaction back from a side branch. */
 function hadRival({ name, line, activity }: Visit, { tx, block }: Inclusion): boolean {
   if (activity.rivalsOf(block).length > 0 && !activity.stayedOn(name, block)) return true;
   return line.some((state) => activity.rivalsOf(state.block).some(({ txs }) => txs.includes(tx)));
@@ -60,7 +60,7 @@ function mayHaveComeLate({ name, activity, timeline }: Visit, { tx, block }: Inc
   const accepted = activity.accepted.get(tx);
   const seenAt = activity.seenAt(block) ?? Number.NEGATIVE_INFINITY;
   if (accepted && (accepted.isRepeated || accepted.t >= seenAt)) return true;
-  // Without a fork, only the node that accepted it is known to have had it before the block.
+  // Without a fork, only the node that accepted the transaction is known to have had it before the block.
   return !hasRival && !(accepted?.node === name && timeline.isCalmSince(accepted.t));
 }
 

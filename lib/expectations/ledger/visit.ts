@@ -14,7 +14,7 @@ export interface Visit {
   readonly node: RunningNode;
   readonly info: ChainInfo;
   readonly state: ModelState;
-  /** That state and those before it, newest first, as far as they are kept. */
+  /** The model's states at the tip and at its ancestors, newest first, as far as they are kept. */
   readonly line: readonly ModelState[];
   /** The height of the node's last final block. It has no ledger below that. */
   readonly finalHeight: number;

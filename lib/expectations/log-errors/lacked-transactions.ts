@@ -7,12 +7,12 @@ import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import type { Span } from "../../model/evidence/span.ts";
 import type { Evidence } from "../../model/expectation.ts";
 
-/** A rival block has the slot of one of this many newest blocks. */
+/** How many of a node's newest blocks are searched. A rival block has the same slot as one of them. */
 const NEWEST_BLOCKS = 10;
 
 /**
- * Returns a test of whether a node's newest blocks had a transaction at a time. A healthy node also lacks a transaction
- * that is slower than its block, but it gets that block only with the next one, a slot later.
+ * Returns a predicate for whether a node's newest blocks contained a transaction at a given time. A healthy node can
+ * also lack a transaction that arrives after its block, but the node then gets that block only a slot later.
  */
 export function ownTransactions(events: readonly RunEvent[], slotMs: number) {
   const { blocks } = foldChain(events, events.length);
@@ -28,7 +28,10 @@ export function ownTransactions(events: readonly RunEvent[], slotMs: number) {
   };
 }
 
-/** Returns a test of whether a node was down or cut off when another one first took a transaction. Gossip sends it only then. */
+/**
+ * Returns a predicate for whether a node was down or cut off when another node first accepted a transaction. Gossip
+ * sends a transaction only at that time.
+ */
 export function missedTransactions(evidence: Pick<Evidence, "events" | "plan">) {
   const timeline = new Timeline(evidence);
   const accepted = evidence.events.flatMap((event) =>

@@ -3,7 +3,7 @@ import type { RunContext } from "../../model/run-context.ts";
 /** A node may still work on the test peer's last message this long after it, in ms. */
 const LINGERS_MS = 15_000;
 
-/** Returns a test for the errors with which nodes refuse the test peer's messages, while that peer is at work. */
+/** Returns a predicate for the errors that nodes log when they refuse the test peer's messages during its visits. */
 export function provokedErrors({ nodeKind, plan, recorded = [] }: RunContext): (message: string, t: number) => boolean {
   const joins = recorded.filter((event) => event.type === "peer.joined" && event.source !== undefined);
   const pattern = joins.length > 0 ? nodeKind.peer?.(plan).provoked : undefined;

@@ -16,8 +16,8 @@ import { foldCalmTimes, ranOn } from "./moments.ts";
 import { provokedErrors } from "./provoked.ts";
 
 /**
- * The most groups of a run, and the most different panics of a node, that are recorded. New ones and those of known bugs
- * each have this much room.
+ * The maximum numbers of recorded error groups per run, and of different panics per node. The limits apply separately
+ * to new findings and to those of known bugs.
  */
 const MOST_GROUPS = 100;
 const MOST_PANICS = { all: 100, ofOnePlace: 5 };
@@ -50,21 +50,21 @@ export function readErrors(ctx: RunContext): void {
 }
 
 /**
- * The errors in the logs of several nodes. A group keeps only its first line, so lines share one only if they also fit the
+ * Groups the errors in the logs of several nodes. A group keeps only its first line, so all its lines must match the
  * same known bugs.
  */
 class Errors {
   readonly #ctx: RunContext;
   readonly #active: FaultsAt;
   readonly #known: KnownFaults;
-  /** Each known bug by itself, without the conditions that only a whole group can meet. */
+  /** One matcher for each known bug, without the conditions that only a whole group of lines can meet. */
   readonly #ofLines: readonly KnownFaults[];
   readonly #usualGroups = new Map<string, LineGroup>();
   /** In both maps, the outer key lists the known bugs that the lines match. */
   readonly #otherGroups = new Map<string, Map<string, LineGroup>>();
   readonly #panics = new Map<string, Map<string, Panicked>>();
   readonly #cut: string[] = [];
-  /** The lines in which a node lacks a transaction of its own chain. */
+  /** The log lines in which a node reports a missing transaction that its own chain contains. */
   readonly #ofOwnTx = new WeakSet<Complaint>();
   /** The log lines that report the end of a service while its node kept running. */
   readonly #ofEndedService = new WeakSet<Complaint>();

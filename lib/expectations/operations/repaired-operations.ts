@@ -10,10 +10,10 @@ import type { Violation } from "../../model/verdict.ts";
 import { lateIn } from "../judging/lateness.ts";
 import { missedBlocksFinder } from "../judging/resends.ts";
 
-/** A healthy node fails an operation now and then, but not this many of one kind without a success. */
+/** A healthy node sometimes fails an operation, but not this many of one kind without any success. */
 const FAIR_ATTEMPTS = 3;
 
-/** Gossip and leaders get this many blocks with room to include a transaction. */
+/** A transaction must be included within this many blocks that have room for it. */
 const FAIR_BLOCKS = 3;
 
 /** Finds the valid transactions that a wallet had to send again, although no fault or rule of the protocol explains it. */

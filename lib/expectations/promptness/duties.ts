@@ -21,10 +21,10 @@ type Kept = Violation | null;
 
 /** A simulated message takes 25 ms. This is enough for a neighbour to fetch a thousand blocks. */
 const FETCH_MS = 1_000;
-/** The run sees a new tip within this time, in ms: at least, and for each node of a large network. */
+/** The run sees a new tip within this time, in ms: a minimum, and a time per node for large networks. */
 const SEEN_MS = { least: 400, perNode: 4 };
 
-/** Once a node has a new tip or a new neighbour, that neighbour soon has a chain that is as good. */
+/** When a node gets a new tip or a new neighbour, its neighbours must soon have a chain that is at least as good. */
 export function* blocksPassedOn({ plan, events, window, calms }: Scene): Iterable<Kept> {
   // A node holds a block back until it has sampled its blobs.
   if (plan.workloads.some(isWorkloadThat("sendsBlobs"))) return;
@@ -79,7 +79,7 @@ export function* transactionsPassedOn({ plan, events, calms }: Scene): Iterable<
   }
 }
 
-/** A node that is online makes a block if it wins a slot. Only an empty slot shows that, because a rival may go unseen. */
+/** An online node must make a block if it wins a slot. Only empty slots are checked: a losing block may go unseen. */
 export function* turnsTaken({ events, window, calms }: Scene): Iterable<Kept> {
   const lives = foldLives(events);
   for (const { slot, winners } of events.flatMap((event) => (event.type === "slots.empty" ? event.slots : []))) {
@@ -120,7 +120,7 @@ export function* peersCounted({ events, calms }: Scene): Iterable<Violation> {
   const joined = new Set(events.flatMap((event) => (event.type === "peer.joined" ? [event.node, event.source] : [])));
   for (const said of events.filter((event) => event.type === "peers.counted")) {
     const { node, peers, t } = said;
-    // A node that starts has its peers a moment before the run hears from it.
+    // A starting node connects to its peers a moment before the run gets its first answer.
     const due = calms.find(({ from, to }) => from + FETCH_MS <= t && t + FETCH_MS <= to)?.peers.get(node)?.length;
     if (due === undefined || due === peers || (peers > due && joined.has(node))) continue;
     const did = `counted ${counted(peers, "peer")} ${atTime(t)}, but it could reach ${counted(due, "neighbour")}`;

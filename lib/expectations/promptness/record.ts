@@ -54,7 +54,7 @@ export async function recordUneven(ctx: RunContext): Promise<void> {
   }
 }
 
-/** Returns a test that sees each event once. It holds if a node accepts a valid transaction that none was offered before. */
+/** Returns a stateful predicate for the events in which a node accepts a valid transaction on its first offer. */
 function freshness() {
   const stale = new Set<TxHash>();
   return (event: RunEvent): event is EventOf<"tx.accepted" | "operation.offered"> => {
@@ -88,7 +88,7 @@ export function recordEmptySlots({ chainStart, clock, events, nodeKind, plan, re
   events.emit("slots.empty", { slots: empty.map((slot) => ({ slot, winners: winnersOf(slot) })) });
 }
 
-/** Asks the nodes at the head of the chain about the transactions whose rivals are final. */
+/** Asks the nodes at the head of the chain whether they still hold transactions that conflict with a final one. */
 export async function recordBeatenRivals(ctx: RunContext): Promise<void> {
   const { events, feed, plan, recorded = [] } = ctx;
   const rivals = recorded.filter((event) => event.type === "operation.made").filter(({ role }) => role === "rival");

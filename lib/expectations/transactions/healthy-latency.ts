@@ -14,7 +14,7 @@ export interface Pace {
   readonly driveSlots: number;
 }
 
-/** A run is 95 % certain to meet a wait that is expected this many times in it. */
+/** If a wait is expected this many times in a run, it occurs at least once with a probability of 95 %. */
 const CERTAIN = 3;
 
 /** Returns the percentile in the name of a time until inclusion: 100 for its maximum, undefined for other metrics. */

@@ -5,7 +5,7 @@ import { lateIn } from "../judging/lateness.ts";
 import { missedBlocksFinder, TAKEN_WITHIN_MS } from "../judging/resends.ts";
 import type { Loss, Tracing } from "./transaction-tracing.ts";
 
-/** One block proves too little, because the run's view of a leader is a moment old. */
+/** The minimum number of blocks that must omit a transaction. One is too few: the run's view of a leader lags. */
 const LEAST_BLOCKS = 2;
 
 /**

@@ -16,7 +16,7 @@ import type { Loss, Tracing } from "./transaction-tracing.ts";
 const MOST_WAITING = 200;
 /** Shorter delays count only if they hit far more than this share of the slots, and at least `LEAST_SLOTS`. */
 const USUAL_SHARE = 0.05;
-/** The share where leaders remove transactions that don't apply to their blocks, which looks like a delay. */
+/** The same share for leaders that evict transactions which don't apply to their blocks, as that looks like a delay. */
 const USUAL_SHARE_WITH_EVICTION = 0.1;
 const LEAST_SLOTS = 5;
 export const SPREAD_FALSE_ALARM = 1e-9;
@@ -24,9 +24,7 @@ export const SPREAD_FALSE_ALARM = 1e-9;
 /** A transaction that didn't cross a working link. */
 interface Stuck {
   readonly tx: string;
-  /**
-   * The node at fault: the node that held the transaction, or the node that took it from none of several neighbours.
-   */
+  /** The node at fault: either it held the transaction back, or it received it from none of several neighbours. */
   readonly node: string;
   readonly isDeaf: boolean;
   /** The other end of the link. */

@@ -2,14 +2,14 @@ import { getOrMake } from "../../../core/get-or-make.ts";
 import type { News, RoundResult } from "../../../suites/watch-protocol.ts";
 import { EXIT } from "../../exit-codes.ts";
 
-/** Where a scenario file stands. */
+/** The status of a scenario file in the watch. */
 type Standing =
   /** A file is idle if none of its tests is selected, or all are skipped. */
   | { readonly is: "passed" | "idle"; readonly code?: undefined }
-  /** It has no verdict since it changed. `code` is that of its last verdict, if that was bad. */
+  /** The file has no verdict since it changed. `code` is the exit code of its last verdict, if that wasn't a pass. */
   | { readonly is: "due"; readonly code?: number | undefined }
   | { readonly is: "failing"; readonly code: number }
-  /** Its round ended before the runs did. Any file of that round may be the cause. */
+  /** The file's round ended before its runs finished. Any file of that round may be the cause. */
   | { readonly is: "refused"; readonly code: number };
 
 /** How the process of a round ended. */
@@ -26,7 +26,7 @@ const WORST_FIRST: readonly number[] = [EXIT.failed, EXIT.refused, EXIT.error, E
 /** Remembers, over all rounds, what each scenario file depends on and how it ended last. */
 export class Board {
   readonly #standings = new Map<string, Standing>();
-  /** The key undefined stands for all files. */
+  /** The paths that each file uses. Those under the key `undefined` apply to all files. */
   readonly #uses = new Map<string | undefined, Set<string>>();
   readonly #programs = new Map<string | undefined, Set<string>>();
   /** The files and folders that the command names. */
@@ -42,7 +42,7 @@ export class Board {
       this.setFiles(news.files);
     }
     if (news.type === "uses") this.#uses.set(news.file, new Set(news.paths));
-    // A round can't find a program that is being rebuilt, so none is forgotten.
+    // Only add programs and never drop one, because a round can't find a program while it is being rebuilt.
     if (news.type === "runs")
       for (const path of news.paths) getOrMake(this.#programs, news.file, () => new Set()).add(path);
   }
@@ -51,7 +51,7 @@ export class Board {
   setFiles(files: readonly string[]): readonly string[] {
     const present = new Set(files);
     for (const file of this.files.filter((one) => !present.has(one))) {
-      // The file that is gone may have kept the others from running.
+      // The deleted file may have kept the others from running.
       if (this.#standings.get(file)?.is === "refused") this.setDue(this.those("refused"));
       for (const table of [this.#standings, this.#uses, this.#programs]) table.delete(file);
     }
@@ -97,7 +97,7 @@ export class Board {
     }
   }
 
-  /** Returns the exit code of the worst file, whichever round it ran in; undefined if none is bad, but one is due. */
+  /** Returns the worst exit code of all files, over all rounds. Undefined if none failed, but one still has to run. */
   exitCode(): number | undefined {
     const codes = this.files.flatMap((file) => this.#codeOf(file) ?? []);
     const worst = WORST_FIRST.find((code) => codes.includes(code)) ?? codes[0];

@@ -6,13 +6,13 @@ import type { CliContext } from "../../context.ts";
 import { EXIT } from "../../exit-codes.ts";
 import type { RoundEnd } from "./board.ts";
 
-/** A round that hasn't ended this long after it was told to is killed. Its guardian then removes the nodes. */
+/** A round is killed if it hasn't ended this long after an interrupt. Its guardian then removes the nodes. */
 const GRACE_MS = 60_000;
 const SHOW_CURSOR = "\u001b[?25h";
 
 /**
- * The process of one round. Node loads a file only once, so each round needs a new one. It starts before it is needed,
- * so that a saved file doesn't wait for that.
+ * The process of one round. Node loads a file only once, so each round needs a new one. The process starts in advance,
+ * so that a saved file runs without waiting for the start-up.
  */
 export class RoundProcess {
   readonly ended: Promise<RoundEnd>;
@@ -45,7 +45,7 @@ export class RoundProcess {
   }
 
   begin(order: Order): void {
-    // A process that can't take the order has ended, which `ended` reports.
+    // Ignore a failed send: it means that the process has ended, which `ended` reports.
     this.#child.send(order, () => undefined);
   }
 

@@ -1,4 +1,4 @@
-/** One round of `--watch`, seen from inside: an ordinary command `run` that leaves out some files, and tells what it read. */
+/** The child process of a `--watch` round. It runs `run` on some of the files, and reports which files it read. */
 
 import { once } from "node:events";
 import { resolve } from "node:path";

@@ -20,7 +20,7 @@ import { RoundProcess } from "./round-process.ts";
 const LOOK_MS = 40;
 /** Folders are searched for new files this often. */
 const SEARCH_MS = 250;
-/** In a large project, looks and searches take at most this share of the time. */
+/** In a large project, polling for changes and searching for new files take at most this share of the time. */
 const MOST_BUSY = 0.05;
 /** After a second signal, a round has this long to end by itself. */
 const FORCED_MS = 1_000;
@@ -82,7 +82,7 @@ class Watch {
         if (child.hasEnded) child = start();
         const { end, next } = await this.#round(child, wanted);
         if (this.#stop.aborted) break;
-        // Nothing that could be saved would mend the command line.
+        // End the watch if the command line itself is wrong, because no change to a file could fix that.
         if (board.watched().sources.size === 0) return end.code;
         child = start();
         const due = board.those("due");
@@ -98,7 +98,7 @@ class Watch {
     return code;
   }
 
-  /** Makes a round. A change cuts it short, so that the saved file gets its verdict first. */
+  /** Runs a round. A file change interrupts the round, so that the saved file gets its verdict first. */
   async #round(child: RoundProcess, only: Wanted): Promise<{ end: RoundEnd; next: Wanted | undefined }> {
     this.#board.setDue(only ?? this.#board.files);
     this.#begunAt = wallNow();
@@ -112,7 +112,7 @@ class Watch {
     const end = await child.ended;
     over.abort();
     const change = await changing;
-    // The terminal's Ctrl-C may end the round before this process hears of it.
+    // Ctrl-C in the terminal may end the round before this process receives the signal.
     if (!end.isCut) await pause(systemClock, 1, this.#stop);
     this.#board.settle(only, { ...end, isCut: end.isCut || (this.#stop.aborted && !end.result) });
     if (change) this.#announce(change);

@@ -47,12 +47,12 @@ const LONGEST_MS = 22 * DAY_MS;
 const HARVEST_MS = 20_000;
 const POD_BACKEND = "k8s";
 
-/** The client's own record also says where the search was started, and how it wants the result. */
+/** The client's record also has the folder in which the search was started, and whether to print JSON. */
 const RecordSchema = v.object({ ...LayoutSchema.entries, cwd: v.optional(v.string()), json: v.optional(v.boolean()) });
 
 const isOfPods = (set: string) => /^(plan\.)?kubernetes\./.test(set);
 
-/** Returns the flags that describe the trials. If trials have no pods, settings for pods are only the Job's. */
+/** Returns the flags that describe the trials. Unless trials run in pods, pod settings apply only to the Job. */
 export function trialArguments(args: Arguments, { env }: CliContext): Arguments {
   if ((args.value("backend") ?? readEnvironment(env).values.deployer) === POD_BACKEND) return args;
   return { ...args, values: (flag) => args.values(flag).filter((value) => flag !== "set" || !isOfPods(value)) };
@@ -184,7 +184,7 @@ async function receiveSearch(job: RunningJob, folder: string, isJson: boolean, c
   const layout = documentIn(join(folder, LAYOUT_FILE), RecordSchema);
   if (!layout) throw unknownRunError(`${join(folder, LAYOUT_FILE)} is damaged`, "Delete it, and follow the run again.");
   const out = dirname(dirname(folder));
-  // A search that another machine has started can write only below this folder.
+  // If another machine started the search, its findings must stay inside the current folder.
   const near = layout.cwd === undefined && /^(\.\.|\/)/.test(join(layout.saved)) ? "nomos-findings" : layout.saved;
   const saved = absolute(layout.cwd ?? context.folder, near);
   if ((layout.cwd ?? context.folder) !== context.folder || near !== layout.saved)

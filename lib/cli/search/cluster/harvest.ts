@@ -12,9 +12,9 @@ import { documentIn } from "../../../host/run-folder/regular-file.ts";
 import { LEADS_FOLDER } from "../../../search/explore/leads.ts";
 import { ERROR_FILE, LAYOUT_FILE, type Layout, LayoutSchema } from "./job-folder.ts";
 
-/** In the client's run folder, this folder has each finding as the Job was last seen to have it. */
+/** This subfolder of the client's run folder has the last fetched copy of each of the Job's findings. */
 export const SEEN = "findings";
-/** Ends the name of a finding whose own name the user's changed file keeps. */
+/** Added to the name of a fetched finding if the user has edited the local file with that name. */
 const BESIDE = ".from-cluster";
 
 const IN_LEADS = new RegExp(`^${LEADS_FOLDER}/`);
@@ -29,15 +29,15 @@ interface Harvest {
   warn(text: string): void;
 }
 
-/** Copies the layout of a search that another machine has started, and nothing else that its file has. */
+/** Fetches the layout of a search that another machine has started. Drops any other fields of the layout file. */
 export async function fetchLayout(files: Pick<PodFiles, "copy">, folder: string, signal: AbortSignal): Promise<void> {
   const incoming = join(folder, "incoming");
   await files.copy(LAYOUT_FILE, incoming, signal);
-  // The client's own record also names a folder on this machine, which a cluster must not choose.
+  // Keep only the layout's fields. A client's record also names a local folder, which the cluster must not choose.
   await write(join(folder, LAYOUT_FILE), JSON.stringify(documentIn(incoming, LayoutSchema)));
 }
 
-/** Copies the findings that have changed in the Job. It replaces a file only if nobody has changed that one here. */
+/** Copies the findings that have changed in the Job. Never replaces a local file that the user has edited. */
 export async function fetchFindings(
   { files, layout, folder, saved, warn }: Harvest,
   signal: AbortSignal,

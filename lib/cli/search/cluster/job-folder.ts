@@ -1,6 +1,6 @@
 /**
- * The files of a search in its Job. They lie there as they do on the user's machine, so that the imports, commands and
- * paths in a finding hold on both.
+ * The files of a search in its Job. They have the same layout as on the user's machine, so that the imports, commands
+ * and paths in a finding work in both places.
  */
 
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
@@ -60,7 +60,7 @@ export function jobFolder({ loaded, ...given }: Places, context: CliContext) {
     ...(loaded ? neededFiles({ path: loaded.path, files: loaded.files, cacheFolder: cache }) : []),
     ...(bundle ? readdirSync(bundle, { recursive: true, encoding: "utf8" }).map((path) => join(bundle, path)) : []),
   ].filter(isFile);
-  // An empty file keeps the search from using a name that is taken here. Only simulations repeat their ids.
+  // Empty files reserve the names that exist locally, so that the Job doesn't reuse them. Only simulations repeat ids.
   const taken = [
     ...namesIn(join(out, "runs")).flatMap((name) => (name.startsWith("sim") ? join(out, "runs", name) : [])),
     ...namesIn(out).flatMap((name) => (ERROR_FILE.test(name) ? join(out, name) : [])),

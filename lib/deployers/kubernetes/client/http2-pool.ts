@@ -62,7 +62,7 @@ export class Http2Pool {
     this.#restIfIdle(connection);
   }
 
-  /** Gives a connection no more requests. */
+  /** Stops sending new requests over a connection. */
   #retire(connection: Connection): void {
     this.#connections.delete(connection);
     this.#restIfIdle(connection);
@@ -75,7 +75,7 @@ export class Http2Pool {
       if (this.#connections.has(connection)) session.unref();
       else session.destroy();
     };
-    connection.session.then(rest, () => undefined); // It never opened.
+    connection.session.then(rest, () => undefined); // The connection never opened.
   }
 
   #connect(url: URL, options: RequestOptions): Connection {

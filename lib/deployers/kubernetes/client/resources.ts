@@ -77,7 +77,7 @@ export function patchRequest(kind: ObjectKind, namespace: string, name: string, 
   };
 }
 
-/** Returns the reference with which the cluster removes an object when this one is gone. */
+/** Returns an owner reference to this object. The cluster removes the objects that carry it once this one is gone. */
 export function ownerReference(kind: ObjectKind, { name, uid = "" }: KubeObject["metadata"]): V1OwnerReference {
   return { apiVersion: KINDS[kind][0], kind, name, uid };
 }

@@ -21,7 +21,7 @@ const MANAGE = ["create", "patch", "list", "deletecollection"];
 
 const rule = (group: string, resources: string[], verbs: string[]): Rule => ({ apiGroups: [group], resources, verbs });
 
-/** Only some runs need these: to reach pods behind a firewall, to change an image, and to fit a Job to its namespace. */
+/** Only some runs need these rules: to reach pods behind a firewall, change an image, or fit a Job to its namespace. */
 export const OPTIONAL_RULES: readonly Rule[] = [
   rule("", ["pods/portforward"], ["get", "create"]),
   rule("", ["pods"], ["patch"]),
@@ -66,7 +66,7 @@ export async function permittedPlace<Place extends RightsMode & { readonly names
     if (!wanted.ownsNamespace || systemCode(thrown) !== "NR-K8S-RIGHTS") throw thrown;
     const { namespace } = api.context;
     return await check({ ...wanted, namespace, ownsNamespace: false }).catch((second: unknown) => {
-      // Only a namespace that the user has chosen is worth naming.
+      // Report the error about the namespace only if the user has chosen that namespace.
       throw namespace === "default" ? thrown : second;
     });
   }

@@ -67,7 +67,7 @@ export async function startRunnerJob(tenancy: Tenancy, job: RunnerJob): Promise<
     // Networks that are up side by side can't share the name of a release.
     env: Object.fromEntries(Object.entries(ofRuns).filter(([name]) => name !== "K8S_RUNNER_RELEASE")),
   });
-  // The runner of a search has only the user's variables, because it writes them into the commands of its findings.
+  // A search's runner gets only the user's variables, because it copies them into the commands of its findings.
   const env =
     job.workers === undefined
       ? { ...ofRuns, [JOB_RUN_ID]: runId }
@@ -77,7 +77,7 @@ export async function startRunnerJob(tenancy: Tenancy, job: RunnerJob): Promise<
   return new RunningJob(api, place, must(pod.supervisor, "the runner's pod").pod, token);
 }
 
-/** The cluster removes a Job that has ended. As the Lease's owner, the Job then takes the whole run with it. */
+/** Makes the Job the owner of the Lease. When the cluster removes the finished Job, it then removes the whole run. */
 async function tieLeaseToJob({ api, place, leaseName }: Tenancy): Promise<void> {
   const jobs = await listMetadata(api, "Job", place.namespace, runnerSelector(place));
   const metadata = { ownerReferences: jobs.map((job) => ownerReference("Job", job)) };

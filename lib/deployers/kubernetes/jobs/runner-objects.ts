@@ -8,7 +8,7 @@ import { memberName, metadataOf, type PodShape, podTemplateOf, type Release, sec
 import type { PodSettings } from "../pods/pod-settings.ts";
 import type { Tenancy } from "../tenancy.ts";
 
-/** The names of the two Jobs, without the release. */
+/** The names of the two Jobs, without the release prefix. */
 export const RUNNER = "runner";
 export const WORKER = "worker";
 

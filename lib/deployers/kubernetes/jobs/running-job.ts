@@ -14,7 +14,7 @@ import { SupervisorClient } from "../supervisor-client.ts";
 
 /** The folder for runs in the Job's pod. */
 export const JOB_OUT = "out";
-/** The client has its own files with these names, for its guardian and its connection. */
+/** The client keeps its own files with these names, for its guardian and its connection. */
 const CLIENT_FILES = ["guardian.log", "kubernetes.json", "kubernetes.log"];
 const CHECK_MS = 1_000;
 const WARN_MS = 5_000;

@@ -81,7 +81,7 @@ export class WorkerPod {
     this.tell("signal", { start: this.#start, signal: "SIGKILL" });
   }
 
-  /** Makes a call after all earlier ones. The pod is lost if it fails. */
+  /** Queues a call to the supervisor. If the call fails, the pod counts as lost. */
   tell<Name extends CallName>(name: Name, body: CallBody<Name>): void {
     this.#calls = this.#calls.then(() => this.#orLose(this.#supervisor.call(name, body, this.#lost.signal)));
   }

@@ -48,7 +48,7 @@ export class WorkerPods {
     void this.#watch();
   }
 
-  /** Returns a pod that runs no program, if there is one. @throws CodedError NR-K8S-POD if none has run for too long */
+  /** Returns an idle pod, if there is one. @throws CodedError NR-K8S-POD if no pod has been running for too long */
   free(): WorkerPod | undefined {
     if (this.#shortage) throw this.#shortage;
     return [...this.#pods.values()].find((pod) => pod.isFree);
@@ -74,7 +74,7 @@ export class WorkerPods {
       const listed = await this.#list<V1Pod>("Pod", { labelSelector: workerSelector(this.#terms.place) });
       if (signal.aborted) return;
       const now = clock.now();
-      // While the API server is away, no pod can be reached, and none is to blame for its silence.
+      // No pod can be reached while the API server is down, so that time doesn't count as a pod's silence.
       if (!listed || now - lookedAt > SILENT_MS / 4) awayAt = now;
       lookedAt = now;
       if (listed) this.#update(listed, now - awayAt);
@@ -113,7 +113,7 @@ export class WorkerPods {
     }
   }
 
-  /** A lost pod owns the network of its run, and would stay for as long as its machine is away. */
+  /** Deletes a lost pod by force. Otherwise it and the network that it owns would stay until its machine returns. */
   async #remove(name: string): Promise<void> {
     const query = new URLSearchParams({ fieldSelector: `metadata.name=${name}`, gracePeriodSeconds: "0" });
     const path = `${objectPath("Pod", this.#terms.place.namespace)}?${query}`;

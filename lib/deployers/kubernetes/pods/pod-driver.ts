@@ -88,7 +88,7 @@ export class PodDriver implements NodeDriver {
     };
   }
 
-  /** Sends one text at a time, so that they arrive in order. */
+  /** Sends input to the program one text at a time, so that the texts arrive in order. */
   #write(start: number, text: string): Promise<boolean> {
     const input = { start, serial: ++this.#inputs, text };
     const sent = this.#lastInput.then(async () => (await this.#options.pod.callIfUp("input", input)) ?? false);

@@ -8,12 +8,12 @@ import { behindRelay, type Relays, type RelayTasks } from "../../managed/relays.
 import { POD_PORTS } from "../objects.ts";
 import type { SupervisedPod } from "./supervised-pod.ts";
 
-/** A node behind a relay listens only here, so no packet can go around the relay. */
+/** A node behind a relay listens only on this address, so no packet can bypass the relay. */
 const INSIDE = "127.0.0.1";
 /** Relays reach each other at this UDP port of the Services. Nodes use its number only for TCP. */
 const TUNNEL_PORT = POD_PORTS.apiPort;
 const TIME_PORT = 18_084;
-/** The port that stands for a node's first neighbour. The others follow. */
+/** The relay's port for a node's first neighbour. The other neighbours get the following ports. */
 const FIRST_END_PORT = 20_000;
 
 /** The relays of a run in a cluster. Each pod's supervisor has one for its node. */
@@ -36,7 +36,7 @@ export class PodRelays implements Relays {
     return behindRelay(bound, this.#relayed(node), this);
   }
 
-  /** Adds the relay to a node's start, with the current faults: a new pod knows nothing of them. */
+  /** Adds the relay and the current faults to a node's launch, because a new pod doesn't know the faults. */
   addTo(launch: Launch, node: PlannedNode, binding: Binding): Launch {
     const others = node.neighbours.map((peer) => [peer, { host: boundNode(binding, peer).host, port: TUNNEL_PORT }]);
     const tunnel = { own: { host: "0.0.0.0", port: TUNNEL_PORT }, others: Object.fromEntries(others) };

@@ -26,12 +26,12 @@ export function podRoute(api: KubeApi): PodRoute {
   return route;
 }
 
-/** The way to a cluster's pods: the API server's proxy, or else port-forwards, which pass firewalls and policies. */
+/** The route to a cluster's pods: the API server's proxy, or port-forwards, which bypass firewalls and policies. */
 class PodRoute {
   readonly #api: KubeApi;
   readonly #forwarded = new AbortController();
   readonly #agents = new Map<string, PortForwardAgent>();
-  /** The errors of the last comparison, if both ways failed. */
+  /** The errors from the last comparison of the two routes, if both failed. */
   #errors: { readonly proxy: string; readonly forward: string } | null = null;
   #nextComparison = 0;
 
@@ -75,12 +75,12 @@ class PodRoute {
     );
   }
 
-  /** Changes to port-forwards if only they reach this pod. Calls during a comparison, or just after it, do nothing. */
+  /** Switches to port-forwards if only they reach this pod. Does nothing during or just after another comparison. */
   async compare(address: PodAddress): Promise<void> {
     const { clock } = this.#api;
     if (this.isForwarded || clock.now() < this.#nextComparison) return;
     this.#nextComparison = Number.POSITIVE_INFINITY;
-    // The proxy goes second, so that a supervisor that was only slow to start doesn't count against it.
+    // Try the proxy second, so that it isn't blamed for a supervisor that was only slow to start.
     const forward = await this.probe(address, true);
     const proxy = await this.probe(address, false);
     this.#nextComparison = clock.now() + ANSWER_MS;
@@ -91,7 +91,7 @@ class PodRoute {
   }
 
   /**
-   * Returns the error for a pod that neither way reaches; null unless the last comparison found that.
+   * Returns the error for an unreachable pod if both routes failed in the last comparison; otherwise null.
    * @param isListening true if the supervisor is known to listen, so that a refused connection counts too
    */
   blockage(name: string, isListening: boolean): CodedError | null {

@@ -89,7 +89,7 @@ export class SupervisedPod {
     return containerOf(this.#instance?.status)?.imageID;
   }
 
-  /** The image that the cluster sees running, and whether it is the wanted one. Null if it never changes. */
+  /** The running image according to the cluster, and whether it is the wanted one. Null if the image never changes. */
   get runningImage(): { readonly seen: string; readonly isRendered: boolean } | null {
     const { image, images } = this.shape;
     if (!images) return null;

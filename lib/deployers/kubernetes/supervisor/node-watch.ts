@@ -20,7 +20,7 @@ export class NodeWatch {
     this.#program = program;
   }
 
-  /** Returns the latest answers. Each stays the same object until its outcome changes. */
+  /** Returns the latest answers. An answer keeps its object identity until the request's outcome changes. */
   answers(): readonly WatchedAnswer[] {
     return [...this.#latest.values()].map(({ answer }) => answer);
   }

@@ -10,7 +10,7 @@ export const SUPERVISOR_PORT = 18_083;
 export const TOKEN_HEADER = "x-nomos-run-token";
 /** A supervisor sends an update at least this often, so silence means that the path to it is broken. */
 export const HEARTBEAT_MS = 1_000;
-/** In base64, a piece stays below the 1 MiB that proxies in front of an API server often allow. */
+/** The size of an uploaded piece. In base64 it stays below 1 MiB, a common limit of proxies before an API server. */
 export const PIECE_BYTES = 2 ** 19;
 /** The folder with the pod's Secret, and the files in it. */
 export const SECRET = { folder: "/etc/nomos-run", token: "token", boot: "boot.json.gz" } as const;

@@ -9,7 +9,7 @@ export type Difference = readonly (string | readonly [start: number, end: number
 /** A piece ends after a comma, or after a line break that JSON has escaped. */
 const PIECE_END = /(?<=,|\\n)/;
 
-/** Returns a function that describes texts by their difference from this one. */
+/** Returns a function that encodes a text as its difference from `shared`. */
 export function differenceFrom(shared: string): (text: string) => Difference {
   const starts = new Map<string, number>();
   let offset = 0;
