@@ -20,7 +20,7 @@ export interface ValidationError {
 
 /** A change that adapts a plan to its nodes. */
 export interface Fit {
-  /** Dotted path of the field. It starts where the validation error's path does, unless `fromRoot` is set. */
+  /** Dotted path of the field. It has the same base as the validation error's path, unless `fromRoot` is set. */
   readonly path: string;
   readonly fromRoot?: true;
   readonly to: Json;
@@ -28,10 +28,10 @@ export interface Fit {
   readonly onlyDefault?: true;
   /** Set if the change is allowed only where no line, flag or variable has set the field. */
   readonly onlyImplied?: true;
-  /** The reason to show for the change, if the message of its validation error doesn't suit. */
+  /** The reason to show for the change, if the message of its validation error isn't suitable. */
   readonly reason?: string;
-  /** Set if the change alters the load, which a scenario that judges throughput doesn't allow. */
+  /** Set if the change alters the load. Such a change isn't allowed in a scenario that judges throughput. */
   readonly changesLoad?: true;
-  /** For a change that is more than one field: the old value to show, and the function that makes the change. */
+  /** For a change to several fields: the old value to show, and the function that makes the change. */
   readonly rewrite?: { readonly from: Json; apply(plan: Plan): Plan };
 }

@@ -55,11 +55,11 @@ export interface Judgement {
 /** The judgement of a custom expectation, which needs only `outcome` and `summary`. */
 export type OwnJudgement = Pick<Judgement, "outcome" | "summary"> & Partial<Judgement>;
 
-/** What a line of a judgement's findings is. `text` is that line. */
+/** Classifies one line of a judgement's findings. `text` is that line. */
 export type Detail =
-  /** The machine's trouble, or a counted cause. The run adds both to what the expectation has found. */
+  /** A problem on the host, or a cause with its count. The run adds both kinds to the expectation's findings. */
   | { readonly kind: "machine" | "cause"; readonly text: string }
-  /** A result that the summary repeats, or the samples behind it. `said` follows the name of the metric. */
+  /** A result that the summary repeats, or its samples. `said` is the text that follows the metric's name. */
   | { readonly kind: "result" | "samples"; readonly text: string; readonly figure: string; readonly said: string };
 
 /** A known bug that occurred in a run. */
@@ -68,7 +68,7 @@ export interface KnownOccurrence {
   readonly title: string;
   readonly upstream?: string | undefined;
   readonly count: number;
-  /** Set if the bug was confirmed only in other builds than the one that showed it, or if that build is unknown. */
+  /** Set if the bug was confirmed only in other builds, or if the run's build is unknown. */
   readonly unconfirmed?: true | undefined;
 }
 
@@ -77,14 +77,17 @@ export interface Violation {
   /** Names the rule or symptom, such as `final-block-fell-back`. Users' lists of known bugs refer to it. */
   readonly kind: string;
   readonly text: string;
-  /** For a custom check: what went wrong, without ids, nodes, times and counts. A search puts it into a finding's title. */
+  /** For a custom check: what went wrong, without ids, nodes, times and counts. Used in a search finding's title. */
   readonly title?: string | undefined;
   readonly node?: string | undefined;
-  /** When it first showed, in ms on the run's clock. */
+  /** The time of the first occurrence, in ms on the run's clock. */
   readonly atMs?: number | undefined;
-  /** Set if something was late from this time until `atMs`, which a busy machine can explain. Absent for a proof. */
+  /**
+   * Set if something was late from this time until `atMs`. A busy machine can explain lateness, so the field is absent
+   * if the violation proves a bug.
+   */
   readonly lateSinceMs?: number | undefined;
-  /** The time that was missing, if it is known. Trouble of that length explains the lateness. */
+  /** How late it was, if that is known. A problem on the host that lasts this long explains the lateness. */
   readonly lateByMs?: number | undefined;
   /** How often it happened; once by default. */
   readonly count?: number | undefined;

@@ -37,7 +37,7 @@ export interface Workload {
    * error.
    */
   start(ctx: RunContext): Promise<void>;
-  /** Sends again what gets lost between the end of `start` and the settle stage. Runs until `ctx.signal` aborts. */
+  /** Resends what gets lost between the end of `start` and the settle stage. Runs until `ctx.signal` aborts. */
   resend?(ctx: RunContext): Promise<void>;
   /**
    * Runs after the traffic has ended, and resolves when everything that the workload sent is final or never will be.
@@ -66,7 +66,7 @@ export interface AttachMeans {
   readonly wallets: number;
   /** True if a run on this machine deployed the network, so its logs can be read. */
   readonly isOwnRun: boolean;
-  /** True if its nodes are also processes on this machine. */
+  /** True if the network's nodes are processes on this machine. */
   readonly hasProcesses: boolean;
   /** Nodes whose testing port is unknown. */
   readonly withoutTesting: readonly string[];
@@ -82,13 +82,13 @@ export interface WorkloadKind<Options = unknown> {
   readonly options: v.GenericSchema<unknown, Options>;
   /** If set, the plan needs `enableNodeControl()`. The text gives the reason, such as `chaos adds faults`. */
   readonly controlsNodes?: string;
-  /** The named wallets that it adds to a scenario, so that no other traffic spends their notes. */
+  /** The named wallets that the workload adds to a scenario, so that no other traffic spends their notes. */
   readonly wallets?: NonNullable<Plan["wallets"]["named"]>;
-  /** Paths in the plan that `checkWritten` relies on. It is skipped if a value there was refused. */
+  /** Paths in the plan that `checkWritten` relies on. That check is skipped if one of their values was refused. */
   readonly reads: readonly string[];
   /** Returns the capabilities that backend and node kind must have. */
   needs(options: Options): readonly Capability[];
-  /** Returns the nodes that it starts during the run. */
+  /** Returns the nodes that the workload starts during the run. */
   joinsLate?(options: Options): readonly string[];
   /** Returns the options that need a blockchain. The words "a blockchain" are appended to each message. */
   usesChain(options: Options): readonly Pick<ValidationError, "path" | "message">[];
@@ -102,7 +102,10 @@ export interface WorkloadKind<Options = unknown> {
   attach?(options: Options, plan: Plan, means: AttachMeans): readonly ValidationError[];
   /** Returns lines for `nomos-run plan`. */
   describe(options: Options, plan: Plan, forecast: Forecast, nodeKind: Pick<NodeKind, "chain">): readonly string[];
-  /** Returns how much it sends during the drive, and the size of each payload in bytes. That decides the runner's memory. */
+  /**
+   * Returns how much the workload sends during the drive, and the size of each payload in bytes. These numbers
+   * determine how much memory the runner needs.
+   */
   volume?(options: Options, plan: Plan, forecast: Forecast): Partial<Record<"transactions" | "blobs" | "size", number>>;
   /** Returns the workload's schedule, for `nomos-run plan --json`. */
   timetable?(options: Options, plan: Plan): readonly object[];

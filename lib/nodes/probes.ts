@@ -26,7 +26,7 @@ export function headerProbes({ belowTip, belowFinal }: ProbeMaterial) {
   };
 }
 
-/** Whether a mempool has a known transaction is the node's own matter. */
+/** Uses only unknown transactions, because nodes may differ in which known ones their mempools hold. */
 export function statusProbes({ unknown }: ProbeMaterial) {
   return { "two unknown transactions": { body: [unknown, unknown] } };
 }

@@ -57,7 +57,7 @@ export function choose(inputs: Inputs): Choice & { readonly validationErrors: re
   if (settings.nodeKind !== undefined) sources.override("nodeKind", "--node-kind");
   const wantedKind =
     settings.nodeKind ?? customs.nodeKind?.name ?? kindOfPrograms(inputs) ?? kindOfProgram(inputs, deployerName);
-  // Stored plans know the embedded node by its former name, so that stays the kind's key.
+  // Stored plans refer to the embedded node by its former name, so that name remains its key in the registry.
   const isEmbedded = wantedKind === "embedded" && !registry.nodeKinds.has(wantedKind);
   const nodeKind = lookUp("nodeKind", isEmbedded ? DEFAULT_NODE_KIND : wantedKind, registry.nodeKinds);
   if (deployer?.nodeKinds && nodeKind && !deployer.nodeKinds.includes(nodeKind.name)) {

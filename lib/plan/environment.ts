@@ -285,7 +285,7 @@ export const NO_ENVIRONMENT: Environment = { values: {}, from: {} };
 /** An environment variable that affects planning or tasks. */
 export interface Variable extends Definition {
   readonly key: EnvironmentKey;
-  /** All names that set it, its own first. Since the node was renamed in 2026, `LOGOS_BLOCKCHAIN_X` means `NOMOS_X`. */
+  /** The variable's names, main one first. Since the node's 2026 renaming, `LOGOS_BLOCKCHAIN_X` means `NOMOS_X`. */
   readonly names: readonly string[];
 }
 

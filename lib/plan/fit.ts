@@ -11,12 +11,12 @@ import { knownExpectations } from "./components.ts";
 import type { Inputs } from "./inputs.ts";
 import { replaceField } from "./topology/sets.ts";
 
-/** Returns the fit that lengthens the drive to at least this, in whole seconds. */
+/** Returns the change that lengthens the drive to `ms`, rounded up to whole seconds. */
 export function longerDrive(ms: number): Fit {
   return { path: "durationMs", fromRoot: true, to: Math.ceil(ms / 1_000) * 1_000 };
 }
 
-/** Returns the duration that a scenario must have so that this much is left after scaling. */
+/** Returns the duration that a scenario must state so that `ms` remains after scaling. */
 export function durationToWrite(ms: number, timeScale: number): string {
   return formatDuration(timeScale === 1 ? ms : Math.ceil(ms / timeScale / 1_000) * 1_000);
 }
@@ -27,8 +27,8 @@ export function deeperFinality(k: number): Fit {
 }
 
 /**
- * Returns the validation errors to fit next: the first whose changes are all allowed, and those like it that concern other
- * fields. The rest must be found again in the changed plan.
+ * Returns the validation errors to fix next: the first one whose changes are all allowed, and others with the same code
+ * that change different fields. The rest must be found again in the changed plan.
  */
 export function nextFits(
   validationErrors: readonly ValidationError[],
@@ -86,7 +86,7 @@ function withFit(before: Plan, { path, to, rewrite }: Fit, reason: string): Plan
 }
 
 /**
- * Words the changes of a plan, one text for each reason: `transactions.users from 20 to 30: REASON`.
+ * Describes the changes to a plan, one text for each reason: `transactions.users from 20 to 30: REASON`.
  * @param nameOf names the field at a path
  */
 export function fittedTexts(fitted: readonly Fitted[] = [], nameOf = fieldLabel): string[] {

@@ -38,11 +38,11 @@ export interface Settings {
   readonly nodeKind?: string | undefined;
   /** `--node-bin`: path of a real node's program. */
   readonly nodeBinary?: string | undefined;
-  /** The kind of node that this program is. */
+  /** The node kind of the program that `--node-bin` names. */
   readonly nodeBinaryKind?: string | undefined;
   /** The files, images and releases that flags give the scenario's named programs. */
   readonly programs?: readonly FilledProgram[];
-  /** Returns the kind of node that a program's file is; undefined if it doesn't show that. */
+  /** Returns the node kind of a program's file; undefined if the file doesn't show its kind. */
   kindOfFile?(path: string): string | undefined;
   /** `--node-source`: path of a built checkout of the node. */
   readonly nodeSource?: string | undefined;

@@ -14,7 +14,7 @@ export const lockEnvironment = v.object({
   scenario: v.optional(v.string()),
   /** Like `scenario`, but for the file's copy in the run folder, and relative to that folder. */
   sources: v.optional(v.string()),
-  /** Digests of the files in `sources/`, by which `prune` tells them from added and edited ones. */
+  /** Digests of the files in `sources/`. `prune` uses them to detect added and edited files. */
   sourceDigests: v.optional(v.array(v.string())),
   /** The command line that repeats the run, in the folder where it was started. */
   command: v.optional(v.string()),
@@ -39,7 +39,7 @@ export function lockPlan(plan: Plan, environment: LockEnvironment): PlanLock {
   return { plan, digest: digestOf(plan), environment };
 }
 
-/** Returns a plan as it is shown and recorded. Its digest covers the placeholders, so it says nothing about a secret. */
+/** Returns a plan with placeholders for its secrets. The digest covers the placeholders, so it reveals no secret. */
 export function withoutSecretsIn<Resolved extends Pick<PlanLock, "plan" | "digest">>(
   resolved: Resolved,
   { hide }: Secrets,

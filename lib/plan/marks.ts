@@ -1,4 +1,4 @@
-/** What a scenario says about itself as a test. None of it is part of the plan, so it changes no digest. */
+/** A scenario's metadata as a test. The metadata isn't part of the plan, so it doesn't affect any digest. */
 
 import { CAPABILITIES } from "../model/backend/capability.ts";
 
@@ -28,7 +28,7 @@ export const NEEDS = [
   "programs",
   ...CAPABILITIES,
 ] as const;
-/** Something that a test can't run without. `programs` stands for a backend that starts them, unlike the simulation. */
+/** A requirement of a test. `programs` means a backend that starts real programs, which the simulation doesn't. */
 export type TestNeed = (typeof NEEDS)[number];
 
 export interface Mark {

@@ -18,7 +18,7 @@ const PUBLIC_SETTINGS: NodeSettings = {
 export function withPublicValues(document: WrittenDocument): WrittenDocument {
   const { chain, consensus, topology } = document;
   if (!chain?.publicNetwork) return document;
-  // Steps that start the nodes also choose whom those download from.
+  // If steps start the nodes, the steps also choose the peers from which those nodes download.
   const downloads = chain.settings?.initialDownload ?? !topology.startedBySteps;
   const settings = { ...PUBLIC_SETTINGS, initialDownload: downloads, downloadGivesUp: downloads, ...chain.settings };
   const { k } = TESTNETS[testnetName(chain.publicNetwork)];

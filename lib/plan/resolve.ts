@@ -53,7 +53,7 @@ export interface ResolvedPlan {
   readonly writtenMs: ReadonlyMap<string, number>;
   /** Maps each part of the plan to the `file:line`, flag or variable that set it. */
   readonly sources: Sources;
-  /** Set if the run, like the planner, may not adjust any setting. */
+  /** Set if neither the planner nor the run may adjust any setting. */
   readonly isStrict?: true;
   /** The changes made to suit this machine. They are listed outside the plan, because a flag reproduces them. */
   readonly fittedToMachine?: readonly Fitted[];
@@ -170,7 +170,7 @@ function examine(
   return { problems, resolved: inputs.settings.strict ? { ...resolved, isStrict: true } : resolved };
 }
 
-/** Checks see only scaled durations, so this adds what the scenario has for each one that a validation error names. */
+/** Checks see only scaled durations, so this adds the unscaled value of each duration that a validation error names. */
 function withWrittenDurations(
   validationError: ValidationError,
   plan: Plan,
@@ -194,7 +194,7 @@ function withWrittenDurations(
 /** Each round removes at least one validation error, so only fits that undo each other could need this many. */
 const MOST_ROUNDS = 50;
 
-/** Checks a plan, and changes what its nodes can't carry. With `strict`, each such change is a validation error instead. */
+/** Checks a plan, and adjusts what its nodes can't handle. With `strict`, each adjustment is an error instead. */
 function fitToNodes(
   drafted: CheckContext,
   inputs: Inputs,
@@ -202,7 +202,7 @@ function fitToNodes(
 ): { readonly plan: Plan; readonly found: Findings } {
   const { nodeKind, registry } = drafted;
   let plan = withChainDefaults(withDerived(drafted.plan, nodeKind, registry), nodeKind, inputs);
-  // Some problems show only once others are fitted, and a strict refusal lists them all.
+  // Some problems appear only after others are fixed, and a refusal under `strict` must list them all.
   const unfitted: ValidationError[] = [];
   for (let round = 1; ; round++) {
     const context = { ...drafted, plan, wrong: drafted.wrong.copy() };

@@ -76,7 +76,7 @@ export function plannedSnapshot(
   return { path, digest: digestOf(manifest), version: manifest.version, ...(skipsGap && { skipsGap }) };
 }
 
-/** Explains why a snapshot suits neither this backend nor these nodes, whatever the scenario says. */
+/** Explains why this backend or node kind can't use a snapshot in any scenario. Returns null if both can. */
 function misfitOf(manifest: Manifest, { deployer, nodeKind }: Choice): Reason | null {
   if (deployer.attaches) {
     return {

@@ -41,7 +41,7 @@ export interface CustomWorkload extends Omit<Workload, "resend">, CustomPart {
 
 /** A custom expectation. Its `options` are part of the plan, so `--set` can change them. */
 export interface CustomExpectation extends Expectation, CustomPart {
-  /** Set by `sometimes`: it only asks for a state, so `explore` needs just one trial in which it passes. */
+  /** Set by `sometimes`. The expectation only asks that a state is reached, so `explore` needs one passing trial. */
   readonly isState?: true;
 }
 
@@ -54,7 +54,7 @@ export interface Customs {
   /** The custom node kind; absent if the nodes are of a built-in kind. */
   readonly nodeKind?: CustomNodeKind | undefined;
   readonly services?: ReadonlyMap<string, ServiceCode>;
-  /** The function of `.steps`. A later layer knows its argument. */
+  /** The function that was passed to `.steps`. The type of its argument is defined in a higher layer. */
   readonly steps?: ((steps: never) => Promise<unknown>) | undefined;
 }
 
@@ -126,7 +126,7 @@ const WRITTEN = Symbol.for("nomos-run.written-plan");
 
 /** The result of `build()`, which scenario files export. Everything except `customs` can be serialised. */
 export interface WrittenPlan<Wallets extends object = object> {
-  /** Only a type, which gives `deploy` the names of the plan's wallets. */
+  /** Exists only as a type, which gives `deploy` the names of the plan's wallets. */
   readonly wallets?: Wallets;
   readonly [WRITTEN]: 1;
   /** The scenario as plain data. */

@@ -38,7 +38,7 @@ export interface Unfinished {
 
 /** A search, joined from its shards. */
 export interface Searched extends Pick<RunReport, "name" | "verdict" | "why"> {
-  /** Each kind of failure and each open lead, with the file that repeats it. */
+  /** Each kind of failure and each open lead, with the file that reproduces it. */
   readonly failures: readonly string[];
   /** The name of its own page, which lies beside the summary's. */
   readonly link?: string | undefined;
@@ -96,7 +96,7 @@ export function commandResult(given: Pick<Work, "ended" | "planned"> & Partial<W
   return { ...work, verdict };
 }
 
-/** Returns the worst verdict of the runs, with those that are missing. */
+/** Returns the worst verdict of the runs. Missing runs count as errors, or as interrupted after a signal. */
 export function verdictOfRuns({ ended, unfinished, stoppedBy, error, absent }: Work): Verdict {
   const verdicts = ended.map(countsAs);
   const isLost = unfinished.length > 0 && stoppedBy === undefined;

@@ -8,7 +8,7 @@ import { paintFor, type Screen, tableText, wrap } from "./screen.ts";
 
 const PLAN_FIELDS_SHOWN = 3;
 
-/** Formats a change: `+22 %`, `-0.4 %`. It keeps the decimal if rounding would hide that the tolerance broke. */
+/** Formats a change: `+22 %`, `-0.4 %`. Keeps the decimal if rounding could hide an exceeded tolerance. */
 export function percentText(percent: number | null, tolerance: number | null = null): string {
   if (percent === null) return "";
   const size = Math.abs(percent);
@@ -62,7 +62,7 @@ export function regressionsOf(comparison: Comparison): string[] {
   return [...(newlyFails(comparison) ? [failures] : []), ...ordered.map(changeSentence)];
 }
 
-/** Says which side lacks a plan. */
+/** Says whether a plan is missing from the baseline, or is only in the baseline. */
 export function oneSidedText({ title, runs }: Comparison): string {
   return `${title} is ${runs.before.length === 0 ? "not" : "only"} in the baseline`;
 }

@@ -36,7 +36,10 @@ export interface Change extends Pick<KeyMetric, "id" | "name" | "unit" | "better
   readonly tolerance: number | null;
   /** The probability that chance alone makes a change this large. Null if there are too few runs to tell. */
   readonly chance: number | null;
-  /** `noise` is a change that chance can explain. `worse` is one that has no tolerance to break. `neutral` is neither better nor worse. */
+  /**
+   * `noise` is a change that chance can explain. `worse` is a decline in a metric without a tolerance. `neutral` is
+   * neither better nor worse.
+   */
   readonly outcome: "regressed" | "worse" | "noise" | "tolerated" | "same" | "better" | "new" | "neutral";
 }
 
@@ -54,7 +57,7 @@ export interface Comparison {
 
 /** A change counts only if chance alone would make it less often than this. */
 export const NOISE_CHANCE = 0.001;
-/** Fewer runs, on both sides together, say so little about the noise that it would excuse any change. */
+/** With fewer runs than this on both sides together, the noise estimate is so vague that it would excuse any change. */
 export const FEWEST_RUNS = 6;
 
 /**
@@ -135,8 +138,8 @@ interface Group {
 
 function byPlan(samples: readonly Sample[]): readonly Group[] {
   const groups = new Map<string, Group[]>();
-  // Equal simulations would make the noise look smaller than it is. Equal run ids don't prove that, because runs of
-  // other builds get the same id.
+  // Identical simulations would make the noise look smaller than it is. Equal run ids don't prove that two runs are
+  // identical, because runs of other builds get the same id.
   const isCopy = (a: Sample, b: Sample) =>
     a.runId === b.runId && a.verdict === b.verdict && JSON.stringify(a.figures) === JSON.stringify(b.figures);
   for (const sample of samples) {
@@ -179,7 +182,7 @@ function matchOf(group: Group, baselines: readonly Group[], groups: readonly Gro
 
 const FIELDS_IN_TITLE = 3;
 
-/** Adds to a scenario's name what tells its plan from the other plans of that name. */
+/** Returns a scenario's name, plus the fields that distinguish its plan from other plans with that name. */
 function titleOf({ plan, test }: Group, groups: readonly Group[]): string {
   const others = groups.map((group) => group.plan).filter((other) => other !== plan && other.name === plan.name);
   const size = ({ topology }: Plan) => topology.nodes.length;
@@ -221,13 +224,13 @@ function changeOf(
   const [before, after] = [mean(a), mean(b)];
   const known = { id, name, unit, better, before, after, tolerance };
   const worse = tolerance === null ? "worse" : "regressed";
-  // Work that no longer gets done has no latency, and must not pass for that reason.
+  // If work is no longer done, it has no latency. That missing value must count as worse, not as a pass.
   if (before === null || after === null) {
     return { ...known, percent: null, chance: null, outcome: before === null ? "new" : worse };
   }
   if (before === after) return { ...known, percent: 0, chance: null, outcome: "same" };
   const exact = (100 * (after - before)) / before;
-  // The judged number is the one that people see, so that 10 % is never beyond a tolerance of 10 %.
+  // Judge the rounded number that is displayed, so that a displayed 10 % never exceeds a tolerance of 10 %.
   const percent = Number.isFinite(exact) ? Number(exact.toFixed(1)) : null;
   const chance = a.length + b.length < FEWEST_RUNS ? null : chanceOf(a, b, LEAST_NOISE[id]);
   const isWorse = after > before === (better === "lower");

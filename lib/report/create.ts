@@ -9,10 +9,10 @@ import { verdictBlock } from "./verdict-block.ts";
 interface ReporterTraits {
   /** The kind of output. A document needs an output of its own, while annotations can share one with text. */
   readonly writes: "text" | "document" | "annotations";
-  /** Set if it prints the verdict of the whole command, which must come last. */
+  /** Set if the reporter prints the verdict of the whole command, which must come last. */
   readonly endsCommand?: true;
   readonly needsTerminal?: true;
-  /** Set if `summary` can write it from stored runs. */
+  /** Set if the command `summary` can write this report from stored runs. */
   readonly isForBuildServers?: true;
 }
 

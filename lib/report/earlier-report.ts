@@ -20,7 +20,7 @@ const PROOFS: Readonly<Record<ReporterName, (head: string, tail: string) => bool
   tty: isLog,
 };
 
-/** Returns true if this reporter wrote the file. An empty file has nothing to lose, and a pass leaves `github` empty. */
+/** Returns true if this reporter wrote the file. An empty file counts too: `github` writes nothing for a pass. */
 export function isEarlierReport(path: string, name: ReporterName): boolean {
   const isOwn = attempt(() => {
     // The events of a run folder look like a report, but they are its evidence.

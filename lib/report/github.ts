@@ -15,15 +15,15 @@ import { type Site, type WatchedRun, watchRun } from "./watched-run.ts";
 /** Maximum number of findings in an annotation; the rest are in run.json. */
 const FINDINGS_SHOWN = 5;
 const UNFINISHED_SHOWN = 5;
-/** GitHub shows ten errors and ten warnings of a step. The tenth is kept for saying what is missing. */
+/** GitHub shows ten errors and ten warnings per step. The tenth is reserved for a note on what was left out. */
 const MOST_ANNOTATIONS = 9;
-/** GitHub drops a summary of more than 1 MiB whole. Passed runs stop earlier, to leave room for the others. */
+/** GitHub drops a summary of more than 1 MiB entirely. Passed runs have a lower limit, to leave room for the others. */
 const MOST_BYTES = 960 * 1_024;
 const MOST_BYTES_FOR_PASSED = 512 * 1_024;
 
 /** The Markdown file that GitHub shows as the summary of a step. */
 export interface JobSummary {
-  /** Returns its size in bytes. */
+  /** Returns the file's size in bytes. */
   size(): number;
   append(markdown: string): void;
   /** Replaces the previous notice with one at the end. */
@@ -180,7 +180,7 @@ function annotations(report: WatchedRun, { siteOf }: Pick<RunHeader, "siteOf">):
   const level = report.verdict === "inconclusive" ? "warning" : "error";
   const unexplained = report.verdict !== "passed" && !causes.some(({ kind }) => kind === "error" || kind === level);
   const verdict = unexplained ? [command("error", `${report.name}: ${report.verdict}`, undefined, report.why)] : [];
-  // GitHub shows few annotations, so all remarks of a run share one, and it takes no place from a warning.
+  // GitHub shows few annotations, so all remarks of a run share one notice, which doesn't count as a warning.
   const remarks = remarksOf(report.expectations).map(remarkText).join("\n");
   const notice = remarks === "" ? [] : [command("notice", `${report.name}: remarks`, undefined, remarks)];
   return [...causes, ...verdict, ...notice];

@@ -82,7 +82,7 @@ export function junitDocument(
 
 function suiteOf(report: WatchedRun): Suite {
   const { name, runId, verdict, seed, deployer, nodeKind, profile, build, startedAt, endedAt } = report;
-  // The repeat has the same title, and build servers drop a suite whose name they have seen.
+  // A repeated run has the same title, and build servers drop a suite whose name they have already seen.
   const suffix = markedEnd(report)?.state === "repeated" ? ` (repeated, ${runId}, ${startedAt})` : "";
   const tags = report.tags && { tags: report.tags.join(" ") };
   const clock = report.fastClockMs !== undefined && { clock: "fast" };

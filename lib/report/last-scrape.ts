@@ -13,7 +13,7 @@ const POLL_MS = 20;
 export class LastScrape {
   readonly #clock: Clock;
   #scrapedAt: number | null = null;
-  /** The longest time between two scrapes. A shorter one may be that between two scrapers. */
+  /** The longest time between two scrapes. A shorter gap may come from two different scrapers. */
   #intervalMs: number | null = null;
   /** A token for the newest verdict. It is cleared once a scrape has seen that verdict. */
   #unseen: object | null = null;
@@ -33,7 +33,7 @@ export class LastScrape {
     };
   }
 
-  /** Records a verdict, and whether it is worth a wait. */
+  /** Records that there is a new verdict. `isWanted` says whether to wait until it is scraped. */
   want(isWanted: boolean): void {
     this.#unseen = isWanted ? {} : null;
   }

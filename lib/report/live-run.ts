@@ -11,7 +11,7 @@ import { printable } from "./printable.ts";
 import type { RunHeader } from "./reporter.ts";
 import { shortIds } from "./shorten.ts";
 
-/** A longer run keeps no events of its traffic, because a reporter may hold a second copy of them. */
+/** Beyond this many events, traffic events are dropped, because a reporter may hold a second copy of them. */
 const MOST_EVENTS = 1_000_000;
 const TRAFFIC = /^(tx|block|blob)\.|^chain\.view$/;
 
@@ -55,7 +55,7 @@ export class LiveRun {
     return this.#events;
   }
 
-  /** Returns what to add to the count of the nodes that are up. */
+  /** Returns the suffix for the count of running nodes, such as `, 2 not answering`. */
   silence(): string {
     const { size } = this.now.nodesSilent;
     return size === 0 ? "" : `, ${size} not answering`;
@@ -89,7 +89,7 @@ export class LiveRun {
     return `${stepName(step)}, ${Math.floor(sinceMs / 1_000)}s${limit}: ${printable(shortIds(step.title))}`;
   }
 
-  /** Returns what that step saw last; null unless it waits. */
+  /** Returns the latest observation of the innermost running step; null unless that step is waiting. */
   lastSeen(): string | null {
     const seen = [...this.#narrator.steps.values()].at(-1)?.seen;
     return seen === undefined ? null : printable(shortIds(seen));

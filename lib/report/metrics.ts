@@ -117,7 +117,7 @@ export function valueText(value: Metric, unit: Unit, digits = 3): string {
   if (unit === "ms")
     return Math.abs(value) < 1_000 ? `${rounded(value, digits)}ms` : `${rounded(value / 1_000, digits)}s`;
   if (unit === "slots" && value === 1) return "1 slot";
-  // A share that is short of the whole must not read as 100 %.
+  // A percentage below 100 must not be rounded to 100 %.
   if (unit === "%" && value < 100 && rounded(value, digits) === "100") return valueText(value, unit, digits + 1);
   return `${rounded(value, digits)}${unit && ` ${unit}`}`;
 }
@@ -251,7 +251,7 @@ export function brokenLimits(judged: JudgedExpectation, limits = limitsOf(judged
   });
 }
 
-/** Returns the way in which a metric has left its range. Undefined unless it has limits on both sides. */
+/** Returns whether a metric is above or below its range. Undefined unless it has limits on both sides. */
 export function brokenEnd(judged: JudgedExpectation, figure: string): "too high" | "too low" | undefined {
   const broken = brokenLimits(judged).find(({ name }) => name === figure);
   if (!broken || !limitsOf(judged).some(({ name, side }) => name === figure && side !== broken.side)) return undefined;
@@ -266,7 +266,10 @@ export function unequalMetrics(judged: JudgedExpectation): readonly string[] {
     .map(([id]) => labelOf(id, judged).name);
 }
 
-/** Returns the broken limits that can stand for a failure's summary. They can't if they omit a result, as that of `==`. */
+/**
+ * Returns the broken limits that can replace a failure's summary. Returns none if they would omit one of the summary's
+ * results, such as that of an `==` limit.
+ */
 export function headlineLimits(judged: JudgedExpectation): readonly ShownLimit[] {
   const broken = judged.outcome === "failed" ? brokenLimits(judged) : [];
   const isOmitted = (one: Detail) => one.kind === "result" && !broken.some(({ figure }) => figure === one.figure);

@@ -21,8 +21,8 @@ const warning = (text: string): EventLine => ({ weight: "warning", text });
 const bad = (text: string): EventLine => ({ weight: "bad", text });
 
 /**
- * How much to tell. A `screen` has a panel for the stages, which a `log` lacks. Both tell a planned fault as a whole,
- * and only `all` lists what each node did meanwhile.
+ * The level of detail. A `screen` has a panel for the stages, which a `log` lacks. Both summarise a planned fault, and
+ * only `all` lists what each node did meanwhile.
  */
 export type Detail = "screen" | "log" | "all";
 
@@ -139,13 +139,13 @@ export class Narrator {
   }
 }
 
-/** The verdict shows the other lines, such as the diff of an assertion. */
+/** Returns the first line only. The verdict shows the other lines, such as the diff of an assertion. */
 function firstLine(text: string): string {
   const [first = "", ...more] = text.trim().split("\n");
   return more.length > 0 ? first.replace(/:$/, "") : first;
 }
 
-/** Returns true for what a screen shows in its panel or its verdict. */
+/** Returns true for events that need no line on a screen, because its panel or its verdict shows them. */
 function isOnlyForLogs(event: RunEvent): boolean {
   if (event.type === "stage.ended" || event.type === "workload.ended") return event.outcome === "done";
   return event.type === "window.opened" || event.type === "window.closed" || event.type === "expectation.judged";

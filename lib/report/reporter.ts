@@ -52,7 +52,7 @@ export interface Reporter {
 /** Reports all runs of one command. It can be killed at any time, so its output must always show what is missing. */
 export interface CallReporter {
   open(header: RunHeader): Reporter;
-  /** Announces a run of another process, which is opened only when it has ended. The returned function takes that back. */
+  /** Announces a run in another process, which is opened only after it ends. The returned function retracts that. */
   begin?(title: string): () => void;
   /** Called before the first run and after the end of each. */
   progress(unfinished: readonly Unfinished[]): void;

@@ -30,7 +30,7 @@ export interface View {
   /** True if nothing is cut, and raw metrics are shown. */
   readonly verbose: boolean;
   readonly cwd: string | undefined;
-  /** The word by which commands find the run. */
+  /** The argument that identifies the run in commands. */
   readonly run: string;
 }
 

@@ -158,7 +158,7 @@ function stepFailure(
   const { nodes = step.nodes, expected = "", seen = "" } = step.ended?.failure ?? {};
   const { first, quoted } = splitMessage(seen);
   const findings = judged ? findingsOf(judged, { machine: trouble }) : [];
-  // A step that threw an error expects nothing but its title.
+  // For a step that threw an error, `expected` only repeats the step's title, so it is left out.
   const hasThrown = expected.endsWith(step.title);
   const facts = [
     [nodes.length === 1 ? "node" : "nodes", few(nodes)],

@@ -55,8 +55,8 @@ export function highlightsOf(report: RunReport): Omit<Ended, "test" | "folder" |
 }
 
 /**
- * Formats the end of a command for the terminal. Its last line never says anything but the command's verdict.
- * @param shown `lists` is true if each run gets a line, and `counts` if the tests have had theirs;
+ * Formats the end of a command for the terminal. The last line is always the command's verdict.
+ * @param shown `lists` is true if each run gets a line, and `counts` if the tests already have their lines;
  *   `searches` has the text of each search, which ends with its verdict
  */
 export function resultText(
@@ -130,7 +130,7 @@ export function caveatGroups({ ended }: CommandResult) {
 function runCounts({ ended, planned, absent, unfinished, stoppedBy, skipped, repeated }: CommandResult): string[] {
   const states: readonly State[] = ["passed unexpectedly", ...VERDICTS_WORST_FIRST, "failed as expected"];
   const counts = states.map((each) => [ended.filter((run) => stateOf(run) === each).length, each] as const);
-  // An endless command plans no number of runs, but it can lose some.
+  // An endless command has no planned number of runs, so only its lost runs count as not run.
   const lost = stoppedBy === undefined ? countRuns(unfinished) : 0;
   const notRun = Number.isFinite(planned) ? planned - ended.length : lost;
   return [

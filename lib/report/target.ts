@@ -50,7 +50,7 @@ export function checkTarget(path: string, name: ReporterName, shown: string): vo
   throw refuse("the file already exists", hint);
 }
 
-/** Returns true if a report is all that this path will hold: it is a plain file, or will be. */
+/** Returns true if the path will hold only the report, because it is a regular file or doesn't exist yet. */
 export function isOwnTarget(path: string): boolean {
   return !ownOutput(path) && !DESCRIPTOR.test(path) && (attempt(() => statSync(path))?.isFile() ?? true);
 }

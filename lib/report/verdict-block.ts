@@ -31,7 +31,7 @@ import { type Results, type Row, resultsOf } from "./results.ts";
 import { paintFor, type Screen } from "./screen.ts";
 import { clamp, heightOf, shortIds } from "./shorten.ts";
 
-/** The most rows of a terminal that the block may fill, for a run that passed without a remark or kept nodes, and for any other. */
+/** The block's maximum height in rows: for a run that passed without remarks or kept nodes, and for any other run. */
 const PASSED_ROWS = 20;
 const OTHER_ROWS = 32;
 
@@ -39,7 +39,7 @@ const OTHER_ROWS = 32;
 interface Layout {
   /** About how many lines the details of each failure may fill. */
   readonly room: number;
-  /** True if it needs blank lines between its parts. Otherwise it needs them only above the failures. */
+  /** True if the layout has blank lines between its parts. Otherwise it has them only above the failures. */
   readonly isSpaced: boolean;
   /** How many of the checks that passed or weren't judged get a line of their own. The others share lines. */
   readonly quiet: number;
@@ -216,7 +216,7 @@ function verdictLines(report: RunReport, results: Results, events: readonly RunE
       ? seconds(realMs)
       : `${longDuration(report.fastClockMs)} in ${longDuration(realMs)} on the fast clock`;
   const reason = printable(reasonOf(report, results, events));
-  // Such a pass fails the command, so it must not look green.
+  // An unexpected pass fails the command, so it must not look green.
   const isUnexpected = markedEnd(report)?.state === "passed unexpectedly";
   const word = isUnexpected ? "PASSED UNEXPECTEDLY" : verdict.toUpperCase();
   const style = STYLES[isUnexpected ? "failed" : verdict];

@@ -12,7 +12,7 @@ export interface WorkloadProblem {
   readonly why: string;
   /** The place in the user's file at which it threw. */
   readonly source?: Place | undefined;
-  /** `why` without that place. */
+  /** The text of `why` without the source location. */
   readonly unplaced?: string | undefined;
 }
 
@@ -28,7 +28,7 @@ export function workloadProblems(
     .filter(({ outcome, workload }) => outcome === "failed" && !(hasFailedStep && isSteps({ kind: workload })))
     // A coded error of a workload is also an error of the run.
     .filter(({ why }) => errors.every(({ message }) => message !== why));
-  // The run is inconclusive despite such an error only if the machine may have caused it.
+  // A workload's error leaves the run inconclusive only if the machine may have caused that error.
   const outcome = verdict === "inconclusive" ? verdict : "failed";
   return [
     ...thrown.map(

@@ -20,7 +20,7 @@ export async function openCommands(name: string): Promise<CommandFile> {
     const text = await read().catch((error: unknown) => {
       throw wrongUse(`byHand can't use ${path}: ${errorText(error)}`, "Name a file in a folder that you can write to.");
     });
-    // The rest after the last line break may still be growing.
+    // Drop the text after the last line break, because that line may be incomplete.
     return text.split(/\r?\n/).slice(0, -1);
   };
   await lines();
@@ -44,7 +44,7 @@ function compile(text: string, filename: string, line: number): (names: object) 
   }
 }
 
-/** Catches every name that isn't a global, so that no assignment makes one. */
+/** Returns a scope that captures every name that isn't a global, so that no assignment creates a global. */
 function namesIn(scope: Record<string, unknown>): object {
   return new Proxy(scope, {
     has: (_, name) => Object.hasOwn(scope, name) || !(name in globalThis),

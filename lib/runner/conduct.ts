@@ -140,7 +140,7 @@ async function tasks(run: Run): Promise<PreparedNodes | null> {
   if (!setup) return null;
   return await stages.run("tasks", async (signal) => {
     const work = setup(recorder, signal);
-    // Nothing waits for an interrupted stage, but its commands must end before the guardian does.
+    // The run doesn't wait for an interrupted stage, but the tasks' commands must end before the guardian does.
     teardown.push("the tasks", async () => void (await Promise.allSettled([work])));
     await work;
     return await prepareHere(run, signal);

@@ -146,7 +146,7 @@ function isJson(value: unknown): boolean {
   return typeof value === "string" || typeof value === "boolean" || Number.isFinite(value);
 }
 
-/** No proxy can reach these hosts, while attached nodes may need one. */
+/** Returns the loopback hosts of nodes and services. They bypass the proxy, which attached nodes may need. */
 function loopbackHosts({ access }: Network): readonly string[] {
   return [...access.binding.nodes, ...(access.binding.services ?? [])]
     .map((node) => (node.reach ?? node).host)

@@ -14,7 +14,7 @@ const LOOK_MS = 1_000;
 /** The run goes on for this long after an alarm, so that the evidence also has what follows from the failure. */
 const GRACE_MS = 15_000;
 const GRACE_SLOTS = 5;
-/** A run looks at its logs again once it has grown by this part. */
+/** Before it reads the logs again, a run waits for its elapsed time divided by this number. */
 const LOOKS_AT_LOGS = 4;
 
 /** Ends the waits of a run whose failure is certain. */
@@ -92,7 +92,7 @@ async function soughtFailure(
     const evidence = kind.observing?.readLogs ? withLogs(soFar, window, sought.expectation, signal) : soFar;
     const judgement = kind.judge({ ...evidence, knownFaults: knownFaultsFor(evidence, kind.kind) }, options);
     const { outcome } = new Excuses(evidence.events).weigh(judgement, kind.dependsOnPace);
-    // A rule that waits for something is kept again once that comes, so the whole run might pass.
+    // A violation that is only lateness may still resolve itself, so the whole run might pass.
     const lasting = judgement.violations?.filter((one) => one.lateSinceMs === undefined && hasItsWay(one));
     const certain = lasting && kind.results?.hasKnownFaults ? { ...judgement, violations: lasting } : judgement;
     return (
@@ -103,7 +103,7 @@ async function soughtFailure(
   const isFinal = ({ kind }: NonNullable<typeof watched>) =>
     (kind.results?.hasKnownFaults === true || kind.traits?.includes("limitsLag") === true) && !kind.dependsOnPace;
   for (let looks = 0; looks < 2; ) {
-    // Each look reads all logs again, so the looks get rarer as those grow.
+    // Each check rereads all logs, so checks become less frequent as the logs grow.
     const readingMs = watched?.kind.observing?.readLogs && looks === 0 ? clock.now() / LOOKS_AT_LOGS : 0;
     await clock.sleep(Math.max(readingMs, GRACE_SLOTS * plan.consensus.slotMs), signal);
     looks = watched && isFinal(watched) && isShown(watched) ? looks + 1 : 0;
@@ -125,7 +125,7 @@ function withLogs(evidence: Evidence, window: Window, name: string, signal: Abor
   return { ...evidence, events: all };
 }
 
-/** Runs work with a signal that also aborts at an early end, which is no error. */
+/** Runs work with a signal that also aborts when the run ends early. That abort isn't an error. */
 export async function untilEarlyEnd(
   early: EarlyEnd | undefined,
   signal: AbortSignal,

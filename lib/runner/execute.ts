@@ -50,7 +50,7 @@ async function execute(options: RunOptions): Promise<RunReport> {
   const end = await conducted(run, report);
   machine?.stop();
   run.realTime?.resume();
-  // The user relies on a network that is up, so no later trouble of its runner removes it.
+  // The user relies on a network that is up, so a later error in its runner doesn't remove the network.
   const kept = await tearDown(run, isUp ? run.keep !== "never" : keeps(run, end.verdict), report);
   const audit = await inventory.audit();
   if (!kept) for (const leftover of leftovers(audit)) report(leftover);

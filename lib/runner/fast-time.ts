@@ -16,7 +16,7 @@ import type { EarlyProgram } from "./node-program.ts";
 import type { RunReport } from "./record/run-report.ts";
 import type { RunOptions } from "./run.ts";
 
-/** The programs that have passed. A search starts the same ones again and again. */
+/** The programs that have passed the check. A search starts the same ones again and again. */
 const checked = new Set<string>();
 
 /**
@@ -41,7 +41,7 @@ export async function checkFastClock({ prepared, program }: EarlyProgram): Promi
   checked.add(paths.join());
 }
 
-/** A snapshot from a fast clock can lie in the future, and nodes refuse blocks from there. */
+/** A snapshot from a fast clock can be dated in the future, and nodes refuse blocks from the future. */
 function startTime({ snapshot, consensus }: Plan, registry: Registry): number {
   const chain = snapshot && attempt(() => registry.readSnapshot?.(snapshot.path))?.manifest.chain;
   return Math.max(wallNow(), chain?.startMs ? chain.startMs + (chain.slot + 1) * consensus.slotMs : 0);
@@ -76,7 +76,7 @@ export async function inFastTime(
       // The run doesn't wait for the timers of its reporters, nor for those that watch the machine.
       listeners: [(event) => realWaits.ignore(() => listeners.forEach((listener) => listener(event)))],
       ...(watchMachine && { watchMachine: (given) => realWaits.ignore(() => watchMachine(given)) }),
-      // This worker has no timers, and the keeper sees when it computes.
+      // The signing worker has no timers, and the clock's keeper notices when it is computing.
       ...(signAhead && { signAhead: (rows) => realWaits.ignore(() => signAhead(rows)) }),
     }),
   );

@@ -6,7 +6,7 @@ import type { EventSink } from "../model/events/events.ts";
 import type { BoundNodes } from "../model/node/node-program.ts";
 
 const LOOK_MS = 500;
-/** Requests slow a fast clock down. So there, connected nodes are asked this often until a fault begins or ends. */
+/** Requests slow a fast clock down, so with one, connected nodes are polled this often until a fault starts or ends. */
 const CALM_MS = 4_000;
 const CALL_TIMEOUT_MS = 2_000;
 /** A node gives up a handshake after 5 s. */

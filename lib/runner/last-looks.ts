@@ -6,7 +6,10 @@ import { hasCode } from "./coded.ts";
 import { overriding } from "./own-listeners.ts";
 import type { Network, Run } from "./run.ts";
 
-/** A look delays a kill by at most this long. Before a stop, it may also wait some slots for a second answer. */
+/**
+ * The longest time by which a last inspection delays a kill or a stop. Before a stop, the inspection may also wait some
+ * slots for a second answer.
+ */
 const LOOK_MS = { kill: 1_000, stop: 5_000 } as const;
 const STOP_SLOTS = 2;
 

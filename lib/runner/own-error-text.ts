@@ -46,7 +46,7 @@ function framesOf(thrown: unknown): readonly Place[] {
 /** Returns a coded error if the user's code, or a package that it called, threw this. */
 export function scenarioError(thrown: unknown): CodedError | undefined {
   if (thrown instanceof CodedError) return undefined;
-  // nomos-run throws nothing but errors.
+  // nomos-run throws only Error objects, so any other value comes from the user's code.
   if (!(thrown instanceof Error)) return blamed("the scenario's code threw", thrown, undefined);
   const first = framesOf(thrown).find((place) => isUsers(place) || isOurs(place));
   return first && isUsers(first) ? blamed("the scenario's code threw", thrown, first) : undefined;

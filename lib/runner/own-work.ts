@@ -2,7 +2,7 @@ import { createHook } from "node:async_hooks";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { OwnWork } from "../workloads/steps/tools.ts";
 
-/** A timer, socket, process or thread. It keeps code waiting as long as it would keep a program alive. */
+/** A timer, socket, process or thread. Code counts as waiting for it while it would keep the event loop alive. */
 interface Resource {
   hasRef?(): boolean | undefined;
   /** Node sets this on a timer that has fired or was cleared. */

@@ -4,7 +4,7 @@ import { StepRunner } from "../workloads/steps/steps.ts";
 import type { Network, Run } from "./run.ts";
 import { stepHost } from "./steps.ts";
 
-/** Lends the network to a person if a step has failed and the run was asked to pause. */
+/** Pauses the run so that the user can inspect the network, if a step has failed and a pause was requested. */
 export async function pauseAfterFailure(run: Run, network: Network): Promise<void> {
   const { onPause, recorder, signal } = run;
   const failed = onPause && failedStep(recorder.events);

@@ -23,7 +23,7 @@ const LEAST_CORES = 0.1;
 const proves = (component: PlannedComponent) =>
   (["pays", "inscribes", "sendsOperations"] as const).some((trait) => isWorkloadThat(trait)(component));
 
-/** Times a proof, and lowers the rates of the workloads to what the provers carry. Warns where a rate must stay. */
+/** Times a proof, and lowers the workloads' rates to what the provers can sustain. Warns if a rate can't be lowered. */
 export async function fitToProofs(run: Run, network: Network): Promise<void> {
   const { deployer, forecast, plan, recorder, registry, sources } = run;
   const loads = knownWorkloads(plan, registry).filter(({ component }) => proves(component));
@@ -50,7 +50,7 @@ export async function fitToProofs(run: Run, network: Network): Promise<void> {
   });
   if (share >= 1) return;
   const reason = `a proof takes ${duration(ms)}, so the planned load needs more than half of ${of}`;
-  // As in a plan, a rate stays if a flag set it, or if it is what the scenario judges.
+  // As in planning, a rate isn't lowered if a flag set it, or if the scenario judges throughput.
   const isMeant =
     run.isStrict ||
     knownExpectations(plan, registry).some(({ kind, options }) => kind.planning?.judgesThroughput?.(options)) ||
@@ -92,7 +92,7 @@ interface Demand {
   readonly fillsCores?: boolean;
 }
 
-/** Returns the share of the transactions that the provers carry, and what limits it. */
+/** Returns the share of the transactions that the provers can handle, and the resource that limits it. */
 export function shareCarried({ proofMs, txsPerMs, blocksPerMs, nodes, cores, fillsCores }: Demand): {
   share: number;
   of: string;
@@ -104,7 +104,7 @@ export function shareCarried({ proofMs, txsPerMs, blocksPerMs, nodes, cores, fil
   const exact = Math.min(ofNodes, ofCores) / (txsPerMs * proofMs);
   const of = ofCores < ofNodes ? `this machine's ${counted(cores ?? 0, "core")}` : "each node's time";
   if (exact >= 1) return { share: 1, of };
-  // One digit, so that most runs on one machine get the same rates.
+  // Round down to one significant digit, so that most runs on one machine get the same rates.
   const scale = 10 ** -Math.floor(Math.log10(exact));
   return { share: Math.floor(exact * scale) / scale, of };
 }
@@ -150,7 +150,7 @@ async function proofsCompete(run: Run, { cluster }: Network, aloneMs: number): P
   return (await areSlow()) && (await areSlow());
 }
 
-/** Times one proof, in ms. @param isFar true if the way to the node may take as long as a proof, and must be left out */
+/** Times one proof, in ms. @param isFar true if network latency may be as long as a proof, and must be subtracted */
 export async function proofTime(
   { clock, signal }: Pick<Run, "clock" | "signal">,
   client: NodeClient,

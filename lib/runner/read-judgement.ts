@@ -6,7 +6,7 @@ import { shown } from "../plan/shown.ts";
 const EXAMPLE = '{ outcome: "passed", summary: "all reads were answered" }';
 const METRIC = "a number, a text, true, false or null";
 
-/** The requirement for a field. Of a list or a record, the second text is for its entries. */
+/** Describes the valid values of each field. For a list or a record, the second text describes its entries. */
 const FORMS: Readonly<Record<string, readonly [whole: string, entry?: string]>> = {
   outcome: ['"passed", "failed" or "inconclusive"'],
   summary: ["a text"],
@@ -21,7 +21,7 @@ const FORMS: Readonly<Record<string, readonly [whole: string, entry?: string]>> 
  */
 export function readJudgement(returned: unknown): Judgement | { readonly mistake: string } {
   if (returned instanceof Promise) {
-    // Nobody awaits it, and its rejection would end the run.
+    // Nobody awaits this promise, and an unhandled rejection would end the run.
     returned.catch(() => undefined);
     return { mistake: "judge returned a promise, but it can't be async. Ask the nodes in observe or collect" };
   }

@@ -60,7 +60,7 @@ export interface RunOptions
   readonly clock: Clock;
   /** Wall-clock time at the start of the run, in ms since the Unix epoch. */
   readonly wallAtStart: number;
-  /** Set if `clock` is a fast one. After `resume`, that goes on at the pace of this real one. */
+  /** Set if `clock` is a fast clock. After `resume`, `clock` continues at the pace of this real clock. */
   readonly realTime?: {
     readonly clock: Clock;
     readonly wallAtStart: number;
@@ -96,7 +96,7 @@ export interface RunOptions
   readonly outside?: <T>(work: () => Promise<T>) => Promise<T>;
   /** Runs the user's code so that a wait for the real world is noticed. Only a simulation has it. */
   readonly tracked?: <T>(who: string, work: () => T) => T;
-  /** Gets the network after a failed step, before anything is healed or judged. The run waits for it. */
+  /** Is called with the network after a failed step, before anything is healed or judged. The run waits for it. */
   readonly onPause?: ((paused: PausedNetwork) => Promise<void>) | undefined;
   /** The folder for a snapshot of all nodes, if the run finds no failure and has stopped them. */
   readonly snapshotTo?: string | undefined;
@@ -216,7 +216,7 @@ export function currentSlot({ clock, plan }: Run, { chainStart }: Network): numb
 }
 
 export interface LastLook {
-  /** The name of the expectation that looks. */
+  /** The name of the expectation that inspects the node. */
   readonly observer: string;
   look(node: RunningNode, stop: StopKind, signal: AbortSignal): Promise<void>;
 }
@@ -225,6 +225,6 @@ export interface LastLook {
 export interface SoughtFailure {
   readonly expectation: string;
   readonly finding: string;
-  /** Set if the rule can be broken in several ways, of which only this one counts. */
+  /** Set if the rule can be broken in several ways. Only the way named here counts. */
   readonly way?: string | undefined;
 }

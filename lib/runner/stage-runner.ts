@@ -129,7 +129,7 @@ export function stageDeadlines(plan: Plan, forecast: Forecast, nodeKind: NodeKin
   const genesisMs = 1_000 * Math.floor((nodes * plan.wallets.count) / GENESIS_WALLETS_PER_SECOND);
   // A cluster may have to pull images and add machines, for the nodes and for two rounds of helpers before them.
   const podsMs = plan.kubernetes ? plan.kubernetes.timeoutMs + nodes * 500 : 0;
-  // Otherwise a node restarts inside its pod, and a hung node needn't hold up the verdict for that long.
+  // In other plans, a node restarts inside its pod, so a hung node needn't delay the verdict as long.
   const replacesPods = plan.kubernetes?.outages === "pod" || plan.programs !== undefined;
   // An attached run first reads the k blocks that aren't final.
   const recentMs = runsIn(plan.deployer, "a foreign network") ? plan.consensus.k * FAR_BLOCK_MS : 0;

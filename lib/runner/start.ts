@@ -108,7 +108,9 @@ export interface StartOptions
   readonly wantsCounts?: WantsCounts;
   /** Absolute path of the folder that run folders are made in. */
   readonly out: string;
-  /** Called before the tasks of a run. Its result gets the notes that a simulation can't record, and is disposed after the tasks. */
+  /**
+   * Called before a run's tasks. The result gets the notes that a simulation can't record, and is disposed afterwards.
+   */
   onSetup?(): Disposable & { note(text: string): void };
   /** Called before the run's first event. Returns a listener for its events. */
   onStart(run: RunPlace): (event: RunEvent) => void;

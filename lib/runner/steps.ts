@@ -20,7 +20,7 @@ import { snapshotStore } from "./snapshots/store.ts";
 
 /** With a poll of the nodes every 100 ms, a wait ends within 250 ms of a change. */
 const LOOK_MS = 50;
-/** Simulated waits look this often in a slot. More looks would only cost real time. */
+/** The number of polls per slot in a simulated wait. More polls would only cost real time. */
 const SIMULATED_LOOKS = 10;
 /** The user's call can be further down the stack than the ten frames that an error has by default. */
 const FRAMES = 30;
@@ -28,7 +28,7 @@ const FRAMES = 30;
 /** Runs a function of steps, and returns its result. */
 export type RunSteps = <Result>(steps: StepsFunction<object, Result>) => Promise<Result>;
 
-/** Lends a run's network to steps. */
+/** Returns the function that runs steps on a run's network. */
 export function stepRunner(run: Run, network: Network, driveEnds: number, signal: AbortSignal): RunSteps {
   const { tracked } = run;
   const runner = new StepRunner(stepHost(run, network, driveEnds, signal));

@@ -7,7 +7,7 @@ import { makeExpectations, makeWorkloads, type PlannedExpectation } from "./comp
 import { contextFor } from "./context.ts";
 import { currentSlot, type Network, type Run } from "./run.ts";
 
-/** A custom observer may finish its last pause or request for this long. */
+/** The time that a custom observer gets to finish its last pause or request. */
 const END_OBSERVING_MS = 30_000;
 
 /** The judged part of a run, from the first common block to the end of the settle stage. */

@@ -87,7 +87,7 @@ export class Caller {
     }
   }
 
-  /** Reports an answer or a stream's line in an unknown format to the transport. Returns the difference, if any. */
+  /** Tells the transport if an answer or a stream's line has an unknown format. Returns the difference, if any. */
   tellForm(route: AnswerForm, text: string): string | null {
     const difference = unknownForm(route, text);
     if (difference) this.transport.onUnknownForm?.(`${route.method} ${route.path}`, difference);

@@ -57,7 +57,7 @@ export class Exchange implements Dispatcher.DispatchHandler, Interruptible {
     this.#over = false;
   }
 
-  /** Starts the time limit again. Does nothing the second time, so that every request ends. */
+  /** Restarts the timeout. Only the first call has an effect, so that every request ends. */
   renew(now: number): void {
     if (!this.#renewed) this.due = now + this.request.timeoutMs;
     this.#renewed = true;

@@ -30,7 +30,7 @@ function dispatcherFor(env: Environment): Dispatcher {
     noProxy: exempt.join(","),
   });
   const direct = new Agent();
-  // undici knows no ranges. They are checked for each request, because a redirect may lead into one or out of it.
+  // undici can't match address ranges, so check them for each request: a redirect may lead into a range or out of it.
   return proxied.compose((dispatch) => (request, handler) => {
     const host = new URL(request.origin ?? "").hostname.replace(/^\[|\]$/g, "");
     return exempt.some((rule) => isInRange(host, rule))

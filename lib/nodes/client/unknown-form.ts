@@ -1,6 +1,6 @@
 import * as v from "valibot";
 
-/** What any route says about its answers. */
+/** The parts of a route that describe the format of its answers. */
 export interface AnswerForm {
   readonly method: string;
   readonly path: string;
@@ -31,7 +31,7 @@ export function unknownForm({ answer }: AnswerForm, text: string): string | null
   return input === undefined ? `${field} is missing` : `${field} is ${received.slice(0, 80)}, not ${expected}`;
 }
 
-/** Of several known forms, the one that matched furthest tells best what has changed. */
+/** If several formats are known, the one that matched most deeply shows best what has changed. */
 function deepest(issue: Issue, above: readonly unknown[]): Located {
   const path = [...above, ...(issue.path ?? []).map(({ key }) => key)];
   const inner = (issue.issues ?? []).map((one) => deepest(one, path));

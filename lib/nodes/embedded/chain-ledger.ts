@@ -65,7 +65,7 @@ export function embeddedAccess(plan: Plan, genesis: Genesis): Required<Pick<Node
   };
 }
 
-/** Asks an embedded node about its ledger. Nodes of earlier releases lack the testing routes, and then can't tell. */
+/** Asks an embedded node about its ledger. Older releases lack the testing routes that some queries need. */
 export function embeddedReader(node: string, client: NodeClient): Omit<LedgerReader, "block"> {
   const caller = new Caller(node, client.transport);
   const notes = async (pk: NotePublicKey, tip: HeaderId | null, options: CallOptions) => {
@@ -80,7 +80,7 @@ export function embeddedReader(node: string, client: NodeClient): Omit<LedgerRea
       const answer = await caller.tryCall(ROUTES.balance, tip ? { pk, tip } : { pk }, options);
       if ("value" in answer) return { tip: answer.value.tip, balance: BigInt(answer.value.balance) };
       const { status, text } = answer.refused;
-      // Only validators tell balances, and only those of keys in the genesis.
+      // Only validators report balances, and only for keys in the genesis.
       if (status === 404) return await notes(pk, tip, options);
       return status >= 500 ? { failure: text } : null;
     },
@@ -126,7 +126,7 @@ function messageOf(op: Op): Operation {
   return { type: "message", channel: op.channel, id: messageId(op), parent: op.parent, signer: op.signer };
 }
 
-/** Repeats the fee that docs/background/chain.md defines. Calling the node's own function would share its mistakes. */
+/** Reimplements the fee of docs/background/chain.md. Calling the node's own function would hide bugs in it. */
 function feeOf(tx: MantleTx): bigint {
   const blobs = tx.ops.filter((op) => op.type === "blob");
   const gas = 2_705 + 900 * blobs.length + 22 * (tx.ops.length - blobs.length);

@@ -98,7 +98,7 @@ class NoteHistory {
     if (txs.length === 0) return notes;
     const ledgers = txs.map(({ tx }) => tx.ledger);
     const spent = new Set(ledgers.flatMap(({ inputs }) => inputs));
-    // The id of a note costs a hash, so the transfers of workloads are skipped.
+    // Computing a note's id costs a hash, so skip transfers that pay none of these keys, such as those of workloads.
     const made = ledgers.filter(({ outputs }) => outputs.some(({ pk }) => this.#owners.has(pk))).flatMap(outputNotes);
     return [...notes, ...this.#owned(made)].filter(({ id }) => !spent.has(id));
   }

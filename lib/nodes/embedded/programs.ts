@@ -31,7 +31,7 @@ export async function findEmbedded({ name, source }: PlannedProgram): Promise<Pr
     throw new CodedError("NR-NODE-MISSING", message, { hint: givePath });
   }
   const line = await versionOf(path, askProgram(path, undefined, {}), { name: "nomos-run", givePath });
-  // The platform and the runtime follow the build.
+  // Keep only the version and the build. The rest of the line names the platform and the runtime.
   const version = /^\S+( \(.*?\))?/.exec(line)?.[0] ?? line;
   return { build: { name, version, sha256: await programDigest(path) }, executable: { path } };
 }

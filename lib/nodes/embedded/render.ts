@@ -83,8 +83,8 @@ export function patchedConfig(
 }
 
 /**
- * Applies the settings of a start, without checking the result: it is the node that refuses a wrong patch.
- * `downloadFrom` changes nothing, because the node always gets its peers' chain before it goes online.
+ * Applies the settings of a start, without checking the result: the node itself refuses a wrong patch. `downloadFrom`
+ * changes nothing, because the node always gets its peers' chain before it goes online.
  */
 export function withSettings(config: Json, { plan, node }: RenderRequest, settings: StartSettings): Json {
   const { peers, patch } = settings;
@@ -112,7 +112,7 @@ export function checkPatch(patch: Json): { field: string; message: string; hint:
   return { field, message: fault.message, hint };
 }
 
-/** The node's usual limit for an answer is 15 slots of 2 s. It grows with longer slots, as a dispersal may take ten. */
+/** The request timeout is 15 slots, normally of 2 s. It grows with the slot, as a dispersal may take ten slots. */
 function answerLimit({ consensus: { slotMs } }: Plan): { readonly timeoutMs?: number } {
   return slotMs > 2_000 ? { timeoutMs: 15 * slotMs } : {};
 }

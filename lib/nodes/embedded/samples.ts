@@ -15,7 +15,7 @@ const SAMPLES: Partial<Record<RouteName, Omit<RouteSample, "method" | "path">>> 
   networkInfo: { ownFields: "all" },
   mempool: { ownFields: "all" },
   metrics: { ownFields: "all" },
-  // The names of these two routes' fields are those of the node's peers.
+  // These two routes use the names of the node's peers as field names.
   balancerStats: { probes: () => ({}) },
   monitorStats: { probes: () => ({}) },
   blacklistedPeers: { ownFields: "all" },
@@ -49,8 +49,8 @@ const SAMPLES: Partial<Record<RouteName, Omit<RouteSample, "method" | "path">>> 
 };
 
 /**
- * The routes of the embedded node's main API, except payments, which only `up` enables. Those of its testing API are
- * the runner's own controls.
+ * The routes of the embedded node's main API, except payments, which only `up` enables. The testing API is left out,
+ * because the runner controls the node through it.
  */
 export const EMBEDDED_SAMPLES: readonly RouteSample[] = Object.entries(ROUTES)
   .filter(([, route]) => route.port === "api" && route !== ROUTES.pay)

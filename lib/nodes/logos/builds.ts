@@ -22,11 +22,11 @@ export interface Build extends LogosProgram {
   readonly named?: ProgramBuild;
 }
 
-/** The place of a program. Undefined means that the usual places are searched. */
+/** Where a program comes from. Undefined means that the usual locations are searched. */
 export type Place = PlannedProgram["source"];
 
 /**
- * Finds each program, one after another, because a cluster asks only one image at a time.
+ * Finds each program, one after another, because a cluster can query only one image at a time.
  * @param usual the place of the programs that have no source of their own
  */
 export async function findBuilds(request: PrepareRequest, env: Variables, usual: Place): Promise<Build[]> {
@@ -66,7 +66,7 @@ function pathOf(place: Place, env: Variables): string | undefined {
 
 /**
  * Returns a function that gives the source of a program's chain. A program without a checkout gets the files of the
- * first checkout, because nodes must agree in many more values than this program's own files would copy.
+ * first checkout, because all nodes must agree on many values that the files written by nomos-run wouldn't copy.
  */
 function chainSources({ plan }: PrepareRequest, env: Variables): (place: Place) => Promise<ChainSource | undefined> {
   const shared = checkoutOf(plan);

@@ -51,7 +51,7 @@ export function logosLedger({ plan, dialect, chain, onFunded }: Network): ChainL
   const prices: Prices = new BoundedMap(PRICED_BLOCKS);
   const isKnownBuild = chain.genesisId !== null;
   const hasUsualGas = isKnownBuild && !patchesGas(plan);
-  // 0.2.0 reserves no notes, and a patch or another program may change the time.
+  // Release 0.2.0 reserves no notes. A patch or another program may change how long a reservation lasts.
   const isUsual = !plan.programs && !plan.topology.nodes.some(({ configPatch }) => configPatch);
   const reservesNotes = isUsual && "layout" in dialect && !dialect.layout.hasRetention;
   const aliases = new Map<string, string>();
@@ -134,7 +134,7 @@ function readerOf({ planned, client }: RunningNode, known: Prices | null): Ledge
       if (!block) return null;
       const tips = isLive ? [block.header.parent_block, id] : [];
       const [before, after] = await Promise.all(tips.map(async (tip) => pricesAfter(tip, options)));
-      // The price of execution changes after a block's transactions, and that of storage before them.
+      // The execution price changes after a block's transactions, and the storage price changes before them.
       const prices = before &&
         after && { execution: before.execution_base_gas_price, storage: after.storage_gas_price };
       return decodeBlock(block, events?.flat() ?? [], prices ?? undefined);

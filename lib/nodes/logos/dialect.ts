@@ -10,9 +10,9 @@ export interface GenesisForm {
   readonly isVersioned: boolean;
   /** The field in which a declaration names the note that it locks. */
   readonly noteField: "locked_note_id" | "service_note_id";
-  /** Set if its transaction has a fork digest, which is all zeros. The chain's transactions then have one too. */
+  /** Set if the genesis transaction has a fork digest, which is all zeros. Later transactions then have one too. */
   readonly hasForkDigest?: true;
-  /** Set if its inscription also has the pool of mining rewards, and the keys whose notes are no stake. */
+  /** Set if the genesis inscription also has the pool of mining rewards, and the keys whose notes aren't stake. */
   readonly inscribesPool?: true;
 }
 
@@ -31,9 +31,9 @@ interface Layout {
   readonly hasEras?: true;
   /** The YAML tag that names the rules of an era. */
   readonly eraTag?: "V2";
-  /** The file states what were constants before: gas, the markets, the limits of blocks and their rewards. */
+  /** Set if the file has settings for gas, the markets, block limits and rewards. These used to be constants. */
   readonly statesEconomy?: true;
-  /** How the file spells a slot of one second. A number has a key of its own. */
+  /** How the file writes a slot length of one second. The numeric form uses a different key. */
   readonly slot: "1.000000000" | "1s" | 1;
 }
 
@@ -105,7 +105,7 @@ const RELEASES = new Map<string, readonly Dialect[]>([
   ...["0.2.1", "0.2.2", "0.2.3", "0.2.4"].map((version) => [version, [PLAIN]] as const),
   // Early candidates of this release may still have the older form.
   ["0.3.0", [REWARDS, UNCLES]],
-  // No dialect fits 0.3.5-rc.1. The release took back what that candidate had changed.
+  // No dialect fits 0.3.5-rc.1. Release 0.3.5 reverted that candidate's changes.
   ...["0.3.1", "0.3.2", "0.3.3", "0.3.4", "0.3.5", "0.3.6"].map((version) => [version, ERAS] as const),
   ["0.4.0-rc.2", ECONOMY],
 ]);
@@ -139,13 +139,13 @@ export type MetricsForm = (typeof METRICS_FORMS)[number];
 const bare = (version: string) => version.replace(/^v|[\s+].*$/g, "");
 const withoutSuffix = (version: string) => bare(version).replace(/-.*$/, "");
 
-/** Returns the dialects of a version; undefined if it is unknown. A candidate counts as its release, if that is known. */
+/** Returns a version's dialects; undefined if it is unknown. An unlisted release candidate counts as its release. */
 export function dialectsOf(version: string): readonly Dialect[] | undefined {
   if (withoutSuffix(version) === FROM_SOURCE) return [UNCLES];
   return RELEASES.get(bare(version)) ?? RELEASES.get(withoutSuffix(version));
 }
 
-/** Returns all dialects with a release that has them: first those up to this version, the nearest first, then the later. */
+/** Maps each dialect to a release that has it: first releases up to this version, newest first, then later ones. */
 export function dialectsNear(version: string): ReadonlyMap<Dialect, string> {
   const isLater = (release: string) =>
     // A build from source is most likely new.

@@ -47,13 +47,13 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
       hasDoctor: true,
       threadsVariable: "TOKIO_WORKER_THREADS",
       pushesMetrics: true,
-      // Only SIGINT shuts its services down. Its makers' tests give a loaded node 30 s for that.
+      // Only SIGINT shuts the node's services down. The node's own tests allow 30 s for that under load.
       stopping: { signal: "SIGINT", graceMs: 30_000, code: 1 },
       usualErrors: LOGOS_USUAL_ERRORS,
       graveErrors: LOGOS_GRAVE_ERRORS,
       serviceEnded: LOGOS_SERVICE_ENDED,
       storesBlobs: false,
-      // Their clocks stay as they are: with a faster one, a restarted node refuses its own blocks and splits off.
+      // The nodes' clocks aren't sped up: with a faster clock, a restarted node refuses its own blocks and forks.
       fast: { consensus: { k: 20, f: 0.5 }, driveMs: 120_000, leastScale: 0.25 },
       programSources: ["file", "image", "release", "checkout"],
       source: (plan) => logosSource(plan, env, path),

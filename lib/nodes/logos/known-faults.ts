@@ -1,7 +1,7 @@
 import type { BuildFault } from "../../model/node/known-fault.ts";
 import { RELEASE_FAULTS } from "./release-faults.ts";
 
-/** The commit whose source was read for each row, and which was run. */
+/** The commit that was read and run to confirm each row. */
 const AUGUST_2026 = ["3ae4ba9f4"];
 /** The first release known to include the fixes of October 2026. Some releases of 0.3 may have them too. */
 const AFTER_OCTOBER_2026 = "0.4.0-rc.2";
@@ -84,8 +84,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "after a quick restart, a node believes that no peer wants its transactions and blocks, and publishes none",
     expectation: "transaction-inclusion",
     kind: "mute-after-restart",
-    // The node's peers must still have the old connection, which QUIC keeps for 10 s. The node gossips nothing from its
-    // start on, so it accepts transactions in only a few slots before one is seen to be stuck.
+    // The node's peers must still have the old connection, which QUIC keeps for 10 s. The node gossips nothing after
+    // its restart, so a stuck transaction appears within the first few slots in which it accepts any.
     where: { downMs: { atMost: 10_000 }, slotsBefore: { atMost: 10 } },
     upstream: "libp2p/rust-libp2p#5097",
     confirmedIn: AUGUST_2026,

@@ -27,8 +27,8 @@ export function rewardSettings({ reward, rewards, difficulty }: MiningSettings):
 }
 
 /**
- * Like {@link rewardSettings}, for releases whose file can't state the reward. They pay the pool times the rate, divided
- * by the claims that they aim at in an epoch.
+ * Like {@link rewardSettings}, for releases whose file can't state the reward. Their reward is the pool times the rate,
+ * divided by the target number of claims per epoch.
  */
 export function rewardRates(
   { rewards, difficulty }: MiningSettings,

@@ -41,8 +41,8 @@ export function peeringConfig(binding: Binding, node: string, dialled: readonly 
     ...(relay && { host: relay.from }),
     // Peers announce their true addresses. A node that remembered them would go around its relays after a cut.
     identify: { cache_size: 0 },
-    // The search for peers has no switch, and public addresses enter its table even with manual inserts. But no
-    // request fits into one byte.
+    // Peer discovery can't be turned off, and public addresses enter its table even with manual inserts. A packet limit
+    // of one byte disables it, because no request fits.
     kademlia: { kbucket_inserts: "manual", periodic_bootstrap_interval_secs: 0, max_packet_size: 1 },
   };
   return { network: { backend: { swarm, initial_peers: dialled.map((peer) => addressOf(binding, node, peer)) } } };

@@ -34,9 +34,9 @@ export interface ProgramSettings {
   readonly image: NodeImage | undefined;
   /** Treats the program as this release, whatever version it reports. */
   readonly version: string | undefined;
-  /** If true, `version` doesn't apply to a known release. One variable can't be meant for several releases. */
+  /** If true, `version` is ignored for a known release, because one variable can't describe several programs. */
   readonly keepsKnown?: boolean;
-  /** Defines the chain. By default, this program writes the files that the version needs. */
+  /** Defines the chain. By default, nomos-run writes the files that the version needs. */
   readonly source?: ChainSource | undefined;
 }
 
@@ -45,7 +45,7 @@ export interface LogosProgram extends Definition, Pick<ProgramForms, "metricsFor
   readonly version: string;
   /** The version with the commit, if the program names one. All builds from source have the same version. */
   readonly fullVersion: string;
-  /** The release whose files it accepts, if its own version is unknown. */
+  /** The release whose files the program accepts, if its own version is unknown. */
   readonly treatedAs?: string;
   readonly ask: AskProgram;
   /** The files of {@link SAMPLE}, which the program accepts. */

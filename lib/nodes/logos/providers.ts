@@ -7,7 +7,7 @@ import type { Definition } from "./files/definition.ts";
 import { nodeKeys } from "./keys.ts";
 
 /**
- * Adds its declaration to the file of each Blend provider. Only a plan with providers makes the program choose the setting.
+ * Adds each Blend provider's declaration to its file. The program is probed for the setting only if providers exist.
  * @param check returns the program's refusal of a patch, or null
  */
 export function withProviders(

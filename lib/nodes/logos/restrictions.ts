@@ -145,7 +145,7 @@ function* fundsValidationErrors(tokens: number, stake: number): Iterable<Validat
   yield { ...validationError, needsOtherStakes: true, ...(weight <= stake * factor * MAX_FUNDS_SHARE && { fits }) };
 }
 
-/** Returns the changes to as many wallets as the genesis holds, each with the same funds as before. */
+/** Returns the changes that reduce the wallets to as many as fit into the genesis. Each wallet keeps its funds. */
 function fewerWallets(plan: Plan): Fit[] {
   const { topology, wallets, workloads } = plan;
   const { length } = topology.nodes;

@@ -18,7 +18,7 @@ export function usualPlace(plan: Plan, env: Variables, flag: string | undefined)
   return name === undefined ? undefined : { type: "file", name };
 }
 
-/** Sums up where a plan's programs are. They count as a file only if all can be checked on this machine. */
+/** Summarises where a plan's programs come from. The result is `file` only if all can be checked on this machine. */
 export function logosSource(plan: Plan, env: Variables, flag: string | undefined): ProgramSource {
   const usual = usualPlace(plan, env, flag);
   const places = plan.programs?.map(({ source }) => source ?? usual) ?? [usual];

@@ -55,7 +55,7 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
   },
   // The node answers refusals with this status too. The line names neither the route nor the reason.
   { name: "status 500", pattern: /^response failed classification=Status code: 500\b/ },
-  // The runner has given up its request, because the node was busy or downloading. Other checks judge that silence.
+  // The runner has cancelled its request, as the node was busy or downloading. Other checks judge the missing answer.
   {
     name: "late answer",
     pattern: /^[Cc]ould not send (?:consensus info|ledger state|block events|block stream|SDP \w+) through channel/,

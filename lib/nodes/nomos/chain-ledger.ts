@@ -40,7 +40,7 @@ function readerOf({ planned, client }: RunningNode): LedgerReader {
     },
 
     async holdings(pk, tip, options) {
-      // The nodes limit the rate of requests, so a visit doesn't go on after the first key that is unknown.
+      // The nodes limit the request rate, so stop asking for balances after the first unknown key.
       const answer = watchesWallets && (await caller.tryCall(ROUTES.balance, tip ? { pk, tip } : { pk }, options));
       if (answer && "value" in answer) return { tip: answer.value.tip, balance: BigInt(answer.value.balance) };
       watchesWallets = false;

@@ -83,7 +83,7 @@ export async function findInstallation(
   return { programs: new Map(paths.map(([role, path]) => [role, { path, ...source }])), found, circuits, kzgFile };
 }
 
-/** Returns the tasks that would install the circuits and build the programs, as far as this machine lacks them. */
+/** Returns the tasks that would install whichever circuits and programs this machine lacks. */
 export async function missingTasks(settings: NomosSettings, env: Variables): Promise<string[]> {
   const { bundle, circuits, image, revision, validator } = settings;
   const isNamed = (validator ?? bundle ?? image) !== undefined;

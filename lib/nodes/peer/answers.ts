@@ -15,7 +15,7 @@ export class Answers {
     return this.#fates.get(want) ?? "unasked";
   }
 
-  /** Passes the answer to a request to `send`, which returns true if the node has read too much of it. */
+  /** Passes a request's answer to `send`, which returns true if the node read more of that answer than it should. */
   async give(want: HeaderId, send: (answer: DownloadAnswer) => Promise<boolean>): Promise<void> {
     const answer = this.#prepared.get(want);
     if (!answer) return void (await send({ want, blocks: [], ending: "refusal" }));

@@ -16,5 +16,5 @@ export interface LinkCall {
   readonly args: readonly unknown[];
 }
 
-/** `broken` says how the node failed to take part. It is no failure of the peer's process. */
+/** `broken` describes how the node failed to follow the protocol. It doesn't mean that the peer's process failed. */
 export type PeerResult = { readonly value?: unknown } | { readonly broken: string };

@@ -5,7 +5,7 @@ export function flipped(bytes: Uint8Array, at: number, bits = 1): Uint8Array {
   return Uint8Array.from(bytes, (byte, i) => (i === at ? byte ^ bits : byte));
 }
 
-/** Returns the damages that need no knowledge of the format. */
+/** Returns the ways to corrupt a block that need no knowledge of its format. */
 export function damagedForms(offerOf: (block: TrueBlock) => Offer): PeerRules["damages"] {
   const changing = (change: (hex: string) => string) => (block: TrueBlock) => {
     const { id, gossip, download } = offerOf(block);

@@ -6,7 +6,7 @@ import { isObject } from "../merge.ts";
 import type { AskProgram } from "./ask-program.ts";
 import { refusalOf } from "./program.ts";
 
-/** How to show a patch to the program of one node. */
+/** What is needed to let one node's program check a patch. */
 export interface PatchTrial {
   /** The program's name, for messages. */
   readonly program: string;
@@ -79,5 +79,5 @@ async function keyOf(patch: Json, complaint: string, complain: Complain): Promis
   return [];
 }
 
-/** Stands for the run's receiver of metrics, so that a patch may change a part of that setting. */
+/** A placeholder for the run's metrics receiver, so that a patch may change a part of that setting. */
 export const SAMPLE_METRICS_URL = "http://127.0.0.1:1";

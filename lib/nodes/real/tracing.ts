@@ -71,8 +71,9 @@ export function tracingOf(
 }
 
 /**
- * Returns the settings of one node. Its metrics go to this run's receiver, or else to the user's server. There, they would
- * continue the series of other runs, so they get the run's id. The service name is the only label that nodes let us set.
+ * Returns the settings of one node. Its metrics go to this run's receiver, or else to the user's server. On the user's
+ * server, the service name includes the run's id, so that the series of different runs stay apart. Nodes let us set no
+ * other label.
  */
 export function tracingOfNode(tracing: Tracing, node: string, runId: string, receiver: MetricsUrlOf | null): Tracing {
   if (receiver) return { ...tracing, metricsUrl: receiver(node) };

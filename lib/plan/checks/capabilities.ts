@@ -52,14 +52,14 @@ export function supportOf(
   };
 }
 
-/** Returns true if a network has a capability only if it was deployed for it: with relays, or with another disk. */
+/** Returns true if a capability must be prepared when the network is deployed, as with relays or a special disk. */
 export function needsPreparing(
   capability: Capability,
   deployer: CheckContext["deployer"],
   { program }: CheckContext["nodeKind"],
 ): boolean {
   if (DISK_FAULTS.includes(capability)) return true;
-  // Pods are cut by policies, which are tried before the nodes start.
+  // Network policies cut the links of pods, and those policies are tested before the nodes start.
   const isOfLinks = capability.startsWith("link.");
   if (isOfLinks && program.needsGates) return true;
   if (isOfLinks && runsIn(deployer.name, "pods") && !program.applies?.includes(capability)) return true;

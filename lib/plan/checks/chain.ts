@@ -9,7 +9,7 @@ import type { CheckContext } from "./context.ts";
 
 type Feature = Exclude<keyof ChainDefinition, "settings">;
 
-/** The feature that nodes lack if they can't take a setting, the setting's option, and the nodes that can. */
+/** For each setting: the words for nodes that lack the feature, and the name of its option. */
 const LACKS: Readonly<Record<Feature, readonly [lack: string, option: string]>> = {
   publicNetwork: ["have no public network", "publicNetwork"],
   blend: ["can't use Blend", "blend"],
@@ -104,7 +104,7 @@ function checkFeatures({ plan, nodeKind, wrong }: CheckContext): ValidationError
   return [...lacking, { code: "NR-PLAN-COUNT", path: "chain.blend.providers", message, hint }];
 }
 
-/** Warns of providers that are too few for Blend. Without any, the scenario evidently means to declare them later. */
+/** Warns if Blend has too few providers. A scenario with none presumably declares them later, and gets no warning. */
 export function blendWithoutEffect({ plan }: CheckContext): ValidationError[] {
   const { length } = providersOf(plan);
   const least = plan.chain?.blend?.minProviders ?? 0;
@@ -113,7 +113,10 @@ export function blendWithoutEffect({ plan }: CheckContext): ValidationError[] {
   return [{ code: "NR-PLAN-COUNT", path: "chain.blend", message, hint: `Use ${least} providers or more.` }];
 }
 
-/** Warns of faults that Blend evades. Nodes dial a provider at its address in the ledger, and in a pod no relay stands there. */
+/**
+ * Warns of link faults that Blend traffic bypasses. Nodes dial a provider at its address in the ledger, and in a pod
+ * that address has no relay.
+ */
 export function blendAroundRelays({ plan, deployer }: CheckContext, rows: readonly CapabilityRow[]): ValidationError[] {
   const isRelayed = ({ capability, neededBy }: CapabilityRow) =>
     neededBy.length > 0 && capability.startsWith("link.") && deployer.relayed?.includes(capability);

@@ -31,7 +31,7 @@ const RESERVED = [
 /** Checks that custom workloads and expectations have unique names, different from built-in ones. */
 export function checkNames(document: WrittenDocument, registry: Kinds): ValidationError[] {
   return [
-    // Existing scenarios may have a custom workload with the name of this newer one.
+    // The test peer was added later, so existing scenarios may already have a custom workload with its name.
     ...clashes(
       "workload",
       document.workloads,

@@ -11,7 +11,7 @@ import type { CheckContext } from "./context.ts";
 
 /**
  * The time that a block takes from one node to the next without any fault, in ms. Simulated links take 15 ms on
- * average, and a path of many seldom takes more than this for each.
+ * average, and the average over a long path seldom exceeds this value.
  */
 export const HOP_MS = 20;
 
@@ -59,13 +59,13 @@ export function mostHops({ layout, nodes }: Plan["topology"]): number {
   return Math.max(1, Math.min(nodes.length - 1, { full: 1, star: 2, chain: nodes.length }[layout]));
 }
 
-/** A time in which blocks take this long to cross the network. */
+/** A period of `lastsMs` in which blocks cross the network as slowly as `crossing` says. */
 export interface SlowTime {
   readonly crossing: Crossing;
   readonly lastsMs: number;
 }
 
-/** Describes the danger that late blocks fail `agreement`. Returns null if it is small enough, or if nothing fails. */
+/** Describes the risk that late blocks fail `agreement`. Returns null if the risk is small, or if forks are allowed. */
 export function lateBlocks(times: readonly SlowTime[], plan: Plan, nodeKind: NodeKind): string | null {
   if (!nodeKind.chain || !plan.expectations.some(isExpectationThat("forbidsForks"))) return null;
   const { slotMs, k } = plan.consensus;

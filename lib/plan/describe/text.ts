@@ -270,7 +270,7 @@ function expectationEntries({ plan, forecast }: ResolvedPlan, registry: Registry
       kind.planning?.describe?.(options, plan, forecast) ?? [kind.rule],
     ]),
   );
-  // Standing checks that are the same in every plan share a line, so that the plan fits on one screen.
+  // Default checks that are the same in every plan share a line, so that the plan fits on one screen.
   const usual = known
     .filter(({ kind }) => (kind.comes === "always" || kind.comes === "with-wallets") && !kind.planning?.defaults)
     .filter(({ kind, options }) => JSON.stringify(options) === JSON.stringify(v.parse(kind.options, {})))

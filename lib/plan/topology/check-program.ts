@@ -13,7 +13,7 @@ import { RefusedPlan } from "../written.ts";
 type Located = Pick<ResolvedPlan, "plan" | "sources">;
 
 /**
- * Traces what the nodes' program says about a plan to the plan's lines.
+ * Maps the errors and warnings of the nodes' program to the lines that caused them.
  * @returns the warnings
  * @throws RefusedPlan if the program objects
  */

@@ -34,7 +34,7 @@ function filledPrograms({ document, settings }: Inputs): readonly WrittenProgram
   }));
 }
 
-/** Returns the kind of node that a source holds; undefined if it is a file that doesn't show it. */
+/** Returns the node kind of a source; undefined for a file that doesn't show its kind. */
 function kindOfSource({ type, name }: Source, { settings }: Inputs): string | undefined {
   return type === "file" ? settings.kindOfFile?.(name) : RELEASED_KIND;
 }

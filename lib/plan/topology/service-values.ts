@@ -46,7 +46,7 @@ function readFiles(call: string, value: unknown = {}): Read<Files> {
   return { value: value as Files };
 }
 
-/** Reads the first text of an open input; null if the input is closed. */
+/** Reads the option `input`. Returns the initial text for standard input, or null if standard input stays closed. */
 function readInput(call: string, value: unknown = false): Read<string | null> {
   if (typeof value === "boolean") return { value: value ? "" : null };
   if (typeof value === "string") return { value };

@@ -130,7 +130,7 @@ function covers(pattern: string, names: readonly string[]): boolean {
   return steps.length <= names.length && steps.every((step, i) => step === "*" || step === names[i]);
 }
 
-/** Returns true if `--set` may replace an entire object or list here. It may in options, patches and pod settings. */
+/** Returns true if `--set` may replace a whole object or list here, as it may in options, patches and pod settings. */
 function isFree(names: readonly string[]): boolean {
   if (names[0] === "kubernetes") return names.length > 1;
   return names.slice(0, -1).some((name, i) => (name === "options" && i === 2) || (name === "configPatch" && i === 3));

@@ -19,7 +19,7 @@ export interface Chart {
   /** The unit of the y values; empty for counts. */
   readonly unit: "" | "ms" | "%" | "MiB";
   readonly limits: readonly Limit[];
-  /** Set for a metric, whose values may be fractions, negative, or all 0. Its limits are shown however far away they are. */
+  /** Set for a metric, whose values may be fractions, negative, or all 0. Even distant limits are then shown. */
   readonly isMetric?: true;
 }
 
@@ -193,7 +193,7 @@ function heights({ history: { nodes, blocks, end }, lanes, focus }: RunData): Dr
   const lines = [...shown.map((node) => node.heights), final, switches].map(
     (points): uPlot.AlignedData => [points.map(([t]) => t), points.map(([, height]) => height)],
   );
-  // The extra time draws the line of a node that stalled up to the end.
+  // The extra point at `end` extends the line of a stalled node to the end of the run.
   const [times, ...joined] = uPlot.join([...lines, [[end]]]);
   return {
     data: [times, ...joined.slice(0, -1).map(held), ...joined.slice(-1)],
@@ -205,7 +205,7 @@ function heights({ history: { nodes, blocks, end }, lanes, focus }: RunData): Dr
   };
 }
 
-/** Repeats each value until the next, so that every time has one. */
+/** Fills each gap in a line with the previous value. */
 function held(line: ArrayLike<number | null | undefined>): (number | null)[] {
   let last: number | null = null;
   return Array.from(line, (value) => (last = value ?? last));

@@ -1,4 +1,4 @@
-/* The head of a page with two runs. */
+/* The header of a page that compares two runs. */
 
 import uPlot from "uplot";
 import type { Change, Lines, PageData, RunData } from "../page/data.ts";
@@ -8,7 +8,7 @@ import { type Board, board, metricOf, plot } from "./plot.ts";
 import type { TimeAxis } from "./time-axis.ts";
 
 export const LETTERS = ["A", "B"];
-/** A change of fewer per cent gets no colour, because two runs rarely agree better than that. */
+/** A change below this percentage gets no colour, because two runs rarely agree more closely than that. */
 const SMALL = 5;
 
 function percentOf({ percent, isBetter }: Change): HTMLElement {

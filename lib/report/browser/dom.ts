@@ -15,7 +15,7 @@ export interface View {
 /** Actions that navigate from one section of the page to another. */
 export interface Links {
   lookUp(id: string): void;
-  /** Splits a text at the ids and names of the run. */
+  /** Splits a text into plain parts and mentions of the run's ids and names. */
   partsOf(text: string): readonly TextPart[];
   /** Selects a moment on the time axis, and shows the logs of that moment. */
   jumpTo(t: number): void;
@@ -98,7 +98,7 @@ export function seconds(ms: number): string {
   return `${(ms / 1_000).toFixed(3)}s`;
 }
 
-/** From this time on, durations have minutes. */
+/** Durations of at least this length are shown with minutes. */
 export const LONG_MS = 600_000;
 
 /** Formats a duration or a moment for a glance: `250ms`, `7.67s`, `12m30s`. */

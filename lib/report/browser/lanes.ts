@@ -56,7 +56,7 @@ export function bandsOf(run: RunData): readonly Band[] {
   ];
 }
 
-/** Labels the faults, with shorter words if there are many. @param width that of the time axis, in pixels */
+/** Labels the faults, with shorter words if there are many. @param width the width of the time axis, in pixels */
 export function faultLabels({ history }: RunData, axis: TimeAxis, width: number, links: Links): readonly HTMLElement[] {
   const faults = history.faults
     .filter((fault) => axis.shows(spanOfFault(fault)))
@@ -74,7 +74,7 @@ export function faultLabels({ history }: RunData, axis: TimeAxis, width: number,
       }),
     ),
   );
-  // Labels that have no room even so appear when the reader zooms in.
+  // Labels that still don't fit appear when the reader zooms in.
   const rows = layouts.find(({ length }) => length <= LABEL_ROWS) ?? layouts.at(-1)?.slice(0, LABEL_ROWS) ?? [];
   return rows.toReversed().map((labels) =>
     row(
@@ -137,7 +137,7 @@ export function nodeLanes(run: RunData, axis: TimeAxis, links: Links, most = run
         return h("span", { ...properties, onclick: () => axis.select(span.from) });
       });
     const name = link(node, () => links.lookUp(node));
-    // The table of nodes has the same links.
+    // Skip this link when tabbing, because the table of nodes has the same links.
     name.tabIndex = -1;
     name.classList.toggle("failed", run.focus.nodes.includes(node));
     const states = row(name, h("span", { className: "bar is-up", style: axis.place(whole) }), ...bars);

@@ -71,7 +71,7 @@ const rows = (columns[0]?.sections ?? []).map((_, row) =>
   box("beside", ...columns.flatMap(({ sections }) => sections[row]?.element ?? [])),
 );
 
-/** Returns the end of the time axis. That of a run in progress is its expected end, so that the charts fill up. */
+/** Returns the end of the time axis. For a run in progress, this is the expected end, so that the charts fill up. */
 function endOf({ runs }: PageData): number {
   return Math.max(1, ...runs.map(({ history, progress }) => history.end + (progress?.time?.leftMs ?? 0)));
 }

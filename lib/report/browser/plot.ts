@@ -36,7 +36,7 @@ export interface PlotOptions {
   readonly peak: number;
   readonly axis: TimeAxis;
   readonly bands: readonly Band[];
-  /** The highest duration of a histogram, if it must have room for more than its own. */
+  /** The longest duration on a histogram's axis, if the axis must extend beyond the histogram's data. */
   readonly longest?: number;
 }
 

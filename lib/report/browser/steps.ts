@@ -8,7 +8,7 @@ function placeOf({ file, line }: Source): string {
   return `${file.split("/").at(-1)}:${line}`;
 }
 
-/** Shows a line of the scenario below its place. */
+/** Shows a line of the scenario below its source location. */
 export function codeOf(source: Source, code: string): HTMLElement {
   return h("pre", {}, box("dim", placeOf(source)), code);
 }

@@ -87,7 +87,7 @@ export interface ShownFailure {
 }
 
 export interface ShownStep extends StepLife {
-  /** The number of steps that it is part of. */
+  /** The nesting depth of the step: the number of steps that enclose it. */
   readonly depth: number;
   /** The line of the scenario that `source` names; null if the run folder doesn't have it. */
   readonly code: string | null;
@@ -146,11 +146,11 @@ export interface Limit {
   readonly isBroken: boolean;
 }
 
-/** The times in which a node was not up to date. For the rest of the run it was. */
+/** The periods in which a node was not up to date. It was up to date for the rest of the run. */
 export interface Lane {
   readonly node: string;
   readonly spans: readonly (Span & { readonly state: Absence["cause"] | "starting" | "behind" })[];
-  /** The times in which it had each named program. Absent if the plan names none. */
+  /** The periods in which the node ran each named program. Absent if the plan names none. */
   readonly programs?: readonly (Span & { readonly label: string; readonly sha256?: string | undefined })[];
 }
 
@@ -186,7 +186,7 @@ export interface Series {
   readonly percentiles: Readonly<Record<string, number | null>>;
   /** Duration histograms by title. Their `times` are the midpoints of equally wide bins. */
   readonly histograms: Readonly<Record<string, Lines>>;
-  /** For how long the nodes of the first lanes had lacked a height that the network had reached. */
+  /** How long the nodes of the first lanes had been behind the network's height, over time. */
   readonly lag: Lines;
   /** The resident memory of the largest node, in MiB. */
   readonly memory: Lines;

@@ -1,4 +1,4 @@
-/* A list with filters. Its choices are plain CSS, because CI servers often block scripts. Only the text box needs one. */
+/* A list with filters. Those are plain CSS, as CI servers often block scripts. Only the text box needs a script. */
 
 import { type Content, Html, html } from "./markup.ts";
 
@@ -7,11 +7,11 @@ export interface Entry {
   readonly head: Content;
   readonly details: Content;
   readonly isOpen: boolean;
-  /** The choices that show it, by the name of their filter. */
+  /** The filter values under which the entry is shown, by filter name. */
   readonly choices: Readonly<Record<string, readonly string[]>>;
 }
 
-/** Shows the text box, and hides the entries that lack one of its words. Give it to the page as its script. */
+/** The page's script. It shows the text box, and hides the entries that lack one of the typed words. */
 export const FILTER_SCRIPT = `for (const list of document.querySelectorAll(".filtered")) {
   const input = list.querySelector("input[type=search]");
   input.hidden = false;

@@ -5,7 +5,7 @@ import type { RunEvent } from "../../model/events/events.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import type { ChartName, Focus, Limit } from "./data.ts";
 
-/** The chart for a failure that has no limit to draw. The heights of the nodes show all others. */
+/** The chart for each kind of failure that has no limit to draw. Other kinds use the chart of the nodes' heights. */
 const CHARTS: Readonly<Partial<Record<RunCulprit["topic"], ChartName>>> = {
   "slow-transactions": "latency",
   "lost-transactions": "transactions",

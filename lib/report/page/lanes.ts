@@ -33,7 +33,7 @@ export function lanesOf(
   lags: ReturnType<typeof lagsOf>,
   culprits: readonly string[],
 ): readonly Lane[] {
-  // Every node is behind for as long as a block needs to reach it and an observer needs to see that.
+  // Some lag is normal: a block needs time to reach a node, and an observer needs time to notice that.
   const usualMs = Math.max(history.slotMs, NOTICE_MS);
   const lanes = [...history.nodes, ...(history.services ?? [])].map(({ name, absences, programs }): Lane => {
     const behind = merged((lags.get(name) ?? []).filter(({ from, to }) => to - from > usualMs));

@@ -33,7 +33,7 @@ export function linesOf(judged: JudgedExpectation, series: Series, events: reado
   return [{ chart: "lag", value: withinMs, label: `keep-up: limit ${valueText(withinMs, "ms")}`, isBroken: true }];
 }
 
-/** Returns the lines of those of the plan's checks that have no judgement, as in a run in progress. */
+/** Returns the limit lines of the plan's checks that have no judgement yet, as in a run in progress. */
 export function plannedLines(
   plan: Plan,
   judged: readonly JudgedExpectation[],
@@ -72,7 +72,7 @@ function placeOf(
   events: readonly RunEvent[],
 ): Place | null {
   const total = (chart: "transactions" | "blobs", name: string) => series[chart].values[name]?.at(-1) ?? 0;
-  // A threshold names a metric after its expectation.
+  // A threshold's metric has the name of its expectation as a prefix.
   const id = figure.split(".").at(-1);
   if (topic === "slow-transactions" && unit === "ms") return { chart: "latency", value: limit, isAlwaysShown: true };
   if (id === "rate" && value > 0)

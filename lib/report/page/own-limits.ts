@@ -4,8 +4,8 @@ import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { type ShownLimit, showLimit } from "../metrics.ts";
 
 /**
- * Pairs the metrics of a custom check that failed with its limits, by their names. Only the page uses that guess: the
- * terminal keeps the author's summary, and a search keeps the names of its findings.
+ * Pairs the metrics of a custom check that failed with its limits, by their names. Only the page uses this guessed
+ * pairing: the terminal keeps the author's summary, and a search keeps the names of its findings.
  */
 export function ownLimitsOf(judged: JudgedExpectation): readonly ShownLimit[] {
   if (judged.outcome !== "failed" || BUILT_IN_EXPECTATIONS.has(judged.kind)) return [];

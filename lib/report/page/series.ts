@@ -14,7 +14,7 @@ const DOT_ROWS = 50;
 const BINS = 30;
 const PERCENTILES = { p50: 50, p95: 95, p99: 99, max: 100 };
 
-/** Computes the lines of a run's charts. @param lags those of the nodes that get a line */
+/** Computes the lines of a run's charts. @param lags the lags of the nodes that get a line */
 export function seriesOf(
   history: History,
   events: readonly RunEvent[],

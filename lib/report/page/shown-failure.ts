@@ -14,7 +14,7 @@ import type { RunData, ShownFailure } from "./data.ts";
 import { worstFirst } from "./shown-metrics.ts";
 import { keptLines } from "./shown-steps.ts";
 
-/** The things that the causes of these topics have harmed. The causes of other topics are told in sentences. */
+/** The title for each topic whose causes are counted. The causes of other topics are described in sentences. */
 const COUNTED: Readonly<Partial<Record<Tally["topic"], string>>> = {
   "slow-transactions": "Slow transactions",
   "lost-transactions": "Lost transactions",
@@ -61,7 +61,7 @@ export function shownFailure(
   const tally = (judged?.outcome === "failed" ? talliesOf(judged, () => history) : []).find(
     ({ topic, healthyMs }) => COUNTED[topic] !== undefined && healthyMs === null,
   );
-  // The facts have a step's first two lines, and the bars have the first line of a tally.
+  // These lines are already shown: a step's first two among the facts, and a tally's first in the bars.
   const told = [
     ...(step && history.failedStep?.failure ? step.lines.slice(0, 2) : []),
     tally && tallyText(tally, history)[0],

@@ -4,7 +4,7 @@ import { every, fit, paintFor, panelWriter, type Screen } from "../screen.ts";
 
 /** Shows the tests that are running, below the lines of those that have ended. */
 export interface ListPanel {
-  /** Prints lines that stay. */
+  /** Prints permanent lines above the panel. */
   print(lines: readonly string[]): void;
   /** Shows nothing until the returned function is called. */
   hold(): () => void;

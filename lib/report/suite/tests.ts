@@ -24,13 +24,13 @@ export const TEST_STATES = {
 } as const satisfies Record<TestState, string>;
 
 export interface TestResult {
-  /** With the values of its cell of the matrix. */
+  /** The title, including the values of the test's matrix cell. */
   readonly title: string;
   readonly place: string | undefined;
   readonly tags: readonly string[];
   readonly state: TestState;
   readonly runs: readonly Ended[];
-  /** The reason of its mark. */
+  /** The reason that the test's mark gives. */
   readonly reason: string | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** Prepares a network for calls of the control API, and holds one that has no command. */
+/** Prepares a network for the control API, and keeps a network up when there is no command to run. */
 
 import { getHeapStatistics } from "node:v8";
 import { digestOf } from "../../core/canonical-json.ts";
@@ -17,13 +17,13 @@ import type { Run } from "../run.ts";
 import { stepRunner } from "../steps.ts";
 import { serveControl } from "./server.ts";
 
-/** Gives a network the relays that `cut` and `slow` need, so that a scenario needs no switch for them. */
+/** Gives a network the relays that `cut` and `slow` need, so that a scenario needn't enable them. */
 export function withControl(resolved: ResolvedPlan, deployer: Deployer, kind: NodeKind): ResolvedPlan {
   const { allowed = [], chain, services } = resolved.plan;
   // In containers, relays need an engine on this machine. Without relays, a cluster must enforce NetworkPolicies.
   const isHarmless =
     runsIn(deployer.name, "processes") || (runsIn(deployer.name, "pods") && kind.program.worksWithRelays);
-  // Behind relays, nodes don't search for peers. Where Blend goes around the relays, a cut would be none.
+  // Behind relays, nodes don't search for peers. If Blend bypasses the relays, a partition would leak.
   const searchesPeers = chain?.settings?.peerSearchMs !== undefined && !chain.publicNetwork;
   const leaksBlend = chain?.blend !== undefined && (deployer.lacksProc || runsIn(deployer.name, "pods"));
   if (!isHarmless || searchesPeers || leaksBlend) return resolved;
@@ -37,7 +37,7 @@ export function withControl(resolved: ResolvedPlan, deployer: Deployer, kind: No
   return { ...resolved, plan, digest: digestOf(plan) };
 }
 
-/** The runner keeps every event. At this share of its heap, it leaves the network to the guardian. */
+/** The runner keeps every event. Once this share of its heap is used, it hands the network over to the guardian. */
 const FULL_HEAP = 0.7;
 const HEAP_LOOK_MS = 10_000;
 /** The events of faults that stay in force until a call ends them. */
@@ -51,7 +51,7 @@ export interface Holding {
   readonly letGo: AbortSignal;
 }
 
-/** Boots a network, and takes calls until it is told to let go. */
+/** Boots a network, and serves control calls until `letGo` aborts. */
 export async function hold(run: Run, { onUp, letGo }: Holding): Promise<Conducted> {
   const network = await boot(run);
   const { cluster } = network;
@@ -76,7 +76,7 @@ export async function hold(run: Run, { onUp, letGo }: Holding): Promise<Conducte
     over.abort();
     await server.close(false);
   }
-  // The nodes outlive the control API, and nothing could resume or reconnect them later. On a fast clock, they end.
+  // The nodes outlive the control API, so lift the faults now. On a fast clock, the nodes end with the runner instead.
   if (!realTime && run.recorder.events.some(({ type }) => LASTING_FAULTS.includes(type))) {
     // A backend that doesn't answer must not keep `down` from removing the network.
     await Promise.allSettled([cluster.control.release(AbortSignal.any([run.signal, AbortSignal.timeout(RELEASE_MS)]))]);

@@ -21,11 +21,11 @@ export interface ControlServer {
   /** The base of all routes. Its path is the secret. */
   readonly url: string;
   readonly secret: string;
-  /** Takes no more calls, and completes those that change the network. @param heals true to heal the links too */
+  /** Refuses new calls, and completes those that change the network. @param heals true to heal the links too */
   close(heals: boolean): Promise<void>;
 }
 
-/** Calls become parts of the present step. */
+/** Starts the control API's server. Its calls are recorded as parts of the current step. */
 export async function serveControl(steps: Steps, runId: string, folder: string): Promise<ControlServer> {
   const controller = new Controller(steps, runId);
   const secret = randomBytes(24).toString("hex");
@@ -66,7 +66,7 @@ async function respond(response: ServerResponse, work: (hungUp: AbortSignal) => 
 
 /** Returns the path after the secret. @throws CodedError NR-CONTROL-DENIED */
 function routeOf({ url = "", headers }: IncomingMessage, secret: string): string {
-  // Browsers set these headers, and a page can't remove them. The host's name gives away a page that rebinds its own.
+  // Browsers set these headers, and a page can't remove them. The Host header reveals DNS rebinding.
   const isFromPage = "origin" in headers || "sec-fetch-site" in headers;
   if (isFromPage || !/^(127\.0\.0\.1|localhost)(:\d+)?$/.test(headers.host ?? "")) {
     throw refusal(
@@ -112,7 +112,7 @@ function decoded(name: string): string {
   }
 }
 
-/** Reads a body that is too large to its end as well, or the client would see a broken pipe instead of the error. */
+/** Reads an oversized body to its end too, or the client would see a broken pipe instead of the error. */
 async function textOf(request: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -144,6 +144,6 @@ function bodyOf(call: CallName, text: string): unknown {
   const [issue] = read.issues;
   const field = `the field ${v.getDotPath(issue)}`;
   if (issue.input === undefined) throw refusal("REQUEST", `${field} is missing`, hint);
-  // Users of ctl get this too, and they wrote no JSON.
+  // Don't mention JSON: users of ctl see this message too, and they wrote none.
   throw refusal("REQUEST", `${field} is wrong: ${issue.message.slice(0, 200)}`);
 }

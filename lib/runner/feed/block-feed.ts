@@ -23,14 +23,14 @@ export interface FeedOptions extends Omit<PollerOptions, "request" | "onStopped"
 
 /** Requests need a timeout, because a paused process accepts connections but never answers. */
 const REQUEST_TIMEOUT_MS = 2_000;
-/** A view that is recorded this long after its request says when it was asked for. */
+/** If a view is recorded more than this long after its request, its event includes the time of the request. */
 const LATE_VIEW_MS = 1_000;
 /** Number of tip polls between two branch requests. This amounts to about one request per slot. */
 const POLLS_PER_BRANCH_REQUEST = 5;
 /** Number of nodes that are asked for their branches when the window closes. */
 const FINAL_BRANCH_NODES = 5;
 
-/** The longest pause between two requests of a backend that watches a node itself. They cost the runner nothing. */
+/** The longest polling interval if the backend watches a node itself. Those requests cost the runner nothing. */
 const WATCH_MS = 200;
 /** Watched nodes wait this long for a block that is being fetched from another one. */
 const SHARED_FETCH_MS = 150;
@@ -57,7 +57,7 @@ export class ClusterFeed implements BlockFeed {
   readonly #starts: Starts;
   readonly #listeners = new Set<(change: HeadChange) => void>();
   readonly #fetches = new Map<HeaderId, Promise<unknown>>();
-  /** Blocks of watched nodes that wait for their ancestors. A long walk over a bad path must not start again. */
+  /** Blocks of watched nodes whose ancestors are still missing. They are kept so that a failed walk can resume. */
   readonly #detached = new Map<HeaderId, BlockOutline>();
   #hasUnreadable = false;
   #foreignChain: CodedError | undefined;

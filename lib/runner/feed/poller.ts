@@ -34,7 +34,7 @@ export class NodePoller {
   startLoops(signal: AbortSignal): Promise<void>[] {
     const { clock, cluster, intervalMs } = this.#options;
     return cluster.nodes().map(async ({ planned }) => {
-      // Adding a listener to a signal takes longer with each that it has, so a thousand nodes can't share one.
+      // Adding a listener to a signal gets slower as its listeners grow, so a thousand nodes can't share one signal.
       const own = AbortSignal.any([signal]);
       while (!signal.aborted) {
         await this.poll(planned.name, signal);

@@ -14,7 +14,7 @@ export interface StartOptions {
   readonly altering?: { readonly keys: ChainProtocol["alteringKeys"]; readonly programs: Plan["programs"] } | undefined;
 }
 
-/** Records the facts that hold for the rest of a node's start, once each. */
+/** Records the facts that hold until a node restarts. Each fact is recorded once per start. */
 export class Starts {
   readonly #options: StartOptions;
   readonly #latest = new Map<string, { readonly start: number; isOnline: boolean; hasErred: boolean }>();

@@ -142,7 +142,7 @@ export async function runGuardian(self: GuardianProcess): Promise<void> {
   const report = await removeRun(runId, children, end === "terminated" ? GRACE_MS : 0, log);
   await watching;
   await logs.check();
-  // A runner that asks for the removal has already removed everything except processes.
+  // If the runner asked for the removal, it has already removed everything except processes.
   if (end !== "told to stop") {
     const env = markVariables({ runId, role: "runner" });
     await Promise.all(atEnd.map((command) => runAtEnd({ ...command, env: { ...command.env, ...env } }, log)));
@@ -182,7 +182,7 @@ async function removeRun(
   enough.abort();
 
   const left = sweep.left.map(named);
-  // A process that the scan caught in its exit has lost its name.
+  // A process that was exiting during the scan has no name, and is left out.
   const swept = sweep.removed.map(named).filter(({ name }) => name !== "");
   const removed = [...nodes, ...swept].filter(({ pid }) => !left.some((other) => other.pid === pid));
   return { removed: [...new Map(removed.map((process) => [process.pid, process])).values()], left };

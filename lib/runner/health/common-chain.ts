@@ -6,9 +6,9 @@ import type { Plan } from "../../model/plan.ts";
 
 /** The longest chain that a node can hear of. */
 export interface CommonChain {
-  /** Its height when `commonChains` was called. */
+  /** The chain's height when `commonChains` was called. */
   readonly from: number;
-  /** Returns true if it has this block now. */
+  /** Returns true if the chain now contains this block. */
   has(block: string): boolean;
 }
 

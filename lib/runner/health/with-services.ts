@@ -19,7 +19,7 @@ export function withServices(nodes: Health, { clock, plan, recorder }: Run, clus
   );
   const readyWithin = new Map(plan.services.map(({ name, readyWithinMs }) => [name, readyWithinMs]));
 
-  /** A check records that a service is ready, and custom code may start one without ever asking. */
+  /** Only a health check records that a service is ready, and custom code may start a service without running one. */
   const follow = async (name: string, signal: AbortSignal) => {
     for (let readyStart = 0; !signal.aborted; await pause(clock, FOLLOW_MS, signal)) {
       const node = cluster.node(name);

@@ -120,7 +120,7 @@ interface Ending {
   readonly close: () => Promise<RunReport>;
   /** Aborts when `close` is called. */
   readonly closed: AbortSignal;
-  /** Gets a failure that the program hasn't read. */
+  /** Is called with a failure that the program hasn't read. */
   readonly warn: (text: string) => void;
 }
 
@@ -247,7 +247,7 @@ export function deployedCluster(run: Run, network: Network, { close, closed, war
     close: async () => (await guard()).watched,
     [Symbol.asyncDispose]: async () => {
       const verdict = await guard();
-      // The program already got the failed step as an error, which a second one would hide.
+      // The program already got the failed step as an error, and a second error would hide that one.
       if (!steps.hasFailed) verdict.check(folder, warn);
     },
   };

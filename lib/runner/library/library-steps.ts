@@ -4,7 +4,7 @@ import type { StepsFunction } from "../../workloads/steps/steps.ts";
 import type { Network, Run } from "../run.ts";
 import { type RunSteps, stepRunner } from "../steps.ts";
 
-/** Runs the steps of a program, and makes the run fail with them. */
+/** Runs the steps of a library user's program. If a step fails, the run fails. */
 export class LibrarySteps {
   hasFailed = false;
   readonly #run: Run;

@@ -5,7 +5,7 @@ import type { RunReport } from "../record/run-report.ts";
 /** The members of a report that show a failure. */
 const TELLING = ["verdict", "why", "expectations", "errors"] as const;
 
-/** Keeps a test from passing around a run whose failure nobody has looked at. */
+/** Prevents a test from passing if its run has failed and the test never read that failure. */
 export class VerdictGuard {
   readonly #report: RunReport;
   #wasRead = false;

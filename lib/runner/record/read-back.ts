@@ -11,7 +11,7 @@ import type { Network, Run } from "../run.ts";
 const RETRY_MS = 250;
 /** The number of attempts once a node has a block. If it still doesn't answer, the run's checks judge it. */
 const LAST_ATTEMPTS = 3;
-/** The attempts after a change of program, about a minute's worth. Such a node has blocks before it answers again. */
+/** The number of attempts (about a minute) after a change of program. Such a node has blocks before it answers. */
 const ATTEMPTS_AFTER_CHANGE = 240;
 
 /** Verifies the nodes' settings while the network forms, because a misread time or stake can keep it from forming. */

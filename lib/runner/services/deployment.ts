@@ -1,6 +1,6 @@
 /**
- * A backend needs no code of its own for services. It gets each as one more node that joins late, and so gives it
- * addresses, a folder and a log, and removes it. This module keeps the two apart for the rest of the run.
+ * A backend needs no special code for services. It treats each service as a node that joins late, with addresses, a
+ * folder and a log, and removes it at the end. This module keeps services and nodes apart for the rest of the run.
  */
 
 import { CodedError, must } from "../../core/errors.ts";
@@ -75,7 +75,7 @@ const SERVICE_EVENTS: Readonly<Partial<Record<EventType, EventType>>> = {
 /** Gives the events of services their own types, so that no judgement of the chain takes a service for a node. */
 function renaming(events: EventSink, services: readonly string[]): EventSink {
   let lastLinks = "[]";
-  // The cut of a service must excuse nothing that the nodes do to each other.
+  // Leave out the links of services, so that cutting off a service excuses no failure between nodes.
   const emitLinks = ({ conditions: all }: EventData<"links.set">) => {
     const conditions = all.filter(({ from, to }) => !services.includes(from) && !services.includes(to));
     if (JSON.stringify(conditions) !== lastLinks) events.emit("links.set", { conditions });

@@ -15,7 +15,7 @@ interface Circumstances extends Pick<PreparedNodes, "keepsChainStart"> {
 }
 
 /**
- * Chooses the time of slot 0 for a run that starts from a snapshot. It is the saved one wherever that works.
+ * Chooses the time of slot 0 for a run that starts from a snapshot. Keeps the saved time if possible.
  * @throws CodedError NR-SNAPSHOT-FIT if a node without a state would get another genesis
  */
 export function startAfter(

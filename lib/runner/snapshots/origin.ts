@@ -16,7 +16,7 @@ import { checkGenesis, recordRestored } from "./store.ts";
 export interface Origin {
   /** The unpacked state of each node that the snapshot has. */
   readonly states: ReadonlyMap<string, string>;
-  /** Gives the run's new addresses the saved chain. */
+  /** Returns the run's new binding, adjusted to the saved chain. */
   bind(reserved: Binding, nodes: PreparedNodes): Binding;
   /** Checks that the nodes will get the saved genesis, and records which state each gets. */
   confirm(genesis: string): void;
@@ -57,7 +57,7 @@ export async function openOrigin(run: Run, planned: NonNullable<Plan["snapshot"]
   };
 }
 
-/** Gives the wallets of workloads the notes that they have now. Those of the genesis may be spent. */
+/** Updates the workloads' wallets to their unspent notes, because their genesis notes may already be spent. */
 export async function withUnspentNotes({ nodeKind, plan, signal }: Run, network: Network): Promise<Network> {
   if (network.wallets.length === 0) return network;
   const { client } = must(network.cluster.running()[0], "a running node");

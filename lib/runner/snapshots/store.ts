@@ -73,7 +73,7 @@ function plainStore(run: Run, network: Network): SnapshotStore {
         { v: SNAPSHOT_FORMAT, name, nodeKind: nodeKind.name, version, network: networkOfPlan(plan), chain },
         nodes.map(sourceOf),
       );
-      // The run folder's own path would make equal simulations differ.
+      // Record a relative path, because the run folder's path would make identical simulations differ.
       const path = to ?? `snapshots/${name}`;
       recorder.emit("snapshot.saved", { name, path, nodes: saved.manifest.states.map(({ node }) => node) });
       return saved;

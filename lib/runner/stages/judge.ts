@@ -85,8 +85,8 @@ const AFTER_THE_RUN: readonly RunEvent["type"][] = [
 ];
 
 /**
- * Returns the events up to the judge stage. Of the last stops, it adds only how they went, what may have slowed them
- * and what the logs then had, so that no expectation takes them for an outage.
+ * Returns the events up to the judge stage. From the final shutdown of the nodes, it adds only the outcomes, possible
+ * causes of delay and the log contents, so that no expectation mistakes the shutdown for an outage.
  */
 export function eventsToJudge(events: readonly RunEvent[]): readonly RunEvent[] {
   const start = judgeStart(events);
@@ -122,7 +122,7 @@ export function judgeAll(
     const bare = judgeOne(found.expectation, found.custom ? copyOfEvidence(evidence) : evidence);
     const judged = found.custom ? bare : withCulprits(bare, found.kind, () => (history ??= foldHistory(recorded)));
     const weighed = unlessBlind(excuses.weigh(judged, found.dependsOnPace), recorded.events, name);
-    // Such a failure doesn't come from a lack of time.
+    // Ending the run early can't have caused such a failure.
     const isProof = weighed.outcome === "failed" && !weighed.violations && !found.dependsOnPace;
     const shortened =
       cut?.expectation !== undefined && cut.expectation !== name && !isProof
@@ -154,7 +154,7 @@ function withCulprits(judgement: Judgement, kind: string, history: () => History
 
 /** Copies the evidence for custom code, which may sort and change it without affecting other judgements. */
 function copyOfEvidence({ plan, events, occupancy, judgementOf }: Evidence): Evidence {
-  // For custom code, the events end where the stage begins. What the logs had comes just before that.
+  // For custom code, the events end with the start of the judge stage. Events from the logs go just before that.
   const end = judgeStart(events) || events.length;
   const fromLogs = events.slice(end).filter(({ type }) => FROM_LOGS.includes(type));
   const before = events.slice(0, end).toSpliced(-1, 0, ...fromLogs);
@@ -197,7 +197,7 @@ export function passedText(judged: readonly Judgement[]): string {
   ].join(", ");
 }
 
-/** Nothing records how long a workload waited before it failed, so trouble counts from this long before. */
+/** Host problems up to this long before a workload's failure count, since nothing records how long it had waited. */
 const WORKLOAD_WAIT_MS = 30_000;
 
 function wasSlowed({ t }: RunEvent, events: readonly RunEvent[]): boolean {

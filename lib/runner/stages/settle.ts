@@ -52,8 +52,8 @@ export async function settle(
 }
 
 /**
- * Waits for the time in which the drive's last block all but surely becomes final. Real nodes make blocks so unevenly
- * that this is far longer than most runs need, so for them it ends when every node shows that block as final.
+ * Waits until the drive's last block is almost certainly final. Real nodes make blocks so unevenly that this wait is
+ * far longer than most runs need. So for real nodes, the wait ends once every node reports that block as final.
  */
 async function untilFinal(run: Run, { feed }: Network, plannedMs: number, signal: AbortSignal): Promise<void> {
   const { clock, forecast, nodeKind, plan, registry } = run;

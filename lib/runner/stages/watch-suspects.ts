@@ -11,8 +11,8 @@ const LOOK_MS = 2_000;
 const LOOK_SLOTS = 2;
 
 /**
- * Keeps the window open while an expectation suspects a node, until the node is cleared or fails. Otherwise a node that
- * breaks shortly before the end would pass. Healthy runs hardly ever wait here.
+ * Keeps the judged window open while an expectation suspects a node, until the node is cleared or fails. Otherwise a
+ * node that breaks shortly before the end would pass. Healthy runs hardly ever wait here.
  * @param awaitsFinality false if the run judges only what has happened so far. It then goes on only after steps that passed.
  */
 export async function watchSuspects(run: Run, network: Network, awaitsFinality: boolean): Promise<void> {
@@ -21,7 +21,7 @@ export async function watchSuspects(run: Run, network: Network, awaitsFinality: 
   if (stages.timings.some(({ stage, outcome }) => stage === "heal" && outcome === "late")) return;
   const hasFailed = recorder.events.some((event) => event.type === "step.ended" && event.outcome === "failed");
   if (!awaitsFinality && (!hasSteps(plan) || hasFailed)) return;
-  // Nothing starts a node that the steps have left down.
+  // A node that the steps have left down never starts again, so waiting for it is pointless.
   const canBeDecided = ({ nodes, alsoAfterSteps }: Suspicion) =>
     awaitsFinality || (alsoAfterSteps && nodes.some((node) => network.cluster.node(node).state === "running"));
   const began = clock.now();

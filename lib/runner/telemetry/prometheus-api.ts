@@ -3,7 +3,7 @@ import type { PrometheusSample } from "../../model/prometheus.ts";
 
 /** An answer without a result that can be used. */
 export class QueryError extends Error {
-  /** The part of the request that is wrong, so that asking again can't help; null if it may. */
+  /** The part of the request that is wrong, so that a retry can't help; null if a retry may help. */
   readonly wrong: "query" | "login" | "address" | null;
 
   constructor(message: string, wrong: QueryError["wrong"]) {

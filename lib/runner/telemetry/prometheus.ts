@@ -30,7 +30,7 @@ export function prometheusAt(baseUrl: string, by: Access): Prometheus {
     return by.fetch(url, { signal });
   };
 
-  /** Holds null for each query if the server lacks this route, as Prometheus before 2.38 does. */
+  /** Caches formatted queries. Entries are null if the server lacks this route, as Prometheus before 2.38 does. */
   const formats = new Map<string, string | null>();
   const formatted = async (query: string, signal: AbortSignal) => {
     if (formats.has(query)) return formats.get(query) ?? null;

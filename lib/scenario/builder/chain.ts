@@ -124,7 +124,7 @@ const LEAST: Readonly<Record<string, number>> = {
   inactivityEpochs: LEAST_INACTIVITY,
 };
 
-/** Adds the options of a `chainWith` call to the draft. Each one replaces that of an earlier call. */
+/** Adds the options of a `chainWith` call to the draft. Each option replaces its value from an earlier call. */
 export function takeChain(draft: Draft, at: Site, options: ChainOptions): void {
   const part = draft.part("chain", at);
   const { publicNetwork, blend, epoch, mining, genesisIn, genesisAgo, settings, deploymentPatch } = part.options(

@@ -59,7 +59,7 @@ export const NodeConfigSchema = v.strictObject({
   }),
   /** Fault conditions to apply at startup, as if set at run time. The clock offset is added to `clockOffsetMs`. */
   imposed: v.optional(v.strictObject({ links: v.record(v.string(), linkConditionsSchema), clockOffsetMs: v.number() })),
-  /** The wallets that the node pays from: the first `count` numbered ones and these named ones of a run's seed. */
+  /** The wallets that the node pays from: the first `count` numbered ones and the named ones, derived from the seed. */
   wallets: v.optional(
     v.strictObject({ seed: v.string(), count: v.pipe(v.number(), v.integer(), v.minValue(0)), names: v.array(name) }),
   ),

@@ -112,8 +112,8 @@ export class Store {
 }
 
 /**
- * Gives a copy of a store to a node. The conditions of its links are dropped, because they belong to the run that set
- * them.
+ * Makes the named node the owner of a copied store. Drops the stored link conditions, because they belong to the run
+ * that set them.
  * @throws CodedError NR-NODE-STORE
  */
 export function handOver(path: string, name: string): void {

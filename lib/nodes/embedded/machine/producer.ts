@@ -44,7 +44,7 @@ export class Producer {
     const block = sealBlock(this.#leader, verifier.origin.electorate, parent.id, slot, txs);
     const count = `${txs.length} transactions (${removed} removed)`;
     outbox.log("INFO", LOG, `proposed block with id 0x${block.id} containing ${count}`);
-    // This state stays out of the shared memo, or the other nodes of a simulation would take the block unchecked.
+    // Keep this state out of the shared memo, or the other nodes of a simulation would accept the block unchecked.
     chain.add(block, extendState(state, block, ledger));
     outbox.flood({ type: "block", block });
   }

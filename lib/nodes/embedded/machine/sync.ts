@@ -16,10 +16,7 @@ const DEADLINE = { slots: 1 / 4, leastMs: 250 } as const;
  * again.
  */
 const MAX_ATTEMPTS = 8;
-/**
- * At most this many blocks that a neighbour announced are queued for fetching. The latest alone may be on a worse
- * branch.
- */
+/** The maximum number of queued announcements per neighbour. Keeping only the latest could miss a better branch. */
 const MAX_WAITING = 8;
 
 /** A block that is being fetched together with its ancestors. */

@@ -36,9 +36,9 @@ export interface MachineConfig {
   readonly mempoolCapacity?: number;
   /** Plants a bug: the transactions of abandoned blocks don't return to the mempool. */
   readonly losesAbandoned?: true;
-  /** Plants a bug: the node takes blocks that its verifier refuses. */
+  /** Plants a bug: the node accepts blocks that its verifier refuses. */
   readonly trustsBlocks?: true;
-  /** Plants a bug: the node enters the lottery only in every fifth slot, or builds on its tip's parent in those. */
+  /** Plants a bug in every fifth slot: the node leads only in those slots, or builds on its tip's parent in them. */
   readonly everyFifthSlot?: "leads" | "builds-on-parent";
 }
 
@@ -137,7 +137,7 @@ export interface Machine {
    * at the LIB and after 512 ids. Empty if `from` is unknown or below the LIB.
    */
   headers(from?: HeaderId, to?: HeaderId): readonly HeaderId[];
-  /** Returns how often the stream of final blocks has this block. Only a misbehaving node has this method. */
+  /** Returns how many times the stream of final blocks sends this block. Only a misbehaving node has this method. */
   timesStreamed?(id: HeaderId): number;
   /** Returns the tips of all live branches, including the canonical one. */
   branchTips(): readonly HeaderId[];
@@ -148,7 +148,7 @@ export interface Machine {
   mempoolMetrics(): MempoolMetrics;
   /** Returns the sum of a key's notes at a block (default: the tip). Null if the block is unknown or below the LIB. */
   balance(pk: NotePublicKey, tip?: HeaderId): bigint | null;
-  /** Returns the values of a key's notes at a block. The block and null are as in {@link balance}. */
+  /** Returns the values of a key's notes at a block. The default block and a null result are as in {@link balance}. */
   notes(pk: NotePublicKey, tip?: HeaderId): ReadonlyMap<NoteId, bigint> | null;
   /** Returns a channel's last message at the tip; the zero id if it has none. */
   channelTip(channel: ChannelId): MessageId;

@@ -8,7 +8,7 @@ import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 /** A node that needs no overrides: {@link configOf} or {@link snapshotOf} does all the work. */
 export class StartsWrong<M extends Misbehaviour> extends Disguise<M> {}
 
-/** Returns the settings that a node really runs with. */
+/** Returns the configuration that a node runs with, after its misbehaviour has changed it. */
 export function configOf(config: MachineConfig, misbehave?: Misbehaviour): MachineConfig {
   const { chainStart, consensus } = config;
   switch (misbehave?.kind) {
@@ -29,7 +29,7 @@ export function configOf(config: MachineConfig, misbehave?: Misbehaviour): Machi
   }
 }
 
-/** Returns what a node really loads from its disk. */
+/** Returns the stored state that a node loads, after its misbehaviour has changed it. */
 export function snapshotOf(snapshot: Snapshot | null, misbehave?: Misbehaviour): Snapshot | null {
   if (misbehave?.kind === "stop-leading" && (!misbehave.afterRestart || snapshot?.tip)) {
     // A node never proposes in or before the slot of its last proposal.
@@ -70,7 +70,7 @@ export class StepsBack extends Disguise<MisbehaviourOf<"step-back">> {
   }
 }
 
-/** A node that shows slot 0 for the first block from some slot on, so that this block is older than its parent. */
+/** A node that reports slot 0 for the first block from `fromSlot` on, so that the block seems older than its parent. */
 export class MisdatesBlock extends Disguise<MisbehaviourOf<"misdate-block">> {
   override info(): ChainInfo {
     const info = this.machine.info();

@@ -6,7 +6,7 @@ import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 
 /** A node was frozen if its timer fires this many slots late. A clock that jumps ahead looks the same. */
 const FROZEN_SLOTS = 2;
-/** A node that starts with the network finds a shorter chain than this at its neighbours. */
+/** When a node starts together with the network, its neighbours' chain is shorter than this. */
 const BULK_BLOCKS = 5;
 
 /** A node that notices when it was frozen. */
@@ -28,7 +28,7 @@ export class BansPeersAfterPause extends WatchesTimer<MisbehaviourOf<"ban-peers-
   #banned = false;
 
   protected override thawed(): void {
-    // The draw depends on the time, so outside a simulation it differs from run to run, as a race does.
+    // This random choice depends on the time, so outside a simulation it varies between runs, like a race condition.
     if (this.#banned || !this.affects(this.now)) return;
     this.#banned = true;
     this.warn("bans all its peers, because they were silent for too long");
@@ -60,7 +60,7 @@ export class SkipsStoringDownload extends Disguise<MisbehaviourOf<"skip-storing-
 const LEAKS = ["a start from its disk", "a pause", "the loss of most peers"] as const;
 type Leak = (typeof LEAKS)[number];
 
-/** A node with three workers that import blocks. Each of three recoveries takes one and never gives it back. */
+/** A node that imports blocks with three workers. It leaks one each for a restart, a pause and a loss of peers. */
 export class LeaksImportWorkers extends WatchesTimer<MisbehaviourOf<"leak-import-workers">> {
   readonly #leaks = new Set<Leak>();
   #mostPeers = 0;
@@ -81,7 +81,7 @@ export class LeaksImportWorkers extends WatchesTimer<MisbehaviourOf<"leak-import
     return { input: hasBlocks && this.#leaks.size === LEAKS.length ? null : input };
   }
 
-  /** The loss must last for a slot, so that a neighbour's quick restart doesn't count. */
+  /** The loss of peers must last for a slot, so that a neighbour's quick restart doesn't count. */
   #watchPeers(): void {
     const peers = this.machine.peers().length;
     this.#mostPeers = Math.max(this.#mostPeers, peers);

@@ -4,7 +4,7 @@ import type { MisbehaviourOf } from "./misbehaviour.ts";
 
 const error = (target: string, text: string): Output => ({ type: "log", level: "ERROR", target, text });
 
-/** A node in which a task panics once, while the rest works on. */
+/** A node in which one task panics once, while the other tasks keep running. */
 export class PanicsInTask extends Disguise<MisbehaviourOf<"panic-in-task">> {
   #hasPanicked = false;
 

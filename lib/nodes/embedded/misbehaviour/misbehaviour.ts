@@ -21,9 +21,9 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("drop-transactions"), percent, fromSlot }),
   /** Keeps transactions and includes them in its own blocks, but sends them to nobody. */
   v.strictObject({ kind: v.literal("withhold-transactions"), percent, fromSlot }),
-  /** Takes transactions from clients, but none from its neighbours. */
+  /** Accepts transactions from clients, but none from its neighbours. */
   v.strictObject({ kind: v.literal("ignore-gossiped-transactions"), fromSlot }),
-  /** Doesn't take the transactions of abandoned blocks back into its mempool. */
+  /** Doesn't return the transactions of abandoned blocks to its mempool. */
   v.strictObject({ kind: v.literal("lose-abandoned-transactions") }),
   /** Signs two blocks for a slot that it leads. Some neighbours get one, the rest get the other. */
   v.strictObject({ kind: v.literal("equivocate"), percent, fromSlot }),
@@ -35,9 +35,9 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("forget-recent-blocks") }),
   /** Reports the genesis as its last final block for three slots after each start. */
   v.strictObject({ kind: v.literal("forget-final-block") }),
-  /** Finalises a block when k plus `by` blocks lie on it. */
+  /** Finalises a block when k plus `by` blocks are on top of it. */
   v.strictObject({ kind: v.literal("misplace-final-block"), by }),
-  /** Reports its chain without the last two blocks in every tenth slot. */
+  /** In every tenth slot, reports its chain without the last two blocks. */
   v.strictObject({ kind: v.literal("step-back"), fromSlot }),
   /** Keeps the branch that it saw first, whatever the rule for ties. */
   v.strictObject({ kind: v.literal("keep-first-branch") }),
@@ -57,7 +57,7 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("cut-headers"), fromSlot }),
   /** Doesn't serve blocks that are more than k slots older than its last final one. */
   v.strictObject({ kind: v.literal("lose-old-blocks"), percent, fromSlot }),
-  /** Serves such blocks with another slot. */
+  /** Reports a wrong slot for blocks that are more than k slots older than its last final one. */
   v.strictObject({ kind: v.literal("change-old-blocks"), percent, fromSlot }),
   /** Leaves blocks out of its stream of final blocks. */
   v.strictObject({ kind: v.literal("skip-final-blocks"), percent, fromSlot }),
@@ -98,11 +98,11 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("withhold-shares"), percent, fromSlot }),
   /** Stops working, but still responds to chain queries. */
   v.strictObject({ kind: v.literal("stall"), fromSlot }),
-  /** Logs the panic of a task, and works on. */
+  /** Logs the panic of a task, and keeps running. */
   v.strictObject({ kind: v.literal("panic-in-task"), fromSlot }),
-  /** Logs an error in every tenth slot, and works on. */
+  /** Logs an error in every tenth slot, and keeps running. */
   v.strictObject({ kind: v.literal("keep-logging-errors"), fromSlot }),
-  /** Runs on when it is asked to stop. */
+  /** Keeps running when it is asked to stop. */
   v.strictObject({ kind: v.literal("hang-at-stop") }),
   /** Exits with an error when it is asked to stop. */
   v.strictObject({ kind: v.literal("crash-at-stop") }),
@@ -112,7 +112,7 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("skip-storing-download") }),
   /** Imports no more blocks once it has been restarted, paused and cut off. */
   v.strictObject({ kind: v.literal("leak-import-workers") }),
-  /** Takes blocks without checking their root, signature, proof and transactions' signatures. */
+  /** Accepts blocks without checking their root, signature, proof and transactions' signatures. */
   v.strictObject({ kind: v.literal("trust-blocks") }),
 ]);
 
@@ -132,7 +132,7 @@ export function misbehaviourDefect(value: unknown): { readonly field: string; re
   return { field, message: field === "kind" ? `unknown misbehaviour ${issue.received}` : issue.message };
 }
 
-/** Returns what a node does when it is asked to stop. That is up to the host of its state machine. */
+/** Returns what a node does when it is asked to stop. The host of the state machine implements that behaviour. */
 export function atStop(misbehave: Misbehaviour | undefined): "ends" | "hangs" | "crashes" {
   return misbehave?.kind === "hang-at-stop" ? "hangs" : misbehave?.kind === "crash-at-stop" ? "crashes" : "ends";
 }

@@ -21,7 +21,7 @@ import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 
 /** A node whose answers depend on the blocks since its first misbehaving slot. */
 abstract class ReadsItsChain<M extends Misbehaviour & { readonly fromSlot: number }> extends Disguise<M> {
-  /** Yields those blocks of the chain that ends in `tip`, newest first. */
+  /** Yields the blocks from `tip` back to the first misbehaving slot, newest first. */
   protected *blocks(tip: HeaderId = this.machine.info().tip): Iterable<Block> {
     const { machine, settings } = this;
     for (let block = machine.block(tip); block && block.header.slot >= settings.fromSlot; ) {

@@ -11,7 +11,7 @@ import { writeMessage } from "../io/message-codec.ts";
 import type { Frame } from "../io/transport/framing.ts";
 import type { Message } from "../machine/types.ts";
 
-/** A connection to an embedded node: a socket, or a place in the simulation. */
+/** A connection to an embedded node: a socket, or its equivalent in a simulation. */
 export interface Channel {
   send(frame: Frame): void;
   close(): void;
@@ -86,7 +86,7 @@ export class EmbeddedLink implements PeerLink {
         for (const resolve of this.#waiting.splice(0)) resolve(null);
       },
     });
-    // A node asks only those peers for blocks that have greeted it.
+    // A node requests blocks only from peers that have greeted it.
     channel.send(writeMessage({ type: "hello", genesis: this.#genesis, tip: this.#genesis, height: 0 }));
     return channel;
   }
@@ -101,7 +101,7 @@ export class EmbeddedLink implements PeerLink {
     const out = new Writer().id(want).u8(0).u16(blocks.length);
     for (const block of blocks) out.u32(block.length / 2).bytes(Buffer.from(block, "hex"));
     const body = out.finish();
-    // A reply that promises more makes the node ask again, and that request gets no answer.
+    // If a reply announces more blocks, the node asks again. The peer leaves that second request unanswered.
     if (ending === "silence") {
       body[32] = 1;
       this.#answers.prepare({ want, blocks: [], ending });

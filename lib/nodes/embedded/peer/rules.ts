@@ -35,7 +35,7 @@ function messageTo(channel: string): SignedTx {
   return signInscription({ channel, parent: ZERO_ID, inscription: Uint8Array.of(1) }, channelSigner());
 }
 
-/** Returns a valid body that gives a block a new id, so that no node can refuse the block from memory. */
+/** Returns a valid body that gives a block a new id, so that no node refuses it because of a cached result. */
 const newBody = (material: Material) => [messageTo(randomId(material))];
 
 export function embeddedPeer(
@@ -51,7 +51,7 @@ export function embeddedPeer(
       `the leader of block ${block.id}`,
     );
   };
-  /** Returns a rival of the block, which its own leader signs. */
+  /** Returns a competing block with the same parent and slot, signed by the same leader. */
   const rival = (material: Material, change: (header: Header) => Partial<Header>): Block => {
     const { block } = material;
     const leader = makerOf(block);

@@ -22,10 +22,10 @@ import { createdNotes, operationId, outputId } from "../transactions/note-id.ts"
 import { transactionsSchema } from "../transactions/operations.ts";
 import { headBytes, inscriptionId } from "../transactions/transaction.ts";
 
-/** Below these sums, a block has room for one more payment. They are about half of the node's limits. */
+/** A block below these totals has room for one more payment. They are about half of the node's limits. */
 const ROOMY = { gas: 1_500_000, bytes: 1_000_000, txs: 500 };
 
-/** A genesis file may have amounts that a number can't hold. Its reader gives them as text under one key. */
+/** Amounts in a genesis file may be too large for a number. The file's reader wraps those as text in an object. */
 const amount = v.union([
   u64Schema,
   v.pipe(
@@ -123,7 +123,7 @@ const READERS: Readonly<Record<number, (payload: unknown) => Operation | null>> 
   34: renewal("activity"),
 };
 
-/** The operations that claim a reward. Only an event tells the note that they create. */
+/** The opcodes that claim a reward. Only an event shows which note such an operation creates. */
 const CLAIMS = new Set([48, 64]);
 /** Events that repeat what an operation says. */
 const REDUNDANT_EVENTS = new Set(["Deposit", "SdpNoteUnlocked"]);

@@ -46,7 +46,7 @@ export async function timeMismatch(
 
 /**
  * Compares the genesis message, and the notes of the node's keys and of its share of the wallets, with the plan.
- * @param knowsIds false if another tool made the genesis, so that the checks don't need our own ids
+ * @param knowsIds false if another tool made the genesis, in which case the checks don't rely on our ids
  */
 export async function ledgerMismatch(
   node: RunningNode,
@@ -79,8 +79,8 @@ export async function ledgerMismatch(
 }
 
 /**
- * Compares the node's gas costs with ours, if the run relies on ours. Named wallets pay by them, and the ledger model
- * requires them of every transaction.
+ * Compares the node's gas costs with ours, if the run relies on ours. Named wallets compute their fees from our costs,
+ * and the ledger model checks every transaction against them.
  */
 export async function feeMismatch(
   { planned, client }: RunningNode,

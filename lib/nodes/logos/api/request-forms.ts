@@ -16,7 +16,7 @@ export function lacksRoute({ status, text }: NodeResponse): boolean {
 const OTHER_FORM =
   /(?:(?:missing|unknown) field|unknown variant) `[^`]{1,80}`|invalid type: (?!floating).{1,120}|Invalid character '.'/;
 
-/** Describes a refusal that is about a route or the form of its request, and not about what was asked; else null. */
+/** Describes a refusal that is caused by a missing route or a wrong request format. Returns null for any other. */
 export function refusedForm(response: NodeResponse): string | null {
   if (lacksRoute(response)) return `the node has no such route (status ${response.status})`;
   if (response.status === 415) return "it takes no JSON (status 415)";
@@ -24,14 +24,14 @@ export function refusedForm(response: NodeResponse): string | null {
   return words ? `it can't read our request: ${words[0]}` : null;
 }
 
-/** Without these routes, a run would count transactions as refused. */
+/** If a node lacked one of these routes, a run would wrongly count transactions as refused. */
 const PAYING = new Set([
   "POST /wallet/transactions/transfer-funds",
   "POST /wallet/fund",
   "POST /wallet/sign/zk",
   "POST /mempool/add/tx",
 ]);
-/** Without these routes, a run would count blocks, rewards, notes and messages as lost. */
+/** If a node lacked one of these routes, a run would wrongly count blocks, rewards, notes and messages as lost. */
 const READING = new Set([
   "GET /cryptarchia/blocks/{id}",
   "GET /cryptarchia/blocks/{id}/events",
@@ -42,7 +42,7 @@ const READING = new Set([
 interface Speaker {
   /** The program and its version. */
   readonly label: string;
-  /** False for old releases, which also send an empty body if they find nothing. */
+  /** False for old releases, whose 404 has an empty body even if the route exists. */
   readonly explains404: boolean;
 }
 

@@ -38,7 +38,7 @@ function numberAt(fields: Value | undefined, name: string): bigint | undefined {
   return typeof value === "number" || typeof value === "bigint" ? BigInt(value) : undefined;
 }
 
-/** Spends a note that doesn't exist, so that no variant of it can get into a block. */
+/** Returns a transaction that spends a nonexistent note, so that no variant of it can get into a block. */
 function unpayable(material: RequestMaterial) {
   const { unknown, key } = material;
   const payload = { inputs: [unknown], outputs: [{ value: 1, pk: key }] };
@@ -67,7 +67,7 @@ function fundingProbes(material: ProbeMaterial): Record<string, RequestParts> {
   };
 }
 
-/** The bounds are the slots of blocks or lie next to them, so that an error of one slot adds or drops a block. */
+/** The bounds of each range are at or next to the slots of blocks, so an off-by-one error adds or drops a block. */
 function finalRangeProbes({ belowFinal, slot }: ProbeMaterial) {
   const [from, to] = [belowFinal(4).slot, belowFinal(1).slot];
   return {
@@ -159,7 +159,7 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
     get("/cryptarchia/blocks/{id}/events", ({ tip }) => ({ id: tip })),
     ofBlock,
   ),
-  // Whether a node finds a transaction depends on how it got it.
+  // Whether a node finds a transaction depends on how the node received that transaction.
   {
     ...probed(
       get("/cryptarchia/transaction/{id}", ({ tx }) => ({ id: tx })),
@@ -215,7 +215,7 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
       max_tx_fee: MAX_FEE,
     })),
   ),
-  // These would make the node a provider, or change which one it is.
+  // Valid requests to these routes would make the node a provider, or change its declaration.
   malformed(post("/blend/join", (material) => ({ locator: ownAddress(material) }))),
   malformed(
     post("/sdp/declaration", (material) => ({

@@ -18,7 +18,7 @@ import { fundedSchema, LOGOS_ROUTES } from "./routes.ts";
 
 /** The node makes one or two proofs before it answers, and several requests wait for each other. */
 const PROVING_MS = 30_000;
-/** The node has no codes for its errors. These say that its wallet lacks a voucher, a free note or the latest block. */
+/** The node has no error codes. These texts mean that its wallet lacks a voucher, a free note or the latest block. */
 const EARLY = /No claimable voucher|does not have enough funds|wallet state for unknown block/;
 
 const OPERATIONS: Readonly<Record<number, string>> = {

@@ -6,7 +6,7 @@ import { CodedError } from "../../../core/errors.ts";
 import { type Assumption, assume, type Bench, differs, EVERY_RUN, type Site, until } from "./bench.ts";
 import { answers, endOf, starts } from "./chain.ts";
 
-/** A request can fail this long before the exit of its node is known. */
+/** A request can fail this many ms before the runner learns that the node has exited. */
 export const EXIT_NEWS_MS = 1_000;
 /** After this many exits, nodes are no longer restarted. */
 const MOST_EXITS = 6;

@@ -13,7 +13,7 @@ import { BLEND_INFO, DECLARATIONS, PHASE } from "../services.ts";
 import { USAGE } from "../transactions/market.ts";
 import { BLOCK_OPERATIONS } from "../transactions/operations.ts";
 
-/** A request to a node and its answer; of a stream, the first line. Neither has a secret: nodes are asked by public keys. */
+/** A request to a node and its answer, or a stream's first line. Neither has a secret: requests use public keys. */
 export interface Exchange {
   readonly method: string;
   readonly path: string;

@@ -1,4 +1,4 @@
-/** The small network on which the assumptions about a build are tried. */
+/** The small test network on which the assumptions about a build are checked. */
 
 import type * as v from "valibot";
 import type { Clock } from "../../../core/clock.ts";
@@ -32,7 +32,7 @@ export const SOLO = "validator-2";
 export const EVERY_RUN = "every run";
 
 const SLOTS = { slotMs: 1_000, f: 0.9, chainStartMs: 0 };
-/** Prices change between epochs, so the first one outlasts the trial. */
+/** Prices change between epochs, so the first epoch is made longer than the trial. */
 const PHASE = 100;
 const SAMPLE = sampleNetwork({ [LEADER]: "validator", [FOLLOWER]: "validator" }, SLOTS).plan;
 export const PLAN: NetworkPlan = {
@@ -119,7 +119,7 @@ export interface Bench extends Site<BenchNode> {
   readonly exits: readonly string[];
   /** Returns true if a node has ended by itself during this trial, so that waiting is useless. */
   readonly hasLostNode: () => boolean;
-  /** Returns when a wallet last made a proof. */
+  /** Returns the time at which a wallet last made a proof. */
   readonly lastProofAt: () => number;
 }
 
@@ -132,7 +132,7 @@ export interface Assumption {
   readonly needs: readonly Assumption[];
   /** Set if the check stops nodes. It then waits for all checks that are listed before it. */
   readonly disturbs?: true;
-  /** Absent if nomos-run assumes it of every release. */
+  /** Limits the assumption to some builds. Absent if it applies to every release. */
   readonly appliesTo?: (site: Site) => boolean;
   /** Checks the assumption, and throws an error that describes any difference. */
   try(bench: Bench): Promise<unknown>;
@@ -173,8 +173,8 @@ export const asksForProof = ({ method, path }: { method: string; path: string })
   method === "POST" && path.startsWith("/wallet/");
 
 /**
- * Returns the transport of all trials on a node. They run side by side, and a wallet answers nobody while it makes a proof.
- * So they ask for proofs in turn, and a slow answer doesn't count as a difference.
+ * Returns the transport that all trials share for one node. Trials run concurrently, and a wallet answers nothing while
+ * it makes a proof. So this transport sends proof requests one at a time, and tolerates slow answers.
  */
 export function patient(transport: Transport): Transport {
   let last: Promise<unknown> = Promise.resolve();

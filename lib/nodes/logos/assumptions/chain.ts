@@ -36,7 +36,7 @@ function lastWords(log: readonly string[]): string {
   return log.slice(-2).map(shortened).join(" ") || "its log is empty";
 }
 
-/** Says how a node has ended; null while it runs. */
+/** Describes how a node has exited. Returns null while the node runs. */
 export async function endOf(node: BenchProcess): Promise<string | null> {
   const exit = node.exit();
   return exit && `it ended with ${exit.signal ?? `code ${exit.code}`}: ${lastWords(await node.log())}`;

@@ -14,7 +14,7 @@ export async function noteOf({ caller }: BenchNode, pk: string): Promise<OwnedNo
   return { id: first[0], value: first[1], pk };
 }
 
-/** Returns the newest transaction of the leader's chain whose operations name this id. Its own id may be unknown. */
+/** Returns the leader's newest transaction whose operations contain the id `named`. Its own id may be unknown. */
 export async function naming({ leader: { client, caller }, blocks }: Bench, named: string) {
   let { tip: id, height } = await client.info();
   for (const walk = new ChainWalk(); height > 0; height--) {

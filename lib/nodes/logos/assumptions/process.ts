@@ -106,7 +106,7 @@ export const OF_PROCESS: readonly Assumption[] = [
     ...disturbing("a state works with a later slot 0", "snapshots that skip a gap", [copy], (bench) =>
       goesOn(bench, { laterByMs: slotMs }),
     ),
-    // A fork digest covers the time of slot 0, so runs never move it there.
+    // A fork digest covers the time of slot 0, so runs never move slot 0 for a build that has one.
     appliesTo: (site) => layoutOf(site).eraTag === undefined,
   },
 ];

@@ -28,7 +28,7 @@ import { blocks, digest, follows, grows, prices } from "./chain.ts";
 import { included, naming, noteOf } from "./included.ts";
 
 const NAMED = "named wallets";
-/** Far more than any of these transactions costs. */
+/** A fee far above the cost of any of these transactions. */
 const AMPLE_FEE = 100_000;
 
 let taken = 0;
@@ -45,7 +45,7 @@ const messageTo = (byte: string): Extra => ({
   message: { channel: channelOf(byte), parent: ZERO_ID, inscription: new Uint8Array(100) },
 });
 
-/** Signs a transaction that returns a wallet's note to it, less the fee. @param offBy the fee minus the least fee */
+/** Signs a transaction that returns a wallet's note to it, less the fee. @param offBy the fee minus the minimum fee */
 async function signed({ leader, signal }: Bench, pk: string, extra: Extra = {}, offBy?: number) {
   const [ledger, note] = [must(leader.client.ledger, "a ledger"), await noteOf(leader, pk)];
   const draft = (paid: number) => ({ inputs: [note], outputs: [{ value: note.value - paid, pk }], ...extra });
@@ -66,7 +66,7 @@ async function include(bench: Bench, pk: string, extra: Extra = {}, offBy?: numb
   return sealed;
 }
 
-/** The least fee must be enough, and one unit less must not. */
+/** The node must accept the minimum fee, and refuse one unit less. */
 function fee(of: string, needs: readonly Assumption[], extraOf: (bench: Bench, n: 0 | 1) => Promise<Extra>) {
   const [poor, exact] = [newWallet(), newWallet()];
   return after020(
@@ -117,7 +117,7 @@ const changedProof = assume("a changed proof is refused", "wrong transactions", 
   const ops_proofs = v.parse(proofsSchema, other.sealed.body).ops_proofs.slice(-1);
   const body = { ...v.parse(proofsSchema, forged.sealed.body), ops_proofs };
   await bench.leader.client.ledger?.submit({ ...forged.sealed, body }, bench.signal);
-  // Wait for a later transaction. Once a block has that, the forged one has had its chance too.
+  // Wait for a later transaction. Once that is in a block, the forged one could have been included too.
   await include(bench, witness());
   if (await naming(bench, forged.note)) throw differs("a block took a transfer with the proof of another one");
 });

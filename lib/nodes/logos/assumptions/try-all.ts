@@ -39,7 +39,7 @@ export type Tried = Pick<Assumption, "name" | "usedBy"> &
 
 export interface Trial {
   readonly assumptions: readonly Tried[];
-  /** The last answer to each request, or the first that differs. Waits repeat their requests many times. */
+  /** The last answer to each request, or the first unexpected one. Only one is kept, as polling repeats requests. */
   readonly exchanges: readonly Exchange[];
 }
 
@@ -50,8 +50,8 @@ export function refusedTrial(how: string): Trial {
 }
 
 /**
- * Tries all assumptions, side by side where they allow that. An answer of an unknown form counts against its route,
- * whichever assumption got it, so that one difference shows only once. Rejects only if the signal aborts.
+ * Tries all assumptions, concurrently where possible. An answer in an unknown format counts against its route,
+ * whichever check received it, so that each difference is reported once. Rejects only if the signal aborts.
  */
 export async function tryAll(site: Site, onTried: (total: number, tried: Tried) => void): Promise<Trial> {
   const assumptions = ASSUMPTIONS.filter(({ appliesTo }) => appliesTo?.(site) ?? true);

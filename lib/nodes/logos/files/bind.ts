@@ -88,7 +88,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       (await readFee(node, call))
     );
   };
-  /** For each build, the one node that is asked for a fee. Asking costs a proof, so other nodes aren't asked. */
+  /** For each build, the one node that is asked for a fee quote. A quote costs a proof, so no other node is asked. */
   const quoting = new Map<Build | undefined, string>();
   const readFee = async (node: RunningNode, call: CallOptions) => {
     const { name } = node.planned;
@@ -142,7 +142,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
         );
       };
       const dialled = peers ?? neighbours.filter((peer) => !late.has(peer));
-      // A node that comes back dials nobody: the run connects it once its neighbours have noticed that it was gone.
+      // A restarted node dials nobody. The run reconnects it once its neighbours have noticed that it was gone.
       const isDialled = confined && !peers && !downloadFrom;
       return {
         files: files(dialled),

@@ -7,7 +7,7 @@ import type { Dialect, NodeDialect } from "../dialect.ts";
 
 /** The files of one chain, for one program. */
 export interface ChainFiles {
-  /** Null if only the nodes can compute it. */
+  /** The genesis id. Null if only the nodes can compute it. */
   readonly genesisId: HeaderId | null;
   /** The time of slot 0, if the files don't take it from the binding. */
   readonly startMs?: number;
@@ -19,7 +19,7 @@ export interface ChainFiles {
   filesOf(node: string, patch?: Json): readonly RenderedFile[];
 }
 
-/** One way to write a program's files: by this program, by a checkout's genesis tool, or from finished files. */
+/** One way to write a program's files: by nomos-run itself, by a checkout's genesis tool, or from finished files. */
 export interface Definition {
   readonly dialect: Dialect | NodeDialect;
   define(plan: NetworkPlan, binding: Binding): Promise<ChainFiles>;
@@ -29,7 +29,7 @@ export interface Definition {
 export interface ChainSource {
   /** Names its files in messages. */
   readonly label: string;
-  /** Covers a checkout's genesis tool, its template and its other inputs. */
+  /** A digest of a checkout's genesis tool, its template and its other inputs. */
   readonly digest?: string;
   /** The forms to offer to a program, the most likely first. */
   readonly definitions: readonly Definition[];

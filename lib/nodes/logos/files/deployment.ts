@@ -22,10 +22,7 @@ export const UNCLE_WINDOW = 1;
 export const NO_BLEND: BlendSettings = { ...DEFAULT_BLEND, minProviders: BLEND_FROM };
 const PUBLIC_MIN_STAKE = 1_000_000_000;
 
-/**
- * Returns the smallest note value that can back a declaration. The wallets of `operations` have less than the public
- * network asks.
- */
+/** Returns the minimum stake of a declaration. The wallets of `operations` can't meet the public network's minimum. */
 export function minStakeOf({ chain, workloads = [] }: NetworkPlan): number {
   return chain?.publicNetwork && !workloads.some(isWorkloadThat("sendsOperations")) ? PUBLIC_MIN_STAKE : 1;
 }
@@ -69,7 +66,7 @@ export function deploymentFile(dialect: Dialect, plan: NetworkPlan, chain: strin
   return { ...(file as object), eras: new Map(numbered) };
 }
 
-/** A patch may spell an era's tag, or leave it out so that it suits releases without one too. */
+/** Adds the era's tag unless the patch has one. A patch may omit the tag, to suit releases without tags too. */
 function withTag(era: Json, tag: string | undefined): Json {
   if (tag === undefined || !isObject(era)) return era;
   const { [`!${tag}`]: inside, ...rest } = era;

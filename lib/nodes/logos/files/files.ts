@@ -19,7 +19,7 @@ export const DEPLOYMENT_FILE = "deployment.yaml";
 /** The arguments that start a node in its folder. */
 export const START = [USER_FILE, "--deployment", DEPLOYMENT_FILE];
 
-/** Returns the definition by which this program writes all files itself. */
+/** Returns the definition with which nomos-run writes all files itself. */
 export function ownDefinition(dialect: Dialect): Definition {
   return {
     dialect,

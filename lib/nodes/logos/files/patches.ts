@@ -66,7 +66,7 @@ export async function logosChainValidationErrors(plan: Plan, build: Build): Prom
   if (plan.nodeFiles !== undefined) return [];
   const { consensus, chain: { deploymentPatch, blend, ...plain } = {} } = plan;
   const { ask } = build;
-  // The sample has its own nodes. Its files are cached by its binding, so each variant needs a copy of that.
+  // The sample has its own nodes. Files are cached per binding, so each variant needs a copy of the binding.
   const filesOf = async (chain: ChainDefinition) =>
     (await build.define({ ...SAMPLE.plan, consensus, chain }, { ...SAMPLE.binding })).filesOf(NAME);
   const files = (patch: Json) =>

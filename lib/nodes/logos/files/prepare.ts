@@ -38,7 +38,7 @@ export async function prepareLogos(
     found: { program: first.executable.image ?? first.path, version, ...(first.treatedAs && { isUntried: true }) },
     build: first.fullVersion,
     ...(plan.programs && { programs }),
-    // A fork digest covers the genesis, and so its time.
+    // A fork digest depends on the genesis, and therefore on the chain's start time.
     keepsChainStart: builds.some(({ sample }) => sample.deployment.includes("fork_digest")),
     keyRule: first.dialect.keyRule,
     validationErrors: distinct([

@@ -40,7 +40,7 @@ export interface EncodedTx {
 export function partsOf({ bytes }: Pick<TrueBlock, "bytes">): BlockParts {
   return decode(Buffer.from(bytes, "hex"), "block", (input) => {
     const signed = () => ({ header: input.bytes(HEADER_BYTES), signature: input.bytes(SIGNATURE_BYTES) });
-    // The count may be any number, so the list grows only with the bytes that are there.
+    // The count is untrusted, so don't preallocate: the list grows only as items are read.
     const list = <Item>(read: () => Item) => {
       const items: Item[] = [];
       for (const count = input.safeInteger(); items.length < count; ) items.push(read());
@@ -72,7 +72,7 @@ export function bodyRoot(uncles: readonly SignedHeader[], txs: readonly EncodedT
   return domainHash("BODY_ROOT_V1", Uint8Array.of(uncles.length), joined(uncles), root);
 }
 
-/** A proposal only names transactions, which the node may lack. So only an empty block has a form for gossip. */
+/** Encodes a block. Only an empty one has a gossip form: a proposal just names transactions that the node may lack. */
 export function encoded({ header, signature, uncles, txs }: BlockParts): Offer {
   const block = new Writer().bytes(header).bytes(signature).u64(uncles.length).bytes(joined(uncles)).u64(txs.length);
   for (const tx of txs) block.u64(tx.length).bytes(tx);

@@ -1,6 +1,6 @@
 /**
- * Makes invalid blocks from true ones. A leader's proof binds the key that signs the header, so each block that the peer
- * signs has a false proof too. The node checks that proof last, and its log tells whether it got that far.
+ * Makes invalid blocks from valid ones. A leader's proof binds the key that signs the header, so each block that the
+ * peer signs has a false proof too. The node checks that proof last, and its log tells whether it got that far.
  */
 
 import { bytesToHex, concatBytes, hexToBytes } from "../../../core/bytes.ts";
@@ -39,7 +39,7 @@ export function resigned({ block, random }: Pick<Material, "block" | "random">, 
   return { header, signature: signer.sign(header), uncles, txs: txs.map(({ bytes }) => bytes) };
 }
 
-/** The proof doesn't bind the voucher, so this block has a new id, a true proof, and only a false signature. */
+/** The proof doesn't bind the voucher, so this block has a new id, a valid proof, and only an invalid signature. */
 function withOtherVoucher({ block, random }: Material): BlockParts {
   const parts = partsOf(block);
   const header = Uint8Array.from(parts.header);
@@ -63,7 +63,7 @@ const unsigned = (signed: SignedHeader) => ({ ...signed, signature: flipped(sign
 const nearUncle = (material: Material) => resigned(material, { parent: material.block.id });
 const ofUncle = (why: string) => new RegExp(`InvalidUncle \\{.{0,200} reason: ${why}`);
 
-/** A forgery whose flaw only the reason in the log can show. */
+/** A forgery that is confirmed only by the reason for refusal in the node's log. */
 const hidden = (reason: RegExp, changes: (material: Material) => Changes) => ({
   make: (material: Material): Offer => ({ ...encoded(resigned(material, changes(material))), reason }),
 });
@@ -86,7 +86,7 @@ export const FORGES: PeerRules["forges"] = {
     slot: block.slot + FAR_SLOTS,
   })),
   "slot-of-parent": hidden(/InvalidSlot/, ({ block }) => ({ parent: block.id })),
-  // Gossip drops every block up to the last final slot without a word.
+  // The node silently drops every gossiped block up to the last final slot.
   "slot-zero": downloaded(/Expected a non-genesis slot/, () => ({ slot: 0 })),
   "wrong-body-root": hidden(/NoMatchingReconstruction|Body root mismatch/, ({ random }) => ({
     root: randomId(random),

@@ -15,11 +15,11 @@ const TOPICS = { blocks: "cryptarchia", transactions: "mempool" } as const;
 const ATTEMPTS = 6;
 const RETRY_MS = 200;
 const SUBSCRIBES_MS = 10_000;
-/** A node takes gossip and requests in one loop, but in random order. So one answer doesn't show that gossip is done. */
+/** A node handles gossip and requests in one loop, in random order. So one answer doesn't prove that gossip is done. */
 const FLUSH = { afterMs: 100, requests: 4 } as const;
-/** A download that the peer asks for has one block. A node that sends many more is cut short. */
+/** The peer requests one block per download. It stops reading if a node sends many more. */
 const MOST_BLOCKS = 64;
-/** What the peer promises, and what it sends of that: more than the limit and QUIC's window of 10 MB together. */
+/** The length that the peer announces, and how much it sends: more than the node's limit plus QUIC's 10 MB window. */
 const OVERLONG = { promised: 64 * 1024 * 1024, sentMiB: 28 } as const;
 
 /** Speaks gossipsub and the node's downloads on one connection. It subscribes to nothing, so it joins no mesh. */
@@ -29,7 +29,7 @@ export class Libp2pLink implements PeerLink {
   readonly #clock: Clock;
   readonly #answers = new Answers();
   readonly #topics = new Set<string>();
-  /** The add-on closes a stream that is collected, so those that must stay silent are kept here. */
+  /** The add-on closes a stream when it is garbage-collected, so streams that must stay silent are kept here. */
   readonly #silent: QuicStream[] = [];
   #gossip: ReturnType<Libp2pLink["dial"]> | undefined;
 
@@ -40,7 +40,7 @@ export class Libp2pLink implements PeerLink {
     void this.#accept();
   }
 
-  /** Resolves once the node has subscribed to the topic of blocks, which shows that it has the names that we know. */
+  /** Resolves once the node has subscribed to the topic of blocks, which shows that it uses the expected names. */
   static async open(connection: QuicConnection, chain: string, clock: Clock): Promise<Libp2pLink> {
     const link = new Libp2pLink(connection, chain, clock);
     try {
@@ -172,7 +172,7 @@ export class Libp2pLink implements PeerLink {
   }
 }
 
-/** Returns true if the node reads on. One that refuses the length closes the stream, and the next write rejects. */
+/** Returns true if the node keeps reading. If it refuses the length, it closes the stream and the next write fails. */
 async function sendOverlong(stream: QuicStream): Promise<boolean> {
   await stream.write(new Writer().u32(OVERLONG.promised).finish());
   const mebibyte = new Uint8Array(1024 * 1024);

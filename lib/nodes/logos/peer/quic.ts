@@ -39,7 +39,7 @@ interface Addon {
 
 let loaded: Addon | undefined;
 
-/** @param folder takes a copy of the executable's add-on while it loads, because only a file can be loaded */
+/** @param folder holds a temporary copy of the embedded add-on, because only a file can be loaded */
 export function loadAddon(folder: string): Addon {
   if (loaded) return loaded;
   const found = must(findAddon(), "the add-on for QUIC");

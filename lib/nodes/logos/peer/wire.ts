@@ -116,7 +116,7 @@ export const blockResponse = (block: Uint8Array) =>
 export const endResponse = () => packed((out) => out.u32(RESPONSE.end));
 export const notFound = (id: HeaderId) => packed((out) => out.u32(RESPONSE.failure).u32(BLOCK_NOT_FOUND).id(id));
 
-/** The first known block stands for the tip and for the last final block. */
+/** The request uses the first known block as both the tip and the last final block. */
 export function blocksRequest(want: HeaderId, [first = want, ...others]: readonly HeaderId[]): Uint8Array {
   return packed((out) => {
     out.u32(REQUEST.blocks).id(want).id(first).id(first).u64(others.length);

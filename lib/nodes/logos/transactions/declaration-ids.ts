@@ -6,7 +6,7 @@ import { DECLARATIONS } from "../services.ts";
 
 /**
  * Translates a build's ids of declarations into those that the model derives from their fields.
- * @param aliases the model's id for each of the build's. All nodes share them, and they outlast their declarations.
+ * @param aliases maps the build's ids to the model's. All nodes share the map, and entries outlast their declarations.
  */
 export function withOwnIds(reader: LedgerReader, caller: Caller, aliases: Map<string, string>): LedgerReader {
   async function learn(ids: readonly string[], options: CallOptions): Promise<void> {

@@ -12,7 +12,7 @@ const paidSchema = json(v.object({ hash: hex32Schema }));
 const opSchema = v.object({ opcode: v.number(), payload: v.object({ inputs: v.optional(v.array(hex32Schema), []) }) });
 const fundedSchema = json(v.object({ tip: hex32Schema, funded_tx: v.object({ ops: v.array(opSchema) }) }));
 
-/** Returns a transport that tells what the node's wallet funds, whether a workload, a step or custom code asked it. */
+/** Returns a transport that calls `tell` whenever the node's wallet funds a transaction, whoever requested it. */
 export function withFundings(node: string, transport: Transport, tell: (funding: Funding) => void): Transport {
   const request: Transport["request"] = async (sent) => {
     const response = await transport.request(sent);

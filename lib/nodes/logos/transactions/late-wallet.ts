@@ -34,7 +34,7 @@ export function askingAgain(transport: Transport): Transport {
   });
 }
 
-/** Returns the caller for what a wallet has at the node's latest block. */
+/** Returns the caller to use for querying a wallet at the node's latest block. */
 export function atLatestBlock({ node, transport }: Caller): Caller {
   return new Caller(node, askingAgain(transport));
 }

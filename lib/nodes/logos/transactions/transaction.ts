@@ -35,7 +35,7 @@ export interface MantleTx {
   readonly ops: readonly LogosOp[];
 }
 
-/** Returns the size of what stands before a transaction's operations: its fork digest, and their count. */
+/** Returns the size of the fields before a transaction's operations: the fork digest and the operation count. */
 export function headBytes({ fork_digest }: Pick<MantleTx, "fork_digest">): number {
   return fork_digest === undefined ? 1 : 33;
 }

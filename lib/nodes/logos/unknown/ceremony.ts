@@ -25,7 +25,7 @@ import { parseYaml, patched, readText, writeYaml } from "./document.ts";
 import { fillTemplate } from "./template.ts";
 
 const TEMPLATE = "deployment-template.yaml";
-/** The checkout's file for each flag of the tool. Other flags have a file of their own name. */
+/** The checkout's input file for each flag of the tool. For any other flag, the file is named after the flag. */
 const FILES: Readonly<Record<string, string>> = {
   "inscription-params": "inscribe.yaml",
   "stake-holders": "stakeholders.yaml",
@@ -94,7 +94,7 @@ function identityOf({ runId, chainId = runId, chainStartMs }: Binding): Json {
   return { chain_id: chainId, genesis_time: new Date(chainStartMs).toISOString().replace(/\.\d+/, "") };
 }
 
-/** Returns the inputs that give out notes. They have the plan's notes and no others, because a genesis may be full. */
+/** Returns the inputs that distribute notes. They list only the plan's notes, because those may fill the genesis. */
 function distribution(samples: Inputs, plan: NetworkPlan, nodes: readonly KeyedNode[], rule: KeyRule): Inputs {
   const declared = nodes.slice(0, providersOf(plan).length);
   // The tool locks a note of each provider's Blend key, so that key gets the node's stake.

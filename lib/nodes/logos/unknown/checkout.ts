@@ -62,7 +62,7 @@ export async function keyRuleOf({ program }: Checkout): Promise<KeyRule> {
   const secrets = [...text.matchAll(/!Zk\W+([\da-f]{64})/g)].map(([, secret = ""]) => elementFromHex(secret));
   const rule = KEY_RULES.find((tried) => secrets.some((secret) => text.includes(zkKey(secret, tried).public)));
   if (rule !== undefined) return rule;
-  // This throws the better error if the program can't run at all.
+  // If the program can't run at all, this call throws a more helpful error.
   await versionOf(program, askProgram(program, undefined, {}), { name: PROGRAM, givePath: BUILD });
   const message = `the nodes can't be given stake, because ${program} init-config writes no keys of a known kind`;
   throw new CodedError("NR-NODE-VERSION", message, { hint: OWN_FILES });

@@ -1,4 +1,4 @@
-/** Refuses by name what needs more knowledge of a chain than its checkout or its finished files give. */
+/** Refuses the parts of a plan that need more knowledge of the chain than a checkout or finished files provide. */
 
 import * as v from "valibot";
 import { hex32Schema } from "../../../model/chain/json.ts";
@@ -27,7 +27,7 @@ const declarationsSchema = v.array(
   }),
 );
 
-/** Returns true if this program hashes transactions as the build does. The transaction of the genesis shows that. */
+/** Returns true if nomos-run hashes transactions as the build does. The genesis transaction serves as the test. */
 function hashesAlike(deployment: string): boolean {
   const tx = valueAt(parseYaml(deployment, "the deployment file"), "mantle_tx") ?? null;
   const [ops, fork] = [valueAt(tx, "ops"), valueAt(tx, "fork_digest")];

@@ -17,7 +17,7 @@ export interface NodeParts {
   readonly finalBlocks: FinalBlocks;
   readonly da: DaTraffic;
   connections(): ConnectionCounts & { readonly directions: ReadonlyMap<string, "inbound" | "outbound"> };
-  /** Makes a node a neighbour. Returns true if it is connected already. */
+  /** Adds the peer as a neighbour. Returns true if that peer is already connected. */
   dial(peer: string): boolean;
   roundTrips(timeoutMs: number): Promise<Readonly<Record<string, number | null>>>;
   links(): Readonly<Record<string, LinkConditions>>;

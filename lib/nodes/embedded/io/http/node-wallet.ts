@@ -20,7 +20,7 @@ export function nodeWallet({ config, loop, machine }: NodeParts) {
   let derived: ReturnType<typeof derive> | undefined;
   const byKey = () => (derived ??= derive());
   const spentBy = new Map<NoteId, TxHash>();
-  /** Payments that the mempool has yet to take. */
+  /** Payments that the mempool hasn't accepted yet. */
   const submitting = new Set<TxHash>();
   const isFree = (note: NoteId) => {
     const hash = spentBy.get(note);

@@ -61,7 +61,7 @@ export class PeerTransport {
   readonly #addresses: ReadonlyMap<string, { readonly host: string; readonly port: number }>;
   /** The nodes that this one dials. */
   readonly #neighbours: Set<string>;
-  /** The connected nodes that get gossip: neighbours, and nodes that have this one as their neighbour. */
+  /** The connected nodes that get gossip: this node's neighbours, and nodes that list this node as a neighbour. */
   readonly #gossiping = new Set<string>();
   readonly #server: Server;
   readonly #closed = new AbortController();
@@ -110,7 +110,7 @@ export class PeerTransport {
     this.#dial(to);
   }
 
-  /** Stays connected to one more node. Returns true if it is connected already. */
+  /** Adds a neighbour, to which this node stays connected. Returns true if that peer is already connected. */
   addNeighbour(peer: string): boolean {
     this.#neighbours.add(peer);
     if (this.#open.has(peer)) this.#gossipWith(peer);
@@ -216,7 +216,7 @@ export class PeerTransport {
       link: (peer) => this.#link(peer),
       onOpen: (opened, theirs) => this.#opened(opened, theirs),
       onMessage: (peer, message) => {
-        // Only a node that wants gossip says hello. One that connects for a share doesn't.
+        // A peer sends a hello only if it wants gossip. A peer that connects only for a share sends none.
         if (message.type === "hello" && this.#open.get(peer) === connection) this.#gossipWith(peer);
         this.#options.onMessage(peer, message);
       },
