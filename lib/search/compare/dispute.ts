@@ -38,6 +38,8 @@ type Ruling =
  * each scenario in which the disagreement was rare.
  */
 const MAX_CASES = 4;
+/** A disagreement that never repeats, but shows in this many scenarios, may be a race in the new build. */
+const SUSPICIOUS_CASES = 3;
 /** Unless swapping the builds confirms a disagreement, it needs this many repeats and runs of the old build. */
 const REPEATS = 2;
 /** A scenario gets this many further runs in place of those that couldn't be judged. */
@@ -75,7 +77,8 @@ export class Dispute {
     if (!best) return null;
     const { fails, topic } = best.disagreement;
     if (best.is === "confirmed") return fails ? "new" : "differs";
-    if (best.is === "open" && fails) return "undecided";
+    const rare = this.#cases.filter((found) => this.#rulingOf(found).is === "rare");
+    if (fails && (best.is === "open" || (rare.length >= SUSPICIOUS_CASES && !this.isNoisy))) return "undecided";
     // The new nodes have more work, so a higher cost proves nothing until the builds have swapped places.
     return topic === "figure" ? null : "unconfirmed";
   }
@@ -99,7 +102,7 @@ export class Dispute {
       if (judged.length === 0) return { is: "open", wanted: lacks(1) };
       return judged.some(shows) ? bySwap : { is: "noise" };
     }
-    const [swaps, controls] = [runsOf(swapped, "mixed"), runsOf(scenario, "old")];
+    const [swaps, controls] = [runsOf(swapped, "mixed"), runsOf(scenario, "old", wasLongEnough)];
     const repeats = runsOf(scenario, "mixed", wasLongEnough);
     const all = [first, ...swaps.judged, ...controls.judged, ...repeats.judged];
     if (all.flatMap(alike).some((other) => other.isNoise || isReverse(other, disagreement))) return { is: "noise" };

@@ -18,8 +18,8 @@ const OBJECT_ID = /[\da-f]{64}/;
 /** Compares two answers to one request. For fields that are specific to a node, compares only the shape. */
 export function mismatchesOf(route: RouteSample, first: Answer, second: Answer): Mismatch[] {
   if (first.status !== second.status) {
-    if (route.isOwnDecision) return [];
     if (first.status === null || second.status === null) return silenceMismatch(first, second);
+    if (route.isOwnDecision && ![first, second].some(lacksRoute)) return [];
     return statusMismatch(requestName(first), first, second);
   }
   if (!isSuccess(first) || first.text === second.text) return [];
@@ -58,15 +58,18 @@ function distinct(all: readonly Mismatch[]): Mismatch[] {
 
 type Reply = Pick<Answer, "status" | "text">;
 
+function lacksRoute({ status, text }: Reply): boolean {
+  return status === 404 && text === "";
+}
+
 /**
  * The comparison fails if one build accepts a request that the other refuses. A different status code or a missing
  * route is only reported as a difference.
  */
 export function statusMismatch(subject: string, first: Reply, second: Reply): Mismatch[] {
   if (first.status === second.status || !isDecision(first) || !isDecision(second)) return [];
-  const lacksRoute = [first, second].some(({ status, text }) => status === 404 && text === "");
   const said = (reply: Reply) => `${reply.status} ${isSuccess(reply) ? "" : reply.text.slice(0, QUOTED)}`.trim();
-  const fails = isSuccess(first) !== isSuccess(second) && !lacksRoute;
+  const fails = isSuccess(first) !== isSuccess(second) && ![first, second].some(lacksRoute);
   return [{ topic: "status", subject, fails, values: [said(first), said(second)] }];
 }
 

@@ -99,13 +99,15 @@ export class Sampler {
     for (let misses = 0; doubted.length > 0 && misses < SECOND_LOOKS; misses++) {
       const steady = await peersAmong(ctx, peers.nodes);
       await ctx.clock.sleep(ctx.plan.consensus.slotMs / 4, ctx.signal);
-      if (!steady) continue;
+      // The nodes that are left may agree only because they have the same build.
+      if (steady?.nodes.length !== peers.nodes.length) continue;
       for (let question = doubted.shift(); question; question = doubted.shift()) {
         const slot = slotOf(ctx);
         const found = await this.#compare(ctx, steady.nodes, question, silent);
         const after = found.length > 0 ? await peersAmong(ctx, steady.nodes) : steady;
-        const isSteady =
-          after?.tip === steady.tip && after.nodes.length === steady.nodes.length && slotOf(ctx) === slot;
+        // A proof may never fit into one slot.
+        const isInTime = question.route.isCostly || slotOf(ctx) === slot;
+        const isSteady = after?.tip === steady.tip && after.nodes.length === steady.nodes.length && isInTime;
         // A timeout counts even if a block arrived meanwhile: it lasts longer than most blocks, and doesn't depend on
         // them.
         this.#pairing.record(found.filter(({ values }) => values.includes(NO_ANSWER)));
@@ -119,6 +121,8 @@ export class Sampler {
         misses = 0;
       }
     }
+    // The next round asks again about the blocks whose answers are still in doubt.
+    for (const id of doubted.length > 0 ? material.busyBlocks : []) this.#askedBlocks.delete(id);
   }
 
   /** @param silent the nodes that have stopped answering in this round, by name; this method adds to the set */
@@ -182,6 +186,8 @@ export class Sampler {
     const oldest = chain.at(-1);
     if (!node || !oldest) return null;
     const final = chain.filter(({ height }) => height <= (feed.block(lib)?.height ?? 0));
+    // Earlier rounds have skipped the questions with long answers.
+    if (isLast && this.#long.size > 0) this.#askedBlocks.clear();
     const fresh = chain.filter(({ id, txs }) => txs.length > 0 && !this.#askedBlocks.has(id));
     // Mark blocks as done only if all validators take part, because a missing node may be the only one of its build.
     const isWhole = nodes.length === plan.topology.nodes.filter(({ role }) => role === "validator").length;

@@ -143,3 +143,12 @@ test("the test peer offers its blocks to the new build, whatever the stakes are"
     .testPeerWith((peer) => peer.send("cut-off", { node: "validator-1" }));
   assert.deepEqual(programsFor(toSecond.build().document, { builds })[1]?.nodes, ["validator-0", "validator-1"]);
 });
+
+test("a route whose status depends on the node's own state must still exist and answer", () => {
+  const route = { isOwnDecision: true } as const;
+  assert.deepEqual(mismatches(answer({}), answer("no vouchers", 404), route), []);
+  assert.deepEqual(mismatches(answer({}), answer("", 404), route), ["differs status GET /x: 200 | 404"]);
+  assert.deepEqual(mismatches(answer({}), { ...answer(""), status: null }, route), [
+    "fails status GET /x: 200 | no answer",
+  ]);
+});

@@ -99,3 +99,14 @@ test("a consistent mismatch between builds is confirmed even if it was rare or n
   const noise: Outcomes = { ...STEADY, first: ["builds", "old nodes"] };
   for (const earlier of [rare, noise]) assert.equal(decided([...Array(5).fill(earlier), STEADY])[0], "new");
 });
+
+test("a mismatch that never repeats, but shows in three scenarios, leaves the comparison undecided", () => {
+  const rare: Outcomes = { swap: "nobody", repeat: "nobody", control: "nobody" };
+  assert.equal(decided([rare, rare])[0], "unconfirmed");
+  assert.equal(decided([rare, rare, rare])[0], "undecided");
+  assert.equal(decided([rare, rare, rare], { fails: false })[0], "unconfirmed");
+});
+
+test("a run of the old build that a crash has cut short doesn't show that old nodes agree", () => {
+  assert.equal(decided({ ...STEADY, control: "crash" })[0], "undecided");
+});

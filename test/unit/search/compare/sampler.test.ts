@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CodedError } from "../../../../lib/core/errors.ts";
-import type { Transport } from "../../../../lib/model/node/node-client.ts";
+import type { NodeClient, Transport } from "../../../../lib/model/node/node-client.ts";
 import type { BoundNodes, NodeProgram } from "../../../../lib/model/node/node-program.ts";
 import { referenceKind } from "../../../../lib/nodes/embedded/kind.ts";
 import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
@@ -17,20 +17,16 @@ const programs = [
   { name: "new", nodes: ["validator-1", "validator-2"], embeddedPatch: { mempoolCapacity: 5_000 } },
 ];
 
-/** Compares two builds, of which the new one never answers requests whose path begins with `stuck`. */
-async function compared(stuck: string) {
-  const hanging = (transport: Transport): Transport => ({
-    ...transport,
-    request: (request) =>
-      request.path.startsWith(stuck)
-        ? Promise.reject(new CodedError("NR-NODE-TIMEOUT", "no answer"))
-        : transport.request(request),
-  });
+type Change = (client: NodeClient) => Partial<NodeClient>;
+
+/** Compares two builds whose clients are changed in these ways. */
+async function compared(changes: { readonly old?: Change; readonly new?: Change }) {
   const altered = (bound: BoundNodes): BoundNodes => ({
     ...bound,
     connect: (node, transport) => {
       const client = bound.connect(node, transport);
-      return node.name === "validator-0" ? client : Object.create(client, { transport: { value: hanging(transport) } });
+      const change = changes[node.name === "validator-0" ? "old" : "new"];
+      return Object.create(client, Object.getOwnPropertyDescriptors(change?.(client) ?? {}));
     },
   });
   const prepare: NodeProgram["prepare"] = async (request) => {
@@ -44,8 +40,20 @@ async function compared(stuck: string) {
   return observer.observed(plan, report, events);
 }
 
+/** Answers the requests for headers in another way. */
+function forHeaders(answer: Transport["request"]): Change {
+  return ({ transport }) => ({
+    transport: {
+      ...transport,
+      request: (request) =>
+        request.path.startsWith("/cryptarchia/headers") ? answer(request) : transport.request(request),
+    },
+  });
+}
+
 test("a route that only the old build answers is a disagreement, and the other routes are still compared", async () => {
-  const [healthy, stuck] = [await compared("/none"), await compared("/cryptarchia/headers")];
+  const hangs = forHeaders(() => Promise.reject(new CodedError("NR-NODE-TIMEOUT", "no answer")));
+  const [healthy, stuck] = [await compared({}), await compared({ new: hangs })];
   assert.deepEqual(healthy.disagreements, []);
   assert.ok(Number(stuck.compared) >= Number(healthy.compared), `${stuck.compared} of ${healthy.compared}`);
   assert.ok(stuck.disagreements?.length);
@@ -53,4 +61,27 @@ test("a route that only the old build answers is a disagreement, and the other r
     assert.match(subject, /^GET \/cryptarchia\/headers/);
     assert.deepEqual([fails, values[1]], [true, "no answer"]);
   }
+});
+
+test("a disagreement isn't cleared by a second look that lacks the old node", async () => {
+  // The old node has another tip at the first look after each round's questions.
+  let lags = false;
+  let looksSinceLag = Infinity;
+  const old: Change = (client) => ({
+    ...forHeaders((request) => {
+      lags ||= looksSinceLag > 0 && !request.path.includes("?");
+      return client.transport.request(request);
+    })(client),
+    async info(options) {
+      const info = await client.info(options);
+      if (options?.timeoutMs !== undefined) return info;
+      looksSinceLag = lags ? 0 : looksSinceLag + 1;
+      lags = false;
+      return looksSinceLag === 0 ? { ...info, tip: info.lib } : info;
+    },
+  });
+  const empty: Change = (client) =>
+    forHeaders(async (request) => ({ ...(await client.transport.request(request)), text: "[]" }))(client);
+  const { disagreements = [] } = await compared({ old, new: empty });
+  assert.ok(disagreements.some(({ subject, fails }) => fails && subject.startsWith("GET /cryptarchia/headers")));
 });
