@@ -135,7 +135,7 @@ async function timeProof(run: Run, { cluster }: Network) {
 /** Two simultaneous proofs compete for cores if one takes more than this many times as long as a proof alone. */
 const COMPETING = 1.4;
 
-/** Returns true if the proofs of two nodes slow each other down, in two attempts. */
+/** Returns true if two nodes that make proofs at the same time slow each other down, twice in a row. */
 async function proofsCompete(run: Run, { cluster }: Network, aloneMs: number): Promise<boolean> {
   const kept = run.nodeKind.chain?.keptWallets?.(run.plan);
   const pair = cluster.running().slice(0, 2);

@@ -19,7 +19,7 @@ const programBuild = v.object({
   name: v.string(),
   version: v.string(),
   sha256: v.optional(v.string()),
-  /** The digest of the genesis tool and its inputs. Set if a checkout generates the program's files. */
+  /** The digest of the genesis tool and its inputs. Set if the tool of a node's checkout makes the genesis. */
   genesisDigest: v.optional(v.string()),
   isUntried: v.optional(v.boolean()),
 });

@@ -78,7 +78,7 @@ export interface FaultRoom {
   readonly forMs: number;
 }
 
-/** The effect of a fault on its targets. The diagnosis uses it to assign blame, and themes use it to choose faults. */
+/** The effect of a fault on its targets. The diagnosis uses it to assign blame, and a search uses it to choose faults. */
 export type FaultEffect =
   | "down"
   | "wiped"

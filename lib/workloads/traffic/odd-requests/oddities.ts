@@ -100,7 +100,7 @@ export function requestOf({ method, path }: RouteSample, { url, body }: RequestP
 /** An odd request that is built lazily, because some are large. */
 type Unwritten = (() => OddRequest) & Pick<OddRequest, "field" | "oddity">;
 
-/** Returns the odd requests for a route. Their fields and oddities are the same whichever ids `material` has. */
+/** Returns a route's requests with edge-case values. The ids in `material` don't affect which cases are tried. */
 export function oddRequestsTo(route: RouteSample, material: RequestMaterial): Unwritten[] {
   const sample = route.sample?.(material) ?? {};
   const { url, body } = sample;

@@ -200,7 +200,7 @@ test("an anomaly that most trials show is undecided, unless the old build has sh
   );
 });
 
-test("a failure of the old build is confirmed as fixed, even if one of its repeats misses it", () => {
+test("a bug counts as fixed even if the old build doesn't show it in every repeat", () => {
   let repeats = 0;
   const { state } = decided((side) => (side === "old" && repeats++ !== 1 ? bug() : clean()), bug, { side: "old" });
   assert.equal(state, "fixed");
