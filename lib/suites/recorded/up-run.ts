@@ -8,6 +8,7 @@ import { readRegular } from "../../host/run-folder/regular-file.ts";
 import { type Binding, BindingSchema } from "../../model/backend/binding.ts";
 import { RESTORE } from "../../model/evidence/stream/event-reader.ts";
 import type { Plan } from "../../model/plan.ts";
+import { runsIn } from "../../model/traits.ts";
 import type { PlanLock } from "../../plan/lock.ts";
 import { alteredError } from "../../runner/record/run-report.ts";
 import { readRunDocuments } from "./recorded-run.ts";
@@ -28,10 +29,11 @@ export async function readUpRun(folder: string, env: Readonly<Record<string, str
   const runId = basename(folder);
   const { lock } = readRunDocuments(folder);
   const up = (await presentRuns(env, systemClock)).runs.find((run) => run.runId === runId);
-  // On Kubernetes, a local relay process forwards ports to the pods, so it counts as a sign that nodes are up.
+  // On Kubernetes, the runner or a relay after it forwards ports to the pods, so either is a sign that nodes are up.
+  const runsPods = runsIn(lock.plan.deployer, "pods") && Boolean(up?.runner);
   const relays = up?.processes.filter(({ node }) => node === "relay") ?? [];
   const nodes = [...(up?.processes ?? []).filter(({ role }) => role === "node"), ...(up?.things ?? []), ...relays];
-  if (nodes.length === 0) {
+  if (nodes.length === 0 && !runsPods) {
     throw attachError(
       `no node of run ${runId} is up`,
       "Start a network with nomos-run up FILE; nomos-run ps lists the running ones.",
