@@ -160,6 +160,7 @@ const PROGRESS = {
   "node-fell-behind": "a node that no fault has hit falls behind",
   "not-recovered": "a node doesn't follow the chain again",
   unheard: "a node's blocks don't reach the other nodes",
+  "log-unread": "a node's log can't be read",
   "dead-link": "a node's blocks don't reach one of its neighbours",
   "unfair-share": "a node's share of the blocks doesn't match its stake",
   "stopped-leading": "a node with stake follows the chain but makes no blocks",
