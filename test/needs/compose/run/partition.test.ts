@@ -29,8 +29,9 @@ const cut = {
     const say = (what) => ctx.events.emit("observation", { by: "cut", data: { what, wallMs: Date.now() } });
     await ctx.clock.sleep(5_000, ctx.signal);
     await ctx.cluster.control.setLinks(pairs.map(([from, to]) => ({ from, to, ...clear, loss: 1 })));
-    const until = ctx.clock.now() + ${CUT_MS};
     say("cut");
+    // The time counts from the stamp above, which is rounded to a millisecond.
+    const until = ctx.clock.now() + ${CUT_MS} + 2;
     await ctx.cluster.control.restart(many[0]);
     say("restarted");
     await ctx.clock.sleep(Math.max(0, until - ctx.clock.now()));
