@@ -23,11 +23,12 @@ export const docsCommand: CommandDetail = {
     const [written = ""] = args.positionals;
     const wanted = shortName(written.replace(/#.*|\/$/, ""));
     const to = args.value("to");
-    const file = all.find(([path]) => shortName(path) === wanted);
+    const named = all.find(([path]) => shortName(path) === wanted);
     // The listing of a folder also includes the page that has the same name as the folder.
     const isWanted = (path: string) =>
       `/${path}`.includes(`/${wanted}/`) || (to === undefined && path.endsWith(`/${wanted}.md`));
-    const files = file ? [file] : all.filter(([path]) => wanted === "" || isWanted(path));
+    const files = named ? [named] : all.filter(([path]) => wanted === "" || isWanted(path));
+    const [file] = named || (files.length === 1 && files[0]?.[0].endsWith(`/${wanted}.md`)) ? files : [];
     if (files.length === 0) {
       const names = all.map(([path]) => shortName(path));
       const hint = `${didYouMean(wanted, names)}\`nomos-run docs\` lists them all.`;

@@ -6,6 +6,7 @@ import { invalidFlag, valueError } from "../../core/refusals.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { orWriteError, writeError } from "../../host/files/disk-errors.ts";
 import { foldersAbove, makeFolder } from "../../host/files/paths.ts";
+import { quoteWord } from "../../host/programs/command-words.ts";
 import { INPUTS } from "../../nodes/logos/unknown/checkout.ts";
 import { DECLARATIONS_FOLDER, writeDeclarations } from "../../scenario/loader/declarations.ts";
 import { folderContent } from "../../scenario/loader/folder.ts";
@@ -53,7 +54,7 @@ export const initCommand: CommandDetail = {
     const count = await writeDeclarations(target);
     output.write(`wrote ${shown(DECLARATIONS_FOLDER)}: ${count} files of type declarations\n`);
     if (pipeline) return output.write(await writePipeline(pipeline, target, folder));
-    output.write(nextSteps(shown(STARTER_NAME)));
+    output.write(nextSteps(quoteWord(shown(STARTER_NAME))));
   },
 };
 

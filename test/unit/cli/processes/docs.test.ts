@@ -15,6 +15,15 @@ test("docs prints the page that explain names, by its path or its short name", a
   assert.match((await ask(["docs"], { cwd })).stdout, /^docs\/tasks\.md$[^]*^scenarios\/smoke\.scenario\.ts$/m);
 });
 
+test("docs prints a page of the reference by its name alone, if no other page has that name", async (t) => {
+  assert.match((await ask(["docs", "commands"], { cwd: scratch(t) })).stdout, /^# Commands$/m);
+});
+
+test("init prints commands that work in a folder whose name has a space", async (t) => {
+  const { stdout } = await ask(["init", "my test"], { cwd: scratch(t) });
+  assert.match(stdout, /nomos-run plan 'my test\/first\.scenario\.ts'/);
+});
+
 test("docs refuses an unknown page, and writes nothing if one of the files exists", async (t) => {
   const cwd = scratch(t);
   assert.match((await ask(["docs", "tutorail"], { cwd })).stderr, /NR-CLI-VALUE[^]*Did you mean tutorial/);
