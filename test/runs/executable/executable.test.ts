@@ -60,6 +60,8 @@ test("plan loads only the packages that it uses", () => {
     "pure-rand",
     // The builder checks the ranges of versions in `skip`, `fail` and `needs`.
     "semver",
+    // A plan asks the simulation for its capabilities, and the simulation's clock has a queue of timers.
+    "tinyqueue",
     "valibot",
   ]);
 });
