@@ -41,7 +41,7 @@ async function firstAttemptEnds(t: TestContext, verdict: string, events: readonl
 test("a run that a machine stall made inconclusive is repeated, listed and kept (slow)", async (t) => {
   const { listed, ...rest } = await firstAttemptEnds(t, "inconclusive", [STALL]);
   assert.deepEqual(rest, { passed: true, attempts: 2, kept: true });
-  assert.match(listed, /^a run that a stall made .*repeats\.test\.ts\): this machine stalled for 2s/);
+  assert.match(listed, /^a run that a machine stall made .*repeats\.test\.ts\): this machine stalled for 2s/);
 });
 
 const NOT_REPEATED = {
