@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { execFile, execFileSync, spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, execFile, execFileSync, spawn, spawnSync } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -14,6 +14,7 @@ import { withDeadline } from "../../../../../lib/core/wait.ts";
 import { FastClock } from "../../../../../lib/host/fast-clock/fast-clock.ts";
 import { checkProgram } from "../../../../../lib/host/fast-clock/followers.ts";
 import type { NativeParts } from "../../../../../lib/host/fast-clock/keeper.ts";
+import { attempt } from "../../../../../lib/host/files/attempt.ts";
 import { temporaryFolder } from "../../../../../lib/host/files/temporary-folder.ts";
 
 const ROOT = join(import.meta.dirname, "../../../../..");
@@ -27,6 +28,15 @@ const skip = (process.platform !== "linux" || spawnSync("cc", ["--version"]).err
 /** @param waitFlags the compiler flags for the waiting test program. They don't affect how the clock is built */
 export function testFastClock(how: string, waitFlags: readonly string[] = []): void {
   void describe(`the fast clock, ${how}`, { skip, timeout: 600_000 }, () => defineTests(waitFlags));
+}
+
+/** A shell's command that outlives it has lost its clock, and would keep the test's process waiting for its pipes. */
+function killWithChildren(child: ChildProcess): void {
+  const path = `/proc/${child.pid}/task/${child.pid}/children`;
+  const children = child.kill("SIGSTOP") ? attempt(() => readFileSync(path, "utf8"))?.match(/\d+/g) : [];
+  for (const pid of children ?? []) attempt(() => process.kill(Number(pid), "SIGKILL"), ["ESRCH"]);
+  child.kill("SIGKILL");
+  for (const pipe of [child.stdout, child.stderr]) pipe?.destroy();
 }
 
 function defineTests(waitFlags: readonly string[]): void {
@@ -56,7 +66,7 @@ function defineTests(waitFlags: readonly string[]): void {
     const env = clock.variablesFor({ PATH: "/usr/bin:/bin" }, args.includes(AS_SERVICE));
     const running = promisify(execFile)(program, args, { env });
     clock.add("the test", Number(running.child.pid), Promise.allSettled([running]));
-    return Object.assign(running, { [Symbol.dispose]: () => void running.child.kill("SIGKILL") });
+    return Object.assign(running, { [Symbol.dispose]: () => killWithChildren(running.child) });
   }
 
   async function timeOf(way: string, seconds: number, ...wrapper: string[]): Promise<number> {
