@@ -21,7 +21,7 @@ const SLOW = {
   "unit/cli/processes": ["help"],
   "unit/deployers": ["kubernetes/processes/kubernetes-http2", "processes/local"],
   "unit/docs/processes": ["code", "examples", "tutorial"],
-  "unit/host/processes": ["before-exit", "guardian/guardian"],
+  "unit/host/processes": ["before-exit", "exchanges/gate", "guardian/guardian"],
   "unit/nodes/embedded/processes": ["crash", "process"],
   "unit/nodes/logos/processes": ["builds", "program", "releases"],
   "unit/nodes/real/processes": ["patches"],
