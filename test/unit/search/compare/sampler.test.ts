@@ -82,6 +82,6 @@ test("a disagreement isn't cleared by a second look that lacks the old node", as
   });
   const empty: Change = (client) =>
     forHeaders(async (request) => ({ ...(await client.transport.request(request)), text: "[]" }))(client);
-  const { disagreements = [] } = await compared({ old, new: empty });
+  const { disagreements } = await compared({ old, new: empty });
   assert.ok(disagreements.some(({ subject, fails }) => fails && subject.startsWith("GET /cryptarchia/headers")));
 });
