@@ -11,6 +11,8 @@ import type { PreparedTask } from "./prepare.ts";
 
 /** After each new listing, the watch rests this many times as long as the listing took. */
 const REST_FACTOR = 20;
+/** A new folder has no watch, so the inputs are listed this often once anything has been added. */
+const POLL_MS = 200;
 
 /**
  * Watches the folders on the way to the listed inputs until `until` aborts.
@@ -37,16 +39,17 @@ export async function watchInputs(
     // The system limits the number of watches. The comparison after the task doesn't need them.
     attempt(() => watch(folder, { signal: until }, onEvent).on("error", () => undefined));
   }
-  for (;;) {
-    await news.promise;
-    if (moved !== null || until.aborted) return moved;
+  await news.promise;
+  while (moved === null && !until.aborted) {
     news = Promise.withResolvers();
     const began = clock.now();
     // After zx's `cd`, a pattern would match other files.
     const further = attempt(() => process.cwd()) === cwd ? furtherInput(prepared, known) : undefined;
     if (further !== undefined) return further;
     await pause(clock, REST_FACTOR * (clock.now() - began), until);
+    await Promise.race([news.promise, pause(clock, POLL_MS, until)]);
   }
+  return moved;
 }
 
 function foldersOf(files: readonly string[], project: string): ReadonlySet<string> {

@@ -198,8 +198,11 @@ test("two runs in one process build an output once", async (t) => {
 });
 
 for (const [what, line] of [
-  ["a file matches its pattern for a while", "touch src/b; sleep 0.5; rm src/b"],
-  ["a new folder matches its pattern for a while", "mkdir src/in; touch src/in/b; sleep 0.5; rm -r src/in"],
+  ["a file briefly matches its pattern", "touch src/b; sleep 0.5; rm src/b"],
+  [
+    "a file in a new folder briefly matches its pattern",
+    "mkdir src/in; sleep 0.3; touch src/in/b; sleep 1; rm -r src/in",
+  ],
   ["the folder of its listed files is exchanged for a moment", "mv src away; cp -r away src; rm -r src; mv away src"],
 ] as const) {
   test(`a task runs again if ${what} while it runs`, async (t) => {
