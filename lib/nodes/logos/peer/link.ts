@@ -11,8 +11,8 @@ import * as wire from "./wire.ts";
 const MULTISTREAM = "/multistream/1.0.0";
 const GOSSIP = "/meshsub/1.1.0";
 const TOPICS = { blocks: "cryptarchia", transactions: "mempool" } as const;
-/** A node drops a request that it can't read, and for a second or so it may drop all. */
-const ATTEMPTS = 6;
+/** A node drops a request that it can't read, and for a few seconds it may drop all. */
+const ATTEMPTS = 10;
 const RETRY_MS = 200;
 const SUBSCRIBES_MS = 10_000;
 /** A node handles gossip and requests in one loop, in random order. So one answer doesn't prove that gossip is done. */
