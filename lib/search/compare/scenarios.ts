@@ -16,7 +16,7 @@ import { withSize } from "../generate/draw.ts";
 import { driveFor, RECONNECT_MS } from "../generate/episodes.ts";
 import { type Planner, resolvedIfValid } from "../generate/planner.ts";
 import type { Space } from "../generate/space.ts";
-import { throughEpochs } from "../generate/themes/settings.ts";
+import { FEWEST_EPOCHS, throughEpochs } from "../generate/themes/settings.ts";
 import { withDrive, withFewFeeNotes, withWallets, withWorkload } from "../generate/themes/theme.ts";
 import type { Side } from "../runs/entries.ts";
 import { idOf, type Scenario } from "../runs/table.ts";
@@ -115,7 +115,7 @@ export class Scenarios {
     const resolved = this.#planner.resolve(this.#busy);
     const nodeKind = this.#planner.kindOf(resolved);
     if (!nodeKind.chain || !nodeKind.chainSettings?.includes("epoch")) return null;
-    return this.#ofBoth(throughEpochs(this.#busy, resolved.plan, 1));
+    return this.#ofBoth(throughEpochs(this.#busy, resolved.plan, 1, FEWEST_EPOCHS));
   }
 
   /** Upgrades all nodes at once, so that each must recover from its own disk instead of from a peer. */

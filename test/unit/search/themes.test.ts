@@ -142,6 +142,11 @@ test("a search's first round covers every short theme, flaw, fault and operation
     assert.deepEqual(themes.toSorted(), mix.toSorted(), `${mix}: ${lastProblem}`);
     return document;
   });
+  for (const document of documents.filter(({ chain }) => chain?.epoch)) {
+    const { plan } = logos.resolve(document);
+    const epochs = plan.durationMs / (epochSlots(plan) * plan.consensus.slotMs);
+    assert.ok(epochs > 2, `another theme has raised k to ${plan.consensus.k}, which leaves ${epochs} epochs`);
+  }
   const offering = documents.find(({ workloads }) => workloads.some(({ kind }) => kind === "test-peer"));
   assert.equal(offering?.chain?.settings?.uncleWindow, 12);
   const sent = documents.flatMap(actionsOf).flatMap(({ action }) => [action["kind"], action["flaw"]]);

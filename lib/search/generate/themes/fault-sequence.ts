@@ -1,7 +1,8 @@
 import { bootstrapMs } from "../../../model/node/chain-definition.ts";
 import { stakeOf } from "../../../model/stake.ts";
 import type { WrittenDocument } from "../../../plan/written.ts";
-import { FAULT_KINDS, type FaultName } from "../../../workloads/faults/kinds.ts";
+import type { FaultEffect } from "../../../workloads/faults/kind.ts";
+import { FAULT_KINDS, type FaultName, kindOf } from "../../../workloads/faults/kinds.ts";
 import type { Moment } from "../../../workloads/faults/moments.ts";
 import { keepsQuorum } from "../../../workloads/faults/targets.ts";
 import { byWeight, type Weights } from "../../../workloads/traffic/draws.ts";
@@ -12,6 +13,9 @@ import { type ThemeDraw, withDrive } from "./theme.ts";
 
 /** A margin in blocks. Blocks are random, so the mean time for k blocks often yields fewer than k. */
 const SPARE_BLOCKS = 8;
+
+/** After faults with these effects, the nodes needn't connect again. */
+const KEEPS_CONNECTIONS: readonly FaultEffect[] = ["delay", "bandwidth", "clock"];
 
 /** The targets of faults that must leave a quorum, such as a wipe. */
 export const FEW: Weights<Scope> = { spare: 3, minority: 1 };
@@ -120,17 +124,23 @@ export class FaultSequence {
 
   /** Returns the trial, with this much of the drive left after the nodes have recovered. */
   end(afterMs = 0): WrittenDocument {
-    return withDrive(withOutages(this.#document, this.#faults, this.#draw.resolved.plan), this.#recovered() + afterMs);
+    return this.#until(this.#recovered() + afterMs);
   }
 
   /** Like `end`, but the nodes may still reconnect after the drive, while the run waits for finality. */
   stop(afterMs = 0): WrittenDocument {
-    return this.end(afterMs - (this.#draw.isSimulated ? 0 : RECONNECT_MS));
+    return this.#until(this.#recovered(0) + afterMs);
   }
 
-  #recovered(): number {
-    const { isSimulated, resolved } = this.#draw;
-    return driveFor(this.#faults, resolved.plan) + bootstrapMs(this.#document) + (isSimulated ? 0 : RECONNECT_MS);
+  #until(driveMs: number): WrittenDocument {
+    return withDrive(withOutages(this.#document, this.#faults, this.#draw.resolved.plan), driveMs);
+  }
+
+  #recovered(reconnectMs = this.#draw.isSimulated ? 0 : RECONNECT_MS): number {
+    const { plan } = this.#draw.resolved;
+    const parting = this.#faults.filter((fault) => !KEEPS_CONNECTIONS.includes(kindOf(fault).effect));
+    const endMs = Math.max(driveFor(this.#faults, plan), driveFor(parting, plan) + reconnectMs);
+    return endMs + bootstrapMs(this.#document);
   }
 }
 

@@ -1,10 +1,11 @@
 /** Themes that make a small network behave like a large one. */
 import { DEFAULT_STAKE } from "../../../plan/bounds.ts";
 import { roster } from "../../../plan/topology/topology.ts";
+import type { WrittenDocument } from "../../../plan/written.ts";
 import { byIndex, faultsOf } from "../document.ts";
 import { FaultSequence, FEW } from "./fault-sequence.ts";
 import { lacksSetting, withSettings } from "./settings.ts";
-import type { Theme } from "./theme.ts";
+import type { Theme, ThemeDraw } from "./theme.ts";
 
 /** The smallest possible stake. Next to default stakes, such a node leads about once in a few thousand blocks. */
 const NO_STAKE = 1;
@@ -32,20 +33,24 @@ export const crowd: Theme = {
   excludes: ["blobs"],
   add(document, draw) {
     const { isSimulated, random } = draw;
-    const { topology } = document;
-    const count = isSimulated ? random.int(3, 6) : random.int(2, 4);
-    const grown = { ...topology, validators: topology.validators + count };
-    const added = roster(grown).slice(topology.validators, grown.validators);
-    const small = added.map(({ index }) => [index, random.pick([NO_STAKE, DEFAULT_STAKE / 4])]);
-    const stakes = { ...topology.stakes, ...Object.fromEntries(small) };
-    const names = added.map(({ name }) => name);
-    const sequence = new FaultSequence({ ...document, topology: { ...grown, stakes } }, draw, names);
+    const sequence = withCrowd(document, draw, isSimulated ? random.int(3, 6) : random.int(2, 4));
     return sequence
       .wait(sequence.finalityMs * (0.2 + random.float()))
       .hit("join", 0)
       .end(5 * sequence.blockMs);
   },
 };
+
+/** Adds validators with little stake, and starts a sequence of faults on them. */
+export function withCrowd(document: WrittenDocument, draw: ThemeDraw, count: number): FaultSequence {
+  const { topology } = document;
+  const grown = { ...topology, validators: topology.validators + count };
+  const added = roster(grown).slice(topology.validators, grown.validators);
+  const small = added.map(({ index }) => [index, draw.random.pick([NO_STAKE, DEFAULT_STAKE / 4])]);
+  const stakes = { ...topology.stakes, ...Object.fromEntries(small) };
+  const names = added.map(({ name }) => name);
+  return new FaultSequence({ ...document, topology: { ...grown, stakes } }, draw, names);
+}
 
 const LIMITS = ["downloadBatch", "downloadsServed", "orphanLimit"] as const;
 

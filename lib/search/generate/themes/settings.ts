@@ -12,6 +12,8 @@ import { type Subject, type Theme, type ThemeDraw, withDrive } from "./theme.ts"
 export const SHORTEST_EPOCH = { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 };
 /** Stakes, providers and rewards all take effect two epochs later, and their effects show after two more. */
 const EPOCHS = 5;
+/** An estimate of the stake, or a proof of activity, first shows its effect in the fourth epoch. */
+export const FEWEST_EPOCHS = 3.5;
 
 export const shortEpochs: Theme = {
   name: "short-epochs",
@@ -137,9 +139,9 @@ function withQuickEpochs(document: WrittenDocument, plan: Plan, main: number): W
 }
 
 /** Lets a scenario last several quick epochs. The node with the index `main` makes most blocks. */
-export function throughEpochs(document: WrittenDocument, plan: Plan, main: number): WrittenDocument {
+export function throughEpochs(document: WrittenDocument, plan: Plan, main: number, epochs = EPOCHS): WrittenDocument {
   const epochal = withQuickEpochs(document, plan, main);
-  return withDrive(epochal, EPOCHS * epochMs(epochal, plan));
+  return withDrive(epochal, epochs * epochMs(epochal, plan));
 }
 
 export function epochMs({ chain, consensus: { k } }: WrittenDocument, plan: Plan): number {

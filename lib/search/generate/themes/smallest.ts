@@ -21,10 +21,12 @@ import { faultsOf } from "../document.ts";
 import type { Space } from "../space.ts";
 import { possibleFaults } from "../space.ts";
 import { FaultSequence } from "./fault-sequence.ts";
+import { crowd, withCrowd } from "./network.ts";
 import * as outages from "./outages.ts";
 import {
   blend,
   epochMs,
+  FEWEST_EPOCHS,
   lacksSetting,
   otherSettings,
   shortEpochs,
@@ -41,10 +43,10 @@ type Add = NonNullable<Theme["add"]>;
 /** A trial of the first round drives for this many blocks, unless a theme needs more. */
 const DRIVE_BLOCKS = 10;
 const FAULT_BLOCKS = 4;
+/** The probes use up the last wallet's only declaration, so that wallet can't send every operation. */
+const SENDERS = WALLET_COUNT - 1;
 /** Many timeouts of a node's start last a minute. */
 const PAST_A_MINUTE_MS = 75_000;
-/** An estimate of the stake, or a proof of activity, first shows its effect in the fourth epoch. */
-const EPOCHS = 3.5;
 
 /** Returns the plans of the first round: the fewest nodes, equal stakes, no drawn fault, and no check of the chain's pace. */
 export function smallestSpace(space: Space, { forecast }: ResolvedPlan): Space {
@@ -77,14 +79,14 @@ function inTurn(...parts: readonly Add[]): Add {
   return (document, draw) => parts.reduce((sofar, add) => add(sofar, draw), document);
 }
 
-function eachOnce(kinds: readonly FaultName[]): Add {
+function eachOnce(kinds: readonly FaultName[], blocks = FAULT_BLOCKS): Add {
   return (document, draw) => {
     const had = faultsOf(document).map(({ kind }) => kind);
     const due = kinds.filter((kind) => possibleFaults(draw.resolved).includes(kind) && !had.includes(kind));
     if (due.length === 0) return document;
     const sequence = onLastNode(document, draw);
     if (had.length === 0) sequence.wait(FAULT_BLOCKS * sequence.blockMs);
-    for (const kind of due) sequence.hit(kind, FAULT_BLOCKS * sequence.blockMs).recover();
+    for (const kind of due) sequence.hit(kind, blocks * sequence.blockMs).recover();
     return sequence.stop();
   };
 }
@@ -115,13 +117,13 @@ function sending(blocks: number, operations: (limits: ChainLimits) => readonly O
       .filter(({ kind, flaw }) => kinds.includes(kind) && (!flaw || flaws.includes(flaw)))
       .map((operation, i) => ({
         atMs,
-        wallet: (earlier.length + i) % WALLET_COUNT,
+        wallet: (earlier.length + i) % SENDERS,
         seed: random.int(1, 999),
         ...operation,
       }));
     if (added.length === 0) return document;
     const actions = [...earlier, ...added] as JsonObject[];
-    const driveMs = atMs + blocks * Math.ceil(actions.length / WALLET_COUNT) * forecast.blockIntervalMs;
+    const driveMs = atMs + blocks * Math.ceil(actions.length / SENDERS) * forecast.blockIntervalMs;
     const funded = { ...document, wallets: withOwnWallets(document.wallets, OPERATION_WALLETS) };
     return withWorkload(withDrive(funded, driveMs), "operations", { actions });
   };
@@ -137,10 +139,7 @@ function withFewItems(kinds: readonly OperationKind[], more: Partial<Operation> 
 }
 
 function forEpochs(epochs: number): Add {
-  return (document, draw) => {
-    const epochal = throughEpochs(document, draw.resolved.plan, 0);
-    return withDrive({ ...epochal, durationMs: document.durationMs }, epochs * epochMs(epochal, draw.resolved.plan));
-  };
+  return (document, draw) => throughEpochs(document, draw.resolved.plan, 0, epochs);
 }
 
 function withSetting(settings: NodeSettings): Add {
@@ -183,6 +182,8 @@ const SMALLEST = new Map<Theme, Add>([
     traffic.rivalsAcrossCuts,
     inTurn(sending(8, withFewItems(["rivals", "rivals", "repeat"]), FAULT_BLOCKS + 1), eachOnce(["partition"])),
   ],
+  // The node that is cut off doesn't always make a block, so it gets a second chance.
+  [traffic.fundingAcrossCuts, (document, draw) => traffic.fundingThrough(2, document, draw).stop()],
   [
     traffic.largeMessages,
     inTurn(
@@ -211,15 +212,35 @@ const SMALLEST = new Map<Theme, Add>([
     inTurn(sending(6, withFewItems(["payment", "message"])), sending(10, withFewItems(["payment", "claim"]), 48)),
   ],
   // A full disk often damages a node, which would spoil a later fault.
-  [outages.badDisks, eachOnce(["power-cut", "disk-full"])],
-  [shortEpochs, forEpochs(EPOCHS)],
+  [outages.badDisks, eachOnce(["power-cut", "disk-full"], 3)],
+  [shortEpochs, forEpochs(FEWEST_EPOCHS)],
   [
     blend,
-    inTurn(forEpochs(EPOCHS + 1), (document) =>
+    inTurn(forEpochs(FEWEST_EPOCHS + 1), (document) =>
       withChain(document, { blend: { ...DEFAULT_BLEND, providers: LEAST_PROVIDERS } }),
     ),
   ],
   [otherSettings, usual(otherSettings)],
+  [
+    crowd,
+    (document, draw) => {
+      const newcomers = withCrowd(document, draw, 2);
+      return newcomers
+        .wait(DRIVE_BLOCKS * newcomers.blockMs)
+        .hit("join", 0)
+        .stop();
+    },
+  ],
+  [
+    outages.troubledDownload,
+    faulting((node, blockMs) =>
+      node
+        .wait(DRIVE_BLOCKS * blockMs)
+        .hit("join", blockMs)
+        .wait(1_000)
+        .hit("kill", 6 * blockMs, { when: "downloading" }),
+    ),
+  ],
   [
     outages.providers,
     (document, draw) => {
@@ -279,11 +300,12 @@ const SMALLEST = new Map<Theme, Add>([
   [
     outages.blackout,
     (document, draw) => {
-      const all = new FaultSequence(quick(document, draw), draw, { all: 1 });
+      // The stakes stay equal. A node with most of the stake would need a larger k for its time alone.
+      const all = new FaultSequence(document, draw, { all: 1 });
       return all
-        .wait(14 * all.blockMs)
+        .wait(all.finalityMs)
         .hit("kill", 6 * all.blockMs)
-        .stop(DRIVE_BLOCKS * all.blockMs);
+        .stop();
     },
   ],
   [

@@ -135,15 +135,17 @@ export const fundingAcrossCuts: Theme = {
   about: "a node keeps funding payments while a partition makes it lose the blocks that include them",
   needs: ["link.partition"],
   lacks: lacking("funding", "wallets that fund transactions"),
-  add(document, draw) {
-    const sequence = new FaultSequence(withKinds(document, draw, ["funded"], { rate: 2 }), draw, { leaf: 1 });
-    sequence.wait(sequence.blockMs);
-    for (let left = CUTS; left > 0; left--) {
-      sequence.hit("partition", sequence.blockMs * draw.random.int(...CUT_BLOCKS), { oneWay: false }).recover();
-    }
-    return sequence.end();
-  },
+  add: (document, draw) => fundingThrough(CUTS, document, draw).end(),
 };
+
+export function fundingThrough(cuts: number, document: WrittenDocument, draw: ThemeDraw): FaultSequence {
+  const sequence = new FaultSequence(withKinds(document, draw, ["funded"], { rate: 2 }), draw, { leaf: 1 });
+  sequence.wait(sequence.blockMs);
+  for (let left = cuts; left > 0; left--) {
+    sequence.hit("partition", sequence.blockMs * draw.random.int(...CUT_BLOCKS), { oneWay: false }).recover();
+  }
+  return sequence;
+}
 
 export const largeMessages: Theme = {
   name: "large-messages",
