@@ -12,6 +12,7 @@ import { EarlierFindings } from "./earlier-findings.ts";
 import {
   companionsIn,
   type Group,
+  hasOtherCrash,
   headOf,
   isBetterStart,
   pageFacts,
@@ -25,7 +26,7 @@ import { type ShrinkMeans, shrinkInto } from "./shrinking.ts";
 
 /** The source of a failure: a trial or a saved scenario. `isOwn` is true if the file was saved for this bug. */
 type Origin = { readonly number: number } | { readonly path: string; readonly isOwn: boolean };
-type Run = Sighting["run"];
+type Run = Sighting["run"] & Pick<Group, "hasOtherCrash">;
 
 /** The bugs that a search has found, each with its scenario file and its page. */
 export class Findings {
@@ -34,6 +35,8 @@ export class Findings {
   readonly #earlier: EarlierFindings;
   /** The bugs that trials have shown, including those marked with `.fail`. */
   readonly #seen = new Set<string>();
+  /** For each key, the keys that every whole trial with it has shown too. */
+  readonly #alwaysWith = new Map<string, ReadonlySet<string>>();
   /** For each run, the bug that no earlier run had shown. */
   readonly #openedBy = new WeakMap<Trial, string>();
   #savedRuns: readonly SavedRun[] = [];
@@ -153,13 +156,17 @@ export class Findings {
     });
   }
 
+  /** Returns those of `others` that no whole trial with this key has lacked. */
+  #staying(key: string, others: ReadonlySet<string>): Set<string> {
+    return new Set([...others].filter((other) => this.#alwaysWith.get(key)?.has(other) !== false));
+  }
+
   /** Splits merged findings again if a complete run shows only one of them. */
   #separate(trial: Trial): void {
     const keys = new Set(hasEndedEarly(trial) ? [] : trial.failures.map(keyOf));
+    for (const key of keys) this.#alwaysWith.set(key, this.#staying(key, keys));
     const before = this.groups.size;
-    for (const group of this.#all)
-      if (group.companions && keys.has(keyOf(group.file.failure)))
-        group.companions = new Set([...group.companions].filter((key) => keys.has(key)));
+    for (const group of this.#all) group.companions &&= this.#staying(keyOf(group.file.failure), group.companions);
     if (this.groups.size > before) this.#writePages([...this.groups.keys()]);
   }
 
@@ -200,7 +207,8 @@ export class Findings {
   #add(bundle: Bundle, trial: Trial, origin: Origin, old = this.#groupOf(bundle.main) ?? null): void {
     const [{ main: failure, symptoms }, { run: ran, failures }] = [bundle, trial];
     if (!ran) return;
-    const run = { ...ran, folder: ran.folder && this.#options.session.shown(ran.folder) };
+    const folder = ran.folder && this.#options.session.shown(ran.folder);
+    const run = { ...ran, folder, hasOtherCrash: hasOtherCrash(failures, failure) };
     const isFirst = old && "number" in origin && isBetterStart(trial, origin.number, old, this.#options);
     const group = isFirst ? this.#replace(old, failure, run, origin.number) : (old ?? this.#open(failure, run, origin));
     if (!old && !group.mayShrink && this.#earlier.records.get(bugOf(failure)))
@@ -364,7 +372,7 @@ export class Findings {
     this.#remember(file, isDone, bugOf(file.evidence.failure).replace(APART, ""));
     const { symptoms, failures = [] } = file.evidence;
     if (isFinished(shrunk) && shrunk.rate.failed > 0 && file.written)
-      group.companions = companionsIn(file.written.document, failures);
+      group.companions = this.#staying(keyOf(file.failure), companionsIn(file.written.document, failures));
     for (const symptom of symptoms) group.symptoms.set(bugOf(symptom), symptom);
     group.symptoms.delete(bugOf(file.failure));
     this.#openStrangers(group);

@@ -25,6 +25,7 @@ export interface Group {
   readonly naturalConflict: number;
   readonly build: string;
   readonly folder: string | null;
+  readonly hasOtherCrash: boolean;
   /** The number of the first trial; null for a scenario that an earlier search saved. */
   readonly trial: number | null;
   readonly seconds: number;
@@ -44,9 +45,7 @@ export interface Group {
   lastRun?: Trial;
   isShrinking?: true;
   shrunk?: Shrunk;
-  /**
-   * The keys of the bugs that the shrunk scenario shows, except those missing from a later run that showed this bug.
-   */
+  /** The keys of the bugs that the shrunk scenario shows, except those missing from a trial that showed this bug. */
   companions?: Set<string>;
 }
 
@@ -57,22 +56,31 @@ export function worthKeeping<T extends Pick<Sighting, "trial">>(all: readonly T[
   return all.toSorted((a, b) => a.trial - b.trial).slice(0, MAX_KEPT);
 }
 
-/** Estimates what a run on real nodes costs. */
-function costOf({ topology, durationMs }: WrittenDocument): number {
-  return (topology.validators + topology.executors) * (durationMs ?? Infinity);
+/** Estimates what a run on real nodes costs until it shows a failure. */
+function costOf({ topology, durationMs = Infinity }: WrittenDocument, { trace }: Failure): number {
+  const { atMs = 0, driveAtMs = 0 } = trace ?? {};
+  return (topology.validators + topology.executors) * Math.max(durationMs, atMs - driveAtMs);
+}
+
+/** Returns true if another bug has crashed a node in a run. In a repeat, that crash may come before the failure. */
+export function hasOtherCrash(failures: readonly Failure[], own: Failure): boolean {
+  return failures.some((one) => one.trace?.role === "crash" && keyOf(one) !== keyOf(own));
 }
 
 /**
- * Returns true if shrinking should start from this run. Real nodes take the cheapest. A simulation takes the earliest
- * trial, so that a seed gives the same findings with any number of workers.
+ * Returns true if shrinking should start from this run. Real nodes take the cheapest, if possible one without another
+ * crash. A simulation takes the earliest trial, so that a seed gives the same findings with any number of workers.
  */
-export function isBetterStart({ run }: Trial, number: number, group: Group, { setting }: Means): boolean {
+export function isBetterStart({ run, failures }: Trial, number: number, group: Group, { setting }: Means): boolean {
   const { file, document, trial, isShrinking } = group;
   if (!run || trial === null || isShrinking) return false;
-  const [isEarlier, isCheaper] = [number < trial, costOf(run.document) < costOf(document)];
-  if ((!isEarlier && !isCheaper) || file.isEdited) return false;
+  const isAlike = hasOtherCrash(failures, file.failure) === group.hasOtherCrash;
+  const own = failures.find((one) => keyOf(one) === keyOf(file.failure)) ?? file.failure;
+  const isCheaper = costOf(run.document, own) < costOf(document, file.failure);
+  const [isEarlier, isEasier] = [number < trial, isAlike ? isCheaper : group.hasOtherCrash];
+  if ((!isEarlier && !isEasier) || file.isEdited) return false;
   const resolved = resolvedIfValid(run.document, setting.planner);
-  return !resolved || setting.isSimulated(resolved.plan) ? isEarlier : isCheaper;
+  return !resolved || setting.isSimulated(resolved.plan) ? isEarlier : isEasier;
 }
 
 /**

@@ -69,6 +69,18 @@ test("failures with the same grouping key form one finding, which uses the cheap
   assert.ok(findings.has("late 2"));
 });
 
+test("a finding prefers a trial without another bug's crash to a cheaper one with it", async (t) => {
+  const { findings } = await search(t);
+  const crash = failure("panic", { role: "crash" });
+  const startsAfter = (durationMs: number, ...others: Failure[]) => {
+    findings.add(ran([failure("a"), ...others], { ...written.document, durationMs }), 1);
+    return ["a", "panic"].map((bug) => findings.named(bug)?.document.durationMs);
+  };
+  startsAfter(180_000, crash);
+  assert.deepEqual(startsAfter(240_000), [240_000, 180_000]);
+  assert.deepEqual(startsAfter(120_000, crash), [240_000, 120_000]);
+});
+
 test("two findings merge if each shrunk scenario shows both bugs, until a trial shows only one bug", async (t) => {
   const { findings, finish, names, read, options } = await search(t);
   const both = [failure("a"), failure("b")];
@@ -87,6 +99,20 @@ test("two findings merge if each shrunk scenario shows both bugs, until a trial 
   findings.add(ran([failure("b")]), 2);
   assert.deepEqual(names(), ["a", "b"]);
   assert.doesNotMatch(read("keep-up-a.md"), /This scenario shows/);
+});
+
+test("two findings don't merge if a trial has shown one without the other before they were shrunk", async (t) => {
+  const { findings, finish, names } = await search(t);
+  findings.add(ran([failure("b")]), 1);
+  await finish((document) => (has(document, "kill") ? [failure("a"), failure("b")] : []));
+  assert.deepEqual(names(), ["b", "a"]);
+});
+
+test("a trial with a short drive isn't cheap if its failure shows only long after the drive", async (t) => {
+  const { findings } = await search(t);
+  findings.add(ran([failure("a", { atMs: 200_000 })], { ...written.document, durationMs: 90_000 }), 1);
+  findings.add(ran([failure("a", { atMs: 100_000 })], { ...written.document, durationMs: 120_000 }), 2);
+  assert.equal(findings.named("a")?.document.durationMs, 120_000);
 });
 
 test("bugs that different faults trigger stay separate findings, and so do bugs in a network without faults", async (t) => {
