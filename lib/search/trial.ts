@@ -90,9 +90,16 @@ export function isDecided({ verdict }: Trial): boolean {
 }
 
 /** Returns true if a failure has cut a run short, so that it may hide other bugs. */
-export function hasEndedEarly({ failures, run }: Trial): boolean {
-  return run?.coverage.isCut === true || failures.some(({ trace }) => trace?.role === "crash");
+export function hasEndedEarly(trial: Trial): boolean {
+  return trial.run?.coverage.isCut === true || hasCrash(trial);
 }
+
+/** Returns true if a failure may have kept some of a run's faults or traffic from the nodes. */
+export function hasLostItsDrive(trial: Trial): boolean {
+  return hasCrash(trial) || (hasEndedEarly(trial) && !trial.run?.coverage.isCutAfterDrive);
+}
+
+const hasCrash = ({ failures }: Trial) => failures.some(({ trace }) => trace?.role === "crash");
 
 /** Returns how many runs must pass to rule out a failure that a run shows with probability `rate`. */
 export function runsToRuleOut(rate: number, confidence = 0.95): number {

@@ -132,6 +132,7 @@ export function searchResult(
       accept: args.values("accept"),
       assumptions,
       changed,
+      spoiltThemes: search.guide.firstRound.spoilt,
       isInterrupted: session.interrupted.aborted,
       shown: (path) => session.shown(path),
     }),

@@ -251,9 +251,12 @@ export class Comparison {
     const [{ scenario, first } = {}] = sightings;
     if (side === "old" || !observation.failure || hasManyCauses(observation) || scenario === this.#calm) return;
     if (scenario?.trial === undefined || !first?.run) return;
+    // A run of each build alone comes first, because it decides all old bugs of the trial, and most mixed suspects.
+    const whileOpen: StoppingRule = (tally) => (this.#nextRoundOf(suspect) ? times(1)(tally) : 0);
+    for (const alone of ALONE) if (alone !== side) await this.#measure("confirm", scenario, alone, whileOpen);
     // The small scenario of another failure may show this one too.
     const found = () => suspect.sightings.find((one) => one.scenario.isShort)?.scenario;
-    const once: StoppingRule = (tally) => (found() || !this.#nextRoundOf(suspect) ? 0 : times(1)(tally));
+    const once: StoppingRule = (tally) => (found() ? 0 : whileOpen(tally));
     for (const small of this.#scenarios.smaller(first.run.document, observation.failure, scenario.trial))
       await this.#measure("confirm", small, side, once);
     // Run the small scenario again, because a suspect prefers a scenario in which its failure has repeated.
@@ -273,7 +276,9 @@ export class Comparison {
   }
 
   /** Every run is evidence for all suspects, so each suspect reads its own counts from the table of runs. */
-  #measure(purpose: Purpose, scenario: Scenario, side: Side, until: StoppingRule): Promise<readonly Trial[]> {
+  async #measure(purpose: Purpose, scenario: Scenario, side: Side, until: StoppingRule): Promise<readonly Trial[]> {
+    // All trials wait for the test of mixing, so lesser runs mustn't slow it down.
+    if (purpose === "difference") await this.#testingMix;
     const isUnseen = (one: Observation) => one.failure && !Object.values(this.seen.by).some((shown) => shown.has(one));
     const keeps = (trial: Trial) =>
       side === "mixed"

@@ -27,13 +27,14 @@ interface Surroundings {
   /** The assumptions of nomos-run that only the new build breaks, each with the difference. */
   readonly assumptions: Readonly<Record<string, string>>;
   readonly changed?: ChangedCode | undefined;
+  readonly spoiltThemes?: readonly string[];
   readonly isInterrupted: boolean;
   shown(path: string): string;
 }
 
 export function outcomeOf(comparison: Comparison, search: ExploreResult, given: Surroundings): Outcome {
   const { suspects, together, identities, queue, cutTrials, disputes, sharesChain } = comparison;
-  const { against, accept, assumptions, shown } = given;
+  const { against, accept, assumptions, shown, spoiltThemes = [] } = given;
   // The first shard reports every way of mixing the builds. Other shards report only splits, which the first may miss.
   const ways = (search.shard.index === 1 ? WAYS : (together?.splits ?? [])).map((name) => ({
     name,
@@ -80,7 +81,9 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
   const isUncompared = ({ observation, side, openTests: [test] }: Suspect) =>
     !isFault(observation) && side === "new" && test?.tries.other === 0;
   const comparesAnswers = sharesChain && comparison.hasRoutes;
-  const blindThemes = Object.keys(search.themes).filter((theme) => search.themes[theme] && !disputes.themes.has(theme));
+  const blindThemes = Object.keys(search.themes).filter(
+    (theme) => search.themes[theme] && !disputes.themes.has(theme) && !spoiltThemes.includes(theme),
+  );
   return {
     against,
     builds: { old: label("old"), new: label("new") },
@@ -94,6 +97,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     uncompared: suspects.filter(isUncompared).length,
     answers: disputes.answers,
     ...(comparesAnswers && blindThemes.length > 0 && { blindThemes }),
+    ...(spoiltThemes.length > 0 && { spoiltThemes: [...spoiltThemes] }),
     isApart: !sharesChain || undefined,
     changed: given.changed,
     trouble: given.isInterrupted

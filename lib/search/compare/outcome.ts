@@ -34,6 +34,8 @@ export const OutcomeSchema = v.object({
   answers: v.optional(v.number()),
   /** The themes whose answers weren't compared: the builds never shared a tip, or a crash left only the new build. */
   blindThemes: v.optional(v.array(v.string())),
+  /** The themes of the first round whose every trial a failure has cut short. */
+  spoiltThemes: v.optional(v.array(v.string())),
   /** Set if the trials ran only the new build, because the builds can't share their networks. */
   isApart: v.optional(v.boolean()),
   /** The number of scenarios in which a build gave no answers to compare. Only stored results have it. */
@@ -97,6 +99,7 @@ export function joinOutcomes([first, ...others]: readonly [Outcome, ...Outcome[]
     unsampled: sum(({ unsampled = 0 }) => unsampled),
     answers: sum(({ answers = 0 }) => answers),
     blindThemes: [...new Set(all.flatMap(({ blindThemes = [] }) => blindThemes))],
+    spoiltThemes: all.flatMap(({ spoiltThemes = [] }) => spoiltThemes),
     isApart: all.some(({ isApart }) => isApart) || undefined,
     changed: joinChangedCode(all.map(({ changed }) => changed)),
     trouble: all.find(({ trouble }) => trouble)?.trouble ?? null,
@@ -116,7 +119,7 @@ const MAX_NAMED = 3;
  * @param named returns the text for an entry in the verdict's line
  */
 export function comparedVerdict(outcome: Outcome, named = ({ name }: Entry) => name): Ending {
-  const { trouble, blindThemes = [] } = outcome;
+  const { trouble, blindThemes = [], spoiltThemes = [] } = outcome;
   const entries = entriesOf(outcome);
   const list = (state: State, count = `${entries[state].length} ${state}`) => {
     const more = entries[state].length > MAX_NAMED ? ", and more" : "";
@@ -134,7 +137,9 @@ export function comparedVerdict(outcome: Outcome, named = ({ name }: Entry) => n
     const differences = entries.differs.length > 0 && list("differs", counted(entries.differs.length, "difference"));
     const apart = outcome.isApart && "the builds ran apart, so the values in their answers weren't compared";
     const blind = blindThemes.length > 0 && `no whole trial compared the answers in ${few(blindThemes)}`;
-    const parts = [start, [...counts, ...others].join(", "), differences, apart, verdict === "passed" && blind];
+    const spoilt = spoiltThemes.length > 0 && `old or accepted bugs cut short every trial of ${few(spoiltThemes)}`;
+    const unseen = verdict === "passed" ? [blind, spoilt] : [];
+    const parts = [start, [...counts, ...others].join(", "), differences, apart, ...unseen];
     return { verdict, why: parts.filter(Boolean).join("; ") };
   };
   if (entries.new.length > 0) return ending("failed", list("new"), "undecided");

@@ -80,6 +80,9 @@ const ENOUGH_SHARED = 3;
  */
 const MAX_SIGHTINGS = 4;
 
+/** A split of a network without faults is proved by this many repeats, and as many runs of the old build. */
+const SPLIT_RUNS = 2;
+
 /** Names the suspect of an observation. Within one build, the line tells two generic panics of a file apart. */
 export function keyOf(side: Side, observation: Observation): string {
   const { failure, value } = observation;
@@ -99,6 +102,15 @@ function breaksNodeAlike({ failure }: Observation, first: Trial, control: Trial)
   return (
     failure?.expectation === compatibility.kind && control.failures.some((own) => shownIn(first).has(findingOf(own)))
   );
+}
+
+/**
+ * Returns true if the builds have split although no fault disturbed them. Chance seldom causes that, and such a run
+ * takes long, because it waits for the nodes to meet again.
+ */
+function isCalmSplit({ first }: FirstRun): boolean {
+  const hasSplit = first.failures.some(({ expectation }) => expectation === compatibility.kind);
+  return hasSplit && first.run?.coverage.faults.length === 0;
 }
 
 export class Suspect {
@@ -187,8 +199,7 @@ export class Suspect {
     const isOpen = (test: Test) =>
       !test.isShared && !(this.side === "mixed" && this.#background.isExplained(test.sighting, observation));
     // A scenario whose repeats never show the observation ranks behind the others.
-    const rankOf = (test: Test) =>
-      isBeyondChance(test) ? 0 : test.hits > 0 ? 1 : test.repeats < MISSED_REPEATS ? 2 : 3;
+    const rankOf = (test: Test) => (this.#proves(test) ? 0 : test.hits > 0 ? 1 : test.repeats < MISSED_REPEATS ? 2 : 3);
     return this.#tests.filter(isOpen).sort((a, b) => rankOf(a) - rankOf(b) || a.sighting.seconds - b.sighting.seconds);
   }
 
@@ -225,6 +236,15 @@ export class Suspect {
     return hits > 1 && 2 * hits >= paired.length && !paired.some(({ old }) => old);
   }
 
+  /** Returns true if few runs can prove the observation: it is a failure of a calm split, and no repeat has missed it. */
+  #isSteadySplit({ sighting, hits, repeats }: Test): boolean {
+    return this.observation.failure !== undefined && isCalmSplit(sighting) && hits === repeats;
+  }
+
+  #proves(test: Test): boolean {
+    return isBeyondChance(test) || (this.#isSteadySplit(test) && Math.min(test.hits, test.controls) >= SPLIT_RUNS);
+  }
+
   /** Returns true if the verdict depends on a test. */
   #isDecisive(test: Test): boolean {
     const { observation } = this;
@@ -247,7 +267,7 @@ export class Suspect {
     const tests = this.openTests;
     const [best] = tests;
     if (!best) return null;
-    if (isBeyondChance(best) || this.provingTrials) return !isBug ? "differs" : side === "old" ? "fixed" : "new";
+    if (this.#proves(best) || this.provingTrials) return !isBug ? "differs" : side === "old" ? "fixed" : "new";
     if (tests.some((test) => this.#isDecisive(test))) return "undecided";
     if (isBug && side !== "old") return observation.lead ? "open lead" : "in both";
     const isLikely = observation.failure || (best.hits > 0 && best.hits === best.repeats);
@@ -257,7 +277,7 @@ export class Suspect {
   /** The runs to make next; undefined if the suspect is decided, or if more runs can't help. */
   get nextRound(): Round | undefined {
     const tests = this.openTests;
-    if (!tests[0] || isBeyondChance(tests[0]) || this.provingTrials) return undefined;
+    if (!tests[0] || this.#proves(tests[0]) || this.provingTrials) return undefined;
     const rounds = tests.flatMap((test) => this.#roundOf(test) ?? []);
     return rounds.find(({ purpose }) => purpose === "confirm") ?? rounds[0];
   }
@@ -283,6 +303,8 @@ export class Suspect {
     const round = (runs: Round["runs"]): Round => ({ sighting, purpose: isUrgent ? "confirm" : "difference", runs });
     // One run of the other build decides most suspects. One repeat decides most of the rest.
     if (controls === 0) return round({ own: 0, other: tries.other + 1 });
+    if (this.#isSteadySplit(test) && Math.min(tries.own, tries.other) < SPLIT_RUNS)
+      return round({ own: SPLIT_RUNS, other: SPLIT_RUNS });
     // A crash or a broken rule depends less on luck than a delay does.
     const willRepeat = this.side !== "mixed" && observation.failure && observation.failure.trace?.role !== "symptom";
     if (repeats === 0 && !(isDecisive && (willRepeat || this.#isFrequent)))

@@ -71,8 +71,8 @@ export class Together {
 
   /** Finds out whether the builds stay on one chain. */
   async testMixing(runAgain: RunAgain): Promise<void> {
-    await this.#decide("mixed network", runAgain);
-    await this.#decide("mixed network across epochs", runAgain, () => this.#own("mixed network").is !== "broken");
+    const isUnbroken = () => this.#own("mixed network").is !== "broken";
+    await Promise.all(MIXING.map((way) => this.#decide(way, runAgain, isUnbroken)));
   }
 
   /** A rollback includes an upgrade, so the upgrade needs its own runs only if a rollback has failed. */

@@ -14,7 +14,7 @@ export interface Untried {
 /** A trial that judged too little is drawn again, with another seed, up to this often. */
 const RETRIES = 2;
 const MINUTE_MS = 60_000;
-/** A safety factor for the estimated budget, because the later trials of the round take longer. */
+/** A safety factor for the estimated budget, because the shortest trials end first. */
 const MARGIN = 1.5;
 
 export class FirstRound {
@@ -22,8 +22,8 @@ export class FirstRound {
   readonly #due: Map<number, { readonly mix: readonly string[]; readonly retries: number }>;
   readonly #again: { readonly mix: readonly string[]; readonly retries: number }[] = [];
   readonly #untried: Set<string>;
+  readonly #spoilt = new Set<string>();
   readonly #length: number;
-  #ended = 0;
   #latest = 0;
 
   /** @param mixes the themes of the first trials of all shards */
@@ -50,24 +50,36 @@ export class FirstRound {
   /**
    * Notes a trial that ran to its end. Returns true if it was the last of the round.
    * @param judged the themes that it has tested
+   * @param isSpoilt true if a failure has cut the trial short
    */
-  end(number: number, judged: readonly string[]): boolean {
+  end(number: number, judged: readonly string[], isSpoilt = false): boolean {
     for (const theme of judged) this.#untried.delete(theme);
     const due = this.#due.get(number);
     if (!due) return false;
     this.#due.delete(number);
-    this.#ended++;
+    // No budget gets these themes past the failure, so the failure decides the verdict.
+    if (isSpoilt && due.retries === 0) for (const theme of due.mix) this.#spoilt.add(theme);
     if (due.retries > 0 && due.mix.some((theme) => this.#untried.has(theme)))
       this.#again.push({ ...due, retries: due.retries - 1 });
     return this.#due.size + this.#again.length === 0;
   }
 
-  /** @param seconds the time that the search has had */
-  untried(seconds: number): Untried | undefined {
-    if (this.#untried.size === 0) return undefined;
+  /** The themes whose every try a failure has cut short. */
+  get spoilt(): string[] {
+    return [...this.#untried].filter((theme) => this.#spoilt.has(theme));
+  }
+
+  /**
+   * Returns the themes that still need a trial.
+   * @param seconds the time that the search has had
+   * @param secondsPerTrial the time that each further trial adds
+   */
+  untried(seconds: number, secondsPerTrial = seconds): Untried | undefined {
+    const themes = [...this.#untried].filter((theme) => !this.#spoilt.has(theme));
+    if (themes.length === 0) return undefined;
     const left = this.#due.size + this.#again.length;
-    const ms = 1_000 * seconds * (1 + (MARGIN * left) / Math.max(1, this.#ended));
-    return { themes: [...this.#untried], neededMs: left > 0 ? MINUTE_MS * Math.ceil(ms / MINUTE_MS) : undefined };
+    const ms = 1_000 * (seconds + MARGIN * left * secondsPerTrial);
+    return { themes, neededMs: left > 0 ? MINUTE_MS * Math.ceil(ms / MINUTE_MS) : undefined };
   }
 }
 

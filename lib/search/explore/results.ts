@@ -1,5 +1,6 @@
 /** The results of `explore` and `shrink`, as data and as text. */
 
+import { meanOf } from "../../core/statistics/student.ts";
 import { counted, duration } from "../../model/evidence/text.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { chance } from "../../plan/shown.ts";
@@ -86,7 +87,9 @@ function untriedBy(search: Exploration, verdict: Verdict): Untried | undefined {
   const { memory, session } = search.options;
   // The user has chosen how much to try.
   if (search.hasAllTrials || session.interrupted.aborted) return undefined;
-  const ofFirstRound = search.guide.firstRound.untried(session.seconds);
+  const lengths = search.queue.table.rows.flatMap(({ purpose, seconds }) => (purpose === "trial" ? seconds : []));
+  const usual = lengths.length > 0 ? meanOf(lengths) : session.seconds;
+  const ofFirstRound = search.guide.firstRound.untried(session.seconds, usual / search.queue.jobs);
   // A comparison needs only the first round. The simulation has none, and the long themes come after it.
   if (ofFirstRound || search.comparison || verdict !== "passed") return ofFirstRound;
   const isTried = (name: string) => search.coverage.themes.get(name) || memory?.earlier.themes[name];

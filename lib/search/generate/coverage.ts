@@ -32,6 +32,8 @@ export interface Coverage {
   readonly rules: Readonly<Record<string, boolean>>;
   /** True if a failure ended the trial or one of its workloads early. */
   readonly isCut: boolean;
+  /** Set if that happened only after the drive, so that the trial has had all its faults and traffic. */
+  readonly isCutAfterDrive?: true;
   /** The kind of each fault that took effect. */
   readonly faults: readonly string[];
   /** The states that every search counts, if this trial reached them. */
@@ -98,6 +100,8 @@ export function coverageOf(
     const why = theme.lackedIn?.(events);
     return why ? [[theme.name, why] as const] : [];
   });
+  const cutAt = events.findIndex(cutsShort);
+  const driveEndsAt = events.findIndex((event) => event.type === "stage.ended" && event.stage === "drive");
   return {
     themes: had.filter((theme) => theme.tookEffect?.(events) ?? tookEffect(theme)).map(({ name }) => name),
     ...(lacked.length > 0 && { leftOut: Object.fromEntries(lacked) }),
@@ -107,7 +111,8 @@ export function coverageOf(
     probed: [...new Set([...events.flatMap(probedBy), ...judged.flatMap(untestedIn).map(([act]) => act)])],
     operations: operationsIn(events, included),
     rules: Object.fromEntries(judged.filter((one) => !asked.includes(one)).flatMap(rulesIn)),
-    isCut: events.some(cutsShort),
+    isCut: cutAt >= 0,
+    ...(driveEndsAt >= 0 && cutAt > driveEndsAt && { isCutAfterDrive: true }),
     faults: kinds,
     states: Object.entries(states).flatMap(([state, isReached]) => (isReached ? [state] : [])),
     sometimes: Object.fromEntries(asked.flatMap(statesIn)),

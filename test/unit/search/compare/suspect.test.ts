@@ -13,7 +13,7 @@ import type { Trial } from "../../../../lib/search/trial.ts";
 /** Returns a run with these bugs. Only the fields that a comparison reads are set. */
 function runWith(bugs: readonly string[], coverage = {}, expectation = "ledger", role = "proof"): Trial {
   const failures = bugs.map((bug) => ({ expectation, finding: "", summary: bug, trace: { bug, role } }));
-  const run = { coverage: { isCut: false, undecided: [], sometimes: {}, ...coverage } };
+  const run = { coverage: { isCut: false, faults: [], undecided: [], sometimes: {}, ...coverage } };
   return { verdict: bugs.length > 0 ? "failed" : "passed", why: "", failures, run } as unknown as Trial;
 }
 
@@ -103,6 +103,15 @@ function decided(make: (side: Side) => Trial, showing = bug, options = {}) {
 const shareOf = (rounds: number, holds: () => boolean) => Array.from({ length: rounds }).filter(holds).length / rounds;
 const times = (length: number, mine: boolean, old: boolean | null) =>
   Array.from({ length }, () => [mine, old] as const);
+
+test("two repeats prove that the builds split a network without faults, but not one with faults", () => {
+  const outcomeWith = (faults: readonly string[]) => {
+    const split = () => runWith(["split"], { faults }, "compatibility", "symptom");
+    return decided((side) => (side === "mixed" ? split() : clean()), split, { side: "mixed" });
+  };
+  assert.deepEqual(outcomeWith([]), { state: "new", runs: 4 });
+  assert.deepEqual(outcomeWith(["kill"]), { state: "new", runs: 8 });
+});
 
 test("a bug that is equally frequent in both builds is rarely called new, even when tested after every run", () => {
   const random = randomStream("equal builds");
@@ -336,7 +345,7 @@ test("an incompatibility needs two runs and a control run, and only its simplest
   const breaking = async (...broken: Way[]) =>
     (await together((way, side) => (side === "mixed" && broken.includes(way) ? split() : joined()))).summary;
   assert.equal(await breaking(), "working working working working 3");
-  assert.equal(await breaking("mixed network"), "broken working working needless 4");
+  assert.equal(await breaking("mixed network"), "broken working working needless 5");
   assert.equal(await breaking("mixed network across epochs"), "working working working broken 5");
   assert.equal(await breaking("rollback"), "working working broken working 6");
   assert.equal(await breaking("upgrade", "rollback"), "working broken needless working 6");

@@ -10,8 +10,8 @@ test("a search whose time budget ends during its first round names the untried t
   round.end(1, round.begin(1) ?? []);
   round.begin(2);
   assert.equal(
-    untriedText(round.untried(60) ?? assert.fail()),
-    "no trial judged bursts and blend; the first round needs about --budget 4m",
+    untriedText(round.untried(100, 20) ?? assert.fail()),
+    "no trial judged bursts and blend; the first round needs about --budget 3m",
   );
 });
 
@@ -29,6 +29,19 @@ test("a search trial that didn't judge one of its themes gets two more tries, af
   assert.deepEqual(begun, ["payments", "bursts", "blend", "payments", "payments"]);
   assert.equal(untriedText(round.untried(60) ?? assert.fail()), "no trial judged channels");
   round.end(6, ["channels"]);
+  assert.equal(round.untried(60), undefined);
+});
+
+test("a theme whose every trial a failure cuts short is spoilt, and doesn't wait for a larger budget", () => {
+  const round = new FirstRound(MIXES, WHOLE);
+  const spoiltAfter = [];
+  for (let number = 1; round.isWaiting; number++) {
+    const mix = round.begin(number) ?? [];
+    const isSpoilt = mix.includes("bursts");
+    round.end(number, isSpoilt ? [] : mix, isSpoilt);
+    spoiltAfter.push(round.spoilt.join());
+  }
+  assert.deepEqual(spoiltAfter, ["", "", "", "", "bursts"]);
   assert.equal(round.untried(60), undefined);
 });
 

@@ -167,13 +167,19 @@ test("a disagreement in a trial that the budget cuts off keeps the comparison fr
 
 test("the verdict names the themes in which no answers of both builds were compared", async (t) => {
   const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, SECOND_SHARD);
-  const trialOf = (theme: string, compared: number, isCut = false) =>
-    ({ failures: [], run: { coverage: { themes: [theme], isCut }, observed: { compared } } }) as unknown as Trial;
-  for (const trial of [trialOf("payments", 9), trialOf("bootstrap", 0), trialOf("bursts", 9, true)])
+  const trialOf = (theme: string, compared: number, cut = {}) =>
+    ({ failures: [], run: { coverage: { themes: [theme], ...cut }, observed: { compared } } }) as unknown as Trial;
+  const cut = [trialOf("bursts", 9, { isCut: true }), trialOf("bad-disks", 9, { isCut: true, isCutAfterDrive: true })];
+  for (const trial of [trialOf("payments", 9), trialOf("bootstrap", 0), ...cut])
     comparison.disputes.take({ id: "", jobFor: () => ({ type: "file", file: "", round: 1 }) }, trial);
-  const themes = { payments: 1, bootstrap: 1, bursts: 1, "long-chain": 0 };
-  const { why } = comparedVerdict(outcomeOf(comparison, { ...exploreResult(search), themes }, GIVEN));
-  assert.equal(why, "nothing new; no whole trial compared the answers in bootstrap and bursts");
+  const themes = { payments: 1, bootstrap: 1, bursts: 1, "bad-disks": 1, blend: 1, "long-chain": 0 };
+  const given = { ...GIVEN, spoiltThemes: ["blend"] };
+  const { why } = comparedVerdict(outcomeOf(comparison, { ...exploreResult(search), themes }, given));
+  assert.deepEqual(why.split("; "), [
+    "nothing new",
+    "no whole trial compared the answers in bootstrap and bursts",
+    "old or accepted bugs cut short every trial of blend",
+  ]);
 });
 
 test("a crash that appeared only during shrinking is undecided, because the old build hasn't run its scenario", async (t) => {
