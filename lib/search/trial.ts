@@ -94,9 +94,13 @@ export function hasEndedEarly(trial: Trial): boolean {
   return trial.run?.coverage.isCut === true || hasCrash(trial);
 }
 
-/** Returns true if a failure may have kept some of a run's faults or traffic from the nodes. */
-export function hasLostItsDrive(trial: Trial): boolean {
-  return hasCrash(trial) || (hasEndedEarly(trial) && !trial.run?.coverage.isCutAfterDrive);
+/**
+ * Returns true if a broken rule ended a trial of one theme, after all its faults and traffic. Another try would only
+ * break that rule again.
+ */
+export function isCutByItsTheme(trial: Trial): boolean {
+  const { isCutAfterDrive, themes } = trial.run?.coverage ?? {};
+  return isCutAfterDrive === true && themes?.length === 1 && !hasCrash(trial);
 }
 
 const hasCrash = ({ failures }: Trial) => failures.some(({ trace }) => trace?.role === "crash");

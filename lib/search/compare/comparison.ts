@@ -29,7 +29,7 @@ import {
   wasJudged,
 } from "../triage/observations.ts";
 import { failedToStart } from "../triage/start-failure.ts";
-import { asError, hasEndedEarly, type StoppingRule, type Trial } from "../trial.ts";
+import { asError, hasEndedEarly, isCutByItsTheme, type StoppingRule, type Trial } from "../trial.ts";
 import type { BothBuilds } from "../workers/protocol.ts";
 import { Disputes } from "./disputes.ts";
 import { compareMetrics, MIN_PAIRS, metricsOf, type Pair } from "./metrics.ts";
@@ -252,11 +252,11 @@ export class Comparison {
     if (side === "old" || !observation.failure || hasManyCauses(observation) || scenario === this.#calm) return;
     if (scenario?.trial === undefined || !first?.run) return;
     // A run of each build alone comes first, because it decides all old bugs of the trial, and most mixed suspects.
-    const whileOpen: StoppingRule = (tally) => (this.#nextRoundOf(suspect) ? times(1)(tally) : 0);
-    for (const alone of ALONE) if (alone !== side) await this.#measure("confirm", scenario, alone, whileOpen);
+    const others = ALONE.filter((alone) => alone !== side);
+    await Promise.all(others.map((alone) => this.#measure("confirm", scenario, alone, times(1))));
     // The small scenario of another failure may show this one too.
     const found = () => suspect.sightings.find((one) => one.scenario.isShort)?.scenario;
-    const once: StoppingRule = (tally) => (found() ? 0 : whileOpen(tally));
+    const once: StoppingRule = (tally) => (found() || !this.#nextRoundOf(suspect) ? 0 : times(1)(tally));
     for (const small of this.#scenarios.smaller(first.run.document, observation.failure, scenario.trial))
       await this.#measure("confirm", small, side, once);
     // Run the small scenario again, because a suspect prefers a scenario in which its failure has repeated.
@@ -314,7 +314,7 @@ export class Comparison {
     if (!trial.run) return;
     const scenario = this.#scenarios.of({ type: "document", document: trial.run.document }, number);
     const sighting = { scenario, first: trial, seconds };
-    if (hasEndedEarly(trial)) this.cutTrials += Number(side === "new");
+    if (hasEndedEarly(trial)) this.cutTrials += Number(side === "new" || isCutByItsTheme(trial));
     else if (this.#sample.length < MAX_SAMPLED && wasJudged(trial)) {
       this.#sample.push(sighting);
       if (side === "new") this.queue.spawn(this.#measure("difference", scenario, "old", times(1)));

@@ -5,7 +5,7 @@ import { measure, times } from "../runs/measure.ts";
 import { Queue } from "../runs/queue.ts";
 import type { Scenario } from "../runs/table.ts";
 import { nameOf, wasJudged } from "../triage/observations.ts";
-import { hasLostItsDrive, type Trial } from "../trial.ts";
+import { hasEndedEarly, type Trial } from "../trial.ts";
 import { routeIn } from "./answers.ts";
 import { Dispute, disagreementsOf, disagreementText, disputeKey } from "./dispute.ts";
 import type { Entry } from "./entry.ts";
@@ -14,7 +14,7 @@ import { swapOf } from "./scenarios.ts";
 export class Disputes {
   /** The number of requests that both builds have answered at the same tip. */
   answers = 0;
-  /** The themes of the trials that had their whole drive, and had such requests. */
+  /** The themes of the trials that ran to their end, and had such requests. */
   readonly themes = new Set<string>();
   readonly #all = new Map<string, Dispute>();
   readonly #deciding = new Set<Dispute>();
@@ -47,8 +47,7 @@ export class Disputes {
   take(scenario: Scenario, first: Trial): void {
     const { observed, coverage } = first.run ?? {};
     this.answers += observed?.compared ?? 0;
-    if (observed?.compared && !hasLostItsDrive(first))
-      for (const theme of coverage?.themes ?? []) this.themes.add(theme);
+    if (observed?.compared && !hasEndedEarly(first)) for (const theme of coverage?.themes ?? []) this.themes.add(theme);
     const swapped = swapOf(scenario);
     for (const disagreement of disagreementsOf(first)) {
       const dispute = getOrMake(this.#all, disputeKey(disagreement), () => new Dispute(this.#queue.table));

@@ -99,7 +99,7 @@ export function joinOutcomes([first, ...others]: readonly [Outcome, ...Outcome[]
     unsampled: sum(({ unsampled = 0 }) => unsampled),
     answers: sum(({ answers = 0 }) => answers),
     blindThemes: [...new Set(all.flatMap(({ blindThemes = [] }) => blindThemes))],
-    spoiltThemes: all.flatMap(({ spoiltThemes = [] }) => spoiltThemes),
+    spoiltThemes: [...new Set(all.flatMap(({ spoiltThemes = [] }) => spoiltThemes))],
     isApart: all.some(({ isApart }) => isApart) || undefined,
     changed: joinChangedCode(all.map(({ changed }) => changed)),
     trouble: all.find(({ trouble }) => trouble)?.trouble ?? null,

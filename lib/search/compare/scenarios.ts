@@ -16,7 +16,7 @@ import { withSize } from "../generate/draw.ts";
 import { driveFor, RECONNECT_MS } from "../generate/episodes.ts";
 import { type Planner, resolvedIfValid } from "../generate/planner.ts";
 import type { Space } from "../generate/space.ts";
-import { FEWEST_EPOCHS, throughEpochs } from "../generate/themes/settings.ts";
+import { throughEpochs } from "../generate/themes/settings.ts";
 import { withDrive, withFewFeeNotes, withWallets, withWorkload } from "../generate/themes/theme.ts";
 import type { Side } from "../runs/entries.ts";
 import { idOf, type Scenario } from "../runs/table.ts";
@@ -37,6 +37,8 @@ const FEW_NODES = 3;
 const CALM_BLOCKS = 10;
 /** A mixed network runs for this many blocks, so that each build makes enough of them for the check `compatibility`. */
 const MIXED_BLOCKS = 30;
+/** Another estimate of the stake splits the builds only in the last of these epochs. */
+const MIXED_EPOCHS = 4;
 /** Each build runs for this many blocks after an upgrade or a rollback. */
 const TURN_BLOCKS = 5;
 /** The upgrade starts after at most this many blocks, because waiting for finality takes too long with a large k. */
@@ -115,7 +117,7 @@ export class Scenarios {
     const resolved = this.#planner.resolve(this.#busy);
     const nodeKind = this.#planner.kindOf(resolved);
     if (!nodeKind.chain || !nodeKind.chainSettings?.includes("epoch")) return null;
-    return this.#ofBoth(throughEpochs(this.#busy, resolved.plan, 1, FEWEST_EPOCHS));
+    return this.#ofBoth(throughEpochs(this.#busy, resolved.plan, 1, MIXED_EPOCHS));
   }
 
   /** Upgrades all nodes at once, so that each must recover from its own disk instead of from a peer. */

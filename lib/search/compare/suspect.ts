@@ -104,15 +104,6 @@ function breaksNodeAlike({ failure }: Observation, first: Trial, control: Trial)
   );
 }
 
-/**
- * Returns true if the builds have split although no fault disturbed them. Chance seldom causes that, and such a run
- * takes long, because it waits for the nodes to meet again.
- */
-function isCalmSplit({ first }: FirstRun): boolean {
-  const hasSplit = first.failures.some(({ expectation }) => expectation === compatibility.kind);
-  return hasSplit && first.run?.coverage.faults.length === 0;
-}
-
 export class Suspect {
   readonly observation: Observation;
   /** The build that showed the observation, and the build that it is compared with. */
@@ -236,9 +227,13 @@ export class Suspect {
     return hits > 1 && 2 * hits >= paired.length && !paired.some(({ old }) => old);
   }
 
-  /** Returns true if few runs can prove the observation: it is a failure of a calm split, and no repeat has missed it. */
+  /**
+   * Returns true if the builds have split in each run of a scenario without faults. Chance seldom causes that, and such
+   * a run takes long, because it waits for the nodes to meet again.
+   */
   #isSteadySplit({ sighting, hits, repeats }: Test): boolean {
-    return this.observation.failure !== undefined && isCalmSplit(sighting) && hits === repeats;
+    const isSplit = this.observation.failure?.expectation === compatibility.kind;
+    return isSplit && sighting.first.run?.coverage.faults.length === 0 && hits === repeats;
   }
 
   #proves(test: Test): boolean {

@@ -122,8 +122,12 @@ export class Together {
       return way === "mixed network" ? { is: "broken", evidence: this.#refusal, folder: null } : NEEDLESS;
     const own = this.#own(way);
     if (way === "mixed network") return own;
-    if (way === "mixed network across epochs")
-      return this.#scenarios[way] && this.#own("mixed network").is !== "broken" ? own : NEEDLESS;
+    if (way === "mixed network across epochs") {
+      const plain = this.#own("mixed network");
+      if (!this.#scenarios[way] || plain.is === "broken") return NEEDLESS;
+      // Both tests run at once, and a split that needs no epochs must get the plain test's name.
+      return own.is === "broken" && plain.is === "open" && plain.next ? plain : own;
+    }
     const [upgrade, rollback] = [this.#own("upgrade"), this.#own("rollback")];
     if (rollback.is === "working") return rollback;
     if (way === "upgrade") return this.#suspectsUpgrade ? upgrade : rollback;

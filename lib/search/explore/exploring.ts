@@ -15,7 +15,7 @@ import { TableFile } from "../runs/table-file.ts";
 import { FailureFile, freePath } from "../store/failure-file.ts";
 import { bugOf, mainFailures } from "../triage/failure.ts";
 import { asStartError, failedToStart, hasStarted } from "../triage/start-failure.ts";
-import { hasEndedEarly, hasLostItsDrive, inParallel, isDecided, type Trial } from "../trial.ts";
+import { hasEndedEarly, inParallel, isCutByItsTheme, isDecided, type Trial } from "../trial.ts";
 import type { BothBuilds, TrialJob } from "../workers/protocol.ts";
 import { Findings } from "./findings.ts";
 import { settingsDigest } from "./given-settings.ts";
@@ -212,7 +212,7 @@ export class Exploration {
       chain && chosen.type === "draw" && !chosen.space.isSmallest ? chain.trial(chosen, run) : run(chosen);
     const mixed = this.#both && (await run({ ...chosen, both: this.#both }));
     // If a crash ends the mixed run early, run the new build alone, so that it still gets the whole trial.
-    const ran = mixed && (mixed.isCutOff || !hasLostItsDrive(mixed)) ? mixed : await alone();
+    const ran = mixed && (mixed.isCutOff || !hasEndedEarly(mixed) || isCutByItsTheme(mixed)) ? mixed : await alone();
     this.#underWay.delete(number);
     this.guide.add(ran, number);
     if (ran.verdict === "interrupted") this.comparison?.takeInterrupted(ran, number);
@@ -322,9 +322,11 @@ export class Exploration {
     else if (trial.verdict === "inconclusive") count(this.coverage.reasons, trial.why);
     // A finding's file runs only one build, so record the finding only once the new build has failed alone.
     if (!trial.run?.observed?.isMixed) this.findings.add(trial, number);
-    const isSpoilt = this.comparison !== undefined && isDecided(trial) && hasLostItsDrive(trial);
-    const judged = (isDecided(trial) && !isSpoilt && trial.run?.coverage.themes) || [];
-    if (this.guide.firstRound.end(number, [...judged, ...Object.keys(this.coverage.leftOut)], isSpoilt))
+    const isSpoilt = this.comparison && trial.failures.length > 0 && !trial.isCutOff && hasEndedEarly(trial);
+    const isWhole = isDecided(trial) && !(this.comparison && hasEndedEarly(trial));
+    const judged = [...((isWhole && trial.run?.coverage.themes) || []), ...Object.keys(this.coverage.leftOut)];
+    const spoiling = isSpoilt ? (isCutByItsTheme(trial) ? "always" : "this time") : undefined;
+    if (this.guide.firstRound.end(number, judged, spoiling))
       session.log(`the first round ended after ${duration(1_000 * session.seconds)}`);
     this.#endIfFound();
     const ahead = jobs * (trial.run?.coverage.falseAlarm ?? 0);

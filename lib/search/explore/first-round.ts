@@ -17,10 +17,17 @@ const MINUTE_MS = 60_000;
 /** A safety factor for the estimated budget, because the shortest trials end first. */
 const MARGIN = 1.5;
 
+interface Try {
+  readonly mix: readonly string[];
+  readonly retries: number;
+  /** Set if an earlier try stayed unjudged although no failure cut it short. */
+  readonly hadOtherTrouble?: boolean | undefined;
+}
+
 export class FirstRound {
   /** The themes of each trial of the round that hasn't ended, by its number. */
-  readonly #due: Map<number, { readonly mix: readonly string[]; readonly retries: number }>;
-  readonly #again: { readonly mix: readonly string[]; readonly retries: number }[] = [];
+  readonly #due: Map<number, Try>;
+  readonly #again: Try[] = [];
   readonly #untried: Set<string>;
   readonly #spoilt = new Set<string>();
   readonly #length: number;
@@ -50,17 +57,19 @@ export class FirstRound {
   /**
    * Notes a trial that ran to its end. Returns true if it was the last of the round.
    * @param judged the themes that it has tested
-   * @param isSpoilt true if a failure has cut the trial short
+   * @param spoiling set if a failure has cut the trial short. It says whether further tries would end alike
    */
-  end(number: number, judged: readonly string[], isSpoilt = false): boolean {
+  end(number: number, judged: readonly string[], spoiling?: "this time" | "always"): boolean {
     for (const theme of judged) this.#untried.delete(theme);
     const due = this.#due.get(number);
     if (!due) return false;
     this.#due.delete(number);
+    const hadOtherTrouble = due.hadOtherTrouble || !spoiling;
     // No budget gets these themes past the failure, so the failure decides the verdict.
-    if (isSpoilt && due.retries === 0) for (const theme of due.mix) this.#spoilt.add(theme);
-    if (due.retries > 0 && due.mix.some((theme) => this.#untried.has(theme)))
-      this.#again.push({ ...due, retries: due.retries - 1 });
+    if (spoiling === "always" || (due.retries === 0 && !hadOtherTrouble))
+      for (const theme of due.mix) this.#spoilt.add(theme);
+    else if (due.retries > 0 && due.mix.some((theme) => this.#untried.has(theme)))
+      this.#again.push({ ...due, retries: due.retries - 1, hadOtherTrouble });
     return this.#due.size + this.#again.length === 0;
   }
 
@@ -74,7 +83,7 @@ export class FirstRound {
    * @param seconds the time that the search has had
    * @param secondsPerTrial the time that each further trial adds
    */
-  untried(seconds: number, secondsPerTrial = seconds): Untried | undefined {
+  untried(seconds: number, secondsPerTrial: number): Untried | undefined {
     const themes = [...this.#untried].filter((theme) => !this.#spoilt.has(theme));
     if (themes.length === 0) return undefined;
     const left = this.#due.size + this.#again.length;

@@ -101,7 +101,9 @@ export function coverageOf(
     return why ? [[theme.name, why] as const] : [];
   });
   const cutAt = events.findIndex(cutsShort);
-  const driveEndsAt = events.findIndex((event) => event.type === "stage.ended" && event.stage === "drive");
+  const driveEndsAt = events.findIndex(
+    (event) => event.type === "stage.ended" && event.stage === "drive" && event.outcome === "done",
+  );
   return {
     themes: had.filter((theme) => theme.tookEffect?.(events) ?? tookEffect(theme)).map(({ name }) => name),
     ...(lacked.length > 0 && { leftOut: Object.fromEntries(lacked) }),

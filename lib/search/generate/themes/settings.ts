@@ -12,8 +12,6 @@ import { type Subject, type Theme, type ThemeDraw, withDrive } from "./theme.ts"
 export const SHORTEST_EPOCH = { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 };
 /** Stakes, providers and rewards all take effect two epochs later, and their effects show after two more. */
 const EPOCHS = 5;
-/** An estimate of the stake, or a proof of activity, first shows its effect in the fourth epoch. */
-export const FEWEST_EPOCHS = 3.5;
 
 export const shortEpochs: Theme = {
   name: "short-epochs",

@@ -26,7 +26,6 @@ import * as outages from "./outages.ts";
 import {
   blend,
   epochMs,
-  FEWEST_EPOCHS,
   lacksSetting,
   otherSettings,
   shortEpochs,
@@ -47,6 +46,8 @@ const FAULT_BLOCKS = 4;
 const SENDERS = WALLET_COUNT - 1;
 /** Many timeouts of a node's start last a minute. */
 const PAST_A_MINUTE_MS = 75_000;
+/** An estimate of the stake, or a proof of activity, first shows its effect in the fourth epoch. */
+const FEWEST_EPOCHS = 3.5;
 
 /** Returns the plans of the first round: the fewest nodes, equal stakes, no drawn fault, and no check of the chain's pace. */
 export function smallestSpace(space: Space, { forecast }: ResolvedPlan): Space {

@@ -341,6 +341,17 @@ async function together(make: (way: Way, side: Side) => Trial, isOld = () => fal
   return { summary: [...WAYS.map((way) => tested.resultOf(way).is), runs].join(" "), isExplained };
 }
 
+test("a split across epochs stays open while the plain mixed network may still turn out to split", () => {
+  const table = results();
+  const [mixed, acrossEpochs] = [() => scenarioNamed("plain"), () => scenarioNamed("epochs")];
+  const ways = new Together({ mixed, acrossEpochs, upgradeOfAll: () => null }, table, () => false);
+  table.resultsOf(acrossEpochs(), "mixed").push(split(), split());
+  table.resultsOf(acrossEpochs(), "old").push(joined());
+  assert.equal(ways.resultOf("mixed network across epochs").is, "open");
+  table.resultsOf(mixed(), "mixed").push(joined());
+  assert.equal(ways.resultOf("mixed network across epochs").is, "broken");
+});
+
 test("an incompatibility needs two runs and a control run, and only its simplest form is reported", async () => {
   const breaking = async (...broken: Way[]) =>
     (await together((way, side) => (side === "mixed" && broken.includes(way) ? split() : joined()))).summary;

@@ -27,25 +27,27 @@ test("a search trial that didn't judge one of its themes gets two more tries, af
     );
   }
   assert.deepEqual(begun, ["payments", "bursts", "blend", "payments", "payments"]);
-  assert.equal(untriedText(round.untried(60) ?? assert.fail()), "no trial judged channels");
+  assert.equal(untriedText(round.untried(60, 20) ?? assert.fail()), "no trial judged channels");
   round.end(6, ["channels"]);
-  assert.equal(round.untried(60), undefined);
+  assert.equal(round.untried(60, 20), undefined);
 });
 
-test("a theme whose every trial a failure cuts short is spoilt, and doesn't wait for a larger budget", () => {
-  const round = new FirstRound(MIXES, WHOLE);
-  const spoiltAfter = [];
-  for (let number = 1; round.isWaiting; number++) {
-    const mix = round.begin(number) ?? [];
-    const isSpoilt = mix.includes("bursts");
-    round.end(number, isSpoilt ? [] : mix, isSpoilt);
-    spoiltAfter.push(round.spoilt.join());
-  }
-  assert.deepEqual(spoiltAfter, ["", "", "", "", "bursts"]);
-  assert.equal(round.untried(60), undefined);
+test("a theme is spoilt, and doesn't wait for a larger budget, only if a failure cuts each of its trials short", () => {
+  const endingWith = (...spoilings: readonly Parameters<FirstRound["end"]>[2][]) => {
+    const round = new FirstRound([["bursts"]], WHOLE);
+    for (const [i, spoiling] of spoilings.entries()) {
+      assert.deepEqual(round.begin(i + 1), ["bursts"]);
+      round.end(i + 1, [], spoiling);
+    }
+    assert.equal(round.isWaiting, false);
+    return { spoilt: round.spoilt, untried: round.untried(60, 20)?.themes };
+  };
+  assert.deepEqual(endingWith("this time", "this time", "this time"), { spoilt: ["bursts"], untried: undefined });
+  assert.deepEqual(endingWith("always"), { spoilt: ["bursts"], untried: undefined });
+  assert.deepEqual(endingWith(undefined, "this time", "this time"), { spoilt: [], untried: ["bursts"] });
 });
 
 test("each shard of a search is responsible only for its own part of the first round", () => {
-  const parts = [1, 2].map((index) => new FirstRound(MIXES, { index, count: 2 }).untried(1)?.themes);
+  const parts = [1, 2].map((index) => new FirstRound(MIXES, { index, count: 2 }).untried(1, 1)?.themes);
   assert.deepEqual(parts, [["payments", "channels", "blend"], ["bursts"]]);
 });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, type TestContext, test } from "node:test";
+import { must } from "../../../../../lib/core/errors.ts";
 import type { JsonObject } from "../../../../../lib/plan/written.ts";
 import { scenario } from "../../../../../lib/scenario/builder/scenario.ts";
 import { outcomeOf } from "../../../../../lib/search/compare/entries.ts";
@@ -13,6 +14,8 @@ import { settingsDigest } from "../../../../../lib/search/explore/given-settings
 import { exploreResult } from "../../../../../lib/search/explore/results.ts";
 import { faultsOf, fixedFault, withFaults } from "../../../../../lib/search/generate/document.ts";
 import { spaceOf } from "../../../../../lib/search/generate/space.ts";
+import { transfers } from "../../../../../lib/search/generate/themes/basic.ts";
+import { placed } from "../../../../../lib/search/generate/themes/opening.ts";
 import { Memory } from "../../../../../lib/search/store/memory.ts";
 import type { Trial } from "../../../../../lib/search/trial.ts";
 import { scratch } from "../../../../support/program.ts";
@@ -169,10 +172,10 @@ test("the verdict names the themes in which no answers of both builds were compa
   const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, SECOND_SHARD);
   const trialOf = (theme: string, compared: number, cut = {}) =>
     ({ failures: [], run: { coverage: { themes: [theme], ...cut }, observed: { compared } } }) as unknown as Trial;
-  const cut = [trialOf("bursts", 9, { isCut: true }), trialOf("bad-disks", 9, { isCut: true, isCutAfterDrive: true })];
+  const cut = [trialOf("bursts", 9, { isCut: true }), trialOf("blend", 9, { isCut: true })];
   for (const trial of [trialOf("payments", 9), trialOf("bootstrap", 0), ...cut])
     comparison.disputes.take({ id: "", jobFor: () => ({ type: "file", file: "", round: 1 }) }, trial);
-  const themes = { payments: 1, bootstrap: 1, bursts: 1, "bad-disks": 1, blend: 1, "long-chain": 0 };
+  const themes = { payments: 1, bootstrap: 1, bursts: 1, blend: 1, "long-chain": 0 };
   const given = { ...GIVEN, spoiltThemes: ["blend"] };
   const { why } = comparedVerdict(outcomeOf(comparison, { ...exploreResult(search), themes }, given));
   assert.deepEqual(why.split("; "), [
@@ -180,6 +183,30 @@ test("the verdict names the themes in which no answers of both builds were compa
     "no whole trial compared the answers in bootstrap and bursts",
     "old or accepted bugs cut short every trial of blend",
   ]);
+});
+
+test("a comparison passes if a bug of both builds ends each trial of one theme, and names that theme", async (t) => {
+  const { search } = await comparing(t)(HARMLESS, HEALTHY, { ...SECOND_SHARD, settles: false });
+  const carried = { themes: [transfers].map(placed), leftOut: {} };
+  const themed = new Exploration({ ...search.options, carried, trials: 1, shard: WHOLE.shard });
+  const comparison = must(themed.comparison, "the comparison");
+  await comparison.begin();
+  const { workers } = shared.session;
+  const run = workers.run.bind(workers);
+  const failures = [{ expectation: "ledger", finding: "lost", summary: "", trace: { bug: "lost", role: "proof" } }];
+  t.mock.method(workers, "run", async (...given: Parameters<typeof run>) => {
+    const trial = await run(...given);
+    const coverage = { ...trial.run?.coverage, isCut: true, isCutAfterDrive: true };
+    const isHit = given[0].type === "draw" || (given[0].type === "document" && given[0].document.seed === "1-1");
+    return isHit ? ({ ...trial, verdict: "failed", failures, run: { ...trial.run, coverage } } as Trial) : trial;
+  });
+  await themed.runSaved();
+  await themed.search();
+  const given = { ...GIVEN, spoiltThemes: themed.guide.firstRound.spoilt };
+  assert.deepEqual(comparedVerdict(outcomeOf(comparison, exploreResult(themed), given)), {
+    verdict: "passed",
+    why: "nothing new; 1 in both; old or accepted bugs cut short every trial of transfers",
+  });
 });
 
 test("a crash that appeared only during shrinking is undecided, because the old build hasn't run its scenario", async (t) => {
