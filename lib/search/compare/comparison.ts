@@ -32,7 +32,7 @@ import { failedToStart } from "../triage/start-failure.ts";
 import { asError, hasEndedEarly, isCutByItsTheme, type StoppingRule, type Trial } from "../trial.ts";
 import type { BothBuilds } from "../workers/protocol.ts";
 import { Disputes } from "./disputes.ts";
-import { compareMetrics, MIN_PAIRS, metricsOf, type Pair } from "./metrics.ts";
+import { compareMetrics, MIN_PAIRS, type Pair, pairsOf } from "./metrics.ts";
 import { runLine } from "./run-line.ts";
 import { type Builds, NO_TRIAL, Scenarios, swapOf } from "./scenarios.ts";
 import { Seen } from "./seen.ts";
@@ -236,9 +236,11 @@ export class Comparison {
           isCurrent() ? times(count)(tally) : 0;
       // The run that first showed the observation doesn't count as a repeat.
       const own = runs.own + Number(this.queue.table.resultsOf(scenario, suspect.side).includes(first));
+      // The quickest scenarios go first, so that a budget decides as many suspects as it can.
+      const rank = scenario.isShort ? undefined : sighting.seconds;
       await Promise.all([
-        this.#measure(purpose, scenario, suspect.otherSide, until(runs.other)),
-        this.#measure(purpose, scenario, suspect.side, until(own)),
+        this.#measure(purpose, scenario, suspect.otherSide, until(runs.other), rank),
+        this.#measure(purpose, scenario, suspect.side, until(own), rank),
       ]);
     }
     const { state, observation } = suspect;
@@ -251,9 +253,8 @@ export class Comparison {
     const [{ scenario, first } = {}] = sightings;
     if (side === "old" || !observation.failure || hasManyCauses(observation) || scenario === this.#calm) return;
     if (scenario?.trial === undefined || !first?.run) return;
-    // A run of each build alone comes first, because it decides all old bugs of the trial, and most mixed suspects.
-    const others = ALONE.filter((alone) => alone !== side);
-    await Promise.all(others.map((alone) => this.#measure("confirm", scenario, alone, times(1))));
+    // A run of each build alone decides most mixed suspects, which then need no smaller scenario.
+    if (side === "mixed") await Promise.all(ALONE.map((alone) => this.#measure("confirm", scenario, alone, times(1))));
     // The small scenario of another failure may show this one too.
     const found = () => suspect.sightings.find((one) => one.scenario.isShort)?.scenario;
     const once: StoppingRule = (tally) => (found() || !this.#nextRoundOf(suspect) ? 0 : times(1)(tally));
@@ -276,7 +277,13 @@ export class Comparison {
   }
 
   /** Every run is evidence for all suspects, so each suspect reads its own counts from the table of runs. */
-  async #measure(purpose: Purpose, scenario: Scenario, side: Side, until: StoppingRule): Promise<readonly Trial[]> {
+  async #measure(
+    purpose: Purpose,
+    scenario: Scenario,
+    side: Side,
+    until: StoppingRule,
+    rank?: number,
+  ): Promise<readonly Trial[]> {
     // All trials wait for the test of mixing, so lesser runs mustn't slow it down.
     if (purpose === "difference") await this.#testingMix;
     const isUnseen = (one: Observation) => one.failure && !Object.values(this.seen.by).some((shown) => shown.has(one));
@@ -289,7 +296,7 @@ export class Comparison {
         this.together.refuse(thrown.problems[0]?.message ?? thrown.message);
       return asError(thrown);
     };
-    return resultsOf(this.queue, { purpose, scenario, side, symptom: wasJudged, until, keeps, onRefusal });
+    return resultsOf(this.queue, { purpose, scenario, side, symptom: wasJudged, until, rank, keeps, onRefusal });
   }
 
   #take({ purpose, scenario, side, trial, seconds }: EndedRun): void {
@@ -370,18 +377,8 @@ export class Comparison {
 
   /** The metrics of each run of the old build, with those of the same scenario on the new one. */
   get pairs(): Pair[] {
-    const { table } = this.queue;
-    const own = [this.#calm, this.#timed].map((scenario) => ({ scenario, runs: table.resultsOf(scenario, "new") }));
-    const sampled = (this.sharesChain ? [] : this.#sample).map(({ scenario, first }) => ({
-      scenario,
-      runs: [first, ...table.resultsOf(scenario, "new")],
-    }));
-    return [...own, ...sampled].flatMap(({ scenario, runs }) =>
-      table.resultsOf(scenario, "old").flatMap((other, i) => {
-        const [old, mine] = [metricsOf(other), metricsOf(runs[i])];
-        return old && mine && other.run?.clock === runs[i]?.run?.clock ? { old, new: mine } : [];
-      }),
-    );
+    const own = [this.#calm, this.#timed].map((scenario) => ({ scenario }));
+    return [...own, ...(this.sharesChain ? [] : this.#sample)].flatMap((one) => pairsOf(one, this.queue.table));
   }
 
   get #hasFound(): boolean {

@@ -2,6 +2,7 @@
 
 import { meanOf, squaresOf, studentTail } from "../../core/statistics/student.ts";
 import { NOISE_CHANCE } from "../../report/comparison.ts";
+import type { Scenario, Table } from "../runs/table.ts";
 import { wasJudged } from "../triage/observations.ts";
 import { hasEndedEarly, type Trial } from "../trial.ts";
 
@@ -25,8 +26,20 @@ export interface Pair {
 }
 
 /** Returns the metrics of a run, if it was judged to its end. */
-export function metricsOf(trial: Trial | undefined): Pair["old"] | undefined {
+function metricsOf(trial: Trial | undefined): Pair["old"] | undefined {
   return trial && wasJudged(trial) && !hasEndedEarly(trial) ? trial.run?.observed?.figures : undefined;
+}
+
+/**
+ * Pairs each run of a scenario on the old build with one on the new build.
+ * @param first the trial that began the scenario, which the table lists apart from its repeats
+ */
+export function pairsOf({ scenario, first }: { scenario: Scenario; first?: Trial }, table: Table): Pair[] {
+  const runs = [...(first ? [first] : []), ...table.resultsOf(scenario, "new")];
+  return table.resultsOf(scenario, "old").flatMap((other, i) => {
+    const [old, mine] = [metricsOf(other), metricsOf(runs[i])];
+    return old && mine && other.run?.clock === runs[i]?.run?.clock ? { old, new: mine } : [];
+  });
 }
 
 export const MIN_PAIRS = 4;

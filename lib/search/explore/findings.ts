@@ -7,9 +7,10 @@ import { type Harm, isPrivate } from "../triage/harm.ts";
 import type { LeadResult } from "../triage/lead.ts";
 import { failedToStart } from "../triage/start-failure.ts";
 import { type Bundle, beginsWith, bundlesOf, distanceOf, isSymptomOf } from "../triage/symptoms.ts";
-import { hasEndedEarly, type Trial } from "../trial.ts";
+import type { Trial } from "../trial.ts";
 import { EarlierFindings } from "./earlier-findings.ts";
 import {
+  Company,
   companionsIn,
   type Group,
   hasOtherCrash,
@@ -35,8 +36,7 @@ export class Findings {
   readonly #earlier: EarlierFindings;
   /** The bugs that trials have shown, including those marked with `.fail`. */
   readonly #seen = new Set<string>();
-  /** For each key, the keys that every whole trial with it has shown too. */
-  readonly #alwaysWith = new Map<string, ReadonlySet<string>>();
+  readonly #company = new Company();
   /** For each run, the bug that no earlier run had shown. */
   readonly #openedBy = new WeakMap<Trial, string>();
   #savedRuns: readonly SavedRun[] = [];
@@ -156,17 +156,11 @@ export class Findings {
     });
   }
 
-  /** Returns those of `others` that no whole trial with this key has lacked. */
-  #staying(key: string, others: ReadonlySet<string>): Set<string> {
-    return new Set([...others].filter((other) => this.#alwaysWith.get(key)?.has(other) !== false));
-  }
-
   /** Splits merged findings again if a complete run shows only one of them. */
   #separate(trial: Trial): void {
-    const keys = new Set(hasEndedEarly(trial) ? [] : trial.failures.map(keyOf));
-    for (const key of keys) this.#alwaysWith.set(key, this.#staying(key, keys));
+    this.#company.add(trial);
     const before = this.groups.size;
-    for (const group of this.#all) group.companions &&= this.#staying(keyOf(group.file.failure), group.companions);
+    for (const group of this.#all) group.companions &&= this.#company.steady(group.file.failure, group.companions);
     if (this.groups.size > before) this.#writePages([...this.groups.keys()]);
   }
 
@@ -372,7 +366,7 @@ export class Findings {
     this.#remember(file, isDone, bugOf(file.evidence.failure).replace(APART, ""));
     const { symptoms, failures = [] } = file.evidence;
     if (isFinished(shrunk) && shrunk.rate.failed > 0 && file.written)
-      group.companions = this.#staying(keyOf(file.failure), companionsIn(file.written.document, failures));
+      group.companions = this.#company.steady(file.failure, companionsIn(file.written.document, failures));
     for (const symptom of symptoms) group.symptoms.set(bugOf(symptom), symptom);
     group.symptoms.delete(bugOf(file.failure));
     this.#openStrangers(group);

@@ -7,7 +7,7 @@ import { type FailureFile, isFinished, type PageFacts } from "../store/failure-f
 import { bugOf, type Failure, keyOf } from "../triage/failure.ts";
 import { type Harm, WORST_FIRST } from "../triage/harm.ts";
 import { type Bundle, distanceOf } from "../triage/symptoms.ts";
-import type { Trial } from "../trial.ts";
+import { hasEndedEarly, type Trial } from "../trial.ts";
 import type { Means } from "./context.ts";
 import type { Shrunk } from "./shrinking.ts";
 
@@ -57,9 +57,9 @@ export function worthKeeping<T extends Pick<Sighting, "trial">>(all: readonly T[
 }
 
 /** Estimates what a run on real nodes costs until it shows a failure. */
-function costOf({ topology, durationMs = Infinity }: WrittenDocument, { trace }: Failure): number {
+function costOf({ topology, durationMs }: WrittenDocument, { trace }: Failure): number {
   const { atMs = 0, driveAtMs = 0 } = trace ?? {};
-  return (topology.validators + topology.executors) * Math.max(durationMs, atMs - driveAtMs);
+  return (topology.validators + topology.executors) * Math.max(durationMs ?? Infinity, atMs - driveAtMs);
 }
 
 /** Returns true if another bug has crashed a node in a run. In a repeat, that crash may come before the failure. */
@@ -109,6 +109,23 @@ export function takeStrangers({ file, shrunk, byError, symptoms, kept }: Group, 
  */
 export function companionsIn(small: WrittenDocument, failures: readonly Failure[]): Set<string> {
   return new Set(small.workloads.length > 0 ? failures.map(keyOf) : []);
+}
+
+/** Remembers which bugs have always come together, in the trials that ran to their end. */
+export class Company {
+  readonly #always = new Map<string, ReadonlySet<string>>();
+
+  add(trial: Trial): void {
+    const failures = hasEndedEarly(trial) ? [] : trial.failures;
+    const keys = new Set(failures.map(keyOf));
+    for (const failure of failures) this.#always.set(keyOf(failure), this.steady(failure, keys));
+  }
+
+  /** Returns those of `keys` that no trial with this failure has lacked. */
+  steady(failure: Failure, keys: ReadonlySet<string>): Set<string> {
+    const always = this.#always.get(keyOf(failure));
+    return new Set([...keys].filter((key) => always?.has(key) !== false));
+  }
 }
 
 /**
