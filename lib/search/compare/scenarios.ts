@@ -1,6 +1,7 @@
 /** The scenarios that a comparison adds to those of its search. */
 
 import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
+import { compatibility } from "../../expectations/compatibility.ts";
 import { roster } from "../../plan/topology/topology.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { withOwnWallets } from "../../workloads/traffic/own-wallets.ts";
@@ -17,7 +18,7 @@ import { driveFor, RECONNECT_MS } from "../generate/episodes.ts";
 import { type Planner, resolvedIfValid } from "../generate/planner.ts";
 import type { Space } from "../generate/space.ts";
 import { throughEpochs } from "../generate/themes/settings.ts";
-import { withDrive, withFewFeeNotes, withWallets, withWorkload } from "../generate/themes/theme.ts";
+import { withDrive, withExpectation, withFewFeeNotes, withWallets, withWorkload } from "../generate/themes/theme.ts";
 import type { Side } from "../runs/entries.ts";
 import { idOf, type Scenario } from "../runs/table.ts";
 import { accepting, guesses } from "../shrink/guesses.ts";
@@ -148,14 +149,17 @@ export class Scenarios {
     const pauseMs = this.#timeOf(TURN_BLOCKS) + RECONNECT_MS;
     const upgrade = fixedFault({ kind: "upgrade", to: mine.name, pauseMs, ...options }, atMs);
     const mostDown = targets.length + (given.length > 0 ? chaosOf(plain).maxUnavailable : 0);
-    const driveMs = driveFor([upgrade], plan) + this.#timeOf(TURN_BLOCKS);
+    // The pause begins only once a single node has reconnected, and the run skips a rollback that no longer fits.
+    const driveMs = driveFor([upgrade], plan) + (options.atOnce ? 0 : RECONNECT_MS) + this.#timeOf(TURN_BLOCKS);
     const having = (faults: readonly FixedFault[]) =>
       withDrive(withFaults(plain, [...given, ...faults], mostDown), driveMs);
     // The control run restarts the old build instead, so that a general restart bug isn't blamed on the upgrade.
     const restart = (ms: number) => fixedFault({ kind: "restart", targets }, ms);
     const restarts = [restart(atMs), ...(rollback ? [restart(driveFor([restart(atMs)], plan) + pauseMs)] : [])];
     const control = withDrive(having(restarts), driveFor(restarts, plan));
-    return this.#together(having([upgrade]), control);
+    if (options.atOnce) return this.#together(having([upgrade]), control);
+    // The trials test the exchange of blocks. To test it here too, the plan would pause past the end of the drive.
+    return this.#together(withExpectation(having([upgrade]), compatibility.kind, { minAccepted: 0 }), control);
   }
 
   /**

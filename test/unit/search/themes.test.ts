@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { must } from "../../../lib/core/errors.ts";
 import { epochSlots } from "../../../lib/model/node/chain-definition.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
+import { Scenarios } from "../../../lib/search/compare/scenarios.ts";
 import { calmNetwork } from "../../../lib/search/explore/subject.ts";
 import { actionsOf } from "../../../lib/search/generate/actions.ts";
 import { chaosOf, documentOf, faultsOf } from "../../../lib/search/generate/document.ts";
@@ -157,6 +158,18 @@ test("a search's first round covers every short theme, flaw, fault and operation
     ["count-burst"],
   );
   assert.ok(documents.every(({ expectations }) => expectations.every(({ kind }) => kind !== "liveness")));
+});
+
+test("an upgrade within a trial on logos nodes leaves time for its rollback", () => {
+  const { logos, inRealTime } = forRealNodes();
+  const builds = { old: { name: "old", nodes: [] }, new: { name: "new", nodes: [], mayBeTwin: true } } as const;
+  const { document } = drawScenario(inRealTime, { family: "1", trial: "1" }, logos, ["payments"]);
+  const short = { ...document, durationMs: 30_000 };
+  const job = new Scenarios(inRealTime, builds, logos).upgradeWithin(short)?.jobFor("mixed", 1);
+  assert.equal(job?.type, "document");
+  const { plan } = logos.resolve({ ...job.document, programs: [builds.old, builds.new] });
+  // The drive was computed for the written pause, so a longer one would push the rollback past its end.
+  assert.deepEqual(chaosOf(plan).faults, chaosOf(job.document).faults);
 });
 
 test("all of a search's first trials can be generated for logos nodes, with time to reconnect between faults (slow)", () => {
