@@ -295,19 +295,21 @@ describe("a network that up starts for a command", { concurrency: 2 }, () => {
       );
     }));
 
-  it("the report has a failed command's last output, without the secret", async (t) => {
-    const cwd = scratch(t);
-    const line = 'echo "expected $((5 + 5)), got 0"; echo "$NOMOS_CONTROL" > /dev/stderr; exit 1';
-    const { code, stdout, stderr } = await withCommand(t, cwd, line, network("", 1), "--seed", "7").finished;
-    assert.deepEqual([code, stdout], [1, "expected 10, got 0\n"]);
-    assert.match(stderr, /^ {2}again +nomos-run up net.scenario.ts --seed 7 -- sh -c 'set -e/m);
-    assert.match(stderr, /^FAILED .*: the command failed/m);
-    assert.doesNotMatch(stderr, /step 1/);
-    const folder = latestRun(cwd);
-    assert.deepEqual(filesWith(folder, "expected 10, got 0").sort(), ["events.ndjson", "report.html", "run.json"]);
-    assert.deepEqual(filesWith(folder, /^http:\S+\/(\w{48})$/m.exec(stderr)?.[1] ?? assert.fail(stderr)), []);
-    assert.deepEqual(filesWith(folder, "5 + 5"), [], "the command's arguments may have secrets");
-  });
+  it("the report has a failed command's last output, without the secret", (t) =>
+    undisturbed(t, async (cwd) => {
+      const line = 'echo "expected $((5 + 5)), got 0"; echo "$NOMOS_CONTROL" > /dev/stderr; exit 1';
+      const { code, stdout, stderr } = await withCommand(t, cwd, line, network("", 1), "--seed", "7").finished;
+      assert.deepEqual([code, stdout], [1, "expected 10, got 0\n"]);
+      assert.match(stderr, /^ {2}again +nomos-run up net.scenario.ts --seed 7 -- sh -c 'set -e/m);
+      const folder = latestRun(cwd);
+      // The exit code is the command's own, so only the verdict shows whether the machine disturbed the run.
+      assert.equal(readReport(folder).verdict, "failed", stderr);
+      assert.match(stderr, /^FAILED .*: the command failed/m);
+      assert.doesNotMatch(stderr, /step 1/);
+      assert.deepEqual(filesWith(folder, "expected 10, got 0").sort(), ["events.ndjson", "report.html", "run.json"]);
+      assert.deepEqual(filesWith(folder, /^http:\S+\/(\w{48})$/m.exec(stderr)?.[1] ?? assert.fail(stderr)), []);
+      assert.deepEqual(filesWith(folder, "5 + 5"), [], "the command's arguments may have secrets");
+    }));
 
   it("skip moves the nodes' clocks, but up's command keeps real time", { skip: process.platform !== "linux" }, (t) =>
     undisturbed(t, async (cwd) => {
