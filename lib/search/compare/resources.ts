@@ -17,12 +17,16 @@ interface Resource {
   of(usage: Usage): number;
   /** The difference that healthy nodes of one build may have, in addition to `FACTOR`. */
   readonly slack: number;
+  /** Set if the allocator's luck decides a part of this resource, in proportion to the data that a node handles. */
+  readonly hasBuffers?: true;
   /** Set if a higher use of this resource means a leak, which eventually crashes a node. */
   readonly fails?: true;
 }
 
 const MIB = 2 ** 20;
 const FACTOR = 1.25;
+/** A node copies a message about this often before it stores it, and its allocator may keep or return each buffer. */
+const COPIES = 4;
 
 const level =
   (field: keyof ProcessUsage, unit = 1) =>
@@ -35,10 +39,10 @@ const gain =
 
 const RESOURCES: readonly Resource[] = [
   { name: "CPU time", unit: " s", of: gain("cpuSeconds"), slack: 0.5 },
-  { name: "memory", unit: " MiB", of: level("privateBytes", MIB), slack: 32 },
+  { name: "memory", unit: " MiB", of: level("privateBytes", MIB), slack: 32, hasBuffers: true },
   { name: "open files", unit: "", of: level("openFiles"), slack: 16 },
   { name: "threads", unit: "", of: level("threads"), slack: 8 },
-  { name: "growth of memory", unit: " MiB", of: gain("privateBytes", MIB), slack: 8 },
+  { name: "growth of memory", unit: " MiB", of: gain("privateBytes", MIB), slack: 8, hasBuffers: true },
   { name: "growth of disk", unit: " MiB", of: gain("diskBytes", MIB), slack: 0.25 },
   { name: "growth of open files", unit: "", of: gain("openFiles"), slack: 16, fails: true },
   { name: "growth of threads", unit: "", of: gain("threads"), slack: 12, fails: true },
@@ -46,10 +50,12 @@ const RESOURCES: readonly Resource[] = [
 
 /** Returns the resources of which every new node has used clearly more than every old one. */
 export function costlierIn(usages: readonly Usage[]): Disagreement[] {
-  return RESOURCES.flatMap(({ name, unit, of, slack, fails = false }) => {
+  return RESOURCES.flatMap(({ name, unit, of, slack, hasBuffers, fails = false }) => {
     const sorted = usages.filter((usage) => !Number.isNaN(of(usage))).sort((a, b) => of(a) - of(b));
     const [old, mine] = [sorted.findLast(({ isNew }) => !isNew), sorted.find(({ isNew }) => isNew)];
-    if (!old || !mine || of(mine) <= FACTOR * of(old) + slack) return [];
+    if (!old || !mine) return [];
+    const buffers = hasBuffers ? COPIES * (gain("diskBytes", MIB)(old) || 0) : 0;
+    if (of(mine) <= FACTOR * of(old) + slack + buffers) return [];
     const shown = (usage: Usage) => Number(of(usage).toPrecision(3)) + unit;
     const [nodes, values] = [
       [old.node, mine.node],

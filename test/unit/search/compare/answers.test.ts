@@ -103,6 +103,20 @@ test("a new build counts as leaking files only if each of its nodes opens many m
   assert.deepEqual([leaks(33, 70, 34), leaks(70, 70, 72), leaks(70, 33, 33)], [[], [], []]);
 });
 
+test("a new build's memory may grow more than the old one's by the buffers of the data that the nodes stored", () => {
+  const before = { cpuSeconds: 0, residentBytes: 0, privateBytes: 0, diskBytes: 0 };
+  const costlier = (storedMiB: number, ...grownMiB: number[]) =>
+    costlierIn(
+      grownMiB.map((grown, i): Usage => {
+        const after = { ...before, privateBytes: grown * 2 ** 20, diskBytes: storedMiB * 2 ** 20 };
+        return { node: `n${i}`, isNew: i > 0, before, after };
+      }),
+    ).map(({ subject }) => subject);
+  assert.deepEqual(costlier(6, 9, 36, 38), []);
+  assert.deepEqual(costlier(1, 9, 36, 38), ["growth of memory"]);
+  assert.deepEqual(costlier(6, 9, 90, 92), ["memory", "growth of memory"]);
+});
+
 test("a mixed network gives most stake and faults to the new build, or to the old if the builds are swapped", () => {
   const builds = { old: { name: "old", nodes: [] }, new: { name: "new", nodes: [] } };
   const newNodes = (firstStake: number, targets: string[], isSwapped = false) => {
