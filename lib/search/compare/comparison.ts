@@ -262,7 +262,9 @@ export class Comparison {
       await this.#measure("confirm", small, side, once);
     // Run the small scenario again, because a suspect prefers a scenario in which its failure has repeated.
     const small = found();
-    if (small && this.#nextRoundOf(suspect)) await this.#measure("confirm", small, side, times(2));
+    if (!small || !this.#nextRoundOf(suspect)) return;
+    const run = (on: Side, count: number) => this.#measure("confirm", small, on, times(count));
+    await Promise.all([run(side, 2), run("old", 1)]);
   }
 
   #nextRoundOf(suspect: Suspect): Round | null {

@@ -156,7 +156,7 @@ export class Together {
     const [first] = breaks;
     const evidence = first && breakIn(first);
     if (!evidence || breaks.length < BREAKING_RUNS) {
-      const why = evidence ?? runs.at(-1)?.why ?? "the budget ended before it was tried";
+      const why = evidence ?? runs.at(-1)?.why ?? "the search ended before it was tried";
       return { is: "open", why, next: runs.length < MAX_RUNS ? "mixed" : null };
     }
     if (controls.some((control) => failsAlike(control, first)))
