@@ -28,6 +28,7 @@ export interface Observed {
     readonly version: string;
     readonly sha256?: string | undefined;
     readonly genesisDigest?: string | undefined;
+    readonly scriptFolder?: string | undefined;
   } | null;
   /** The code of the first error that ended the run. */
   readonly error: string | null;
@@ -39,4 +40,9 @@ export interface Observed {
   readonly compared: number;
   /** The metrics that vary from run to run, by name. */
   readonly figures: Readonly<Record<string, number>>;
+}
+
+export function isSameBuild(a: Observed["build"] | undefined, b: Observed["build"] | undefined): boolean {
+  const fields = ["sha256", "genesisDigest", "scriptFolder"] as const;
+  return a?.sha256 !== undefined && fields.every((field) => a[field] === b?.[field]);
 }

@@ -9,14 +9,19 @@ const LINE_BYTES = 256;
 /** `env` looks here if it has no PATH. */
 const DEFAULT_PATH = "/bin:/usr/bin";
 
+/** Returns what follows `#!` in a file's first line; undefined if the file is no script. */
+export function interpreterLine(path: string): string | undefined {
+  const bytes = Buffer.alloc(LINE_BYTES);
+  const start = ifRegular(path, (file) => bytes.toString("utf8", 0, readSync(file, bytes))) ?? "";
+  return /^#!([^\n]*)/.exec(start)?.[1];
+}
+
 /**
  * Explains why a script's `#!` line prevents its start; null if the line is fine. The system's own error blames the
  * script instead of the interpreter.
  */
 export function interpreterProblem(script: string): { readonly why: string; readonly hint: string } | null {
-  const bytes = Buffer.alloc(LINE_BYTES);
-  const start = ifRegular(script, (file) => bytes.toString("utf8", 0, readSync(file, bytes))) ?? "";
-  const [, line] = /^#!([^\n]*)/.exec(start) ?? [];
+  const line = interpreterLine(script);
   if (line === undefined) return null;
   const [program = "", argument = ""] = line.trim().split(/\s+/);
   const problem = (what: string, hint: string) => ({

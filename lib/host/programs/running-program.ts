@@ -1,5 +1,6 @@
 import { readlinkSync } from "node:fs";
 import { stat } from "node:fs/promises";
+import { dirname } from "node:path";
 import { systemCode } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { ProcessObservation } from "../../model/backend/cluster.ts";
@@ -8,6 +9,7 @@ import { checkedDigest } from "../files/file-digest.ts";
 import { readProc } from "../processes/process-table.ts";
 import { selfCommand } from "../runtime/self.ts";
 import { linuxProgram } from "./elf.ts";
+import { interpreterLine } from "./interpreter.ts";
 
 const digests = new Map<string, Promise<string>>();
 
@@ -19,6 +21,12 @@ export async function programDigest(path: string): Promise<string> {
     digests.delete(key);
     throw thrown;
   });
+}
+
+/** Returns what tells a program on this machine from another one. */
+export async function programIdentity(path: string): Promise<{ sha256: string; scriptFolder?: string }> {
+  const sha256 = await programDigest(path);
+  return interpreterLine(path) === undefined ? { sha256 } : { sha256, scriptFolder: dirname(path) };
 }
 
 /**

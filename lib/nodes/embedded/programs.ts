@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import * as v from "valibot";
 import { CodedError } from "../../core/errors.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
-import { programDigest } from "../../host/programs/running-program.ts";
+import { programDigest, programIdentity } from "../../host/programs/running-program.ts";
 import { BUILD } from "../../host/runtime/build-stamp.ts";
 import { insideExecutable, selfCommand } from "../../host/runtime/self.ts";
 import type { PreparedProgram } from "../../model/node/node-program.ts";
@@ -33,7 +33,7 @@ export async function findEmbedded({ name, source }: PlannedProgram): Promise<Pr
   const line = await versionOf(path, askProgram(path, undefined, {}), { name: "nomos-run", givePath });
   // Keep only the version and the build. The rest of the line names the platform and the runtime.
   const version = /^\S+( \(.*?\))?/.exec(line)?.[0] ?? line;
-  return { build: { name, version, sha256: await programDigest(path) }, executable: { path } };
+  return { build: { name, version, ...(await programIdentity(path)) }, executable: { path } };
 }
 
 /** Nodes that differ in one of these fields refuse each other's blocks. */

@@ -11,7 +11,7 @@ import { projectOf, runLabels } from "../../host/docker/runs/labels.ts";
 import { withoutProfile } from "../../host/line-counts/counting-program.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { askTool, type ToolAnswer } from "../../host/programs/ask-tool.ts";
-import { programDigest } from "../../host/programs/running-program.ts";
+import { programIdentity } from "../../host/programs/running-program.ts";
 import type { RenderedFile, RunInImage } from "../../model/node/node-program.ts";
 
 /** The timeout for one call. It is long because the program loads its proving keys first. */
@@ -53,8 +53,8 @@ export async function checksumOf(
   path: string,
   image: NodeImage | undefined,
   env: Variables,
-): Promise<{ sha256?: string }> {
-  if (!image) return { sha256: await programDigest(path) };
+): Promise<{ sha256?: string; scriptFolder?: string }> {
+  if (!image) return await programIdentity(path);
   const run = image.run ?? dockerRunner(image.runId, env);
   const { imageId } = await run(image.name, path, ["--version"], []);
   const sha256 = imageId?.match(/[\da-f]{64}$/)?.[0];

@@ -33,9 +33,10 @@ export function checkPrograms(context: CheckContext): ValidationError[] {
 /** Refuses programs whose files have different names, but the same bytes. */
 export function checkBuilds({ programs = [] }: Plan, found: readonly PreparedProgram[] = []): ValidationError[] {
   return checkDistinct(programs, ({ name }) => {
-    const { sha256, genesisDigest } = found.find(({ build }) => build.name === name)?.build ?? {};
+    const { sha256, genesisDigest, scriptFolder } = found.find(({ build }) => build.name === name)?.build ?? {};
     const inputs = genesisDigest ? ` and genesis inputs (${genesisDigest})` : "";
-    return sha256 && `the same bytes (SHA-256 ${sha256})${inputs}`;
+    const place = scriptFolder ? `, in ${scriptFolder}` : "";
+    return sha256 && `the same bytes (SHA-256 ${sha256})${inputs}${place}`;
   });
 }
 

@@ -11,7 +11,7 @@ import { RefusedPlan } from "../../plan/written.ts";
 import type { Findings } from "../explore/findings.ts";
 import { type FindingsOptions, type SavedRun, savedRun } from "../explore/saved-scenarios.ts";
 import type { Space } from "../generate/space.ts";
-import type { Observed } from "../observed.ts";
+import { isSameBuild, type Observed } from "../observed.ts";
 import type { Purpose, Side } from "../runs/entries.ts";
 import { resultsOf, times } from "../runs/measure.ts";
 import type { Queue } from "../runs/queue.ts";
@@ -157,8 +157,7 @@ export class Comparison {
   }
 
   get isSameFile(): boolean {
-    const { old, new: mine } = this.identities;
-    return old?.sha256 !== undefined && old.sha256 === mine?.sha256 && old.genesisDigest === mine.genesisDigest;
+    return isSameBuild(this.identities.old, this.identities.new);
   }
 
   /** False if the builds can't share a network, so that each must run alone. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { writeStandIn } from "../../support/planted-builds.ts";
@@ -72,6 +72,18 @@ describe("explore --against", { concurrency: 2 }, () => {
     const joined = await nomosRun(t, ["summary"], { cwd });
     assert.deepEqual([shard.code, joined.code], [0, 0], shard.stdout + shard.stderr + joined.stdout);
     assert.match(joined.stdout, /PASSED +nothing new, and both builds are the same file; 1 in both/);
+  });
+
+  it("explore --against doesn't take two wrapper scripts for one build because they have the same text", async (t) => {
+    const { cwd } = project(t);
+    for (const side of ["a", "b"]) {
+      mkdirSync(join(cwd, side));
+      writeStandIn(join(cwd, side, "real"), {});
+      writeFileSync(join(cwd, side, "node"), '#!/bin/sh\nexec "$(dirname "$0")/real" "$@"\n', { mode: 0o755 });
+    }
+    const flags = ["--node-bin", "a/node", "--against", "b/node", "--trials", "1", "--shard", "2/2", "--json"];
+    const { stdout } = await nomosRun(t, ["explore", "one.scenario.ts", ...flags], { cwd });
+    assert.equal(JSON.parse(stdout).comparison.isSameFile, false, stdout);
   });
 
   it("explore --against ends with a coded error before any trial if it can't compare the builds", async (t) => {
