@@ -33,6 +33,7 @@ import { asError, hasEndedEarly, isCutByItsTheme, type StoppingRule, type Trial 
 import type { BothBuilds } from "../workers/protocol.ts";
 import { Disputes } from "./disputes.ts";
 import { compareMetrics, MIN_PAIRS, type Pair, pairsOf } from "./metrics.ts";
+import { rankOfRound } from "./rounds.ts";
 import { runLine } from "./run-line.ts";
 import { type Builds, NO_TRIAL, Scenarios, swapOf } from "./scenarios.ts";
 import { Seen } from "./seen.ts";
@@ -235,8 +236,7 @@ export class Comparison {
           isCurrent() ? times(count)(tally) : 0;
       // The run that first showed the observation doesn't count as a repeat.
       const own = runs.own + Number(this.queue.table.resultsOf(scenario, suspect.side).includes(first));
-      // The quickest scenarios go first, so that a budget decides as many suspects as it can.
-      const rank = scenario.isShort ? undefined : sighting.seconds;
+      const rank = rankOfRound(sighting.seconds, runs.own + runs.other);
       await Promise.all([
         this.#measure(purpose, scenario, suspect.otherSide, until(runs.other), rank),
         this.#measure(purpose, scenario, suspect.side, until(own), rank),
@@ -255,14 +255,15 @@ export class Comparison {
     // A run of each build alone decides most mixed suspects, which then need no smaller scenario.
     if (side === "mixed") await Promise.all(ALONE.map((alone) => this.#measure("confirm", scenario, alone, times(1))));
     // The small scenario of another failure may show this one too.
-    const found = () => suspect.sightings.find((one) => one.scenario.isShort)?.scenario;
+    const found = () => suspect.sightings.find((one) => one.scenario.isShort);
     const once: StoppingRule = (tally) => (found() || !this.#nextRoundOf(suspect) ? 0 : times(1)(tally));
     for (const small of this.#scenarios.smaller(first.run.document, observation.failure, scenario.trial))
       await this.#measure("confirm", small, side, once);
     // Run the small scenario again, because a suspect prefers a scenario in which its failure has repeated.
     const small = found();
     if (!small || !this.#nextRoundOf(suspect)) return;
-    const run = (on: Side, count: number) => this.#measure("confirm", small, on, times(count));
+    const rank = rankOfRound(small.seconds);
+    const run = (on: Side, count: number) => this.#measure("confirm", small.scenario, on, times(count), rank);
     await Promise.all([run(side, 2), run("old", 1)]);
   }
 

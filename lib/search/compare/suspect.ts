@@ -15,6 +15,7 @@ import {
 } from "../triage/observations.ts";
 import { type Trial, tallyOf } from "../trial.ts";
 import { type Counts, isBeyondChance, MAX_CHANCE } from "./chance.ts";
+import { ROUNDS } from "./rounds.ts";
 
 /** The states of an entry. If shards disagree, the one listed first wins. `unconfirmed` means too few runs showed it. */
 export const STATES = [
@@ -65,8 +66,6 @@ export interface Round {
   readonly runs: Test["tries"];
 }
 
-/** The numbers of runs on each side after which the counts are looked at. Four can prove a bug. */
-const ROUNDS = [4, 5, 6, 10, 15, 22, 30];
 /** A difference that is no failure is left unconfirmed after this many runs of each build. */
 const MAX_RUNS_OF_DIFFERENCE = 6;
 /** A build that had no chance to show an observation in this many runs probably can't run the scenario. */

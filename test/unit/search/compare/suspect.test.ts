@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { getOrMake } from "../../../../lib/core/get-or-make.ts";
 import { randomStream } from "../../../../lib/core/random.ts";
+import { rankOfRound } from "../../../../lib/search/compare/rounds.ts";
 import { type FirstRun, keyOf, Suspect } from "../../../../lib/search/compare/suspect.ts";
 import { Together, WAYS, type Way } from "../../../../lib/search/compare/together.ts";
 import type { Side } from "../../../../lib/search/runs/entries.ts";
@@ -395,4 +396,12 @@ test("missed blocks are no incompatibility if a bug of the old build breaks a no
   const stateWith = (control: () => Trial) =>
     decided((side) => (side === "old" ? control() : broken()), broken, { side: "mixed" }).state;
   assert.deepEqual([stateWith(bug), stateWith(clean)], ["in both", "new"]);
+});
+
+test("a suspect's first proof goes before a quicker suspect's tenth repeat, and a very slow one goes last", () => {
+  const inOrder = [rankOfRound(10, 8), rankOfRound(54, 1), rankOfRound(18, 20), rankOfRound(220, 1)];
+  assert.deepEqual(
+    inOrder,
+    inOrder.toSorted((a, b) => a - b),
+  );
 });
