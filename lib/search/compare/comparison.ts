@@ -35,7 +35,7 @@ import { Disputes } from "./disputes.ts";
 import { compareMetrics, MIN_PAIRS, type Pair, pairsOf } from "./metrics.ts";
 import { rankOfRound } from "./rounds.ts";
 import { runLine } from "./run-line.ts";
-import { type Builds, NO_TRIAL, Scenarios, swapOf } from "./scenarios.ts";
+import { ALONE, type Builds, NO_TRIAL, Scenarios, swapOf } from "./scenarios.ts";
 import { Seen } from "./seen.ts";
 import { type Background, type FirstRun, isSaved, keyOf, provesNewBug, type Round, Suspect } from "./suspect.ts";
 import { Together, WAYS } from "./together.ts";
@@ -61,7 +61,6 @@ const MAX_SAMPLED = 11;
 const UPGRADE_EVERY = 6;
 /** Each build is timed up to this often, while a metric seems to have changed. */
 const MAX_PAIRS = 8;
-const ALONE = ["old", "new"] as const;
 
 export class Comparison {
   readonly builds: Builds;

@@ -34,6 +34,8 @@ export type Builds = BothBuilds["builds"];
 const WALLETS = 12;
 /** The trial number for findings from the comparison's own scenarios. */
 export const NO_TRIAL = 0;
+/** The sides on which one build runs without the other. */
+export const ALONE = ["old", "new"] as const;
 const FEW_NODES = 3;
 const CALM_BLOCKS = 10;
 /** A mixed network runs for this many blocks, so that each build makes enough of them for the check `compatibility`. */
