@@ -66,7 +66,8 @@ export class FirstRound {
     this.#due.delete(number);
     const hadOtherTrouble = due.hadOtherTrouble || !spoiling;
     // No budget gets these themes past the failure, so the failure decides the verdict.
-    if (spoiling === "always" || (due.retries === 0 && !hadOtherTrouble))
+    // In a mix of themes, the failure may have come from one while another had no effect.
+    if ((spoiling === "always" && due.mix.length === 1) || (due.retries === 0 && !hadOtherTrouble))
       for (const theme of due.mix) this.#spoilt.add(theme);
     else if (due.retries > 0 && due.mix.some((theme) => this.#untried.has(theme)))
       this.#again.push({ ...due, retries: due.retries - 1, hadOtherTrouble });

@@ -47,6 +47,13 @@ test("a theme is spoilt, and doesn't wait for a larger budget, only if a failure
   assert.deepEqual(endingWith(undefined, "this time", "this time"), { spoilt: [], untried: ["bursts"] });
 });
 
+test("a mix of themes is tried again if only one of them took effect and broke a rule", () => {
+  const round = new FirstRound([["bursts", "channels"]], WHOLE);
+  round.begin(1);
+  round.end(1, [], "always");
+  assert.deepEqual([round.spoilt, round.begin(2)], [[], ["bursts", "channels"]]);
+});
+
 test("each shard of a search is responsible only for its own part of the first round", () => {
   const parts = [1, 2].map((index) => new FirstRound(MIXES, { index, count: 2 }).untried(1, 1)?.themes);
   assert.deepEqual(parts, [["payments", "channels", "blend"], ["bursts"]]);
