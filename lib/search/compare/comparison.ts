@@ -13,7 +13,7 @@ import { type FindingsOptions, type SavedRun, savedRun } from "../explore/saved-
 import type { Space } from "../generate/space.ts";
 import { isSameBuild, type Observed } from "../observed.ts";
 import type { Purpose, Side } from "../runs/entries.ts";
-import { resultsOf, times } from "../runs/measure.ts";
+import { resultsOf, times, timesWhile } from "../runs/measure.ts";
 import type { Queue } from "../runs/queue.ts";
 import type { EndedRun, Scenario } from "../runs/table.ts";
 import type { Failure } from "../triage/failure.ts";
@@ -188,13 +188,13 @@ export class Comparison {
     queue.spawn(Promise.all([this.#testingMix, this.#testingUpgrades]));
   }
 
-  #compareSaved({ path, trial, bugs }: SavedRun): void {
+  #compareSaved({ path, trial, bugs, seconds = 0 }: SavedRun): void {
     const clock = trial.run && !trial.run.clock && ({ isInRealTime: true } as const);
     const scenario = {
       ...this.#scenarios.of({ type: "file", file: this.#options.session.shown(path), round: 1, ...clock }),
       renamed: (ran: Trial) => savedRun(path, ran, this.#options).trial,
     };
-    this.#observe({ scenario, first: trial, seconds: 0 }, "new");
+    this.#observe({ scenario, first: trial, seconds }, "new");
     const subjects = trial.failures.map((failure) => findingOf(failure).subject);
     // If the saved file no longer shows its bug, run it on the old build to confirm that the new build fixed it.
     if (bugs.some((bug) => !subjects.includes(findingNamed(bug).subject)))
@@ -225,20 +225,16 @@ export class Comparison {
     ) {
       const { sighting, purpose, runs } = round;
       const { scenario, first } = sighting;
+      const rank = rankOfRound(sighting.seconds, runs.own + runs.other);
       // A run of the new build alone shows which build causes the failure, and provides the finding's scenario file.
       if (suspect.side === "mixed" && suspect.observation.failure && scenario.trial !== undefined)
-        await Promise.all(ALONE.map((side) => this.#measure(purpose, scenario, side, times(1))));
+        await Promise.all(ALONE.map((side) => this.#measure(purpose, scenario, side, times(1), rank)));
       const isCurrent = (now = this.#nextRoundOf(suspect)) => now?.sighting === sighting && now.purpose === purpose;
-      const until =
-        (count: number): StoppingRule =>
-        (tally) =>
-          isCurrent() ? times(count)(tally) : 0;
       // The run that first showed the observation doesn't count as a repeat.
       const own = runs.own + Number(this.queue.table.resultsOf(scenario, suspect.side).includes(first));
-      const rank = rankOfRound(sighting.seconds, runs.own + runs.other);
       await Promise.all([
-        this.#measure(purpose, scenario, suspect.otherSide, until(runs.other), rank),
-        this.#measure(purpose, scenario, suspect.side, until(own), rank),
+        this.#measure(purpose, scenario, suspect.otherSide, timesWhile(runs.other, isCurrent), rank),
+        this.#measure(purpose, scenario, suspect.side, timesWhile(own, isCurrent), rank),
       ]);
     }
     const { state, observation } = suspect;
@@ -255,14 +251,15 @@ export class Comparison {
     if (side === "mixed") await Promise.all(ALONE.map((alone) => this.#measure("confirm", scenario, alone, times(1))));
     // The small scenario of another failure may show this one too.
     const found = () => suspect.sightings.find((one) => one.scenario.isShort);
-    const once: StoppingRule = (tally) => (found() || !this.#nextRoundOf(suspect) ? 0 : times(1)(tally));
+    const once = timesWhile(1, () => !found() && this.#nextRoundOf(suspect) !== null);
     for (const small of this.#scenarios.smaller(first.run.document, observation.failure, scenario.trial))
       await this.#measure("confirm", small, side, once);
     // Run the small scenario again, because a suspect prefers a scenario in which its failure has repeated.
     const small = found();
-    if (!small || !this.#nextRoundOf(suspect)) return;
-    const rank = rankOfRound(small.seconds);
-    const run = (on: Side, count: number) => this.#measure("confirm", small.scenario, on, times(count), rank);
+    if (!small) return;
+    const isWanted = (round = this.#nextRoundOf(suspect)) => round !== null && round.sighting.seconds >= small.seconds;
+    const run = (on: Side, count: number) =>
+      this.#measure("confirm", small.scenario, on, timesWhile(count, isWanted), rankOfRound(small.seconds));
     await Promise.all([run(side, 2), run("old", 1)]);
   }
 

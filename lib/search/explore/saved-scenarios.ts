@@ -41,6 +41,8 @@ export interface SavedRun {
   /** The bugs that the file's `.fail` mark covers. */
   readonly known: readonly string[];
   readonly state?: SavedState;
+  /** The length of the run. */
+  readonly seconds?: number | undefined;
   /** Says why the run proves nothing about the bug. The text follows the name of the file. */
   readonly doubt?: string;
 }
@@ -72,7 +74,8 @@ async function runSaved(path: string, options: FindingsOptions, queue: Queue, he
     const onRefusal = (thrown: unknown) => (refused = refusedRun(path, thrown, options)).trial;
     const scenario = { id: idOf([one, attempt(() => readFileSync(path, "utf8"))]), jobFor: () => one };
     const trial = await queue.run("saved", { job: one, side: "new", scenario, keeps: () => true, onRefusal });
-    return refused ?? savedRun(path, heedsMarks ? trial : { ...trial, expectedFailure: undefined }, options);
+    const run = refused ?? savedRun(path, heedsMarks ? trial : { ...trial, expectedFailure: undefined }, options);
+    return { ...run, seconds: queue.table.rows.findLast((row) => row.scenario === scenario.id)?.seconds };
   };
   const run = await make(job);
   const { trial, bugs } = run;

@@ -64,6 +64,12 @@ export const times =
   ({ tries }) =>
     count - tries;
 
+/** Like `times`, but asks for no more runs once they aren't wanted. */
+export const timesWhile =
+  (count: number, isWanted: () => boolean): StoppingRule =>
+  (tally) =>
+    isWanted() ? times(count)(tally) : 0;
+
 /** Returns the results of a measurement's runs, for a caller that needs more than their tally. */
 export async function resultsOf(queue: Queue, measurement: Measurement): Promise<readonly Trial[]> {
   await measure(queue, measurement);

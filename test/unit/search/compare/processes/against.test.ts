@@ -314,7 +314,9 @@ test("a saved scenario whose own settings break the old build excuses no other s
   const { saved } = (await compare(HARMLESS, HEALTHY, { settles: false })).search.options;
   mkdirSync(saved, { recursive: true });
   const file = writeBuggy(saved, { kind: "panic-in-task" }, 3, '.withRunDuration("30s")');
-  assert.deepEqual((await compare(HARMLESS, HEALTHY, SECOND_SHARD)).names, { "in both": [PANIC] });
+  const { names, comparison } = await compare(HARMLESS, HEALTHY, SECOND_SHARD);
+  assert.deepEqual(names, { "in both": [PANIC] });
+  assert.ok(comparison.suspects[0]?.sightings[0]?.seconds, "a run without a length would go before all others");
   assert.deepEqual((await compare(buggy("panic-in-task"), HEALTHY, SECOND_SHARD)).names, { new: [PANIC] });
   rmSync(join(saved, file));
   assert.equal((await compare(buggy("panic-in-task"), HEALTHY, { settles: false })).names["in both"], undefined);
