@@ -28,7 +28,7 @@ export interface Observed {
     readonly version: string;
     readonly sha256?: string | undefined;
     readonly genesisDigest?: string | undefined;
-    readonly scriptFolder?: string | undefined;
+    readonly scriptPath?: string | undefined;
   } | null;
   /** The code of the first error that ended the run. */
   readonly error: string | null;
@@ -43,6 +43,6 @@ export interface Observed {
 }
 
 export function isSameBuild(a: Observed["build"] | undefined, b: Observed["build"] | undefined): boolean {
-  const fields = ["sha256", "genesisDigest", "scriptFolder"] as const;
+  const fields = ["sha256", "genesisDigest", "scriptPath"] as const;
   return a?.sha256 !== undefined && fields.every((field) => a[field] === b?.[field]);
 }

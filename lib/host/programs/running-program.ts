@@ -1,6 +1,5 @@
 import { readlinkSync } from "node:fs";
 import { stat } from "node:fs/promises";
-import { dirname } from "node:path";
 import { systemCode } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { ProcessObservation } from "../../model/backend/cluster.ts";
@@ -24,9 +23,9 @@ export async function programDigest(path: string): Promise<string> {
 }
 
 /** Returns what tells a program on this machine from another one. */
-export async function programIdentity(path: string): Promise<{ sha256: string; scriptFolder?: string }> {
+export async function programIdentity(path: string): Promise<{ sha256: string; scriptPath?: string }> {
   const sha256 = await programDigest(path);
-  return interpreterLine(path) === undefined ? { sha256 } : { sha256, scriptFolder: dirname(path) };
+  return interpreterLine(path) === undefined ? { sha256 } : { sha256, scriptPath: path };
 }
 
 /**

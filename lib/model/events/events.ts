@@ -21,8 +21,8 @@ const programBuild = v.object({
   sha256: v.optional(v.string()),
   /** The digest of the genesis tool and its inputs. Set if the tool of a node's checkout makes the genesis. */
   genesisDigest: v.optional(v.string()),
-  /** Set for a script. Copies in two folders can start different programs, although they have one checksum. */
-  scriptFolder: v.optional(v.string()),
+  /** Set for a script. Two copies can start different programs, although they have one checksum. */
+  scriptPath: v.optional(v.string()),
   isUntried: v.optional(v.boolean()),
 });
 /** A named program, its version, and the checksum of its file or image. A simulation has no checksum. */

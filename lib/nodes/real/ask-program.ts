@@ -53,7 +53,7 @@ export async function checksumOf(
   path: string,
   image: NodeImage | undefined,
   env: Variables,
-): Promise<{ sha256?: string; scriptFolder?: string }> {
+): Promise<{ sha256?: string; scriptPath?: string }> {
   if (!image) return await programIdentity(path);
   const run = image.run ?? dockerRunner(image.runId, env);
   const { imageId } = await run(image.name, path, ["--version"], []);

@@ -33,9 +33,9 @@ export function checkPrograms(context: CheckContext): ValidationError[] {
 /** Refuses programs whose files have different names, but the same bytes. */
 export function checkBuilds({ programs = [] }: Plan, found: readonly PreparedProgram[] = []): ValidationError[] {
   return checkDistinct(programs, ({ name }) => {
-    const { sha256, genesisDigest, scriptFolder } = found.find(({ build }) => build.name === name)?.build ?? {};
+    const { sha256, genesisDigest, scriptPath } = found.find(({ build }) => build.name === name)?.build ?? {};
     const inputs = genesisDigest ? ` and genesis inputs (${genesisDigest})` : "";
-    const place = scriptFolder ? `, in ${scriptFolder}` : "";
+    const place = scriptPath ? `, from ${scriptPath}` : "";
     return sha256 && `the same bytes (SHA-256 ${sha256})${inputs}${place}`;
   });
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { writeStandIn } from "../../support/planted-builds.ts";
@@ -68,7 +68,7 @@ describe("explore --against", { concurrency: 2 }, () => {
     // The check agreement would wait for k more blocks.
     const calls = '.withRunDuration("3s").without("agreement").expectLog({ must: /no node logs this/ })';
     writeFileSync(join(cwd, "one.scenario.ts"), scenarioWith(calls));
-    const shard = await explore(["--against", "./old", "--shard", "1/1", "--jobs", "1"]);
+    const shard = await explore(["--against", "./mine", "--shard", "1/1", "--jobs", "1"]);
     const joined = await nomosRun(t, ["summary"], { cwd });
     assert.deepEqual([shard.code, joined.code], [0, 0], shard.stdout + shard.stderr + joined.stdout);
     assert.match(joined.stdout, /PASSED +nothing new, and both builds are the same file; 1 in both/);
@@ -77,11 +77,10 @@ describe("explore --against", { concurrency: 2 }, () => {
   it("explore --against doesn't take two wrapper scripts for one build because they have the same text", async (t) => {
     const { cwd } = project(t);
     for (const side of ["a", "b"]) {
-      mkdirSync(join(cwd, side));
-      writeStandIn(join(cwd, side, "real"), {});
-      writeFileSync(join(cwd, side, "node"), '#!/bin/sh\nexec "$(dirname "$0")/real" "$@"\n', { mode: 0o755 });
+      writeStandIn(join(cwd, `${side}.real`), {});
+      writeFileSync(join(cwd, side), '#!/bin/sh\nexec "$0.real" "$@"\n', { mode: 0o755 });
     }
-    const flags = ["--node-bin", "a/node", "--against", "b/node", "--trials", "1", "--shard", "2/2", "--json"];
+    const flags = ["--node-bin", "./a", "--against", "./b", "--trials", "1", "--shard", "2/2", "--json"];
     const { stdout } = await nomosRun(t, ["explore", "one.scenario.ts", ...flags], { cwd });
     assert.equal(JSON.parse(stdout).comparison.isSameFile, false, stdout);
   });

@@ -43,8 +43,8 @@ describe("an upgrade of processes", { concurrency: 2 }, () => {
 
   it("an upgrade to a copy of the same bytes is refused before anything starts", async (t) => {
     const cwd = scratch(t);
-    copyFileSync(writeOtherRunner(cwd), join(cwd, "copy"));
-    const { code, stdout, stderr } = await nomosRun(t, [writeScenario(cwd), ...named("./other", "./copy")], { cwd });
+    copyFileSync(EXECUTABLE, join(cwd, "copy"));
+    const { code, stdout, stderr } = await nomosRun(t, [writeScenario(cwd), ...named(EXECUTABLE, "./copy")], { cwd });
     assert.equal(code, 64, stdout + stderr);
     assert.match(stderr, /old and new don't differ: both run the same bytes/);
   });

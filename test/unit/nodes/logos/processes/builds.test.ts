@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { must } from "../../../../../lib/core/errors.ts";
 import { NO_GENESIS } from "../../../../../lib/model/chain/genesis.ts";
@@ -69,7 +69,7 @@ test("each node program gets the same genesis in its own file format, with its p
   assert.deepEqual([before.own.includes("DEBUG"), after.own.includes("DEBUG")], [false, true]);
   const sha256 = createHash("sha256").update(readFileSync(path)).digest("hex");
   assert.deepEqual(after.program, { path });
-  assert.deepEqual(after.build, { name: "new", version: "0.3.6", sha256, scriptFolder: dirname(path) });
+  assert.deepEqual(after.build, { name: "new", version: "0.3.6", sha256, scriptPath: path });
 });
 
 test("mixing releases with incompatible chains is refused, and the error names both versions", async (t) => {
@@ -143,8 +143,8 @@ test("checkouts with the same node are different builds if their templates or to
       .build(),
   );
   const { prepared } = await prepare(plan);
-  // The stand-in is a script, so its folder alone tells these checkouts apart. A real node is no script.
-  const binaries = prepared.programs?.map(({ build: { scriptFolder, ...build }, ...rest }) => ({ ...rest, build }));
+  // The stand-in is a script, so its path alone tells these checkouts apart. A real node is no script.
+  const binaries = prepared.programs?.map((one) => ({ ...one, build: { ...one.build, scriptPath: undefined } }));
   assert.deepEqual(checkBuilds(plan, prepared.programs), []);
   assert.deepEqual(
     checkBuilds(plan, binaries).map(({ path }) => path),
