@@ -13,7 +13,7 @@ import { type Answer, joinFacts, shapeOf } from "./answers.ts";
 import type { MetricName } from "./metrics.ts";
 import { buildsIn, compareRequests, flawAnswers, oddRequestName, Pairing } from "./pairing.ts";
 import { costlierIn } from "./resources.ts";
-import { askOnce, Sampler } from "./sampler.ts";
+import { askOnce, Sampler, visitStreams } from "./sampler.ts";
 
 /** The cost per block is measured only over at least this many blocks. */
 const MIN_BLOCKS = 5;
@@ -38,7 +38,7 @@ export class ComparisonObserver {
     this.#first = await takeSample(ctx);
     this.#routes = ctx.nodeKind.chain?.routes?.() ?? [];
     // Send the same requests in single-build runs too, because the requests can make a node log errors.
-    await this.#sampler.run(ctx);
+    await Promise.all([this.#sampler.run(ctx), visitStreams(ctx)]);
   }
 
   async collect(ctx: RunContext): Promise<void> {

@@ -27,6 +27,8 @@ const SECOND_LOOKS = 3;
 const LONG_ANSWER = 200_000;
 /** A round asks about at most this many channels, and as many wallets. */
 const MAX_ITEMS = 16;
+/** This many clients leave each stream, so that one lost file or thread for each is more than healthy nodes differ by. */
+const BRIEF_CLIENTS = 24;
 /** A node reserves a note for each payment that it funds. Their values differ, so that all nodes choose the same. */
 export const PROBE_WALLET = { name: "probes", notes: Array.from({ length: 8 }, (_, i) => 1_000_000 + i) };
 
@@ -57,6 +59,22 @@ export async function askOnce(ctx: RunContext): Promise<Answer[]> {
     if (answers.filter(({ status }) => status === null).length === MAX_TIMEOUTS) break;
   }
   return answers;
+}
+
+/** Opens and closes each endless stream many times, because a node may leak what it keeps for a stream's client. */
+export async function visitStreams(ctx: RunContext): Promise<void> {
+  const visit = async ({ client }: RunningNode, route: RouteSample) => {
+    for (let visits = 0; visits < BRIEF_CLIENTS; visits++) {
+      const leave = new AbortController();
+      const signal = AbortSignal.any([ctx.signal, leave.signal]);
+      const request = { ...requestOf(route, {}), server: "api", timeoutMs: ANSWER_MS, signal } as const;
+      const response = await client.transport.open?.(request).catch((thrown) => unanswered(thrown, ctx.signal));
+      leave.abort();
+      if (response?.status !== 200) return;
+    }
+  };
+  const streams = routesOf(ctx).filter(({ lines }) => lines === "endless");
+  await Promise.all(ctx.cluster.running().flatMap((node) => streams.map((route) => visit(node, route))));
 }
 
 export class Sampler {

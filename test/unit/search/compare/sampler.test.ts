@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CodedError } from "../../../../lib/core/errors.ts";
+import { CodedError, must } from "../../../../lib/core/errors.ts";
 import type { NodeClient, Transport } from "../../../../lib/model/node/node-client.ts";
 import type { BoundNodes, NodeProgram } from "../../../../lib/model/node/node-program.ts";
 import { referenceKind } from "../../../../lib/nodes/embedded/kind.ts";
 import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { ComparisonObserver } from "../../../../lib/search/compare/observer.ts";
+import { costlierIn } from "../../../../lib/search/compare/resources.ts";
 import { simulate } from "../../../support/simulate.ts";
 
 const { document, ...WRITTEN } = scenario("both")
@@ -84,4 +85,30 @@ test("a disagreement isn't cleared by a second look that lacks the old node", as
     forHeaders(async (request) => ({ ...(await client.transport.request(request)), text: "[]" }))(client);
   const { disagreements } = await compared({ old, new: empty });
   assert.ok(disagreements.some(({ subject, fails }) => fails && subject.startsWith("GET /cryptarchia/headers")));
+});
+
+test("enough clients leave a stream to show a node that keeps a file and a thread for each of them", async () => {
+  let [opened, mostAtOnce, left] = [0, 0, 0];
+  const old: Change = ({ transport }) => ({
+    transport: {
+      ...transport,
+      open(request) {
+        mostAtOnce = Math.max(mostAtOnce, ++opened - left);
+        request.signal?.addEventListener("abort", () => left++);
+        return must(transport.open?.(request), "a stream");
+      },
+    },
+  });
+  await compared({ old });
+  assert.equal(left, opened);
+  assert.ok(mostAtOnce <= 2, `${mostAtOnce} streams were open at once`);
+  const before = { cpuSeconds: 0, residentBytes: 0, privateBytes: 0, openFiles: 30, threads: 10 };
+  const leaks = costlierIn([
+    { node: "old", isNew: false, before, after: before },
+    { node: "new", isNew: true, before, after: { ...before, openFiles: 30 + left, threads: 10 + left } },
+  ]);
+  assert.deepEqual(
+    leaks.filter(({ fails }) => fails).map(({ subject }) => subject),
+    ["growth of open files", "growth of threads"],
+  );
 });
