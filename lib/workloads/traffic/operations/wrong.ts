@@ -22,7 +22,7 @@ type Built = Omit<Forgery, "acts"> & { readonly tx: BuiltTx };
 async function sendTwins(action: ActionRun, flaw: Flaw, built: readonly Built[]): Promise<void> {
   for (const [twin, wrongs] of Map.groupBy(built, (one) => one.twin)) {
     const twinOf = wrongs.map(({ tx }) => tx.id);
-    if (twin) await action.send(`the same without the flaw ${flaw}`, await twin(), { twinOf });
+    if (twin) await action.send(`a valid copy of a transaction with the flaw ${flaw}`, await twin(), { twinOf });
   }
 }
 
