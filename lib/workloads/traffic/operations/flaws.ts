@@ -43,6 +43,7 @@ const TABLE = {
   "stale-parent": { needs: null, words: "has a message whose parent already has a successor" },
   "overflowing-outputs": { needs: "excess", words: "has outputs whose sum only fits after an overflow" },
   "no-fee": { needs: "fees", words: "pays no fee" },
+  "overspend-in-first": { needs: "fees", words: "has two transfers, of which the first pays more than it spends" },
   "too-many-outputs": { needs: "excess", mustRefuse, words: "has one output too many" },
   "too-many-messages": { needs: "excess", mustRefuse, words: "has one operation too many" },
   "message-too-long": { needs: "excess", mustRefuse, words: "has a message which is one byte too long" },

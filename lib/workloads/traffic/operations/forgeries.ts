@@ -203,6 +203,12 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
     return { acts: acts.map((act) => ("outputs" in act ? { ...act, outputs: act.outputs.map(huge) } : act)), twin };
   },
   "no-fee": async (action) => bareTransfer(action, [action.note], action.note.value),
+  // Only the sum of all transfers must balance, so the excess is more than the second transfer could leave over.
+  async "overspend-in-first"(action) {
+    const [inputs, pk] = [await ownNotes(action, 1, 2), action.unknownId()];
+    const paying = (value: number) => ({ acts: [{ type: "transfer", inputs, outputs: [{ value, pk }] } as const] });
+    return await forgery(action, paying(action.note.value), paying(1));
+  },
   // The change adds one output, so the forgery is one above the limit and its twin exactly at it.
   "too-many-outputs"(action) {
     const output = { value: 1, pk: action.unknownId() };
