@@ -8,22 +8,20 @@ import { hasCluster, withCluster } from "../test/cluster/cluster.ts";
 import { GLIBCS } from "../test/needs/glibc/library.ts";
 import { ACTIONLINT, ZIZMOR } from "../test/needs/pipelines/actionlint.ts";
 import { engineAnswers } from "../test/support/docker-engine.ts";
-import { FEW, REPEATS_FILE, THOROUGH } from "../test/support/repeats.ts";
+import { LEFT_OUT_MARKS, type Mark } from "../test/support/marks.ts";
+import { FEW, FULL_LENGTH, REPEATS_FILE } from "../test/support/repeats.ts";
 import { bundleStandIns } from "./lib/bundle-stand-ins.ts";
-import { type Group, type Phase, phasesOf, quickPhase, split } from "./lib/phases.ts";
+import { type Group, type Phase, phasesOf, quickPhase } from "./lib/phases.ts";
 import { killTests, runTestFiles } from "./lib/run-test-files.ts";
-import { isSlow, MAIN_PATH_TITLES, THOROUGH_FILES } from "./lib/slow-tests.ts";
+import { FOLDERS, runsPlainly, type TestFile, testFile } from "./lib/test-folders.ts";
 
 /** More repeats than this may hide a bug that only looks like a problem of the host machine. */
 const MAX_REPEATS = 5;
 const RESULTS = resolve("test-results");
 const REPEATS = join(RESULTS, "repeats.txt");
 
-const LEFT_TO_THOROUGH = `${THOROUGH_FILES.length} files about unusual setups and releases, and the tests marked "(thorough)"`;
-
 const HELP = `scripts/test: runs the static checks, and the tests that need only this machine's processes. Series and fuzzers
-run few rounds, and slow files run only the tests of a feature's main path (scripts/lib/slow-tests.ts). Tests whose title
-ends with "(slow)" are left out
+run few rounds, and folders of slow tests run only those marked MAIN_PATH. Tests marked SLOW are left out
 
 usage: scripts/test [--quick] [--all] [--thorough] [--only TEXT] [--checks-only]
                     [--require compose,k8s,browser,site,deno,chroot,machine,etcd,prometheus,vitest,pytest,release,pipelines,llvm,glibc]
@@ -32,7 +30,7 @@ usage: scripts/test [--quick] [--all] [--thorough] [--only TEXT] [--checks-only]
   --all            run the usual rounds, and all slow tests. --require, --thorough and --only imply it
   --require LIST   also run the tests that need these components, or "all". A missing component or a skipped test is then
                    a failure. Without this flag, these tests are skipped and listed
-  --thorough       run series at their full length, the tests marked "(thorough)", and those of unusual setups and releases
+  --thorough       run series at their full length, and the tests of unusual setups and releases
   --only TEXT      run only test files whose path contains TEXT, and no static checks. Includes tests that need
                    components, if these are installed, and those of --thorough with the usual rounds
   --checks-only    run only the static checks: format, lint, types, unused code
@@ -83,8 +81,7 @@ const COMPONENTS = {
   deno: { there: () => existsSync("node_modules/@deno"), get: "npm ci on Linux x64" },
 } as const;
 type Component = keyof typeof COMPONENTS;
-const NEEDS_COMPONENT = /^test\/needs\//;
-const TESTS_PACKAGE = /^test\/needs\/(deno\/loading|release\/npm-package)\./;
+const TESTS_PACKAGE: readonly (string | null)[] = ["deno", "release"] satisfies Component[];
 
 const { values } = parseArgs({
   options: {
@@ -158,18 +155,21 @@ async function runGroups(queue: IterableIterator<Group>, atOnce: number, lowPrio
   await Promise.all(Array.from({ length: atOnce }, worker));
 }
 
-function skippedMarks(): ("slow" | "thorough")[] {
+function leftOutMarks(): Mark[] {
   if (runsMarked) return [];
   return runsAll ? ["thorough"] : ["slow", "thorough"];
 }
 
-async function testGroup(files: Group, lowPriority: boolean): Promise<void> {
+const hasSlowFolder = ({ folder }: TestFile) => FOLDERS[folder] !== "all";
+
+async function testGroup(group: Group, lowPriority: boolean): Promise<void> {
   const started = performance.now();
+  const files = group.map(({ path }) => path);
   const [first = ""] = files;
   const reports = join(RESULTS, first.replace(/^test\/|\.test\.ts$/g, "").replaceAll("/", "-"));
   const prints = values.only !== undefined;
-  const titles = runsAll || files.length > 1 ? [] : (MAIN_PATH_TITLES.get(first) ?? []);
-  const options = { reports, limitMs: LIMIT_MS, lowPriority, prints, titles, skips: skippedMarks() };
+  const onlyMainPaths = !runsAll && group.every(hasSlowFolder);
+  const options = { reports, limitMs: LIMIT_MS, lowPriority, prints, onlyMainPaths };
   const results = await runTestFiles(files, options);
   const tookMs = performance.now() - started;
   // If files share a process, each file's duration is only the time of its tests.
@@ -185,9 +185,9 @@ async function testGroup(files: Group, lowPriority: boolean): Promise<void> {
   console.log(`${results.failures.length === 0 ? "ok  " : "FAIL"} ${name} (${seconds(tookMs)})`);
 }
 
-function componentTests(required: readonly string[]): string[] {
+function componentTests(all: readonly TestFile[]): TestFile[] {
   return (Object.keys(COMPONENTS) as Component[]).flatMap((component) => {
-    const files = globSync(`test/needs/${component}/**/*.test.ts`);
+    const files = all.filter((file) => file.component === component);
     if (files.length === 0) return [];
     const there = COMPONENTS[component].there();
     if (there && (required.includes(component) || values.only !== undefined)) return files;
@@ -214,22 +214,22 @@ if (unknown.length > 0) {
 }
 
 /** Names the tests that need --all, at the end of the output, where people look. */
-function reportLeftOut(files: readonly string[]): void {
-  const lines = files.map((file) => `${file}${MAIN_PATH_TITLES.has(file) ? ", except its main paths" : ""}\n`);
+function reportLeftOut(files: readonly TestFile[]): void {
+  const lines = files.map((file) => `${file.path}${runsPlainly(file) ? ", except its main paths" : ""}\n`);
   writeFileSync(join(RESULTS, "left-out.txt"), lines.join(""));
   console.log(
-    `left out: ${files.length} slow test files except their main paths (test-results/left-out.txt), the tests marked "(slow)", and most rounds of series and fuzzers; to run them: scripts/test --all`,
+    `left out: ${files.length} slow test files except their main paths (test-results/left-out.txt), the tests marked SLOW, and most rounds of series and fuzzers; to run them: scripts/test --all`,
   );
 }
 
 /** Builds the executable, and the npm package if one of these files tests it. */
-async function buildFor(files: readonly string[]): Promise<void> {
+async function buildFor(files: readonly TestFile[]): Promise<void> {
   const build = (...flags: string[]) => promisify(execFile)(process.execPath, ["build.mjs", ...flags]);
   await build();
-  if (files.some((file) => TESTS_PACKAGE.test(file))) await build("--npm");
+  if (files.some(({ component }) => TESTS_PACKAGE.includes(component))) await build("--npm");
 }
 
-async function allTests(files: readonly string[]): Promise<void> {
+async function allTests(files: readonly TestFile[]): Promise<void> {
   const processors = availableParallelism();
   const { inCluster, paced, longSlots, computed, busy } = phasesOf(files, processors, runsAll);
   const queue = computed.values();
@@ -266,14 +266,16 @@ process.env.NODE_COMPILE_CACHE ??= resolve("node_modules/.cache/compile");
 const runsAll = values.all || values.thorough || required.length > 0 || values.only !== undefined;
 const runsMarked = values.thorough || values.only !== undefined;
 process.env[FEW] = runsAll ? "0" : "1";
-if (values.thorough) process.env[THOROUGH] = "1";
+if (values.thorough) process.env[FULL_LENGTH] = "1";
+process.env[LEFT_OUT_MARKS] = leftOutMarks().join(",");
 const started = performance.now();
-const chosen = (files: readonly string[]) => files.filter((file) => file.includes(values.only ?? "")).toSorted();
 process.once("exit", killTests);
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => process.exit(130));
 const checking = values.only === undefined ? staticChecks() : Promise.resolve();
 if (!values["checks-only"]) {
-  const [, files] = split(chosen(globSync("test/**/*.test.ts")), NEEDS_COMPONENT);
+  const paths = globSync("test/**/*.test.ts").filter((path) => path.includes(values.only ?? ""));
+  const chosen = paths.toSorted().map(testFile);
+  const files = chosen.filter(({ component }) => component === null);
   rmSync(RESULTS, { recursive: true, force: true });
   mkdirSync(RESULTS);
   writeFileSync(REPEATS, "");
@@ -281,12 +283,13 @@ if (!values["checks-only"]) {
   if (values.quick) {
     await runPhases([quickPhase(files, availableParallelism())]);
   } else {
-    const wanted = files.filter((file) => runsAll || !isSlow(file) || MAIN_PATH_TITLES.has(file));
-    wanted.push(...chosen(componentTests(required)).filter((file) => runsMarked || !THOROUGH_FILES.includes(file)));
+    const available = [...files, ...componentTests(chosen)];
+    const wanted = available.filter((file) => (runsAll ? runsMarked || file.folder !== "thorough" : runsPlainly(file)));
     await Promise.all([checking, buildFor(wanted), bundleStandIns()]);
     await allTests(wanted);
-    if (!runsAll) reportLeftOut(files.filter(isSlow));
-    else if (!runsMarked) console.log(`left out: ${LEFT_TO_THOROUGH}; to run them: scripts/soak thorough`);
+    if (!runsAll) reportLeftOut(files.filter(hasSlowFolder));
+    else if (!runsMarked)
+      console.log("left out: the tests of unusual setups and releases; to run them: scripts/soak thorough");
   }
   writeDurations();
   reportRepeats();

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { closeSync, existsSync, openSync, readFileSync, rmSync } from "node:fs";
 import { join, relative } from "node:path";
 import { XMLParser } from "fast-xml-parser";
+import { MAIN_PATH_TAG, MARKS } from "../../test/support/marks.ts";
 
 export interface Options {
   /** Path, without its extension, of the files that Node's reporters write: a `.log` and a JUnit `.xml`. */
@@ -13,14 +14,13 @@ export interface Options {
   readonly lowPriority?: boolean;
   /** True to print each test and what it writes, instead of keeping that in the log. */
   readonly prints?: boolean;
-  /** If there are any, only tests whose title contains one of these texts run. */
-  readonly titles?: readonly string[];
-  /** Tests are left out if their title ends with one of these marks in parentheses. */
-  readonly skips?: readonly ("slow" | "thorough")[];
+  /** True to run only the tests that are marked as a main path. */
+  readonly onlyMainPaths?: boolean;
 }
 
 export interface Results {
   readonly passed: number;
+  /** Tests that were skipped for another reason than their mark. */
   readonly skipped: readonly string[];
   /** Failures with their files and reasons. */
   readonly failures: readonly string[];
@@ -59,15 +59,14 @@ export function killTests(): void {
 
 /** Runs test files one after the other in one new process, with Node's test runner and reporters. */
 export async function runTestFiles(files: readonly string[], options: Options): Promise<Results> {
-  const { reports, limitMs, lowPriority = false, prints = false, titles = [], skips = [] } = options;
+  const { reports, limitMs, lowPriority = false, prints = false, onlyMainPaths = false } = options;
   const args = [
     "--disable-warning=ExperimentalWarning",
     UNTRACKED_PROMISES,
     ...(lowPriority ? [LOW_PRIORITY] : []),
     ...["--test-reporter=spec", "--test-reporter-destination=stdout"],
     ...["--test-reporter=junit", `--test-reporter-destination=${reports}.xml`],
-    ...titles.map((title) => `--test-name-pattern=${title.replace(/\W/g, "\\$&")}`),
-    ...skips.map((mark) => `--test-skip-pattern=\\(${mark}\\)$`),
+    ...(onlyMainPaths ? [`--experimental-test-tag-filter=${MAIN_PATH_TAG}`] : []),
     ...(files.length > 1 ? [LOADER] : []),
     ...files,
   ];
@@ -121,6 +120,7 @@ function resultsOf(cases: readonly Case[]): Results {
   for (const { "@_name": name, "@_file": path, "@_time": seconds, ...outcome } of cases) {
     const file = relative("", path);
     durations.set(file, (durations.get(file) ?? 0) + Number(seconds) * 1_000);
+    if (MARKS.some((mark) => mark === outcome.skipped?.["@_message"])) continue;
     if (outcome.failure) failures.push(`${name} (${file})\n${outcome.failure["#text"]}`);
     else if (outcome.skipped) skipped.push(`${name}: ${outcome.skipped["@_message"]}`);
     else passed += 1;

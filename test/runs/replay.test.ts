@@ -3,6 +3,7 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import type { RunEvent } from "../../lib/model/events/events.ts";
+import { MAIN_PATH } from "../support/marks.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../support/program.ts";
 
 const SCENARIO = `import { minority, one, scenario } from "nomos-run";
@@ -33,7 +34,7 @@ function of(run: string, ...types: readonly RunEvent["type"][]): readonly RunEve
   return readEvents(run).filter(({ type }) => types.includes(type));
 }
 
-test("replay repeats a run's traffic and faults exactly, even without the scenario file", async (t) => {
+test("replay repeats a run's traffic and faults exactly, even without the scenario file", MAIN_PATH, async (t) => {
   const { cwd, run } = await recorded(t);
   rmSync(join(cwd, "replayed.scenario.ts"));
   const copy = join(cwd, "elsewhere");

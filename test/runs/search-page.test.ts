@@ -3,6 +3,7 @@ import { cpSync, existsSync, globSync, readFileSync, renameSync, rmSync, writeFi
 import { join } from "node:path";
 import { test } from "node:test";
 import { stripVTControlCharacters } from "node:util";
+import { MAIN_PATH } from "../support/marks.ts";
 import { EXECUTABLE, nomosRun, scratch } from "../support/program.ts";
 import { writeBuggy } from "../support/search.ts";
 
@@ -92,14 +93,23 @@ export default scenario("odd").topologyWith((t) => t.validators(3))${check}${SMA
   assert.match(readFileSync(join(cwd, ".nomos-run/search.html"), "utf8"), /1 passed.*passed: <b>1</s);
 });
 
-test("the record of an earlier version gives a page without charts, which names the missing shard", async (t) => {
-  const cwd = scratch(t);
-  cpSync(join(import.meta.dirname, "released/a2e2bdb7/scenarios/shard-2"), join(cwd, "shard-2"), { recursive: true });
-  assert.equal((await nomosRun(t, ["summary", "shard-2"], { cwd })).code, 1);
-  const page = readFileSync(join(cwd, "shard-2/search.html"), "utf8");
-  assert.match(page, /publish this page.*a node panicked in wallet.*a node panicked in chain.*Run the missing shards/s);
-  assert.match(page, /An earlier version stored this search without its trials/);
-});
+test(
+  "the record of an earlier version gives a page without charts, which names the missing shard",
+  MAIN_PATH,
+  async (t) => {
+    const cwd = scratch(t);
+    cpSync(join(import.meta.dirname, "../batch/released/a2e2bdb7/scenarios/shard-2"), join(cwd, "shard-2"), {
+      recursive: true,
+    });
+    assert.equal((await nomosRun(t, ["summary", "shard-2"], { cwd })).code, 1);
+    const page = readFileSync(join(cwd, "shard-2/search.html"), "utf8");
+    assert.match(
+      page,
+      /publish this page.*a node panicked in wallet.*a node panicked in chain.*Run the missing shards/s,
+    );
+    assert.match(page, /An earlier version stored this search without its trials/);
+  },
+);
 
 test("a search that can't start removes its own earlier passing result, but keeps another scenario's", async (t) => {
   const cwd = scratch(t);

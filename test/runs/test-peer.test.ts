@@ -6,11 +6,12 @@ import { waitFor } from "../../lib/core/wait.ts";
 import { attempt } from "../../lib/host/files/attempt.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
 import { PEER } from "../../lib/nodes/peer/calls.ts";
+import { nothingLeft } from "../paced/kill-series.ts";
 import { markedProcesses } from "../support/chain-fixture.ts";
 import { UNDER_DENO } from "../support/deno.ts";
+import { MAIN_PATH } from "../support/marks.ts";
 import { awaitEvent, EXECUTABLE, latestRun, nomosRun, readReport, scratch, start } from "../support/program.ts";
 import { listeningPeer } from "../support/quic-peer.ts";
-import { nothingLeft } from "./paced/kill-series.ts";
 
 function withTable(t: TestContext): string {
   const cwd = scratch(t);
@@ -26,7 +27,7 @@ function withTable(t: TestContext): string {
   return cwd;
 }
 
-test("embedded node processes refuse the whole table of invalid blocks, on the fast clock", async (t) => {
+test("embedded node processes refuse the whole table of invalid blocks, on the fast clock", MAIN_PATH, async (t) => {
   const cwd = withTable(t);
   const { code, stdout } = await nomosRun(t, ["run", "table.scenario.ts", "--clock", "fast", "--seed", "1"], { cwd });
   assert.equal(code, 0, stdout);

@@ -7,7 +7,7 @@ import { attempt } from "../../lib/host/files/attempt.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
 import { findTool } from "../../lib/host/programs/find-tool.ts";
 import { CLUSTER_ENV, loadImage, withCluster } from "../cluster/cluster.ts";
-import { thingsInEngine } from "../needs/compose/run/engine-fixture.ts";
+import { thingsInEngine } from "../needs/compose/engine-fixture.ts";
 import { assertGone } from "../needs/k8s/cluster-fixture.ts";
 import { markedProcesses } from "../support/chain-fixture.ts";
 import { eventually } from "../support/eventually.ts";

@@ -1,5 +1,5 @@
 /** `scripts/test --thorough` sets this variable. */
-export const THOROUGH = "THOROUGH_TESTS";
+export const FULL_LENGTH = "THOROUGH_TESTS";
 
 /** `scripts/test` sets this variable, unless it runs with `--all`. */
 export const FEW = "FEW_TEST_ROUNDS";
@@ -13,7 +13,7 @@ interface Counts {
 
 /** Returns how often a test repeats a random experiment. */
 export function repeats({ usual, few = usual, thorough = usual }: Counts): number {
-  if (process.env[THOROUGH] === "1") return thorough;
+  if (process.env[FULL_LENGTH] === "1") return thorough;
   return process.env[FEW] === "1" ? few : usual;
 }
 
@@ -26,7 +26,7 @@ interface Variants<T> {
 
 /** Returns the variants that a series tries. */
 export function variants<T>({ usual, thorough }: Variants<T>): readonly T[] {
-  return process.env[THOROUGH] === "1" ? [...usual, ...thorough] : usual;
+  return process.env[FULL_LENGTH] === "1" ? [...usual, ...thorough] : usual;
 }
 
 /** `scripts/test` sets this variable to a file, which gets a line for each run that is repeated because of the machine. */

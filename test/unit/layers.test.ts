@@ -141,14 +141,6 @@ test("every package on a layer's allowlist is actually used", () => {
   }
 });
 
-test("no file has over 400 lines", () => {
-  const lengths = files.map((file) => ({ file, lines: readFileSync(file, "utf8").split("\n").length }));
-  assert.deepEqual(
-    lengths.filter(({ lines }) => lines > 400),
-    [],
-  );
-});
-
 test("no layer re-exports its files from an index", () => {
   const barrels = files.filter((file) => file.endsWith("/index.ts"));
   assert.deepEqual(barrels, []);

@@ -210,7 +210,7 @@ test("the report's first screen explains a run", async (t) => {
 
   for (const run of ["5ceec8b/local-chaos", "5ceec8b/sim-fail", "d27e257/sim-additions"]) {
     await t.test(`the report shows all of the run ${run}, which an older release recorded`, async (own) => {
-      const [cwd, folder] = [scratch(own), join(import.meta.dirname, "../../runs/released", run)];
+      const [cwd, folder] = [scratch(own), join(import.meta.dirname, "../../batch/released", run)];
       await ask(["report", folder, "--to", "report.html"], { cwd });
       const page = await show(own, pageOf(cwd));
       const { verdict, name, expectations } = readReport(folder);

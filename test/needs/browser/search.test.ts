@@ -5,6 +5,7 @@ import test, { type TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
 import type { Page } from "playwright-core";
 import { eventually } from "../../support/eventually.ts";
+import { THOROUGH } from "../../support/marks.ts";
 import { EXECUTABLE, nomosRun, scratch, start } from "../../support/program.ts";
 import { writeBuggy } from "../../support/search.ts";
 import { launch, open, PATIENCE_MS, part } from "./page.ts";
@@ -143,5 +144,6 @@ export default scenario("one").topologyWith((t) => t.validators(1).slotDuration(
 test("a comparison's page shows both builds side by side, with the new finding first and marked as private", (t) =>
   assertComparison(t, "--shard", "2/2", "--jobs", "1"));
 
-test("the page of a comparison that ran a trial and upgrades shows the new finding first (thorough)", (t) =>
-  assertComparison(t, "--jobs", "2"));
+test("the page of a comparison that ran a trial and upgrades shows the new finding first", THOROUGH, (t) =>
+  assertComparison(t, "--jobs", "2"),
+);

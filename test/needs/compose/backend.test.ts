@@ -1,8 +1,8 @@
 import { execFileSync } from "node:child_process";
 import process from "node:process";
 import { createComposeDeployer } from "../../../lib/deployers/compose/compose.ts";
-import { conformance } from "../../unit/deployers/processes/conformance.ts";
-import { listenAt, openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
+import { conformance } from "../../process/deployers/conformance.ts";
+import { listenAt, openTransport, startOn } from "../../process/deployers/start-on.ts";
 
 conformance({
   name: "compose",

@@ -9,8 +9,8 @@ import type { Plan } from "../../../lib/model/plan.ts";
 import type { RunContext } from "../../../lib/model/run-context.ts";
 import { bandwidth } from "../../../lib/workloads/faults/kinds/bandwidth.ts";
 import { LinkFaults } from "../../../lib/workloads/faults/run/links.ts";
-import { standInKind, standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
-import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
+import { standInKind, standInPlan } from "../../process/deployers/stand-in/kind.ts";
+import { openTransport, startOn } from "../../process/deployers/start-on.ts";
 
 const run = promisify(execFile);
 const RATE_KBIT = 2_000;

@@ -3,8 +3,8 @@ import { execFileSync } from "node:child_process";
 import { chmodSync, copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
+import { runProgram } from "../../process/tasks/support/program.ts";
 import { scratch } from "../../support/program.ts";
-import { runProgram } from "../../unit/tasks/processes/support/program.ts";
 
 const docker = (...args: string[]) => execFileSync("docker", args, { encoding: "utf8" });
 /** A real program for another processor, if this machine has one. */

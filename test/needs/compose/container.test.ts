@@ -38,7 +38,7 @@ function answer(port: number): Promise<string | null> {
 test("starts, signals and wipes a node's container, which keeps its address and log", async (t) => {
   const folder = scratch(t);
   const engine = await connectEngine(engineAddress({}), systemClock);
-  const program = fileURLToPath(new URL("../../unit/deployers/processes/stand-in/node.ts", import.meta.url));
+  const program = fileURLToPath(new URL("../../process/deployers/stand-in/node.ts", import.meta.url));
   const files = [
     ...(await rootFilesOf({ file: process.execPath, path: "/usr/bin/node" }, systemClock)),
     { path: "/stand-in/node.ts", mode: 0o644, content: { file: program } },

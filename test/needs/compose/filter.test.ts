@@ -6,8 +6,9 @@ import { buildImage } from "../../../lib/host/docker/images/image.ts";
 import { TOOLS_ENVIRONMENT, toolsFiles } from "../../../lib/host/docker/packet-filter/tools-image.ts";
 import type { Traffic } from "../../../lib/host/docker/packet-filter/traffic.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { captureMissing } from "../../process/workloads/faults/capture.ts";
+import { THOROUGH } from "../../support/marks.ts";
 import { variants } from "../../support/repeats.ts";
-import { captureMissing } from "../../unit/workloads/faults/processes/capture.ts";
 import { capture, docker, type Peer, type PeerNetwork, sharedPeers, startPeers, toolsLeft } from "./filter-network.ts";
 
 const CLEAR: Traffic = { incoming: [], outgoing: [] };
@@ -151,7 +152,7 @@ test("a loss rate of 0.3 drops about 30% of 2,000 datagrams", async (t) => {
   assert.ok(Math.abs((rule?.dropped ?? 0) - 600) <= 123, `${rule?.dropped} of 2000 were lost`);
 });
 
-test("falls back to legacy iptables if the nftables variant doesn't work (thorough)", async (t) => {
+test("falls back to legacy iptables if the nftables variant doesn't work", THOROUGH, async (t) => {
   const own = await toolsFiles(systemClock);
   if (!("files" in own) || !own.files.some(({ path }) => path.endsWith("/xtables-legacy-multi"))) {
     return t.skip("legacy iptables isn't installed");

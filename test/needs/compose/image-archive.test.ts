@@ -10,8 +10,8 @@ import { connectEngine } from "../../../lib/host/docker/engine/engine.ts";
 import { buildNodeImage } from "../../../lib/host/docker/images/node-image.ts";
 import { type TarEntry, tarOf } from "../../../lib/host/docker/images/tar-stream.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { runProgram } from "../../process/tasks/support/program.ts";
 import { EXECUTABLE, scratch } from "../../support/program.ts";
-import { runProgram } from "../../unit/tasks/processes/support/program.ts";
 
 const { makeImageArchive } = (await import(
   new URL("../../../scripts/build/image-archive.mjs", import.meta.url).href

@@ -10,8 +10,8 @@ import { connectEngine } from "../../../lib/host/docker/engine/engine.ts";
 import { buildImage } from "../../../lib/host/docker/images/image.ts";
 import { rootFilesOf } from "../../../lib/host/docker/images/root-files.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { runProgram } from "../../process/tasks/support/program.ts";
 import { EXECUTABLE, scratch } from "../../support/program.ts";
-import { runProgram } from "../../unit/tasks/processes/support/program.ts";
 
 /** A small program that needs libraries. */
 const BASH = "/bin/bash";

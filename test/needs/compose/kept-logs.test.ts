@@ -19,10 +19,11 @@ import { sweepEngine } from "../../../lib/host/docker/runs/sweep.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { cutWarning, MOST_LOG_BYTES } from "../../../lib/model/logs/log-limit.ts";
 import type { NodeKind } from "../../../lib/model/node/node-kind.ts";
+import { standInKind, standInPlan } from "../../process/deployers/stand-in/kind.ts";
+import { openTransport, startOn } from "../../process/deployers/start-on.ts";
+import { THOROUGH } from "../../support/marks.ts";
 import { withRendered } from "../../support/node-kinds.ts";
 import { scratch } from "../../support/program.ts";
-import { standInKind, standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
-import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
 
 const docker = (...args: string[]) => execFileSync("docker", args, { encoding: "utf8" }).trim();
 
@@ -135,7 +136,7 @@ test("removes only the oldest lines of a full log and adds a note about it", asy
   await assert.rejects(once(nowhere, "close"), { code: "NR-HOST-WRITE" });
 });
 
-test("warns once when a node's log reaches its limit (thorough)", async () => {
+test("warns once when a node's log reaches its limit", THOROUGH, async () => {
   const line = "`${'x'.repeat(2 ** 20)}\\n`";
   const program = `for (let i = 0; i < 400; i++) require("fs").writeSync(1, ${line}); console.log("done"); setInterval(() => {}, 1e9)`;
   const chatty: NodeKind = withRendered(standInKind, { files: [], args: ["-e", program] });

@@ -10,8 +10,8 @@ import { engineAddress } from "../../../lib/host/docker/engine/address.ts";
 import { connectEngine } from "../../../lib/host/docker/engine/engine.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import type { Cluster } from "../../../lib/model/backend/cluster.ts";
-import { standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
-import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
+import { standInPlan } from "../../process/deployers/stand-in/kind.ts";
+import { openTransport, startOn } from "../../process/deployers/start-on.ts";
 
 const MIB = 2 ** 20;
 const deployer = createComposeDeployer({ env: {}, openTransport });

@@ -8,8 +8,8 @@ import { connectEngine } from "../../../lib/host/docker/engine/engine.ts";
 import { buildImage } from "../../../lib/host/docker/images/image.ts";
 import { rootFilesOf } from "../../../lib/host/docker/images/root-files.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { runProgram } from "../../process/tasks/support/program.ts";
 import { scratch } from "../../support/program.ts";
-import { runProgram } from "../../unit/tasks/processes/support/program.ts";
 
 /** Socket of the containerd that Docker starts for itself, or of the system's own. */
 const SOCKET = ["/var/run/docker/containerd/containerd.sock", "/run/containerd/containerd.sock"].find((path) =>

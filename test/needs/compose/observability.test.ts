@@ -9,9 +9,10 @@ import { firstTaken } from "../../../lib/deployers/local/listeners.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { METRIC_NAMES } from "../../../lib/nodes/embedded/kind.ts";
 import { dashboardFiles } from "../../../lib/tasks/observability/dashboards.ts";
+import { runProgram } from "../../process/tasks/support/program.ts";
 import { freePort } from "../../support/free-port.ts";
+import { THOROUGH } from "../../support/marks.ts";
 import { nomosRun, scenario, scratch } from "../../support/program.ts";
-import { runProgram } from "../../unit/tasks/processes/support/program.ts";
 import { imageOf, noPrometheus, prometheusImage, serverImage } from "./observability-images.ts";
 
 const docker = (...args: string[]) => execFileSync("docker", args, { encoding: "utf8" }).trim();
@@ -93,7 +94,7 @@ test("scrapes a run's nodes with Prometheus, which can answer every dashboard qu
   }
 });
 
-test("puts the data source and dashboards where Grafana expects them (thorough)", async (t) => {
+test("puts the data source and dashboards where Grafana expects them", THOROUGH, async (t) => {
   const cwd = scratch(t);
   const port = await freePort();
   const grafanaPort = await freePort();

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { createComposeDeployer } from "../../../lib/deployers/compose/compose.ts";
 import { usageOf } from "../../../lib/host/docker/containers/container-usage.ts";
+import { standInPlan } from "../../process/deployers/stand-in/kind.ts";
+import { openTransport, startOn } from "../../process/deployers/start-on.ts";
 import { eventually } from "../../support/eventually.ts";
 import { repeats } from "../../support/repeats.ts";
-import { standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
-import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
 
 test("reports a node's resource usage after every start, but not while it is stopped", async () => {
   await using run = await startOn(createComposeDeployer({ env: {}, openTransport }), standInPlan(1));

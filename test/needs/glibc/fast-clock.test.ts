@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { testFastClock } from "../../unit/host/processes/fast-clock/clock-tests.ts";
+import { testFastClock } from "../../process/host/fast-clock/clock-tests.ts";
 import { GLIBCS } from "./library.ts";
 
 for (const { version, loader } of GLIBCS) {

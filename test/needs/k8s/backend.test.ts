@@ -11,12 +11,12 @@ import type { KubernetesSettings } from "../../../lib/model/backend/kubernetes.t
 import { KUBERNETES_DEFAULTS } from "../../../lib/model/backend/kubernetes.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
 import { CLUSTER_ENV, loadImage } from "../../cluster/cluster.ts";
+import type { BackendRun } from "../../process/deployers/backend-under-test.ts";
+import { conformance } from "../../process/deployers/conformance.ts";
+import { copiesStates } from "../../process/deployers/saved-states.ts";
+import { standInPlan } from "../../process/deployers/stand-in/kind.ts";
+import { openTransport, startOn } from "../../process/deployers/start-on.ts";
 import { eventually } from "../../support/eventually.ts";
-import type { BackendRun } from "../../unit/deployers/processes/backend-under-test.ts";
-import { conformance } from "../../unit/deployers/processes/conformance.ts";
-import { copiesStates } from "../../unit/deployers/processes/saved-states.ts";
-import { standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
-import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
 import { givenNamespace, kubectl } from "./cluster-fixture.ts";
 
 await loadImage(`program=${process.execPath}`);

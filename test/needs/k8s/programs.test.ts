@@ -8,9 +8,9 @@ import type { ProgramBuild } from "../../../lib/model/events/events.ts";
 import type { NodeKind } from "../../../lib/model/node/node-kind.ts";
 import type { BoundNodes, PreparedProgram } from "../../../lib/model/node/node-program.ts";
 import { CLUSTER_ENV, loadImage } from "../../cluster/cluster.ts";
+import { standInKind, standInPlan } from "../../process/deployers/stand-in/kind.ts";
+import { openTransport, startOn } from "../../process/deployers/start-on.ts";
 import { eventually } from "../../support/eventually.ts";
-import { standInKind, standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
-import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
 
 const SHELLS = ["dash", "bash"];
 /** Adds the shell's name to the state, prints the state, and waits for input. */

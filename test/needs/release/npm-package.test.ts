@@ -14,6 +14,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { after, before, describe } from "node:test";
 import { UNDER_DENO } from "../../support/deno.ts";
+import { THOROUGH } from "../../support/marks.ts";
 import { variants } from "../../support/repeats.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import {
@@ -180,8 +181,9 @@ console.log(plan.document.name, typeof run);`,
       undisturbed(t, () => assertSmokePasses(folder, nodeOf(version), "--profile", "fast"), folder));
   }
 
-  test("the npm package runs a local network as a library (thorough)", (t) =>
-    undisturbed(t, () => assertLibraryPasses(folder), folder));
+  test("the npm package runs a local network as a library", THOROUGH, (t) =>
+    undisturbed(t, () => assertLibraryPasses(folder), folder),
+  );
 
   // Installing from a git URL builds the package again, with all build tools, so test/soak/node-versions.ts does that.
   test("the checkout's package.json, which an install from a git URL uses, matches the npm package's", () => {

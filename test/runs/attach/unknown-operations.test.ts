@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { it, type TestContext } from "node:test";
 import { ZERO_ID } from "../../../lib/model/chain/types.ts";
 import { type ForeignBlock, foreignBlock } from "../../support/foreign-chain.ts";
+import { MAIN_PATH } from "../../support/marks.ts";
 import { latestRun, nomosRun, readEvents } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 
@@ -47,7 +48,7 @@ async function foreignNode(t: TestContext): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-it("follows foreign nodes whose blocks have unknown operations, and warns once", (t) =>
+it("follows foreign nodes whose blocks have unknown operations, and warns once", MAIN_PATH, (t) =>
   undisturbed(t, async (cwd) => {
     writeFileSync(
       join(cwd, "watch.scenario.ts"),
@@ -74,4 +75,5 @@ export default scenario("watch").topologyWith((t) => t.networkStar().validators(
       (event) => event.type === "warning" && /operations or amounts that .* can't read/.test(event.text),
     );
     assert.equal(warnings.length, 1);
-  }));
+  }),
+);

@@ -3,6 +3,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symli
 import { dirname, join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { ask } from "../../support/ask.ts";
+import { MAIN_PATH } from "../../support/marks.ts";
 import { latestRun, nomosRun, readReport, scratch } from "../../support/program.ts";
 
 const SIM = ["--deployer", "sim", "--no-report"];
@@ -25,7 +26,7 @@ const tiny = (name: string, outcome = "passed") => `scenario("${name}").topology
   .withExpectation({ name: "own", judge: () => ({ outcome: "${outcome}", summary: "so", figures: {}, limits: {}, findings: [] }) })
   .without("agreement").withRunDuration("16s").build()`;
 
-test("a slower run exits with 1 against its baseline, and diff does so only with a tolerance", async (t) => {
+test("a slower run exits with 1 against its baseline, and diff does so only with a tolerance", MAIN_PATH, async (t) => {
   const { cwd, run, say, read } = folderWith(t, {
     "load.scenario.ts": `export default scenario("load").topologyWith((t) => t.networkFull().validators(3))
       .wallets(30).transactionsWith((txs) => txs.rate(4)).expectConsensusLiveness().withRunDuration("120s").build();`,
@@ -79,37 +80,41 @@ test("a slower run exits with 1 against its baseline, and diff does so only with
   }
 });
 
-test("shards divide a folder of scenarios, and their summary is green only if all of them are", async (t) => {
-  const { cwd, run, say, read } = folderWith(t, {
-    "all/a.scenario.ts": `export const a = ${tiny("a")}; export default a;`,
-    "all/deep/b.scenario.ts": `export const b = ${tiny("b", "failed")}; export const c = ${tiny("c")};`,
-    "all/helper.ts": "throw new Error('not a scenario');",
-    "all/node_modules/x.scenario.ts": "throw new Error('not ours');",
-  });
-  // The first shard's run folders, with their copies of the scenarios, are inside the folder that the second searches.
-  assert.equal((await run("all --shard 1/2 --out all/results/one")).code, 0);
-  const half = await say("summary all/results --reporter junit=half.xml");
-  assert.deepEqual([half.code, half.stdout.split("\n").at(-2)], [3, "2 passed, shard 2/2 is missing"]);
-  assert.match(read("half.xml"), /<testsuite name="shard 2\/2" tests="1" failures="0" errors="1"/);
+test(
+  "shards divide a folder of scenarios, and their summary is green only if all of them are",
+  MAIN_PATH,
+  async (t) => {
+    const { cwd, run, say, read } = folderWith(t, {
+      "all/a.scenario.ts": `export const a = ${tiny("a")}; export default a;`,
+      "all/deep/b.scenario.ts": `export const b = ${tiny("b", "failed")}; export const c = ${tiny("c")};`,
+      "all/helper.ts": "throw new Error('not a scenario');",
+      "all/node_modules/x.scenario.ts": "throw new Error('not ours');",
+    });
+    // The first shard's run folders, with their copies of the scenarios, are inside the folder that the second searches.
+    assert.equal((await run("all --shard 1/2 --out all/results/one")).code, 0);
+    const half = await say("summary all/results --reporter junit=half.xml");
+    assert.deepEqual([half.code, half.stdout.split("\n").at(-2)], [3, "2 passed, shard 2/2 is missing"]);
+    assert.match(read("half.xml"), /<testsuite name="shard 2\/2" tests="1" failures="0" errors="1"/);
 
-  assert.equal((await run("all --shard 2/2 --out all/results/two")).code, 1);
-  const whole = await say("summary all/results --reporter junit=whole.xml");
-  assert.equal(whole.code, 1);
-  assert.match(whole.stdout, /^passed +a .*\npassed +c .*\nfailed +b .*\n1 failed, 2 passed\n$/m);
-  assert.equal(read("whole.xml").match(/<testsuite /g)?.length, 3);
-  assert.match(read("all/results/summary.html"), /href="two\/runs\/sim-\w+\/report\.html">failed</);
-  assert.match(read("all/results/summary.html"), /nomos-run run &#39;all\/deep\/b\.scenario\.ts#b/);
+    assert.equal((await run("all --shard 2/2 --out all/results/two")).code, 1);
+    const whole = await say("summary all/results --reporter junit=whole.xml");
+    assert.equal(whole.code, 1);
+    assert.match(whole.stdout, /^passed +a .*\npassed +c .*\nfailed +b .*\n1 failed, 2 passed\n$/m);
+    assert.equal(read("whole.xml").match(/<testsuite /g)?.length, 3);
+    assert.match(read("all/results/summary.html"), /href="two\/runs\/sim-\w+\/report\.html">failed</);
+    assert.match(read("all/results/summary.html"), /nomos-run run &#39;all\/deep\/b\.scenario\.ts#b/);
 
-  rmSync(join(cwd, "all/results/two/runs"), { recursive: true });
-  const lost = await say("summary all/results/one all/results/two");
-  assert.deepEqual([lost.code, lost.stdout.split("\n").at(-2)], [3, "2 passed, 1 not run"]);
+    rmSync(join(cwd, "all/results/two/runs"), { recursive: true });
+    const lost = await say("summary all/results/one all/results/two");
+    assert.deepEqual([lost.code, lost.stdout.split("\n").at(-2)], [3, "2 passed, 1 not run"]);
 
-  assert.equal((await run("all --shard 4/4 --out all/results/empty")).code, 0);
-  const mixed = await say("summary all/results");
-  assert.equal(mixed.code, 64);
-  assert.match(mixed.stderr, /are shards of different commands/);
-  assert.match((await say("summary absent")).stderr, /NR-CLI-RUN-UNKNOWN: there is no folder/);
-});
+    assert.equal((await run("all --shard 4/4 --out all/results/empty")).code, 0);
+    const mixed = await say("summary all/results");
+    assert.equal(mixed.code, 64);
+    assert.match(mixed.stderr, /are shards of different commands/);
+    assert.match((await say("summary absent")).stderr, /NR-CLI-RUN-UNKNOWN: there is no folder/);
+  },
+);
 
 test("summary joins only the shards of one command, counts other jobs, and names what it leaves out", async (t) => {
   const { cwd, run, say } = folderWith(t, {

@@ -13,6 +13,7 @@ import { ask } from "../../support/ask.ts";
 import { markedProcesses, processesWith } from "../../support/chain-fixture.ts";
 import { held, network, withCommand } from "../../support/controlled-network.ts";
 import { eventually } from "../../support/eventually.ts";
+import { MAIN_PATH } from "../../support/marks.ts";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 
@@ -25,7 +26,7 @@ function filesWith(folder: string, text: string): string[] {
   return files.filter((name) => readFileSync(join(folder, name), "latin1").includes(text));
 }
 
-test("a network that is up takes calls to its control API only from its owner", async (t) => {
+test("a network that is up takes calls to its control API only from its owner", MAIN_PATH, async (t) => {
   const { cwd, run, folder, up, url, ctl, post, status } = await held(t, quicklyFinal());
   const secret = new URL(url).pathname.slice(1);
   const calls = () => foldSteps(readEvents(folder));
@@ -169,7 +170,7 @@ test("a network that is up takes calls to its control API only from its owner", 
     await eventually("its peers", async () => assert.equal(await peers(), 2));
   });
 
-  await t.test("the run can be read while it takes calls", async () => {
+  await t.test("the run can be read while it takes calls", MAIN_PATH, async () => {
     const rechecked = await nomosRun(t, ["recheck", run], { cwd });
     assert.equal(rechecked.code, 0, rechecked.stderr);
     assert.equal(JSON.parse((await nomosRun(t, ["why", run, "--json"], { cwd })).stdout).verdict, "passed");
@@ -243,7 +244,7 @@ test("a payment that waits for change goes through another node if its node stop
   assert.equal((await waiting).status, 200);
 });
 
-test("a network with a service takes calls to its control API until its runner leaves", async (t) => {
+test("a network with a service takes calls to its control API until its runner leaves", MAIN_PATH, async (t) => {
   const service = '.service("app", { program: "sh", input: "echo hello\\n", ready: { log: "hello" } })';
   const { cwd, run, up, url, post } = await held(t, network(service));
 

@@ -7,6 +7,7 @@ import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { markedProcesses } from "../../support/chain-fixture.ts";
 import { eventually } from "../../support/eventually.ts";
+import { MAIN_PATH } from "../../support/marks.ts";
 import { pause } from "../../support/pause.ts";
 import { awaitEvent, latestRun, readEvents, readReport, scenario, scratch, start } from "../../support/program.ts";
 import { timeOf } from "../../support/stopwatch.ts";
@@ -14,7 +15,7 @@ import { timeOf } from "../../support/stopwatch.ts";
 /** Signals within half a second count as one. */
 const NEXT_MOMENT_MS = 600;
 
-test("Ctrl-C to the process group ends the run cleanly, even if a parent passes it on", async (t) => {
+test("Ctrl-C to the process group ends the run cleanly, even if a parent passes it on", MAIN_PATH, async (t) => {
   const cwd = scratch(t);
   const run = start(t, [scenario("chaos"), "--profile", "fast", "--seed", "interrupt"], { cwd, ownGroup: true });
   await awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive");

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { XMLParser } from "fast-xml-parser";
+import { MAIN_PATH } from "../../support/marks.ts";
 import { latestRun, nomosRun, readEvents, readReport } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 
@@ -19,7 +20,7 @@ export default scenario("reported")
   .build();
 `;
 
-test("writes plain, JSON, JUnit and GitHub reports for the same run", (t) =>
+test("writes plain, JSON, JUnit and GitHub reports for the same run", MAIN_PATH, (t) =>
   undisturbed(t, async (cwd) => {
     const summary = join(cwd, "summary.md");
     writeFileSync(join(cwd, "reported.scenario.ts"), SCENARIO);
@@ -54,4 +55,5 @@ test("writes plain, JSON, JUnit and GitHub reports for the same run", (t) =>
       readFileSync(summary, "utf8"),
       /^before\n\n### reported: failed\n[^]*\| own \| failed \| never so \|\n/,
     );
-  }));
+  }),
+);

@@ -6,6 +6,7 @@ import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { sweepProcesses } from "../../../lib/host/processes/processes.ts";
 import type { RunReport } from "../../../lib/runner/record/run-report.ts";
 import { markedProcesses } from "../../support/chain-fixture.ts";
+import { MAIN_PATH } from "../../support/marks.ts";
 import { pause } from "../../support/pause.ts";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
 import { assertMatchesSchemas } from "../../support/published-schemas.ts";
@@ -43,7 +44,7 @@ const COUNTS_EVENTS = `.withExpectation({ name: "own", judge: ({ events }) =>
   ({ outcome: "passed", summary: "counted", figures: { events: events.length }, limits: {}, findings: [] }) })`;
 
 describe("run", { concurrency: 2 }, () => {
-  it("passes with exit code 0, records evidence that can be checked again, and leaves nothing behind", (t) =>
+  it("passes with exit code 0, records evidence that can be checked again, and leaves nothing behind", MAIN_PATH, (t) =>
     undisturbed(t, async (cwd) => {
       writeQuick(cwd, "quick", COUNTS_EVENTS);
       const { code, stdout, stderr } = await nomosRun(t, ["quick.scenario.ts", ...FAST], { cwd });
@@ -74,7 +75,8 @@ describe("run", { concurrency: 2 }, () => {
       assertMatchesSchemas(folder);
       const again = await nomosRun(t, ["recheck", "latest", "--json"], { cwd });
       assert.deepEqual(JSON.parse(again.stdout).expectations, report.expectations);
-    }));
+    }),
+  );
 
   it("--keep leaves the nodes running, and ps, logs and clean work on them", async (t) => {
     const cwd = quick(t);
@@ -219,7 +221,7 @@ describe("run", { concurrency: 2 }, () => {
 });
 
 describe("plan", () => {
-  it("prints text or one JSON document, and starts nothing", async (t) => {
+  it("prints text or one JSON document, and starts nothing", MAIN_PATH, async (t) => {
     const cwd = quick(t);
     const text = await nomosRun(t, ["plan", "quick.scenario.ts", ...FAST], { cwd });
     assert.equal(text.code, 0, text.stderr);

@@ -9,6 +9,7 @@ import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { findTool } from "../../../lib/host/programs/find-tool.ts";
 import { ask } from "../../support/ask.ts";
 import { processesWith } from "../../support/chain-fixture.ts";
+import { MAIN_PATH } from "../../support/marks.ts";
 import { EXECUTABLE, latestRun, readReport, scratch, start } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 
@@ -35,21 +36,24 @@ function until(what: string, holds: () => boolean): Promise<unknown> {
   return waitFor({ clock: systemClock, what, timeoutMs: 120_000, intervalMs: 100, look });
 }
 
-test("the guide's script pays with curl", { skip: !findTool("curl", process.env) && "there is no curl" }, (t) =>
-  undisturbed(t, async (cwd) => {
-    const { code, stdout, stderr } = await up(
-      t,
-      cwd,
-      ["--timeout", "2m", "--", "sh", "-c", shown("sh")],
-      shown("ts"),
-      WITH_CTL,
-    ).finished;
-    assert.equal(code, 0, stderr);
-    assert.match(stdout, /^\{"hash":"\w{64}"\}\n\{.*"balance":10,.*\}\n$/);
-    assert.match(stderr, /^PASSED {2}net/m);
-    assert.equal((await ask(["recheck", "latest"], { cwd })).code, 0);
-    assert.match((await ask(["replay", "latest"], { cwd })).stderr, /a command drove this run/);
-  }),
+test(
+  "the guide's script pays with curl",
+  { ...MAIN_PATH, skip: !findTool("curl", process.env) && "there is no curl" },
+  (t) =>
+    undisturbed(t, async (cwd) => {
+      const { code, stdout, stderr } = await up(
+        t,
+        cwd,
+        ["--timeout", "2m", "--", "sh", "-c", shown("sh")],
+        shown("ts"),
+        WITH_CTL,
+      ).finished;
+      assert.equal(code, 0, stderr);
+      assert.match(stdout, /^\{"hash":"\w{64}"\}\n\{.*"balance":10,.*\}\n$/);
+      assert.match(stderr, /^PASSED {2}net/m);
+      assert.equal((await ask(["recheck", "latest"], { cwd })).code, 0);
+      assert.match((await ask(["replay", "latest"], { cwd })).stderr, /a command drove this run/);
+    }),
 );
 
 test("concurrent payments spend different notes, and an invalid payment is refused", (t) =>

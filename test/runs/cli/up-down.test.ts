@@ -6,6 +6,7 @@ import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { cleanRun, endHolder } from "../../../lib/host/processes/runs.ts";
 import { ask } from "../../support/ask.ts";
 import { markedProcesses } from "../../support/chain-fixture.ts";
+import { MAIN_PATH } from "../../support/marks.ts";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
 
 /** The document that `up --json` prints. */
@@ -66,7 +67,7 @@ const heightAt = async (api: string): Promise<number> => {
 };
 
 describe("up and down", { concurrency: 2 }, () => {
-  it("leaves a network up at the printed addresses until down removes it", async (t) => {
+  it("leaves a network up at the printed addresses until down removes it", MAIN_PATH, async (t) => {
     const cwd = folder(t);
     const network = await up(t, cwd);
     const balance = await fetch(`${network.nodes[0]?.api}/wallet/${network.wallets[9]?.publicKey}/balance`);

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { descendantsOf, processTable } from "../../../lib/host/processes/process-table.ts";
 import { eventually } from "../../support/eventually.ts";
+import { MAIN_PATH } from "../../support/marks.ts";
 import { EXECUTABLE, nomosRun, scratch, start } from "../../support/program.ts";
 
 const scenarioText = (name: string, step: string, head = "") => `import { scenario } from "nomos-run";
@@ -37,7 +38,7 @@ function watching(t: TestContext, files: Record<string, string>, flags: readonly
   return { ...watch, cwd, save, until, runs, round: () => until(/watching for changes/) };
 }
 
-test("runs again what a change affects, and exits with the code of a file that still fails", async (t) => {
+test("runs again what a change affects, and exits with the code of a file that still fails", MAIN_PATH, async (t) => {
   const files = {
     "a.scenario.ts": scenarioText("a", "expect(N).toBe(1);", 'import { N } from "./n.ts";'),
     "b.scenario.ts": scenarioText("b", "expect(1).toBe(2);"),

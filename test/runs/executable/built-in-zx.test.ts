@@ -3,6 +3,7 @@ import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { processesWith } from "../../support/chain-fixture.ts";
+import { MAIN_PATH } from "../../support/marks.ts";
 import { nomosRun, scratch } from "../../support/program.ts";
 
 /** Returns a folder with the task `own`, which has this code. */
@@ -50,7 +51,7 @@ test("a zx command ends when it is aborted", async (t) => {
   assert.equal(code, 0, stderr);
 });
 
-test("zx's helpers work, and its cd lasts until the task ends", async (t) => {
+test("zx's helpers work, and its cd lasts until the task ends", MAIN_PATH, async (t) => {
   const cwd = withTask(t, 'cd("sub"); await $`touch a`; note(YAML.stringify(await glob("*")).trim());');
   mkdirSync(join(cwd, "sub"));
   const { code, stdout, stderr } = await nomosRun(t, ["task", "later"], { cwd });

@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import test, { type TestContext } from "node:test";
+import { MAIN_PATH } from "../../support/marks.ts";
 import { scratch } from "../../support/program.ts";
 import { runAlone } from "../../support/run-alone.ts";
 
@@ -40,7 +41,7 @@ function lab(t: TestContext): string {
   return folder;
 }
 
-test("bundle packs a scenario, its imports, packages and assets into one file that runs elsewhere", (t) => {
+test("bundle packs a scenario, its imports, packages and assets into one file that runs elsewhere", MAIN_PATH, (t) => {
   const folder = lab(t);
   const packed = runAlone(folder, "bundle", "net/a.scenario.ts", "--asset", "net/assets");
   assert.deepEqual([packed.status, packed.stderr], [0, ""]);

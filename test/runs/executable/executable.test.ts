@@ -7,6 +7,7 @@ import test, { after, before } from "node:test";
 import { startGuardian } from "../../../lib/host/guardian/client.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { processesOf } from "../../../lib/host/processes/processes.ts";
+import { MAIN_PATH } from "../../support/marks.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const executable = join(root, "dist/nomos-run");
@@ -33,7 +34,7 @@ function run(args: string[], env: Record<string, string> = {}, cwd = lab) {
   return spawnSync(executable, args, { cwd, env: { HOME: lab, ...env }, encoding: "utf8", timeout: 60_000 });
 }
 
-test("--version and --help print their text and nothing else", () => {
+test("--version and --help print their text and nothing else", MAIN_PATH, () => {
   const version = run(["--version"]);
   assert.deepEqual([version.status, version.stderr], [0, ""]);
   assert.match(version.stdout, /^nomos-run \d+\.\d+\.\d+/);
@@ -42,7 +43,7 @@ test("--version and --help print their text and nothing else", () => {
   assert.match(help.stdout, /nomos-run/);
 });
 
-test("a node loads less than 1 MB of code, a guardian less than 100 kB, --version less than 10 kB", () => {
+test("a node loads less than 1 MB of code, a guardian less than 100 kB, --version less than 10 kB", MAIN_PATH, () => {
   const bytes = (part: string) => record.loads[part]?.bytes ?? Number.POSITIVE_INFINITY;
   assert.ok(bytes("node") < 1_000_000, `a node loads ${bytes("node")} bytes`);
   assert.ok(bytes("guardian") < 100_000, `a guardian loads ${bytes("guardian")} bytes`);

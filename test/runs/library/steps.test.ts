@@ -4,6 +4,7 @@ import { join } from "node:path";
 import test from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { deploy, scenario } from "../../../lib/index.ts";
+import { MAIN_PATH } from "../../support/marks.ts";
 import { scratch } from "../../support/program.ts";
 
 const plan = scenario("library-steps")
@@ -49,7 +50,7 @@ test("a simulated network that waits for its program ends when its signal aborts
   assert.equal((await cluster.close()).verdict, "interrupted");
 });
 
-test("a program's steps start and connect processes", async (t) => {
+test("a program's steps start and connect processes", MAIN_PATH, async (t) => {
   const apart = scenario("apart")
     .topologyWith((topology) => topology.validators(2).securityParam(100).startedBySteps())
     .build();

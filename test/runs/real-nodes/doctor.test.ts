@@ -6,17 +6,22 @@ import { PLAN } from "../../../lib/nodes/logos/assumptions/bench.ts";
 import { walletKeys } from "../../../lib/nodes/logos/transactions/wallets.ts";
 import { doctor, replay } from "../../support/doctor.ts";
 import { REAL_NODE } from "../../support/logos-node.ts";
+import { MAIN_PATH } from "../../support/marks.ts";
 import { scratch } from "../../support/program.ts";
 import { STEADY_CLOCK } from "./steady-clock.ts";
 
 describe("doctor --node-bin", { concurrency: 3 }, () => {
-  it("a node with an occasionally slow wallet meets all assumptions, and the recording has no secret", async (t) => {
-    const env = { STAND_IN_VERSION: "0.4.0-rc.2", STAND_IN_CHANGE: "late-wallet" };
-    const { code, differing, saved } = await doctor(t, env, REAL_NODE);
-    assert.deepEqual([code, differing, replay(saved)], [0, [], []]);
-    assert.equal(JSON.parse(saved).clock, STEADY_CLOCK.at(-1) ?? "real");
-    for (const { secret } of walletKeys(PLAN)) assert.ok(!saved.includes(secret));
-  });
+  it(
+    "a node with an occasionally slow wallet meets all assumptions, and the recording has no secret",
+    MAIN_PATH,
+    async (t) => {
+      const env = { STAND_IN_VERSION: "0.4.0-rc.2", STAND_IN_CHANGE: "late-wallet" };
+      const { code, differing, saved } = await doctor(t, env, REAL_NODE);
+      assert.deepEqual([code, differing, replay(saved)], [0, [], []]);
+      assert.equal(JSON.parse(saved).clock, STEADY_CLOCK.at(-1) ?? "real");
+      for (const { secret } of walletKeys(PLAN)) assert.ok(!saved.includes(secret));
+    },
+  );
 
   it("doctor names a renamed API field, and finds it again in the saved recording", async (t) => {
     const { code, differing, saved } = await doctor(t, { STAND_IN_CHANGE: "field /cryptarchia/info height" });

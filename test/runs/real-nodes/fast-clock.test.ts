@@ -7,6 +7,7 @@ import { identify, lookAt, processesOf } from "../../../lib/host/processes/proce
 import { builtFile } from "../../../lib/host/runtime/self.ts";
 import { eventually } from "../../support/eventually.ts";
 import { LOGOS_NODE } from "../../support/logos-node.ts";
+import { MAIN_PATH } from "../../support/marks.ts";
 import { writeStandIn } from "../../support/planted-builds.ts";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
 
@@ -27,7 +28,7 @@ function project(t: TestContext, calls: string): string {
 }
 
 describe("runs on the fast clock", { skip, concurrency: 2 }, () => {
-  it("nodes, relays, the time server and the runner share a clock that jumps ahead", async (t) => {
+  it("nodes, relays, the time server and the runner share a clock that jumps ahead", MAIN_PATH, async (t) => {
     const cwd = project(
       t,
       `.topologyWith((t) => t.networkFull().validators(3).slotDuration("5s").activeSlotCoeff(0.5).securityParam(20))

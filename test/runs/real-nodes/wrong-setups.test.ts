@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { LOGOS_NODE } from "../../support/logos-node.ts";
+import { THOROUGH } from "../../support/marks.ts";
 import { latestRun, nomosRun, readReport, scratch } from "../../support/program.ts";
 
 /** Runs a scenario with one node, and returns why the verdict is what it is. */
@@ -54,7 +55,7 @@ describe("real nodes with a wrong setup", { concurrency: 3 }, () => {
     assert.match(why, /the last errors in its log:(\n.*)+Failed to bind to address \S+: Address already in use/);
   });
 
-  it("reports a node that never answers (thorough)", async (t) => {
+  it("reports a node that never answers", THOROUGH, async (t) => {
     const cwd = scratch(t);
     const why = await whyOf(t, cwd, program(cwd, "exec sleep 600"));
     assert.match(why, /gave up waiting for validator-0 to be ready after \S+; last seen: can't reach validator-0/);

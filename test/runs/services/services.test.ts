@@ -4,6 +4,7 @@ import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { foldServices } from "../../../lib/expectations/diagnosis/fold-services.ts";
 import { markedProcesses } from "../../support/chain-fixture.ts";
+import { MAIN_PATH } from "../../support/marks.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 
@@ -35,22 +36,24 @@ test("scenario steps send input to, pause, wipe and restore a service, and the r
     assert.equal(history?.absences.map(({ cause }) => cause).join(" "), "ended paused ended ended ended");
   }));
 
-test("services start in order, recover from faults, and answer an expectation at the end", (t) =>
+test("services start in order, recover from faults, and answer an expectation at the end", MAIN_PATH, (t) =>
   undisturbed(t, async (cwd) => {
     const { report, events, said } = await run(t, cwd, join(import.meta.dirname, "chaos.scenario.ts"));
     assert.equal(report.verdict, "passed", said);
     const order = events.flatMap((event) => ("service" in event ? [`${event.type} ${event.service}`] : []));
     assert.deepEqual(order.slice(0, 3), ["service.started killed", "service.ready killed", "service.started wiped"]);
     assert.equal(events.filter(({ type }) => type === "fault.healed").length, 2);
-  }));
+  }),
+);
 
-test("a service is cut from one node and from all, and the nodes' own links stay whole", (t) =>
+test("a service is cut from one node and from all, and the nodes' own links stay whole", MAIN_PATH, (t) =>
   undisturbed(t, async (cwd) => {
     const { report, events, said } = await run(t, cwd, join(import.meta.dirname, "links.scenario.ts"));
     assert.equal(report.verdict, "passed", said);
     assert.equal(events.filter(({ type }) => type === "fault.healed").length, 2);
     assert.ok(!events.some(({ type }) => type === "links.set"));
-  }));
+  }),
+);
 
 test("custom nodes are partitioned and delayed on the fast clock", async (t) => {
   const cwd = scratch(t);

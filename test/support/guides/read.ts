@@ -31,7 +31,10 @@ export const RUN_ELSEWHERE: ReadonlyMap<string, readonly [file: string, text: st
   ["scripts/test", [".ci/run", "scripts/test"]],
   [
     "nomos-run up net.scenario.ts --profile fast -- pytest -q",
-    ["test/needs/pytest/example.test.ts", '"up", "net.scenario.ts", "--profile", "fast", "--", "pytest", "-q"'],
+    [
+      "test/needs/pytest/long-slots/example.test.ts",
+      '"up", "net.scenario.ts", "--profile", "fast", "--", "pytest", "-q"',
+    ],
   ],
 ]);
 

@@ -14,6 +14,7 @@ import { REPORTERS } from "../../../lib/report/create.ts";
 import { summaryHtml } from "../../../lib/report/suite/summary-page.ts";
 import { highlightsOf, resultText } from "../../../lib/report/summary.ts";
 import type { RunReport } from "../../../lib/runner/record/run-report.ts";
+import { SLOW } from "../../support/marks.ts";
 import { scratch } from "../../support/program.ts";
 import { header, paper, report, story } from "../report/fixture.ts";
 
@@ -66,57 +67,61 @@ function drawWork(random: Random) {
 
 const EXIT_CODES = { failed: 1, error: 3, inconclusive: 2, interrupted: 130, passed: 0 } as const;
 
-test("for any mix of verdicts, regressions, lost jobs and missing shards, all outputs agree with the exit code (slow)", (t) => {
-  const folder = scratch(t);
-  const random = randomStream("one result");
-  const requests = (["junit", "github", "json"] as const).map((name) => ({ name, file: join(folder, name) }));
-  const read = (name: string) => readFileSync(join(folder, name), "utf8");
-  const seen = new Set<string>();
-  for (let round = 0; round < 200; round++) {
-    const { runs, deserved, work } = drawWork(random);
-    const what = `round ${round}: ${JSON.stringify({ runs, ...work })}`;
-    const [verdict = "passed"] = Object.keys(EXIT_CODES).filter((one) => deserved.includes(one)) as Verdict[];
-    seen.add(verdict);
-    writeFileSync(join(folder, "job.md"), "");
-    const reporting = openReporting(requests, contextIn(folder, { GITHUB_STEP_SUMMARY: join(folder, "job.md") }));
-    const ended = runs.map(runWith).map((run) => {
-      const reporter = reporting.open(header);
-      for (const event of story.slice(0, 1)) reporter.event(event);
-      reporter.end(run);
-      return { ...run, folder, fields: [], command: "", ...highlightsOf(run) };
-    });
-    const result = commandResult({ ...work, ended, planned: ended.length + countRuns(work.unfinished) });
-    reporting.finish(result);
-    reporting.close();
+test(
+  "for any mix of verdicts, regressions, lost jobs and missing shards, all outputs agree with the exit code",
+  SLOW,
+  (t) => {
+    const folder = scratch(t);
+    const random = randomStream("one result");
+    const requests = (["junit", "github", "json"] as const).map((name) => ({ name, file: join(folder, name) }));
+    const read = (name: string) => readFileSync(join(folder, name), "utf8");
+    const seen = new Set<string>();
+    for (let round = 0; round < 200; round++) {
+      const { runs, deserved, work } = drawWork(random);
+      const what = `round ${round}: ${JSON.stringify({ runs, ...work })}`;
+      const [verdict = "passed"] = Object.keys(EXIT_CODES).filter((one) => deserved.includes(one)) as Verdict[];
+      seen.add(verdict);
+      writeFileSync(join(folder, "job.md"), "");
+      const reporting = openReporting(requests, contextIn(folder, { GITHUB_STEP_SUMMARY: join(folder, "job.md") }));
+      const ended = runs.map(runWith).map((run) => {
+        const reporter = reporting.open(header);
+        for (const event of story.slice(0, 1)) reporter.event(event);
+        reporter.end(run);
+        return { ...run, folder, fields: [], command: "", ...highlightsOf(run) };
+      });
+      const result = commandResult({ ...work, ended, planned: ended.length + countRuns(work.unfinished) });
+      reporting.finish(result);
+      reporting.close();
 
-    assert.equal(verdictExit(result.verdict, null), EXIT_CODES[verdict], what);
-    const searches = work.searches.map((search) => `\n${search.verdict.toUpperCase()}  ${search.why}\n`);
-    const terminal = resultText(result, paper(), { lists: true, searches });
-    const lastJson = JSON.parse(read("json").trimEnd().split("\n").at(-1) ?? "");
-    const isGreen = {
-      terminal: /^(\d+ passed|NO REGRESSION .*|PASSED .*)$/.test(terminal.trimEnd().split("\n").at(-1) ?? ""),
-      page: summaryHtml(result, folder).includes('<h1><strong class="state passed">'),
-      junit: !/<(failure|error) /.test(read("junit")),
-      annotations: !/^::(error|warning) /m.test(read("github")),
-      jobSummary: !/^### (?!.* against the baseline$|.*: passed$|Left out$)/m.test(read("job.md")),
-      json: lastJson.verdict === "passed",
-    };
-    for (const [output, green] of Object.entries(isGreen))
-      assert.equal(green, verdict === "passed", `${output} in ${what}`);
-    assert.equal(read("junit").includes("<failure "), verdict === "failed", what);
-    assert.equal(
-      lastJson.verdict ?? lastJson.type,
-      work.unfinished.length > 0 && lastJson.runs === 2 ? "unfinished" : verdict,
-      what,
-    );
-    if (verdict === "failed" || verdict === "error") assert.match(read("github"), /^::error /m, what);
-    for (const { path } of work.leftOut) {
-      for (const text of [terminal, summaryHtml(result, folder), read("junit"), read("github")])
-        assert.ok(text.includes(path), what);
+      assert.equal(verdictExit(result.verdict, null), EXIT_CODES[verdict], what);
+      const searches = work.searches.map((search) => `\n${search.verdict.toUpperCase()}  ${search.why}\n`);
+      const terminal = resultText(result, paper(), { lists: true, searches });
+      const lastJson = JSON.parse(read("json").trimEnd().split("\n").at(-1) ?? "");
+      const isGreen = {
+        terminal: /^(\d+ passed|NO REGRESSION .*|PASSED .*)$/.test(terminal.trimEnd().split("\n").at(-1) ?? ""),
+        page: summaryHtml(result, folder).includes('<h1><strong class="state passed">'),
+        junit: !/<(failure|error) /.test(read("junit")),
+        annotations: !/^::(error|warning) /m.test(read("github")),
+        jobSummary: !/^### (?!.* against the baseline$|.*: passed$|Left out$)/m.test(read("job.md")),
+        json: lastJson.verdict === "passed",
+      };
+      for (const [output, green] of Object.entries(isGreen))
+        assert.equal(green, verdict === "passed", `${output} in ${what}`);
+      assert.equal(read("junit").includes("<failure "), verdict === "failed", what);
+      assert.equal(
+        lastJson.verdict ?? lastJson.type,
+        work.unfinished.length > 0 && lastJson.runs === 2 ? "unfinished" : verdict,
+        what,
+      );
+      if (verdict === "failed" || verdict === "error") assert.match(read("github"), /^::error /m, what);
+      for (const { path } of work.leftOut) {
+        for (const text of [terminal, summaryHtml(result, folder), read("junit"), read("github")])
+          assert.ok(text.includes(path), what);
+      }
     }
-  }
-  assert.equal(seen.size, VERDICTS_WORST_FIRST.length);
-});
+    assert.equal(seen.size, VERDICTS_WORST_FIRST.length);
+  },
+);
 
 test("a report file overwrites only an earlier report of the same format", (t) => {
   const folder = scratch(t);

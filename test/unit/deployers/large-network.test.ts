@@ -9,6 +9,7 @@ import type { Json } from "../../../lib/model/plan.ts";
 import { checkConfig, type NodeConfig } from "../../../lib/nodes/embedded/io/config.ts";
 import { referenceKind } from "../../../lib/nodes/embedded/kind.ts";
 import { renderConfig } from "../../../lib/nodes/embedded/render.ts";
+import { SLOW } from "../../support/marks.ts";
 import { planOf } from "../../support/recording.ts";
 
 /** Configures a star of validators, for a simulation and for other backends. */
@@ -43,7 +44,7 @@ test("simulated nodes have the same configuration as on other backends, patches 
   assert.equal(simulated[1]?.logLevel, "WARN");
 });
 
-test("in a large simulated star, each node knows only its neighbours and the nodes that store shares (slow)", () => {
+test("in a large simulated star, each node knows only its neighbours and the nodes that store shares", SLOW, () => {
   const { simulated } = starOf(600);
   const [hub, ...leaves] = simulated;
   assert.equal(hub?.peers.nodes.length, 599);

@@ -12,6 +12,7 @@ import { Front } from "../../../lib/host/relay/front.ts";
 import { Gate } from "../../../lib/host/relay/gate.ts";
 import { Line } from "../../../lib/host/relay/line.ts";
 import { Relay } from "../../../lib/host/relay/relay.ts";
+import { SLOW } from "../../support/marks.ts";
 
 const [HOST, GATE] = ["127.0.0.1", "127.0.8.1"];
 const CUT = { from: "a", to: "b", delayMs: 0, jitterMs: 0, loss: 1 };
@@ -32,16 +33,15 @@ async function gateBefore(t: TestContext, serve: (socket: Socket) => void) {
   return { lines, server, dial: () => connect(port, GATE) };
 }
 
-test(
-  "the TCP proxy delivers a large delayed stream intact, and the response after the client has finished sending (slow)",
-  onLinux,
-  async (t) => {
-    const { lines, dial } = await gateBefore(t, (socket) => socket.pipe(socket));
-    lines.in.set({ ...CUT, loss: 0, delayMs: 5, jitterMs: 20 });
-    const sent = Buffer.from(Uint32Array.from({ length: 3_000_000 }, (_, i) => i).buffer);
-    assert.ok(sent.equals(await buffer(dial().end(sent))));
-  },
-);
+test("the TCP proxy delivers a large delayed stream intact, and the response after the client has finished sending", {
+  ...onLinux,
+  ...SLOW,
+}, async (t) => {
+  const { lines, dial } = await gateBefore(t, (socket) => socket.pipe(socket));
+  lines.in.set({ ...CUT, loss: 0, delayMs: 5, jitterMs: 20 });
+  const sent = Buffer.from(Uint32Array.from({ length: 3_000_000 }, (_, i) => i).buffer);
+  assert.ok(sent.equals(await buffer(dial().end(sent))));
+});
 
 test("cutting a relayed link stalls open and new TCP connections, and both resume afterwards", onLinux, async (t) => {
   const heard: string[] = [];

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import test from "node:test";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { timeServer } from "../../../lib/host/machine/time-server.ts";
+import { SLOW } from "../../support/marks.ts";
 
 /** Converts a timestamp in an NTP message to milliseconds since 1970. */
 function timeAt(message: Buffer, at: number): number {
@@ -34,7 +35,7 @@ test("the SNTP server replies with this machine's time and ignores invalid reque
   }
 });
 
-test("the SNTP server never reports a time near a slot's start, as real nodes would miss slots (slow)", async (t) => {
+test("the SNTP server never reports a time near a slot's start, as real nodes would miss slots", SLOW, async (t) => {
   const [host = "", port = ""] = (await timeServer("127.0.0.1"))?.split(":") ?? [];
   const client = createSocket("udp4");
   t.after(() => client.close());

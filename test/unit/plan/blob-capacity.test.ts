@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { randomStream } from "../../../lib/core/random.ts";
 import { sustainableBlobRate } from "../../../lib/workloads/traffic/data-availability/capacity.ts";
+import { SLOW } from "../../support/marks.ts";
 
 /**
  * Returns the share of simulated runs that miss more than 1 % of their blobs. Each blob is due at its own time, starts
@@ -47,7 +48,7 @@ function spoiltShare(rate: number, window: number, chain: { p: number; slots: nu
   return spoilt / runs;
 }
 
-test("at the forecast channel capacity, at most 5 % of simulated runs miss too many blobs (slow)", () => {
+test("at the forecast channel capacity, at most 5 % of simulated runs miss too many blobs", SLOW, () => {
   for (const channels of [1, 2, 8]) {
     for (const pipeline of [1, 4]) {
       for (const slots of [45, 300]) {

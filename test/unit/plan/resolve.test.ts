@@ -11,6 +11,7 @@ import { readEnvironment } from "../../../lib/plan/environment.ts";
 import type { Settings } from "../../../lib/plan/inputs.ts";
 import { type ResolvedPlan, resolve } from "../../../lib/plan/resolve.ts";
 import type { WrittenPlan } from "../../../lib/plan/written.ts";
+import { SLOW } from "../../support/marks.ts";
 import { shippedPlan } from "../../support/scenario-file.ts";
 import { registry, STANDING_CHECKS } from "./registry.ts";
 
@@ -353,7 +354,7 @@ test("two plans have the same digest only if their seed and settings are equal",
   assert.equal(new Set([one, ...others].map(({ digest }) => digest)).size, 5);
 });
 
-test("a plan's digest is the same in another process (slow)", async () => {
+test("a plan's digest is the same in another process", SLOW, async () => {
   const program = [
     `import { resolve } from ${JSON.stringify(join(import.meta.dirname, "../../../lib/plan/resolve.ts"))};`,
     `import { registry } from ${JSON.stringify(join(import.meta.dirname, "registry.ts"))};`,

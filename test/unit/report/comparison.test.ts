@@ -6,7 +6,7 @@ import type { Plan } from "../../../lib/model/plan.ts";
 import { compareRuns, outcomeOf, type Sample } from "../../../lib/report/comparison.ts";
 import { comparisonTables, comparisonVerdict } from "../../../lib/report/comparison-text.ts";
 import { type KeyMetric, stepsTime } from "../../../lib/report/metrics.ts";
-import { standInPlan } from "../deployers/processes/stand-in/kind.ts";
+import { standInPlan } from "../../process/deployers/stand-in/kind.ts";
 import { paper, report } from "./fixture.ts";
 
 const PLAN = standInPlan(3);

@@ -2,7 +2,7 @@ import type { EventData, EventType, RunEvent } from "../../../lib/model/events/e
 import type { RunHeader } from "../../../lib/report/reporter.ts";
 import type { Screen } from "../../../lib/report/screen.ts";
 import type { RunReport } from "../../../lib/runner/record/run-report.ts";
-import { standInPlan } from "../deployers/processes/stand-in/kind.ts";
+import { standInPlan } from "../../process/deployers/stand-in/kind.ts";
 
 export const header: RunHeader = { runId: "run-1", folder: "/tmp/runs/run-1-2", plan: standInPlan(3) };
 

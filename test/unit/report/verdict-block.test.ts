@@ -9,6 +9,7 @@ import { heightOf, shortIds } from "../../../lib/report/shorten.ts";
 import { verdictBlock } from "../../../lib/report/verdict-block.ts";
 import type { JudgedExpectation } from "../../../lib/runner/record/judged.ts";
 import type { RunReport } from "../../../lib/runner/record/run-report.ts";
+import { SLOW } from "../../support/marks.ts";
 import { scratch } from "../../support/program.ts";
 import { event, header, paper, report } from "./fixture.ts";
 
@@ -39,7 +40,7 @@ function block(run: Partial<RunReport>, events: readonly RunEvent[] = [], { colu
 
 const rowsOf = (text: string, columns = 100) => heightOf(text.trimEnd().split("\n"), columns);
 
-test("a passing verdict fills at most 20 rows, however many expectations and adjusted values it has (slow)", () => {
+test("a passing verdict fills at most 20 rows, however many expectations and adjusted values it has", SLOW, () => {
   const fitted = Array.from({ length: 9 }, (_, i) => ({ path: "a.maxShare", from: 1, to: 2, reason: `reason ${i}` }));
   for (const count of [1, 11, 14, 15, 200]) {
     const text = block({ verdict: "passed", why: "all passed", expectations: many(count), fitted });
@@ -49,7 +50,7 @@ test("a passing verdict fills at most 20 rows, however many expectations and adj
   }
 });
 
-test("a failing verdict fits 32 rows whatever its texts, and names the command that shows the rest (slow)", () => {
+test("a failing verdict fits 32 rows whatever its texts, and names the command that shows the rest", SLOW, () => {
   const findings = Array.from({ length: 20 }, (_, i) => `${i}: ${LONG}`);
   const log = Array.from({ length: 200 }, (_, i) => `line ${i}`).join("\n    ");
   const error = {

@@ -19,6 +19,7 @@ import { THEMES } from "../../../lib/search/generate/themes/themes.ts";
 import { FAULT_KINDS } from "../../../lib/workloads/faults/kinds.ts";
 import { FLAWS } from "../../../lib/workloads/traffic/operations/flaws.ts";
 import { OPERATION_KINDS } from "../../../lib/workloads/traffic/operations/kinds.ts";
+import { SLOW } from "../../support/marks.ts";
 import { plannerOf, registry } from "./support.ts";
 
 const { written } = calmNetwork({ drawnSeed: "1" }, registry);
@@ -76,17 +77,21 @@ test("a search skips a theme that the nodes don't support and themes that depend
 const drawsOf = (length: number, ...mix: string[]) =>
   Array.from({ length }, (_, i) => drawScenario(space, { family: `${i}`, trial: `${i}` }, planner, mix));
 
-test("the theme long-absence stops any node or a majority, briefly or past finality, alone or during another fault (slow)", () => {
-  const all = drawsOf(20, "long-absence");
-  assert.ok(all.every(({ refused }) => !refused.includes("NR-PLAN-QUORUM")));
-  const stories = all.map(({ document }) => faultsOf(document));
-  const absences = stories.flatMap((faults) => faults.slice(-1));
-  const lengths = absences.map((fault) => ("forMs" in fault ? fault.forMs : 0) / calm.forecast.blockIntervalMs);
-  assert.ok(Math.min(...lengths) < 3 && Math.max(...lengths) > calm.plan.consensus.k, lengths.join());
-  assert.ok(absences.some(({ targets }) => Array.isArray(targets) && targets.join() === "validator-0"));
-  assert.ok(all.some(({ document }) => chaosOf(document).allowsQuorumLoss));
-  assert.deepEqual(new Set(stories.map(({ length }) => length)), new Set([1, 2]));
-});
+test(
+  "the theme long-absence stops any node or a majority, briefly or past finality, alone or during another fault",
+  SLOW,
+  () => {
+    const all = drawsOf(20, "long-absence");
+    assert.ok(all.every(({ refused }) => !refused.includes("NR-PLAN-QUORUM")));
+    const stories = all.map(({ document }) => faultsOf(document));
+    const absences = stories.flatMap((faults) => faults.slice(-1));
+    const lengths = absences.map((fault) => ("forMs" in fault ? fault.forMs : 0) / calm.forecast.blockIntervalMs);
+    assert.ok(Math.min(...lengths) < 3 && Math.max(...lengths) > calm.plan.consensus.k, lengths.join());
+    assert.ok(absences.some(({ targets }) => Array.isArray(targets) && targets.join() === "validator-0"));
+    assert.ok(all.some(({ document }) => chaosOf(document).allowsQuorumLoss));
+    assert.deepEqual(new Set(stories.map(({ length }) => length)), new Set([1, 2]));
+  },
+);
 
 test('the search theme "crowd" adds nodes that all join at once', () => {
   const { plan } = planner.resolve(draw("crowd"));
@@ -131,7 +136,7 @@ function forRealNodes() {
   return { first, logos, inRealTime };
 }
 
-test("a search's first round covers every short theme, flaw, fault and operation, except huge bursts (slow)", () => {
+test("a search's first round covers every short theme, flaw, fault and operation, except huge bursts", SLOW, () => {
   const { first, logos, inRealTime } = forRealNodes();
   const documents = FIRST_ROUND.filter((mix) => !mix.includes("blobs")).map((mix) => {
     const { themes, document, lastProblem } = drawScenario(
@@ -172,70 +177,76 @@ test("an upgrade within a trial on logos nodes leaves time for its rollback", ()
   assert.deepEqual(chaosOf(plan).faults, chaosOf(job.document).faults);
 });
 
-test("all of a search's first trials can be generated for logos nodes, with time to reconnect between faults (slow)", () => {
-  const { first, logos, inRealTime } = forRealNodes();
-  const seeds = { family: "1", trial: "1" };
-  for (const names of [...new Set(OPENING)].filter((some) => !some.includes("blobs"))) {
-    const mix = THEMES.filter(({ name }) => names.includes(name)).flatMap(({ name, buildsOn = [] }) => [
-      ...buildsOn,
-      name,
-    ]);
-    assert.deepEqual(drawScenario({ ...inRealTime, isOnFastClock: true }, seeds, logos, mix).themes, [...new Set(mix)]);
-  }
-  const windows = Array.from({ length: 12 }, (_, i) => {
-    const { document } = drawScenario(inRealTime, { ...seeds, trial: `w${i}` }, logos, [
-      "short-epochs",
-      "other-settings",
-    ]);
-    return (document.chain?.settings?.uncleWindow ?? 0) / logos.resolve(document).plan.consensus.k;
-  });
-  assert.ok(Math.max(...windows) > 0 && Math.max(...windows) <= 0.6, windows.join());
-  const calmTrials = ["1", "2", "3", "4", "5", "6"].map((trial) =>
-    drawScenario(inRealTime, { ...seeds, trial }, logos, ["public-network"]),
-  );
-  assert.deepEqual(
-    calmTrials.flatMap(({ themes }) => themes),
-    [],
-    "real time has no room for that theme",
-  );
-  assert.ok(new Set(calmTrials.map(({ document }) => document.nodeEnv?.["TOKIO_WORKER_THREADS"])).size > 1);
-  const feeNotes = (mix: string[]) => drawScenario(inRealTime, seeds, logos, mix).document.wallets.ofNodes?.length;
-  assert.deepEqual([feeNotes(["transfers"]), feeNotes(["messages"])], [3, undefined]);
-  // The first network of this seed gives one node most of the stake.
-  const lopsided = drawScenario(inRealTime, { family: "u1-4", trial: "u1-4" }, logos, ["long-absence"]);
-  assert.deepEqual(lopsided.themes, ["long-absence"]);
-  // Nodes often time out after a minute, so a node must be alone for less than that in some draws, and more in others.
-  const aloneMs = Array.from({ length: 8 }, (_, i) => {
-    const { document } = drawScenario(inRealTime, { family: `s${i}`, trial: `s${i}` }, logos, ["lone-start"]);
-    assert.equal(document.chain?.settings?.downloadGivesUp, true, "only then does a node's download ever fail");
-    const [cutEnds = 0, startsAt = 0] = faultsOf(document).map((fault) => endOf(fault, first.plan));
-    return cutEnds - startsAt;
-  });
-  assert.ok(Math.min(...aloneMs) < 60_000 && aloneMs.filter((ms) => ms > 60_000).length >= 3, aloneMs.join());
-  // With short epochs, a blackout can leave whole epochs without a block.
-  const downEpochs = Array.from({ length: 6 }, (_, i) => {
-    const own = { family: `b${i}`, trial: `b${i}` };
-    const { document } = drawScenario(inRealTime, own, logos, ["short-epochs", "blackout"]);
-    const plan = {
-      ...first.plan,
-      consensus: { ...first.plan.consensus, ...document.consensus },
-      chain: document.chain,
-    };
-    const [downMs = 0] = faultsOf(document).map((fault) => endOf(fault, plan) - fault.atMs);
-    return downMs / (epochSlots(plan) * plan.consensus.slotMs);
-  });
-  assert.ok(Math.max(...downEpochs) > 2, downEpochs.join());
-  const bursts = Array.from({ length: 20 }, (_, i) =>
-    drawScenario(inRealTime, { ...seeds, trial: `${i}` }, logos, ["bursts"]),
-  );
-  assert.deepEqual(
-    new Set(bursts.flatMap(({ document }) => document.workloads[0]?.options["kinds"])),
-    new Set(["payment", "byte-burst", "thread-burst", "count-burst"]),
-  );
-  const { document } = drawScenario({ ...inRealTime, faultCount: [4, 4] }, seeds, logos, ["partitions"]);
-  const faults = faultsOf(document);
-  assert.equal(faults.length, 4);
-  for (const [i, { atMs }] of faults.entries()) {
-    assert.ok(faults.slice(0, i).every((one) => endOf(one, first.plan) + RECONNECT_MS <= atMs));
-  }
-});
+test(
+  "all of a search's first trials can be generated for logos nodes, with time to reconnect between faults",
+  SLOW,
+  () => {
+    const { first, logos, inRealTime } = forRealNodes();
+    const seeds = { family: "1", trial: "1" };
+    for (const names of [...new Set(OPENING)].filter((some) => !some.includes("blobs"))) {
+      const mix = THEMES.filter(({ name }) => names.includes(name)).flatMap(({ name, buildsOn = [] }) => [
+        ...buildsOn,
+        name,
+      ]);
+      assert.deepEqual(drawScenario({ ...inRealTime, isOnFastClock: true }, seeds, logos, mix).themes, [
+        ...new Set(mix),
+      ]);
+    }
+    const windows = Array.from({ length: 12 }, (_, i) => {
+      const { document } = drawScenario(inRealTime, { ...seeds, trial: `w${i}` }, logos, [
+        "short-epochs",
+        "other-settings",
+      ]);
+      return (document.chain?.settings?.uncleWindow ?? 0) / logos.resolve(document).plan.consensus.k;
+    });
+    assert.ok(Math.max(...windows) > 0 && Math.max(...windows) <= 0.6, windows.join());
+    const calmTrials = ["1", "2", "3", "4", "5", "6"].map((trial) =>
+      drawScenario(inRealTime, { ...seeds, trial }, logos, ["public-network"]),
+    );
+    assert.deepEqual(
+      calmTrials.flatMap(({ themes }) => themes),
+      [],
+      "real time has no room for that theme",
+    );
+    assert.ok(new Set(calmTrials.map(({ document }) => document.nodeEnv?.["TOKIO_WORKER_THREADS"])).size > 1);
+    const feeNotes = (mix: string[]) => drawScenario(inRealTime, seeds, logos, mix).document.wallets.ofNodes?.length;
+    assert.deepEqual([feeNotes(["transfers"]), feeNotes(["messages"])], [3, undefined]);
+    // The first network of this seed gives one node most of the stake.
+    const lopsided = drawScenario(inRealTime, { family: "u1-4", trial: "u1-4" }, logos, ["long-absence"]);
+    assert.deepEqual(lopsided.themes, ["long-absence"]);
+    // Nodes often time out after a minute, so a node must be alone for less than that in some draws, and more in others.
+    const aloneMs = Array.from({ length: 8 }, (_, i) => {
+      const { document } = drawScenario(inRealTime, { family: `s${i}`, trial: `s${i}` }, logos, ["lone-start"]);
+      assert.equal(document.chain?.settings?.downloadGivesUp, true, "only then does a node's download ever fail");
+      const [cutEnds = 0, startsAt = 0] = faultsOf(document).map((fault) => endOf(fault, first.plan));
+      return cutEnds - startsAt;
+    });
+    assert.ok(Math.min(...aloneMs) < 60_000 && aloneMs.filter((ms) => ms > 60_000).length >= 3, aloneMs.join());
+    // With short epochs, a blackout can leave whole epochs without a block.
+    const downEpochs = Array.from({ length: 6 }, (_, i) => {
+      const own = { family: `b${i}`, trial: `b${i}` };
+      const { document } = drawScenario(inRealTime, own, logos, ["short-epochs", "blackout"]);
+      const plan = {
+        ...first.plan,
+        consensus: { ...first.plan.consensus, ...document.consensus },
+        chain: document.chain,
+      };
+      const [downMs = 0] = faultsOf(document).map((fault) => endOf(fault, plan) - fault.atMs);
+      return downMs / (epochSlots(plan) * plan.consensus.slotMs);
+    });
+    assert.ok(Math.max(...downEpochs) > 2, downEpochs.join());
+    const bursts = Array.from({ length: 20 }, (_, i) =>
+      drawScenario(inRealTime, { ...seeds, trial: `${i}` }, logos, ["bursts"]),
+    );
+    assert.deepEqual(
+      new Set(bursts.flatMap(({ document }) => document.workloads[0]?.options["kinds"])),
+      new Set(["payment", "byte-burst", "thread-burst", "count-burst"]),
+    );
+    const { document } = drawScenario({ ...inRealTime, faultCount: [4, 4] }, seeds, logos, ["partitions"]);
+    const faults = faultsOf(document);
+    assert.equal(faults.length, 4);
+    for (const [i, { atMs }] of faults.entries()) {
+      assert.ok(faults.slice(0, i).every((one) => endOf(one, first.plan) + RECONNECT_MS <= atMs));
+    }
+  },
+);

@@ -12,6 +12,7 @@ import type { EventSink } from "../../../../lib/model/events/events.ts";
 import type { Plan } from "../../../../lib/model/plan.ts";
 import { referenceKind } from "../../../../lib/nodes/embedded/kind.ts";
 import { makeWallets, walletsOf } from "../../../../lib/runner/wallets.ts";
+import { SLOW } from "../../../support/marks.ts";
 import { planOf } from "../../../support/recording.ts";
 
 const digest = (value: unknown) => createHash("sha256").update(JSON.stringify(value)).digest("hex");
@@ -67,7 +68,7 @@ test("wallets created in batches are the same as those created in one call", () 
   assert.deepEqual(wallets.first(5)[4], { secret: walletSecret("parts", 4), key: signer.key, isSecret: false, pk });
 });
 
-test("creating many wallets yields to other work, reports progress, and can be aborted (slow)", async () => {
+test("creating many wallets yields to other work, reports progress, and can be aborted", SLOW, async () => {
   const plan = planWith("many", 1_000_000, 1_000_000);
   const lines: string[] = [];
   const events: EventSink = { emit: (type, data) => void lines.push(`${type} ${JSON.stringify(data)}`) };

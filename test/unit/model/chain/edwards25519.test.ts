@@ -17,6 +17,7 @@ import {
 } from "../../../../lib/model/chain/edwards25519.ts";
 import { loadField } from "../../../../lib/model/chain/prime-field.ts";
 import { ORDER, toLittleEndian } from "../../../../lib/model/chain/scalars.ts";
+import { SLOW } from "../../../support/marks.ts";
 
 const P = 2n ** 255n - 19n;
 const BN254 = 21888242871839275222246405745257275088548364400416034343698204186575808495617n;
@@ -64,7 +65,7 @@ test("the curve decoder accepts exactly the point encodings that noble accepts i
   }
 });
 
-test("sums and multiples of random points match noble's (slow)", () => {
+test("sums and multiples of random points match noble's", SLOW, () => {
   const scalars = fc.sample(fc.bigInt(0n, ORDER - 1n), { numRuns: 200, seed: 1, unbiased: true });
   const edges = [0n, 1n, 2n, 15n, 16n, 2n ** 252n - 1n, 2n ** 252n, ORDER - 1n];
   const points = randomBytes(200).flatMap((bytes) => decodeWithNoble(bytes) ?? []);

@@ -10,11 +10,12 @@ import { readKeys } from "../../../../lib/deployers/attached/keys.ts";
 import { signerOf, verifySignature } from "../../../../lib/model/chain/keys.ts";
 import { openSignerOf } from "../../../../lib/model/chain/open-signer.ts";
 import { walletWithKeys } from "../../../../lib/model/chain/wallet.ts";
+import { SLOW } from "../../../support/marks.ts";
 import { scratch } from "../../../support/program.ts";
 
 const bytes = (minLength: number, maxLength = minLength) => fc.uint8Array({ minLength, maxLength });
 
-test("the fast signer's signatures pass strict verification by OpenSSL and noble (slow)", () => {
+test("the fast signer's signatures pass strict verification by OpenSSL and noble", SLOW, () => {
   fc.assert(
     fc.property(bytes(32), bytes(0, 300), fc.nat(), (secret, message, at) => {
       const { key, sign } = openSignerOf(secret);

@@ -10,6 +10,7 @@ import type { Scenario } from "../../../../lib/search/runs/table.ts";
 import type { Lead } from "../../../../lib/search/triage/lead.ts";
 import { hasManyCauses, observationsOf, Shown } from "../../../../lib/search/triage/observations.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
+import { SLOW } from "../../../support/marks.ts";
 
 /** Returns a run with these bugs. Only the fields that a comparison reads are set. */
 function runWith(bugs: readonly string[], coverage = {}, expectation = "ledger", role = "proof"): Trial {
@@ -105,7 +106,7 @@ const shareOf = (rounds: number, holds: () => boolean) => Array.from({ length: r
 const times = (length: number, mine: boolean, old: boolean | null) =>
   Array.from({ length }, () => [mine, old] as const);
 
-test("two repeats prove that the builds split a network without faults, but not one with faults", () => {
+test("two repeats prove that the builds split a network without faults, but not one with faults", SLOW, () => {
   const outcomeWith = (faults: readonly string[]) => {
     const split = () => runWith(["split"], { faults }, "compatibility", "symptom");
     return decided((side) => (side === "mixed" ? split() : clean()), split, { side: "mixed" });
@@ -114,13 +115,17 @@ test("two repeats prove that the builds split a network without faults, but not 
   assert.deepEqual(outcomeWith(["kill"]), { state: "new", runs: 8 });
 });
 
-test("a bug that is equally frequent in both builds is rarely called new, even when tested after every run", () => {
-  const random = randomStream("equal builds");
-  for (const rate of [0.2, 0.3, 0.5]) {
-    const share = shareOf(1_000, () => decided(() => (random.float() < rate ? bug() : clean())).state === "new");
-    assert.ok(share < 0.01, `${share} at the rate ${rate}`);
-  }
-});
+test(
+  "a bug that is equally frequent in both builds is rarely called new, even when tested after every run",
+  SLOW,
+  () => {
+    const random = randomStream("equal builds");
+    for (const rate of [0.2, 0.3, 0.5]) {
+      const share = shareOf(1_000, () => decided(() => (random.float() < rate ? bug() : clean())).state === "new");
+      assert.ok(share < 0.01, `${share} at the rate ${rate}`);
+    }
+  },
+);
 
 test("confirming a bug that only the new build has takes eight runs, and more if it is rare", () => {
   assert.deepEqual(
@@ -132,25 +137,33 @@ test("confirming a bug that only the new build has takes eight runs, and more if
   assert.ok(shareOf(50, isNew) > 0.9);
 });
 
-test("a bug that most trials show only on the new build is new without a repeat, if the old build ran those trials", () => {
-  const after = (...pairs: (readonly [boolean, boolean | null])[]) => suspecting(bug).addTrials(pairs);
-  const frequent = after(...times(7, true, false), ...times(2, false, false));
-  assert.deepEqual([frequent.state, frequent.nextRound], ["new", undefined]);
-  assert.equal(after(...times(7, true, null), ...times(9, false, false)).state, "undecided");
-  assert.equal(after(...times(9, true, false), ...times(1, false, true)).state, "in both");
-  assert.equal(after(...times(5, true, false), [true, null]).state, "new", "a later trial undoes no proof");
-});
+test(
+  "a bug that most trials show only on the new build is new without a repeat, if the old build ran those trials",
+  SLOW,
+  () => {
+    const after = (...pairs: (readonly [boolean, boolean | null])[]) => suspecting(bug).addTrials(pairs);
+    const frequent = after(...times(7, true, false), ...times(2, false, false));
+    assert.deepEqual([frequent.state, frequent.nextRound], ["new", undefined]);
+    assert.equal(after(...times(7, true, null), ...times(9, false, false)).state, "undecided");
+    assert.equal(after(...times(9, true, false), ...times(1, false, true)).state, "in both");
+    assert.equal(after(...times(5, true, false), [true, null]).state, "new", "a later trial undoes no proof");
+  },
+);
 
-test("a bug of both builds is rarely called new, even if the old build runs only the trials that showed it", () => {
-  const random = randomStream("equal trials");
-  for (const rate of [0.1, 0.3, 0.5]) {
-    const pair = () => (random.float() < rate ? ([true, random.float() < rate] as const) : ([false, null] as const));
-    const share = shareOf(1_000, () => suspecting(bug).addTrials(Array.from({ length: 11 }, pair)).state === "new");
-    assert.ok(share < 0.005, `${share} at the rate ${rate}`);
-  }
-});
+test(
+  "a bug of both builds is rarely called new, even if the old build runs only the trials that showed it",
+  SLOW,
+  () => {
+    const random = randomStream("equal trials");
+    for (const rate of [0.1, 0.3, 0.5]) {
+      const pair = () => (random.float() < rate ? ([true, random.float() < rate] as const) : ([false, null] as const));
+      const share = shareOf(1_000, () => suspecting(bug).addTrials(Array.from({ length: 11 }, pair)).state === "new");
+      assert.ok(share < 0.005, `${share} at the rate ${rate}`);
+    }
+  },
+);
 
-test("a frequent bug or a rule violation gets all its repeats at once, after one run of the old build", () => {
+test("a frequent bug or a rule violation gets all its repeats at once, after one run of the old build", SLOW, () => {
   const afterControl = (showing: () => Trial, isFrequent: boolean) => {
     const { run, addTrials } = suspecting(showing);
     run(1, "old", clean);
@@ -159,7 +172,7 @@ test("a frequent bug or a rule violation gets all its repeats at once, after one
   assert.deepEqual([afterControl(known, false), afterControl(known, true), afterControl(bug, false)], [1, 4, 4]);
 });
 
-test("a run of the old build that had no chance to show a bug doesn't count against the new one", () => {
+test("a run of the old build that had no chance to show a bug doesn't count against the new one", SLOW, () => {
   for (const blind of [runWith(["other"], { isCut: true }), runWith([], { undecided: ["ledger"] })])
     assert.deepEqual(
       decided((side) => (side === "new" ? bug() : blind)),
@@ -167,7 +180,7 @@ test("a run of the old build that had no chance to show a bug doesn't count agai
     );
 });
 
-test("a known bug of the old build's version is presumed old, until it repeats on the new build alone", () => {
+test("a known bug of the old build's version is presumed old, until it repeats on the new build alone", SLOW, () => {
   const stateAfter = (mine: () => Trial, isPresumedOld: boolean) =>
     decided((side) => (side === "new" ? mine() : clean()), known, { isPresumedOld }).state;
   assert.deepEqual([stateAfter(clean, true), stateAfter(clean, false)], ["in both", "undecided"]);
@@ -180,18 +193,22 @@ test("a known bug of the old build's version is presumed old, until it repeats o
   );
 });
 
-test("an anomaly in a comparison stays open until it repeats, and undecided until enough runs confirm it as new", () => {
-  const { suspect, run, decide } = suspecting(lead);
-  run(1, "old", clean);
-  assert.equal(suspect.state, "open lead");
-  run(1, "new", lead);
-  assert.equal(suspect.state, "undecided");
-  let repeats = 1;
-  decide((side) => (side === "new" && repeats++ % 5 !== 3 ? lead() : clean()));
-  assert.equal(suspect.state, "new");
-});
+test(
+  "an anomaly in a comparison stays open until it repeats, and undecided until enough runs confirm it as new",
+  SLOW,
+  () => {
+    const { suspect, run, decide } = suspecting(lead);
+    run(1, "old", clean);
+    assert.equal(suspect.state, "open lead");
+    run(1, "new", lead);
+    assert.equal(suspect.state, "undecided");
+    let repeats = 1;
+    decide((side) => (side === "new" && repeats++ % 5 !== 3 ? lead() : clean()));
+    assert.equal(suspect.state, "new");
+  },
+);
 
-test("an anomaly that most trials show is undecided, unless the old build has shown it in one of them", () => {
+test("an anomaly that most trials show is undecided, unless the old build has shown it in one of them", SLOW, () => {
   const delay = () => lead("tolerance");
   assert.equal(
     suspecting(delay).addTrials([
@@ -210,13 +227,13 @@ test("an anomaly that most trials show is undecided, unless the old build has sh
   );
 });
 
-test("a bug counts as fixed even if the old build doesn't show it in every repeat", () => {
+test("a bug counts as fixed even if the old build doesn't show it in every repeat", SLOW, () => {
   let repeats = 0;
   const { state } = decided((side) => (side === "old" && repeats++ !== 1 ? bug() : clean()), bug, { side: "old" });
   assert.equal(state, "fixed");
 });
 
-test("a delay or a generic panic of the old build excuses the new build only in the same scenario", () => {
+test("a delay or a generic panic of the old build excuses the new build only in the same scenario", SLOW, () => {
   const panic = (message: string) => runWith([`panic in ledger/src/lib.rs:10:5: ${message}`]);
   const runs = [lead("tolerance"), panic("called `Result::unwrap()` on an `Err` …"), lead(), panic("no LIB")];
   assert.deepEqual(
@@ -225,59 +242,75 @@ test("a delay or a generic panic of the old build excuses the new build only in 
   );
 });
 
-test("two generic panics in one file are tracked separately, so that a frequent old one doesn't hide a new one", () => {
-  const keysAt = (line: number) =>
-    observationsOf(runWith([`panic in a/lib.rs:${line}:5: index out of bounds`], {}, "log-errors", "crash")).map(
-      (one) => keyOf("new", one),
+test(
+  "two generic panics in one file are tracked separately, so that a frequent old one doesn't hide a new one",
+  SLOW,
+  () => {
+    const keysAt = (line: number) =>
+      observationsOf(runWith([`panic in a/lib.rs:${line}:5: index out of bounds`], {}, "log-errors", "crash")).map(
+        (one) => keyOf("new", one),
+      );
+    assert.notDeepEqual(keysAt(10), keysAt(200));
+  },
+);
+
+test(
+  "a generic panic may change its line, but one panic in the old build doesn't excuse two in the new build",
+  SLOW,
+  () => {
+    const at = (...lines: number[]) =>
+      runWith(
+        lines.map((line) => `panic in a/lib.rs:${line}:5: index out of bounds`),
+        {},
+        "log-errors",
+        "crash",
+      );
+    const stateOfFirst = (...lines: number[]) =>
+      decided(
+        (side) => (side === "new" ? at(...lines) : at(7)),
+        () => at(...lines),
+      ).state;
+    assert.deepEqual([stateOfFirst(9), stateOfFirst(90, 7), stateOfFirst(7, 90)], ["in both", "new", "in both"]);
+    const { state } = decided(
+      (side) => at(side === "new" ? 9 : 7),
+      () => at(9, 90),
     );
-  assert.notDeepEqual(keysAt(10), keysAt(200));
-});
+    assert.notEqual(state, "new", "a second panic in one run doesn't make the moved one new");
+  },
+);
 
-test("a generic panic may change its line, but one panic in the old build doesn't excuse two in the new build", () => {
-  const at = (...lines: number[]) =>
-    runWith(
-      lines.map((line) => `panic in a/lib.rs:${line}:5: index out of bounds`),
-      {},
-      "log-errors",
-      "crash",
+test(
+  "two panics from one source line in one run are counted separately if their messages end differently",
+  SLOW,
+  () => {
+    const failures = ["timeout", "corrupt"].map((rest) => ({
+      ...{ expectation: "log-errors", finding: "", summary: "" },
+      trace: { bug: "panic in a/lib.rs:7:5: the store has failed", role: "crash", rest } as const,
+    }));
+    assert.deepEqual(
+      observationsOf({ ...bug(), failures }).map(({ rest }) => rest),
+      ["timeout", "corrupt"],
     );
-  const stateOfFirst = (...lines: number[]) =>
-    decided(
-      (side) => (side === "new" ? at(...lines) : at(7)),
-      () => at(...lines),
-    ).state;
-  assert.deepEqual([stateOfFirst(9), stateOfFirst(90, 7), stateOfFirst(7, 90)], ["in both", "new", "in both"]);
-  const { state } = decided(
-    (side) => at(side === "new" ? 9 : 7),
-    () => at(9, 90),
-  );
-  assert.notEqual(state, "new", "a second panic in one run doesn't make the moved one new");
-});
+  },
+);
 
-test("two panics from one source line in one run are counted separately if their messages end differently", () => {
-  const failures = ["timeout", "corrupt"].map((rest) => ({
-    ...{ expectation: "log-errors", finding: "", summary: "" },
-    trace: { bug: "panic in a/lib.rs:7:5: the store has failed", role: "crash", rest } as const,
-  }));
-  assert.deepEqual(
-    observationsOf({ ...bug(), failures }).map(({ rest }) => rest),
-    ["timeout", "corrupt"],
-  );
-});
+test(
+  "an operation that the old build lost in another scenario excuses only a new loss that doesn't repeat",
+  SLOW,
+  () => {
+    const after = (mine: () => Trial, old: () => Trial) => {
+      const { suspect, run, decide } = suspecting(missed);
+      run(9, "old", missed);
+      decide((side) => (side === "new" ? mine() : old()));
+      return [suspect.state, suspect.isShared];
+    };
+    assert.deepEqual(after(missed, taken), ["new", false]);
+    assert.deepEqual(after(taken, taken), ["in both", false]);
+    assert.deepEqual(after(missed, missed), ["in both", true]);
+  },
+);
 
-test("an operation that the old build lost in another scenario excuses only a new loss that doesn't repeat", () => {
-  const after = (mine: () => Trial, old: () => Trial) => {
-    const { suspect, run, decide } = suspecting(missed);
-    run(9, "old", missed);
-    decide((side) => (side === "new" ? mine() : old()));
-    return [suspect.state, suspect.isShared];
-  };
-  assert.deepEqual(after(missed, taken), ["new", false]);
-  assert.deepEqual(after(taken, taken), ["in both", false]);
-  assert.deepEqual(after(missed, missed), ["in both", true]);
-});
-
-test("if a lost operation doesn't repeat in one scenario, a comparison tries the others, shortest first", () => {
+test("if a lost operation doesn't repeat in one scenario, a comparison tries the others, shortest first", SLOW, () => {
   const { suspect, see, run, next } = suspecting(missed);
   run(9, "old", missed);
   for (const number of [5, 4, 3, 2]) see(number);
@@ -290,7 +323,7 @@ test("if a lost operation doesn't repeat in one scenario, a comparison tries the
   assert.equal(suspect.state, "undecided", "a late repeat counts");
 });
 
-test("an operation that both builds lose doesn't excuse a scenario that the old build couldn't run", () => {
+test("an operation that both builds lose doesn't excuse a scenario that the old build couldn't run", SLOW, () => {
   const { suspect, see, run, next } = suspecting(missed);
   run(1, "old", clean, 3);
   see(2);
@@ -299,17 +332,21 @@ test("an operation that both builds lose doesn't excuse a scenario that the old 
   assert.deepEqual([suspect.state, suspect.nextRound], ["undecided", undefined]);
 });
 
-test("a lost operation counts as an old bug everywhere only after both builds have shown it in three scenarios", () => {
-  const { suspect, see, run } = suspecting(missed);
-  for (const number of [1, 2, 3, 4]) see(number);
-  for (const number of [1, 2, 3]) {
-    assert.equal(suspect.state, "undecided");
-    run(number, "old", missed, 2);
-  }
-  assert.equal(suspect.state, "in both");
-});
+test(
+  "a lost operation counts as an old bug everywhere only after both builds have shown it in three scenarios",
+  SLOW,
+  () => {
+    const { suspect, see, run } = suspecting(missed);
+    for (const number of [1, 2, 3, 4]) see(number);
+    for (const number of [1, 2, 3]) {
+      assert.equal(suspect.state, "undecided");
+      run(number, "old", missed, 2);
+    }
+    assert.equal(suspect.state, "in both");
+  },
+);
 
-test("deposits that both builds miss don't excuse a scenario in which only the new build misses one", () => {
+test("deposits that both builds miss don't excuse a scenario in which only the new build misses one", SLOW, () => {
   const { suspect, see, run, decide } = suspecting(missed);
   decide((side) => (side === "new" ? missed() : taken()));
   for (const number of [2, 3, 4]) {
@@ -342,7 +379,7 @@ async function together(make: (way: Way, side: Side) => Trial, isOld = () => fal
   return { summary: [...WAYS.map((way) => tested.resultOf(way).is), runs].join(" "), isExplained };
 }
 
-test("a split across epochs stays open while the plain mixed network may still turn out to split", () => {
+test("a split across epochs stays open while the plain mixed network may still turn out to split", SLOW, () => {
   const table = results();
   const [mixed, acrossEpochs] = [() => scenarioNamed("plain"), () => scenarioNamed("epochs")];
   const ways = new Together({ mixed, acrossEpochs, upgradeOfAll: () => null }, table, () => false);
@@ -363,34 +400,42 @@ test("an incompatibility needs two runs and a control run, and only its simplest
   assert.equal(await breaking("upgrade", "rollback"), "working broken needless working 6");
 });
 
-test("an incompatibility of builds explains its run's failures only if it repeats, and is new only if the old build alone passes", async () => {
-  assert.match(
-    (await together((_, side) => (side === "old" ? runWith(["exit"], { isCut: true }) : split()))).summary,
-    /^open/,
-  );
-  assert.equal((await together((_, side) => (side === "old" ? clean() : split()))).isExplained, true);
-  let runs = 0;
-  assert.equal((await together(() => (runs++ === 0 ? split() : joined()))).isExplained, false);
-});
+test(
+  "an incompatibility of builds explains its run's failures only if it repeats, and is new only if the old build alone passes",
+  SLOW,
+  async () => {
+    assert.match(
+      (await together((_, side) => (side === "old" ? runWith(["exit"], { isCut: true }) : split()))).summary,
+      /^open/,
+    );
+    assert.equal((await together((_, side) => (side === "old" ? clean() : split()))).isExplained, true);
+    let runs = 0;
+    assert.equal((await together(() => (runs++ === 0 ? split() : joined()))).isExplained, false);
+  },
+);
 
-test("a crash that the old build has shown in another scenario proves no incompatibility", async () => {
+test("a crash that the old build has shown in another scenario proves no incompatibility", SLOW, async () => {
   const make = (_: Way, side: Side) => (side === "old" ? clean() : runWith(["exit"], {}, "compatibility", "crash"));
   assert.match((await together(make)).summary, /^broken/);
   assert.match((await together(make, () => true)).summary, /^open/);
 });
 
-test("a difference seen in only some runs gets a lower priority, and no more runs once it can't be confirmed", () => {
-  const { suspect, run } = suspecting(answering("5"));
-  run(1, "old", answering("6"), 2);
-  run(1, "new", answering("5"));
-  assert.equal(suspect.nextRound?.purpose, "confirm");
-  run(1, "new", clean);
-  assert.equal(suspect.nextRound?.purpose, "difference");
-  run(1, "new", clean, 3);
-  assert.deepEqual([suspect.nextRound, suspect.state], [undefined, "unconfirmed"]);
-});
+test(
+  "a difference seen in only some runs gets a lower priority, and no more runs once it can't be confirmed",
+  SLOW,
+  () => {
+    const { suspect, run } = suspecting(answering("5"));
+    run(1, "old", answering("6"), 2);
+    run(1, "new", answering("5"));
+    assert.equal(suspect.nextRound?.purpose, "confirm");
+    run(1, "new", clean);
+    assert.equal(suspect.nextRound?.purpose, "difference");
+    run(1, "new", clean, 3);
+    assert.deepEqual([suspect.nextRound, suspect.state], [undefined, "unconfirmed"]);
+  },
+);
 
-test("missed blocks are no incompatibility if a bug of the old build breaks a node in that scenario", () => {
+test("missed blocks are no incompatibility if a bug of the old build breaks a node in that scenario", SLOW, () => {
   const missing = runWith(["missed blocks"], {}, "compatibility");
   const broken = () => ({ ...missing, failures: [...missing.failures, ...bug().failures] });
   const stateWith = (control: () => Trial) =>
@@ -398,10 +443,14 @@ test("missed blocks are no incompatibility if a bug of the old build breaks a no
   assert.deepEqual([stateWith(bug), stateWith(clean)], ["in both", "new"]);
 });
 
-test("a suspect's first proof goes before a quicker suspect's tenth repeat, and a very slow one goes last", () => {
-  const inOrder = [rankOfRound(10, 8), rankOfRound(54, 1), rankOfRound(18, 20), rankOfRound(220, 1)];
-  assert.deepEqual(
-    inOrder,
-    inOrder.toSorted((a, b) => a - b),
-  );
-});
+test(
+  "a suspect's first proof goes before a quicker suspect's tenth repeat, and a very slow one goes last",
+  SLOW,
+  () => {
+    const inOrder = [rankOfRound(10, 8), rankOfRound(54, 1), rankOfRound(18, 20), rankOfRound(220, 1)];
+    assert.deepEqual(
+      inOrder,
+      inOrder.toSorted((a, b) => a - b),
+    );
+  },
+);

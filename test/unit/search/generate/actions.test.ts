@@ -10,6 +10,7 @@ import { repeated } from "../../../../lib/search/shrink/repeated.ts";
 import { Shrinker } from "../../../../lib/search/shrink/shrink.ts";
 import type { Failure } from "../../../../lib/search/triage/failure.ts";
 import { stepsInWords } from "../../../../lib/search/triage/steps-in-words.ts";
+import { SLOW } from "../../../support/marks.ts";
 import { shrinkingWith } from "../../../support/scripted-queue.ts";
 import { plannerOf, registry } from "../support.ts";
 
@@ -59,19 +60,27 @@ const needsBoth = (actions: readonly Action[]) =>
   actions.some(({ kind }) => kind === "join") &&
   actions.some(({ kind, count }) => kind === "split" && Number(count) >= 100);
 
-test("shrinking keeps only the needed actions, removes their times, and lowers a size to near its threshold (slow)", async () => {
-  const { best } = await shrunk(needsBoth);
-  const [join, split, ...others] = listIn(best);
-  assert.deepEqual([join, Object.keys(split ?? {}), others], [{ kind: "join" }, ["kind", "count"], []]);
-  assert.ok(Number(split?.["count"]) <= 110, JSON.stringify(split));
-  assert.equal(best.topology.validators, 1);
-});
+test(
+  "shrinking keeps only the needed actions, removes their times, and lowers a size to near its threshold",
+  SLOW,
+  async () => {
+    const { best } = await shrunk(needsBoth);
+    const [join, split, ...others] = listIn(best);
+    assert.deepEqual([join, Object.keys(split ?? {}), others], [{ kind: "join" }, ["kind", "count"], []]);
+    assert.ok(Number(split?.["count"]) <= 110, JSON.stringify(split));
+    assert.equal(best.topology.validators, 1);
+  },
+);
 
-test("shrinking first tries the blamed action alone, and then the list without the actions that never started (slow)", async () => {
-  const all = actionsOf(forty.document);
-  const { tried } = await shrunk(needsBoth, { ...failure, actions: { named: all[28], unstarted: all.slice(30) } });
-  assert.deepEqual(tried.slice(0, 2), [[all[28]?.action], listIn(forty.document).slice(0, 30)]);
-});
+test(
+  "shrinking first tries the blamed action alone, and then the list without the actions that never started",
+  SLOW,
+  async () => {
+    const all = actionsOf(forty.document);
+    const { tried } = await shrunk(needsBoth, { ...failure, actions: { named: all[28], unstarted: all.slice(30) } });
+    assert.deepEqual(tried.slice(0, 2), [[all[28]?.action], listIn(forty.document).slice(0, 30)]);
+  },
+);
 
 function guessed(written: WrittenPlan, wanted: Failure, nodeKind?: string) {
   const accept = (document: WrittenDocument) => {
@@ -84,27 +93,33 @@ function guessed(written: WrittenPlan, wanted: Failure, nodeKind?: string) {
   return guesses(written.document, wanted, accept).map(([, document]) => document);
 }
 
-test("outside the simulation, shrinking first tries only the blamed operation, in its simplest form and in a short run (slow)", () => {
-  const written = scenario("flaw")
-    .topologyWith((t) => t.validators(4))
-    .operationsWith((ops) =>
-      ops.send("deposit", { count: 9 }).send("wrong", { flaw: "note-twice", at: "200s", node: "validator-3", seed: 4 }),
-    )
-    .withRunDuration("6m")
-    .build();
-  const [, named] = actionsOf(written.document);
-  const trace = { bug: "", role: "proof", node: "validator-3", atMs: 220_000 } as const;
-  const [first] = guessed(
-    written,
-    { ...failure, trace, actions: { named: named && { ...named, in: "move" } } },
-    "logos",
-  );
-  assert.deepEqual(first && stepsInWords(first), [
-    "Start 3 validators",
-    "Open a channel, deposit a note, and send a transfer inside a channel that names the same note twice",
-  ]);
-  assert.ok(Number(first?.durationMs) < 90_000, String(first?.durationMs));
-});
+test(
+  "outside the simulation, shrinking first tries only the blamed operation, in its simplest form and in a short run",
+  SLOW,
+  () => {
+    const written = scenario("flaw")
+      .topologyWith((t) => t.validators(4))
+      .operationsWith((ops) =>
+        ops
+          .send("deposit", { count: 9 })
+          .send("wrong", { flaw: "note-twice", at: "200s", node: "validator-3", seed: 4 }),
+      )
+      .withRunDuration("6m")
+      .build();
+    const [, named] = actionsOf(written.document);
+    const trace = { bug: "", role: "proof", node: "validator-3", atMs: 220_000 } as const;
+    const [first] = guessed(
+      written,
+      { ...failure, trace, actions: { named: named && { ...named, in: "move" } } },
+      "logos",
+    );
+    assert.deepEqual(first && stepsInWords(first), [
+      "Start 3 validators",
+      "Open a channel, deposit a note, and send a transfer inside a channel that names the same note twice",
+    ]);
+    assert.ok(Number(first?.durationMs) < 90_000, String(first?.durationMs));
+  },
+);
 
 test("outside the simulation, shrinking a crash tries the actions that came just before it", () => {
   const trace = { bug: "", role: "crash", node: "validator-1", atMs: 68_000 } as const;

@@ -6,6 +6,7 @@ import { drawScenario } from "../../../../lib/search/generate/draw.ts";
 import { falseAlarmOf } from "../../../../lib/search/generate/false-alarms.ts";
 import { spaceOf } from "../../../../lib/search/generate/space.ts";
 import { FAULT_KINDS } from "../../../../lib/workloads/faults/kinds.ts";
+import { SLOW } from "../../../support/marks.ts";
 import { plannerOf, registry } from "../support.ts";
 
 function five(bounds: ExploreOptions = {}) {
@@ -30,7 +31,7 @@ function draws(builder: ScenarioBuilder, length: number, deployer = "sim", famil
   });
 }
 
-test("randomly generated plans pass validation without a warning, and cover every kind of fault (slow)", () => {
+test("randomly generated plans pass validation without a warning, and cover every kind of fault", SLOW, () => {
   // Containers don't support disk faults, and only a theme knows which nodes are Blend providers.
   const [ofDisks, ofThemes] = [
     ["disk-full", "power-cut"],
@@ -89,7 +90,7 @@ test("a search keeps a node that has its own patch in generated networks of ever
     assert.equal(plan.topology.nodes.filter((one) => one.configPatch).length, 1);
 });
 
-test("impossible search bounds are refused with their reason (slow)", () => {
+test("impossible search bounds are refused with their reason", SLOW, () => {
   assert.throws(() => five({ nodes: [7, 3], layouts: [] }).build(), /7 is more than 3.*the list is empty/s);
   assert.throws(() => draws(five({ faults: ["bandwidth"] }), 1), /bandwidth can't be drawn .* backend sim/);
   assert.throws(() => draws(five({ nodes: 2, stakes: 1, faults: ["pause"] }), 1), /NR-PLAN-QUORUM/);

@@ -9,6 +9,7 @@ import { resolve } from "../../../../lib/plan/resolve.ts";
 import { chaosOf, documentOf, fixedSchedule, isChaos, withFaults } from "../../../../lib/search/generate/document.ts";
 import { scenarioSource } from "../../../../lib/search/generate/print.ts";
 import { chaosIn } from "../../../../lib/workloads/faults/foresee.ts";
+import { SLOW } from "../../../support/marks.ts";
 import { importScenario } from "../../../support/scenario-file.ts";
 import { registry } from "../support.ts";
 
@@ -120,7 +121,7 @@ test("a printed scenario escapes the user's text, and reads a secret from its en
   assert.throws(() => evaluate(source), /needs the environment variable API_TOKEN/);
 });
 
-test("a printed scenario with thousands of requests can be loaded (slow)", () => {
+test("a printed scenario with thousands of requests can be loaded", SLOW, () => {
   const { document } = scenario("many")
     .topologyWith((t) => t.validators(1))
     .oddRequestsWith((requests) => {

@@ -12,6 +12,7 @@ import { guesses } from "../../../../lib/search/shrink/guesses.ts";
 import { Shrinker } from "../../../../lib/search/shrink/shrink.ts";
 import { stepsInWords } from "../../../../lib/search/triage/steps-in-words.ts";
 import { runsToRuleOut, type Trial } from "../../../../lib/search/trial.ts";
+import { SLOW } from "../../../support/marks.ts";
 import { shrinkingWith } from "../../../support/scripted-queue.ts";
 import { plannerOf } from "../support.ts";
 
@@ -54,7 +55,7 @@ async function shrunk(outcome: (hasBoth: boolean) => Trial, { isExact = true, jo
   return { ...best, kinds: faultsOf(best).map(({ kind }) => kind) };
 }
 
-test("shrinking leaves the needed faults at round times, whatever the number of workers (slow)", async () => {
+test("shrinking leaves the needed faults at round times, whatever the number of workers", SLOW, async () => {
   const best = await shrunk((hasBoth) => (hasBoth ? FAILED : PASSED));
   assert.deepEqual(
     faultsOf(best).map(({ kind, atMs, targets }) => [kind, atMs, targets]),
@@ -72,7 +73,7 @@ test("shrinking doesn't switch to another finding of the same expectation", asyn
   assert.deepEqual((await shrunk((hasBoth) => (hasBoth ? FAILED : other))).kinds, ["wipe", "pause"]);
 });
 
-test("shrinking handles a failure that occurs in every second run, even among inconclusive runs (slow)", async () => {
+test("shrinking handles a failure that occurs in every second run, even among inconclusive runs", SLOW, async () => {
   const random = randomStream("coin");
   const outcome = (hasBoth: boolean) =>
     random.pick<Trial>([hasBoth ? FAILED : PASSED, PASSED, { ...PASSED, verdict: "inconclusive" }]);
@@ -347,34 +348,38 @@ test("shrinking removes the setting for the nodes' own notes only as its last ch
   assert.ok(changed.some(({ count }) => count === 0));
 });
 
-test("thousands of actions don't hold up the start of shrinking, or the list of what a failure needs (slow)", async () => {
-  const written = scenario("long")
-    .topologyWith((t) => t.validators(3))
-    .oddRequestsWith((requests) => requests.send("GET /cryptarchia/info"))
-    .withRunDuration("10m")
-    .build();
-  const listOf = (more: (i: number) => object) =>
-    Array.from({ length: 4_000 }, (_, i) => ({
-      workload: "odd-requests",
-      action: { route: "GET /cryptarchia/info", ...more(i) },
-    }));
-  const long = withActions(
-    written.document,
-    listOf((i) => ({ atMs: 100 * (i + 1) })),
-  );
-  const ended = new AbortController();
-  const run = () => {
-    ended.abort();
-    return PASSED;
-  };
-  const options = { failure, planner: plannerOf(written), isExact: false, jobs: 1, signal: ended.signal, run };
-  const before = process.cpuUsage();
-  await new Shrinker(long, shrinkingWith({ ...options, onSmaller: () => undefined })).shrink();
-  const distinct = listOf((i) => ({ field: `key${i}`, oddity: "0" }));
-  const experiments = new Experiments(failure);
-  const document = withActions(written.document, distinct.slice(1));
-  experiments.add({ ...PASSED, run: { document, coverage: {} } } as Trial);
-  assert.equal(experiments.needs(withActions(written.document, distinct)).length, 1);
-  // Quadratic work in the number of actions would take minutes. CPU time doesn't depend on the machine's load.
-  assert.ok(process.cpuUsage(before).user < 20e6);
-});
+test(
+  "thousands of actions don't hold up the start of shrinking, or the list of what a failure needs",
+  SLOW,
+  async () => {
+    const written = scenario("long")
+      .topologyWith((t) => t.validators(3))
+      .oddRequestsWith((requests) => requests.send("GET /cryptarchia/info"))
+      .withRunDuration("10m")
+      .build();
+    const listOf = (more: (i: number) => object) =>
+      Array.from({ length: 4_000 }, (_, i) => ({
+        workload: "odd-requests",
+        action: { route: "GET /cryptarchia/info", ...more(i) },
+      }));
+    const long = withActions(
+      written.document,
+      listOf((i) => ({ atMs: 100 * (i + 1) })),
+    );
+    const ended = new AbortController();
+    const run = () => {
+      ended.abort();
+      return PASSED;
+    };
+    const options = { failure, planner: plannerOf(written), isExact: false, jobs: 1, signal: ended.signal, run };
+    const before = process.cpuUsage();
+    await new Shrinker(long, shrinkingWith({ ...options, onSmaller: () => undefined })).shrink();
+    const distinct = listOf((i) => ({ field: `key${i}`, oddity: "0" }));
+    const experiments = new Experiments(failure);
+    const document = withActions(written.document, distinct.slice(1));
+    experiments.add({ ...PASSED, run: { document, coverage: {} } } as Trial);
+    assert.equal(experiments.needs(withActions(written.document, distinct)).length, 1);
+    // Quadratic work in the number of actions would take minutes. CPU time doesn't depend on the machine's load.
+    assert.ok(process.cpuUsage(before).user < 20e6);
+  },
+);

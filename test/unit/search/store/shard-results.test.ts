@@ -5,7 +5,7 @@ import test from "node:test";
 import { joinSearches } from "../../../../lib/search/store/shard-results.ts";
 import { scratch } from "../../../support/program.ts";
 
-const STORED = join(import.meta.dirname, "../../../runs/released/a2e2bdb7/scenarios/shard-2/search-one-2-of-2.json");
+const STORED = join(import.meta.dirname, "../../../batch/released/a2e2bdb7/scenarios/shard-2/search-one-2-of-2.json");
 
 test("the summary of shards names a finding after its bug, including the kind of a custom violation", (t) => {
   const folder = scratch(t);

@@ -1,0 +1,412 @@
+import assert from "node:assert/strict";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { before, type TestContext, test } from "node:test";
+import { must } from "../../../../lib/core/errors.ts";
+import type { JsonObject } from "../../../../lib/plan/written.ts";
+import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
+import { outcomeOf } from "../../../../lib/search/compare/entries.ts";
+import { comparedVerdict, entriesOf, joinOutcomes, type Outcome } from "../../../../lib/search/compare/outcome.ts";
+import { Scenarios } from "../../../../lib/search/compare/scenarios.ts";
+import type { FirstRun } from "../../../../lib/search/compare/suspect.ts";
+import { Exploration } from "../../../../lib/search/explore/exploring.ts";
+import { settingsDigest } from "../../../../lib/search/explore/given-settings.ts";
+import { exploreResult } from "../../../../lib/search/explore/results.ts";
+import { faultsOf, fixedFault, withFaults } from "../../../../lib/search/generate/document.ts";
+import { spaceOf } from "../../../../lib/search/generate/space.ts";
+import { transfers } from "../../../../lib/search/generate/themes/basic.ts";
+import { placed } from "../../../../lib/search/generate/themes/opening.ts";
+import { Memory } from "../../../../lib/search/store/memory.ts";
+import type { Trial } from "../../../../lib/search/trial.ts";
+import { MAIN_PATH } from "../../../support/marks.ts";
+import { scratch } from "../../../support/program.ts";
+import { variants } from "../../../support/repeats.ts";
+import { writeBuggy } from "../../../support/search.ts";
+import { openSearch } from "../../../support/search-session.ts";
+
+const SMALL = scenario("small")
+  .topologyWith((t) => t.networkFull().validators(3))
+  .withRunDuration("30s")
+  .exploreWith({ nodes: 3, faultCount: 0 })
+  .build();
+const HEALTHY = {};
+/** A setting that makes the builds differ, without any effect that a run can see. */
+const HARMLESS = { mempoolCapacity: 5_000 };
+const buggy = (kind: string, more = {}) => ({ misbehave: { kind }, ...more });
+const PANIC = "finding panic in metrics/src/lib.rs: the queue of metrics is closed";
+/** Only the first shard runs the slow tests of upgrades and speed. The second shard still gets one trial. */
+const SECOND_SHARD = { trials: 2, shard: { index: 2, count: 2 } };
+const WHOLE = { trials: 1, shard: { index: 1, count: 1 } };
+const GIVEN = { against: "old", accept: [], assumptions: {}, isInterrupted: false, shown: String };
+const EXTENTS = variants({ usual: [SECOND_SHARD], thorough: [WHOLE] });
+
+/** All tests share one worker, because its start and its first runs cost more than most comparisons. */
+let shared: Awaited<ReturnType<typeof openSearch>>;
+before(async (file) => {
+  shared = await openSearch(file as TestContext, SMALL, true);
+});
+
+/** Returns a function that compares two configurations of the embedded node. Its searches share their findings. */
+function comparing(t: TestContext, { document } = SMALL) {
+  const space = spaceOf(document, shared.setting.planner.resolve(document), document.explore ?? {}, true);
+  const parts = { ...shared, space, saved: join(scratch(t), "found") };
+  return async (
+    mine: JsonObject,
+    old: JsonObject,
+    {
+      trials = 1,
+      shard = WHOLE.shard,
+      settles = true,
+      untilFailure = false,
+      accept = [] as string[],
+      given: more = {},
+    } = {},
+  ) => {
+    const builds = {
+      new: { name: "new", nodes: [], embeddedPatch: mine },
+      old: { name: "old", nodes: [], embeddedPatch: old },
+    };
+    const options = {
+      ...parts,
+      space: { ...parts.space, base: { ...parts.space.base, ...more, programs: [builds.new] } },
+      ...{ seed: "1", trials, shard, untilFailure, budgetMs: Infinity, shrinkMs: 0 },
+      memory: new Memory(parts.saved, "small", ""),
+    };
+    const search = new Exploration({ ...options, against: { builds, accept } });
+    const { comparison } = search;
+    assert.ok(comparison);
+    await comparison.begin();
+    if (settles) {
+      await search.runSaved();
+      await search.search();
+    }
+    const outcome = outcomeOf(comparison, exploreResult(search), GIVEN);
+    return { outcome, search, comparison, ...comparedVerdict(outcome), names: namesIn(outcome) };
+  };
+}
+
+function namesIn(outcome: Outcome): Record<string, string[]> {
+  const states = Object.entries(entriesOf(outcome)).filter(([, entries]) => entries.length > 0);
+  return Object.fromEntries(states.map(([state, entries]) => [state, entries.map(({ name }) => name)]));
+}
+
+test("builds that behave alike have no new findings, and work together in one network", async (t) => {
+  const { outcome, verdict, why, names, search } = await comparing(t)(HARMLESS, HEALTHY, { trials: 6 });
+  assert.deepEqual([verdict, why, names], ["passed", "nothing new", {}]);
+  assert.deepEqual(outcome.together, ["mixed network", "upgrade", "rollback"]);
+  assert.equal(outcome.runs.mixed, 3, "two runs try the ways, and the sixth trial gets an upgrade");
+  const trials = search.queue.table.rows.filter(({ purpose }) => purpose === "trial");
+  assert.deepEqual(
+    trials.map(({ side }) => side),
+    Array(6).fill("mixed"),
+  );
+  assert.ok(Number(outcome.answers) > 100, `${outcome.answers}`);
+});
+
+test("a build that is compared with itself forms one chain in a mixed network", async (t) => {
+  const { outcome, why } = await comparing(t)(HEALTHY, HEALTHY, SECOND_SHARD);
+  assert.deepEqual([why, Number(outcome.answers) > 0], ["nothing new", true]);
+});
+
+test("a mixed network in which one build wins no slot is undecided, and not a new anomaly", async (t) => {
+  const uneven = scenario("small")
+    .topologyWith((nodes) => nodes.networkFull().validators(3).stake(0, 1_000_000).stake(1, 1).stake(2, 1))
+    .withRunDuration("30s")
+    .exploreWith({ nodes: 3, faultCount: 0 })
+    .build();
+  const { names } = await comparing(t, uneven)(HARMLESS, HEALTHY);
+  assert.deepEqual(names, { undecided: ["mixed network"] });
+});
+
+test("compared builds run in separate networks if there aren't two validators whose responses can be compared", async (t) => {
+  const pair = scenario("small")
+    .topologyWith((nodes) => nodes.networkFull().validators(1).executors(1))
+    .withRunDuration("30s")
+    .exploreWith({ nodes: 2, faultCount: 0 })
+    .build();
+  const { verdict, outcome } = await comparing(t, pair)(HARMLESS, HEALTHY, SECOND_SHARD);
+  assert.deepEqual([verdict, outcome.isApart], ["passed", true]);
+});
+
+test("each shard of a comparison reports a chain split between the builds from its own runs", async (t) => {
+  const options = {
+    ...SECOND_SHARD,
+    trials: 1,
+    untilFailure: true,
+    accept: ["finding *", "lead *", "value *", "status *"],
+  };
+  const { names, outcome } = await comparing(t)(
+    { misbehave: { kind: "withhold-blocks", fromSlot: 25 } },
+    HEALTHY,
+    options,
+  );
+  assert.ok(names["new"]?.includes("mixed network"), JSON.stringify(names));
+  const other = { ...outcome, entries: [], together: ["mixed network", "upgrade"] };
+  assert.deepEqual(joinOutcomes([other, outcome]).together, ["upgrade"]);
+});
+
+test("a disagreement in a trial that the budget cuts off keeps the comparison from passing", async (t) => {
+  const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, { ...SECOND_SHARD, settles: false });
+  const { workers } = shared.session;
+  const run = workers.run.bind(workers);
+  const stale = {
+    topic: "value",
+    subject: "stale",
+    fails: true,
+    isNoise: false,
+    nodes: ["a", "b"],
+    values: ["1", "2"],
+  };
+  t.mock.method(workers, "run", async (...given: Parameters<typeof run>) => {
+    const trial = await run(...given);
+    if (given[0].type !== "draw") return trial;
+    search.queue.close("trial", "confirm", "difference");
+    const observed = { ...trial.run?.observed, disagreements: [stale] };
+    return { ...trial, verdict: "interrupted", isCutOff: true, run: { ...trial.run, observed } } as unknown as Trial;
+  });
+  await search.runSaved();
+  await search.search();
+  assert.deepEqual(namesIn(outcomeOf(comparison, exploreResult(search), GIVEN)), { undecided: ["value stale"] });
+});
+
+test("the verdict names the themes in which no answers of both builds were compared", async (t) => {
+  const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, SECOND_SHARD);
+  const trialOf = (theme: string, compared: number, cut = {}) =>
+    ({ failures: [], run: { coverage: { themes: [theme], ...cut }, observed: { compared } } }) as unknown as Trial;
+  const cut = [trialOf("bursts", 9, { isCut: true }), trialOf("blend", 9, { isCut: true })];
+  for (const trial of [trialOf("payments", 9), trialOf("bootstrap", 0), ...cut])
+    comparison.disputes.take({ id: "", jobFor: () => ({ type: "file", file: "", round: 1 }) }, trial);
+  const themes = { payments: 1, bootstrap: 1, bursts: 1, blend: 1, "long-chain": 0 };
+  const given = { ...GIVEN, spoiltThemes: ["blend"] };
+  const { why } = comparedVerdict(outcomeOf(comparison, { ...exploreResult(search), themes }, given));
+  assert.deepEqual(why.split("; "), [
+    "nothing new",
+    "no whole trial compared the answers in bootstrap and bursts",
+    "old or accepted bugs cut short every trial of blend",
+  ]);
+});
+
+test("a comparison passes if a bug of both builds ends each trial of one theme, and names that theme", async (t) => {
+  const { search } = await comparing(t)(HARMLESS, HEALTHY, { ...SECOND_SHARD, settles: false });
+  const carried = { themes: [transfers].map(placed), leftOut: {} };
+  const themed = new Exploration({ ...search.options, carried, trials: 1, shard: WHOLE.shard });
+  const comparison = must(themed.comparison, "the comparison");
+  await comparison.begin();
+  const { workers } = shared.session;
+  const run = workers.run.bind(workers);
+  const failures = [{ expectation: "ledger", finding: "lost", summary: "", trace: { bug: "lost", role: "proof" } }];
+  t.mock.method(workers, "run", async (...given: Parameters<typeof run>) => {
+    const trial = await run(...given);
+    const coverage = { ...trial.run?.coverage, isCut: true, isCutAfterDrive: true };
+    const isHit = given[0].type === "draw" || (given[0].type === "document" && given[0].document.seed === "1-1");
+    return isHit ? ({ ...trial, verdict: "failed", failures, run: { ...trial.run, coverage } } as Trial) : trial;
+  });
+  await themed.runSaved();
+  await themed.search();
+  const given = { ...GIVEN, spoiltThemes: themed.guide.firstRound.spoilt };
+  assert.deepEqual(comparedVerdict(outcomeOf(comparison, exploreResult(themed), given)), {
+    verdict: "passed",
+    why: "nothing new; 1 in both; old or accepted bugs cut short every trial of transfers",
+  });
+});
+
+test("a crash that appeared only during shrinking is undecided, because the old build hasn't run its scenario", async (t) => {
+  const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, SECOND_SHARD);
+  const [calm] = search.queue.table.rows.flatMap(({ scenario: id }) => search.queue.table.resultsOf({ id }, "new"));
+  assert.ok(calm);
+  const crash = {
+    expectation: "log-errors",
+    finding: "",
+    summary: "",
+    trace: { bug: "panic: odd", role: "crash" },
+  } as const;
+  search.findings.add({ ...calm, failures: [crash] }, 2);
+  assert.deepEqual(namesIn(outcomeOf(comparison, exploreResult(search), GIVEN)), { undecided: ["finding panic: odd"] });
+});
+
+test("in a comparison, a bug is undecided before it is repeated, new afterwards, and fixed if the builds are swapped", async (t) => {
+  const compare = comparing(t);
+  const hurried = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
+  assert.equal(hurried.verdict, "inconclusive");
+  assert.ok(hurried.names["undecided"]?.includes(PANIC), hurried.why);
+
+  const { verdict, why, outcome, search } = await compare(buggy("panic-in-task"), HEALTHY);
+  assert.deepEqual([verdict, why], ["failed", `1 new: ${PANIC}`]);
+  assert.equal(outcome.entries[0]?.evidence, "in 4 of 4 repeats, and in 0 of 4 runs of the old build");
+  assert.equal(search.findings.unshrunk.length, 1);
+  assert.equal(outcome.entries[0]?.isPrivate, true, "only shrinking can tell whether a stranger causes the panic");
+  assert.equal(comparedVerdict({ ...outcome, accept: ["finding panic in metrics/*"] }).why, "nothing new; 1 accepted");
+
+  const swapped = await compare(HEALTHY, buggy("panic-in-task"));
+  assert.deepEqual([swapped.verdict, swapped.names], ["passed", { fixed: [PANIC] }]);
+});
+
+test("a comparison uses a smaller scenario than the original to decide whether a rule violation is new", async (t) => {
+  const { verdict, comparison } = await comparing(t)(buggy("keep-spent-notes"), HEALTHY);
+  assert.equal(verdict, "failed");
+  const suspect = comparison.suspects.find(({ state, observation }) => state === "new" && observation.failure);
+  const driveOf = (sighting?: FirstRun) => Number(sighting?.first.run?.document.durationMs);
+  const drives = suspect?.openTests.filter(({ hits }) => hits > 0).map(({ sighting }) => driveOf(sighting)) ?? [];
+  const first = comparison.suspects.find(({ observation }) => observation.subject === suspect?.observation.subject);
+  assert.ok(Math.min(...drives) < driveOf(first?.sightings[0]), drives.join());
+});
+
+test("a comparison fails if the builds report different balances on the same chain, and quotes both", async (t) => {
+  const paying = scenario("small")
+    .topologyWith((nodes) => nodes.networkFull().validators(3))
+    .wallet("alice", { notes: [500] })
+    .withRunDuration("30s")
+    .exploreWith({ nodes: 3, faultCount: 0 })
+    .build();
+  const options = { ...SECOND_SHARD, untilFailure: true, accept: ["finding *"] };
+  const { outcome } = await comparing(t, paying)(buggy("miscount-balances"), HEALTHY, options);
+  const entry = outcome.entries.find(({ name }) => name === "value GET /wallet/{pk}/balance balance");
+  assert.equal(entry?.state, "new", JSON.stringify(outcome.entries));
+  assert.match(`${entry.what}; ${entry.evidence}`, /^\d+, but \d+ on the old build; .* places swapped$/);
+});
+
+test("--until-failure ends a comparison's runs once a bug is confirmed as new, unless the bug is accepted", async (t) => {
+  for (const extent of EXTENTS) {
+    const compare = comparing(t);
+    const ends = async (accept: string[]) =>
+      (await compare(buggy("panic-in-task"), HEALTHY, { ...extent, untilFailure: true, accept })).comparison.hasEnded;
+    assert.deepEqual([await ends([]), await ends([PANIC])], [true, false]);
+  }
+});
+
+test("a bug that both builds have doesn't fail the comparison, and isn't shrunk", async (t) => {
+  for (const extent of EXTENTS) {
+    const { verdict, names, search, comparison } = await comparing(t)(
+      buggy("panic-in-task", HARMLESS),
+      buggy("panic-in-task"),
+      extent,
+    );
+    assert.deepEqual([verdict, names], ["passed", { "in both": [PANIC] }]);
+    const isOld = [...search.findings.groups.values()].map(({ file }) => comparison.isOld(file.failure));
+    assert.deepEqual(await Promise.all(isOld), [true]);
+  }
+});
+
+test("a comparison is inconclusive if a crash of both builds cuts most trials short", async (t) => {
+  const crashing = buggy("panic-in-task");
+  const { verdict, why } = await comparing(t)({ ...crashing, ...HARMLESS }, crashing, { ...SECOND_SHARD, trials: 6 });
+  assert.deepEqual(
+    [verdict, why],
+    ["inconclusive", "nothing new so far, but failures cut most trials short; 1 in both"],
+  );
+});
+
+test("the cached results of an old build are used only for that same build, variables and settings", async (t) => {
+  const compare = comparing(t);
+  const { search } = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
+  const path = join(search.options.saved, "runs.ndjson");
+  writeFileSync(path, readFileSync(path, "utf8").replace('"seen":[]', `"seen":["${PANIC}"]`));
+  const same = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
+  const other = await compare(buggy("panic-in-task"), HARMLESS, { settles: false });
+  assert.deepEqual([same.names["in both"], other.names["in both"]], [[PANIC], undefined]);
+  for (const given of [{ nodeEnv: { FAST_SYNC: "1" } }, { consensus: { k: 12 } }]) {
+    const { names } = await compare(buggy("panic-in-task"), HEALTHY, { settles: false, given });
+    assert.equal(names["in both"], undefined);
+  }
+});
+
+test("a saved scenario whose own settings break the old build excuses no other scenario, now or later", async (t) => {
+  const compare = comparing(t);
+  const { saved } = (await compare(HARMLESS, HEALTHY, { settles: false })).search.options;
+  mkdirSync(saved, { recursive: true });
+  const file = writeBuggy(saved, { kind: "panic-in-task" }, 3, '.withRunDuration("30s")');
+  const { names, comparison } = await compare(HARMLESS, HEALTHY, SECOND_SHARD);
+  assert.deepEqual(names, { "in both": [PANIC] });
+  assert.ok(comparison.suspects[0]?.sightings[0]?.seconds, "a run without a length would go before all others");
+  assert.deepEqual((await compare(buggy("panic-in-task"), HEALTHY, SECOND_SHARD)).names, { new: [PANIC] });
+  rmSync(join(saved, file));
+  assert.equal((await compare(buggy("panic-in-task"), HEALTHY, { settles: false })).names["in both"], undefined);
+});
+
+test("the settings of a search include the content of --node-files", (t) => {
+  const folder = scratch(t);
+  const setting = { ...shared.setting, flags: ["--node-files", folder] };
+  const digestWith = (text: string) => {
+    writeFileSync(join(folder, "node-1.yaml"), text);
+    return settingsDigest(shared.space, { ...shared, setting });
+  };
+  assert.equal(new Set(["sync: fast", "sync: slow", "sync: fast"].map(digestWith)).size, 2);
+});
+
+test("a comparison flags an unfinished first round, a state that no trial reached, and an unjudged saved scenario", async (t) => {
+  const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, { settles: false });
+  search.coverage.sometimes.set("a deep fork", 0);
+  search.saved.set("old.scenario.ts", "inconclusive");
+  assert.deepEqual(
+    outcomeOf(comparison, { ...exploreResult(search), untried: { themes: ["blend"], neededMs: 360_000 } }, GIVEN)
+      .doubts,
+    [
+      "no trial judged blend; the first round needs about --budget 6m",
+      "no trial ended in time",
+      "no trial reached a deep fork",
+      "old.scenario.ts couldn't be judged",
+    ],
+  );
+});
+
+test("an error that only the new build logs is new, although it fails no check", MAIN_PATH, async (t) => {
+  for (const extent of EXTENTS) {
+    const { verdict, names, search } = await comparing(t)(buggy("keep-logging-errors"), HEALTHY, extent);
+    assert.deepEqual([verdict, search.findings.groups.size], ["failed", 0]);
+    assert.match(names["new"]?.join() ?? "", /^lead log-errors: [^,]+$/);
+  }
+});
+
+test("builds of one executable are identical only if their genesis tools and templates are too", async (t) => {
+  const { comparison } = await comparing(t)(HARMLESS, HEALTHY, { settles: false });
+  const old = { version: "1", sha256: "a", genesisDigest: "b" };
+  for (const [genesisDigest, isSame] of Object.entries({ b: true, c: false })) {
+    Object.assign(comparison.identities, { old, new: { ...old, genesisDigest } });
+    assert.equal(comparison.isSameFile, isSame);
+  }
+});
+
+test("a trial that is rerun with an upgrade schedules it after the other faults, so that it isn't skipped", () => {
+  const { document } = scenario("small")
+    .topologyWith((nodes) => nodes.networkFull().validators(3))
+    .withRunDuration("90s")
+    .build();
+  const cut = fixedFault({ kind: "partition", targets: ["validator-0"], forMs: 8_000, oneWay: false }, 20_000);
+  const builds = {
+    old: { name: "old", nodes: [], embeddedPatch: HEALTHY },
+    new: { name: "new", nodes: [], embeddedPatch: HARMLESS },
+  };
+  const scenarios = new Scenarios({ base: document, nodes: [3, 3] }, builds, shared.setting.planner);
+  const job = scenarios.upgradeWithin(withFaults(document, [cut]))?.jobFor("mixed", 1);
+  assert.equal(job?.type, "document");
+  const upgrade = faultsOf(job.document).find(({ kind }) => kind === "upgrade");
+  assert.ok(upgrade && upgrade.atMs > 28_000, JSON.stringify(upgrade));
+});
+
+test("a comparison doesn't treat a skipped upgrade as an anomaly, because the old build alone has no upgrades", async (t) => {
+  const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, { ...WHOLE, settles: false });
+  const { workers } = shared.session;
+  const run = workers.run.bind(workers);
+  const skipped = { id: "an upgrade is unfinished", kind: "undecided", expectation: "coverage", text: "", count: 1 };
+  t.mock.method(workers, "run", async (...given: Parameters<typeof run>) => {
+    const trial = await run(...given);
+    return given[0].programs?.length === 2 ? ({ ...trial, leads: [skipped] } as Trial) : trial;
+  });
+  await search.runSaved();
+  await search.search();
+  assert.deepEqual(namesIn(outcomeOf(comparison, exploreResult(search), GIVEN)), {});
+});
+
+test("a logged error that accompanies a new failure isn't listed separately, unless that failure is accepted", async (t) => {
+  const { workers } = shared.session;
+  const run = workers.run.bind(workers);
+  const lead = { id: "log-errors: sequel", kind: "error", expectation: "log-errors", text: "", count: 1 };
+  t.mock.method(workers, "run", async (...given: Parameters<typeof run>) => {
+    const trial = await run(...given);
+    return trial.failures.length > 0 ? ({ ...trial, leads: [lead] } as Trial) : trial;
+  });
+  const { names, search, comparison } = await comparing(t)(buggy("panic-in-task"), HEALTHY, SECOND_SHARD);
+  assert.deepEqual(names["new"], [PANIC]);
+  const accepting = outcomeOf(comparison, exploreResult(search), { ...GIVEN, accept: [PANIC] });
+  assert.deepEqual(namesIn(accepting)["new"], ["lead log-errors: sequel"]);
+});

@@ -1,0 +1,47 @@
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import test from "node:test";
+import { ask } from "../../support/ask.ts";
+import { scratch } from "../../support/program.ts";
+
+test("docs prints the page that explain names, by its path or its short name", async (t) => {
+  const cwd = scratch(t);
+  const explained = await ask(["explain", "NR-PLAN-ENVIRONMENT"], { cwd });
+  const [, name = ""] = /`nomos-run docs (\S+)` prints that page/.exec(explained.stdout) ?? [];
+  const page = readFileSync(join(import.meta.dirname, `../../../docs/${name}.md`), "utf8");
+  for (const written of [name, `docs/${name}.md#top`])
+    assert.equal((await ask(["docs", written], { cwd })).stdout, page);
+  assert.match((await ask(["docs"], { cwd })).stdout, /^docs\/tasks\.md$[^]*^scenarios\/smoke\.scenario\.ts$/m);
+});
+
+test("docs prints a page of the reference by its name alone, if no other page has that name", async (t) => {
+  assert.match((await ask(["docs", "commands"], { cwd: scratch(t) })).stdout, /^# Commands$/m);
+});
+
+test("init prints commands that work in a folder whose name has a space", async (t) => {
+  const { stdout } = await ask(["init", "my test"], { cwd: scratch(t) });
+  assert.match(stdout, /nomos-run plan 'my test\/first\.scenario\.ts'/);
+});
+
+test("docs refuses an unknown page, and writes nothing if one of the files exists", async (t) => {
+  const cwd = scratch(t);
+  assert.match((await ask(["docs", "tutorail"], { cwd })).stderr, /NR-CLI-VALUE[^]*Did you mean tutorial/);
+  writeFileSync(join(cwd, "README.md"), "mine");
+  const { code, stderr } = await ask(["docs", "--to", "."], { cwd });
+  assert.equal(code, 64);
+  assert.match(stderr, /README\.md already exists/);
+  assert.deepEqual(readdirSync(cwd), ["README.md"]);
+});
+
+test("explain describes a check, a rule and a kind of violation, and suggests the nearest name", async (t) => {
+  const cwd = scratch(t);
+  const explain = (name: string) => ask(["explain", name], { cwd });
+  assert.match((await explain("liveness")).stdout, /^liveness: a check\n[^]*Passes if: the chain grew[^]*gap-too-long/);
+  assert.match(
+    (await explain("slots-rise")).stdout,
+    /^slots-rise: part of the check chain-rules\n[^]*later slot than its parent/,
+  );
+  assert.match((await explain("status-5xx")).stdout, /of the check operations\n[^]*of the check odd-requests\n/);
+  assert.match((await explain("slot-rise")).stderr, /NR-CLI-VALUE[^]*Did you mean slots-rise/);
+});

@@ -1,0 +1,31 @@
+import assert from "node:assert/strict";
+import { tmpdir } from "node:os";
+import test from "node:test";
+import { systemClock } from "../../../../../lib/host/machine/system-clock.ts";
+import { Libp2pLink } from "../../../../../lib/nodes/logos/peer/link.ts";
+import { dialler } from "../../../../../lib/nodes/logos/peer/quic.ts";
+import { listeningPeer } from "../../../../support/quic-peer.ts";
+
+const want = "ab".repeat(32);
+
+test("two peers download from each other over QUIC, and each prepared answer serves one request", async (t) => {
+  const listening = listeningPeer(t);
+  const link = await Libp2pLink.open(await dialler(tmpdir())(listening.contact), "chain", systemClock);
+  t.after(() => link.close());
+  const other = await listening.link;
+  await link.publish("blocks", "0102");
+  await link.flush();
+
+  const blocks = ["01", "02".repeat(300_000)];
+  await link.prepare({ want, blocks, ending: "end" });
+  assert.equal(await link.fateOf(want), "unasked");
+  assert.deepEqual(await other.download(want, []), blocks);
+  assert.equal(await other.download(want, []), null);
+  assert.equal(await link.fateOf(want), "sent");
+
+  await link.prepare({ want, blocks: ["01"], ending: "break" });
+  await assert.rejects(other.download(want, []), /the stream ended after 3 of 4 bytes/);
+  await link.prepare({ want, blocks: ["01"], ending: "overlong" });
+  await assert.rejects(other.download(want, []), /a message has 67108864 bytes/);
+  await assert.rejects(link.dial("/other/chain_sync/1.0.0"), /doesn't speak \/other\/chain_sync/);
+});

@@ -1,0 +1,167 @@
+/** Tests how many findings a search of real nodes makes of its failures, and from which runs. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { must } from "../../../../lib/core/errors.ts";
+import { scenario } from "../../../../lib/index.ts";
+import type { WrittenDocument } from "../../../../lib/plan/written.ts";
+import { Findings } from "../../../../lib/search/explore/findings.ts";
+import { savedRun } from "../../../../lib/search/explore/saved-scenarios.ts";
+import { coverageOf } from "../../../../lib/search/generate/coverage.ts";
+import { faultsOf, withFaults } from "../../../../lib/search/generate/document.ts";
+import { Memory } from "../../../../lib/search/store/memory.ts";
+import type { Failure, Trace } from "../../../../lib/search/triage/failure.ts";
+import type { Trial } from "../../../../lib/search/trial.ts";
+import { scriptedQueue } from "../../../support/scripted-queue.ts";
+import { openSearch } from "../../../support/search-session.ts";
+import { plannerOf } from "../../../unit/search/support.ts";
+
+const written = scenario("two-faults")
+  .topologyWith((t) => t.networkFull().validators(3))
+  .enableNodeControl()
+  .chaosWith((chaos) =>
+    chaos.kill({ at: "10s", targets: "validator-1" }).pause({ at: "60s", for: "5s", targets: "validator-1" }),
+  )
+  .withRunDuration("4m")
+  .build();
+const { plan, customs } = plannerOf(written).resolve(written.document);
+
+function failure(bug: string, more: Partial<Trace> = {}): Failure {
+  return { expectation: "keep-up", finding: bug, summary: bug, trace: { bug, role: "proof", ...more } };
+}
+
+function ran(failures: readonly Failure[], document = written.document): Trial {
+  const coverage = { ...coverageOf([], { plan, events: [] }, customs), refused: [], falseAlarm: 0 };
+  const run = { document, coverage, naturalConflict: 0, build: "", folder: null };
+  return { verdict: failures.length > 0 ? "failed" : "passed", why: "", failures, run };
+}
+
+const has = (document: WrittenDocument, fault: string) => faultsOf(document).some(({ kind }) => kind === fault);
+
+async function search(t: TestContext) {
+  const opened = await openSearch(t, written);
+  const setting = { ...opened.setting, isSimulated: () => false };
+  const options = { ...opened, setting, memory: new Memory(opened.saved, "nodes", "build") };
+  const findings = new Findings(options);
+  /** Makes one trial with these bugs, and finishes its findings. */
+  const finish = async (bugsIn: (document: WrittenDocument) => readonly Failure[]) => {
+    findings.add(ran(bugsIn(written.document)), 1);
+    for (let [group] = findings.unshrunk; group; [group] = findings.unshrunk) {
+      const { file } = group;
+      const { queue } = scriptedQueue((job) => {
+        const { document } = job.type === "document" ? job : must(file.written, "the file");
+        return ran(bugsIn(document), document);
+      });
+      await findings.shrink(group, { queue, jobs: 1, isRough: true });
+    }
+  };
+  const read = (name: string) => readFileSync(join(opened.saved, name), "utf8");
+  return { options, findings, finish, read, names: () => [...findings.groups.keys()] };
+}
+
+test("failures with the same grouping key form one finding, which uses the cheapest trial and keeps all their names", async (t) => {
+  const { findings, names } = await search(t);
+  for (const [i, durationMs] of [240_000, 120_000, 180_000].entries())
+    findings.add(ran([failure(`late ${i}`, { key: "late" })], { ...written.document, durationMs }), i + 1);
+  const { trial, runs, file } = must(findings.named("late 0"), "the finding");
+  assert.deepEqual([names(), trial, runs, file.written?.document.durationMs], [["late 1"], 1, 3, 120_000]);
+  assert.ok(findings.has("late 2"));
+});
+
+test("a finding prefers a trial without another bug's crash to a cheaper one with it", async (t) => {
+  const { findings } = await search(t);
+  const crash = failure("panic", { role: "crash" });
+  const startsAfter = (durationMs: number, ...others: Failure[]) => {
+    findings.add(ran([failure("a"), ...others], { ...written.document, durationMs }), 1);
+    return ["a", "panic"].map((bug) => findings.named(bug)?.document.durationMs);
+  };
+  startsAfter(180_000, crash);
+  assert.deepEqual(startsAfter(240_000), [240_000, 180_000]);
+  assert.deepEqual(startsAfter(120_000, crash), [240_000, 120_000]);
+});
+
+test("two findings merge if each shrunk scenario shows both bugs, until a trial shows only one bug", async (t) => {
+  const { findings, finish, names, read, options } = await search(t);
+  const both = [failure("a"), failure("b")];
+  await finish((document) => (has(document, "kill") ? both : []));
+  assert.deepEqual(names(), ["a"]);
+  assert.match(read("keep-up-a.md"), /This scenario shows `b`/);
+  assert.doesNotMatch(read("index.md"), /keep-up-b/);
+  assert.ok(Number(findings.named("b")?.shrunk?.from.durationMs) < 240_000, "the first one's runs served the second");
+
+  const next = new Findings(options);
+  next.addSaved(
+    ["a", "b"].map((bug) => savedRun(join(options.saved, `keep-up-${bug}.scenario.ts`), ran(both), options)),
+  );
+  assert.deepEqual([...next.groups.keys()], ["a"]);
+
+  findings.add(ran([failure("b")]), 2);
+  assert.deepEqual(names(), ["a", "b"]);
+  assert.doesNotMatch(read("keep-up-a.md"), /This scenario shows/);
+});
+
+test("two findings don't merge if a trial has shown one without the other before they were shrunk", async (t) => {
+  const { findings, finish, names } = await search(t);
+  findings.add(ran([failure("b")]), 1);
+  await finish((document) => (has(document, "kill") ? [failure("a"), failure("b")] : []));
+  assert.deepEqual(names(), ["b", "a"]);
+});
+
+test("a trial with a short drive isn't cheap if its failure shows only long after the drive", async (t) => {
+  const { findings } = await search(t);
+  findings.add(ran([failure("a", { atMs: 200_000 })], { ...written.document, durationMs: 90_000 }), 1);
+  findings.add(ran([failure("a", { atMs: 100_000 })], { ...written.document, durationMs: 120_000 }), 2);
+  assert.equal(findings.named("a")?.document.durationMs, 120_000);
+});
+
+test("bugs that different faults trigger stay separate findings, and so do bugs in a network without faults", async (t) => {
+  const { finish, names } = await search(t);
+  await finish((document) => ["a", "b", ...faultsOf(document).map(({ kind }) => kind)].map((bug) => failure(bug)));
+  assert.deepEqual(names(), ["a", "b", "kill", "pause"]);
+});
+
+test("a crash that appears only during shrinking becomes a finding, but a rule violation doesn't", async (t) => {
+  const { finish, names, read } = await search(t);
+  await finish((document) =>
+    has(document, "kill") ? [failure("a")] : [failure("panic", { role: "crash" }), failure("b")],
+  );
+  assert.deepEqual(names(), ["a", "panic"]);
+  assert.doesNotMatch(read("keep-up-panic.scenario.ts"), /kill/);
+});
+
+test("a .fail mark covers the bugs listed on its finding's page, and no other bug of the same group", async (t) => {
+  const { findings, options } = await search(t);
+  const late = (name: string) => ran([failure(name, { key: "late" })]);
+  findings.add(late("a"), 1);
+  findings.add(late("b"), 2);
+  const next = new Findings(options);
+  const marked = { ...late("a"), expectedFailure: { reason: "tracked" } };
+  next.addSaved([savedRun(join(options.saved, "keep-up-a.scenario.ts"), marked, options)]);
+  assert.deepEqual([next.isNew(late("b")), next.isNew(late("c"))], [false, true]);
+});
+
+test("work on a finding gets only what remains of the search's time budget", async (t) => {
+  const { options } = await search(t);
+  const wholeSearch = { ...options, budgetMs: 600_000 };
+  const findings = new Findings(wholeSearch);
+  findings.add(ran([failure("a")]), 1);
+  const { queue, session } = scriptedQueue(() => ran([failure("a")]), { budgetMs: 600_000 });
+  session.seconds += 600;
+  await findings.shrink(must(findings.named("a"), "the finding"), { queue, jobs: 1, isRough: true });
+  assert.deepEqual([queue.table.rows.length, findings.named("a")?.shrunk?.end], [0, "budget"]);
+});
+
+test("a symptom with another error gets its own finding if its trial lacks a fault that the shrunk scenario needs", async (t) => {
+  const { findings, finish, names } = await search(t);
+  const astray = (warning: string) =>
+    failure(`astray after ${warning}`, { key: "astray", role: "symptom", warning, signs: [warning] });
+  const paused = withFaults(written.document, faultsOf(written.document).slice(1));
+  findings.add(ran([astray("a")]), 1);
+  findings.add(ran([astray("b")], paused), 2);
+  assert.equal(names().length, 1);
+  await finish((document) => (has(document, "kill") ? [astray("a")] : []));
+  assert.deepEqual(names(), ["astray after a", "astray after b"]);
+  findings.add(ran([astray("c")]), 3);
+  assert.equal(names().length, 2, "a trial that has the fault may show the same bug");
+});

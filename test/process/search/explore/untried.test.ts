@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { scenario } from "../../../../lib/index.ts";
+import { Exploration, type ExploreOptions } from "../../../../lib/search/explore/exploring.ts";
+import { exploreResult } from "../../../../lib/search/explore/results.ts";
+import { badTime, restarts } from "../../../../lib/search/generate/themes/basic.ts";
+import { placed } from "../../../../lib/search/generate/themes/opening.ts";
+import { openSearch } from "../../../support/search-session.ts";
+
+const written = scenario("three")
+  .topologyWith((t) => t.validators(3))
+  .enableNodeControl()
+  .build();
+
+/** Returns the verdict line of a search that has ended after one trial of the theme `restarts`. */
+async function lineOf(t: TestContext, more: Partial<ExploreOptions>, themes = [restarts, badTime]) {
+  const limits = { trials: Infinity, budgetMs: Infinity, shrinkMs: 0, untilFailure: false };
+  const own = { seed: "1", shard: { index: 1, count: 1 }, carried: { themes, leftOut: {} } };
+  const search = new Exploration({ ...(await openSearch(t, written)), ...limits, ...own, ...more });
+  search.verdicts.set("passed", 1);
+  search.verdictOfTrial.set(1, "passed");
+  search.coverage.themes.set(restarts.name, 1);
+  return { search, line: () => exploreResult(search).why };
+}
+
+test("a simulated search names the themes that its budget left out, unless --trials has ended it", async (t) => {
+  assert.equal((await lineOf(t, {})).line(), "no failure in 1 trial; no trial judged bad-time");
+  assert.equal((await lineOf(t, { trials: 1 })).line(), "no failure in 1 trial");
+});
+
+test("a search that the user interrupts doesn't suggest a larger time budget", async (t) => {
+  const { search, line } = await lineOf(t, {}, [restarts, badTime].map(placed));
+  assert.match(line(), /the first round needs about --budget/);
+  Object.defineProperty(search.options.session, "interrupted", { value: AbortSignal.abort() });
+  assert.equal(line(), "no failure in 1 trial");
+});
+
+test("a search skips a theme that the build turns out not to support, and doesn't suggest a larger budget for it", async (t) => {
+  const { search, line } = await lineOf(t, {});
+  search.coverage.leftOut[badTime.name] = "no clock";
+  assert.deepEqual([line(), exploreResult(search).leftOut], ["no failure in 1 trial", { "bad-time": "no clock" }]);
+});

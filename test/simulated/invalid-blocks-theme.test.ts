@@ -1,0 +1,88 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { must } from "../../lib/core/errors.ts";
+import type { Plan } from "../../lib/model/plan.ts";
+import { referenceKind } from "../../lib/nodes/embedded/kind.ts";
+import { calmNetwork } from "../../lib/search/explore/subject.ts";
+import { actionsOf } from "../../lib/search/generate/actions.ts";
+import { coverageOf } from "../../lib/search/generate/coverage.ts";
+import { documentOf } from "../../lib/search/generate/document.ts";
+import { drawScenario } from "../../lib/search/generate/draw.ts";
+import { spaceOf } from "../../lib/search/generate/space.ts";
+import { smallestSpace } from "../../lib/search/generate/themes/smallest.ts";
+import { Shrinker } from "../../lib/search/shrink/shrink.ts";
+import { failuresOf } from "../../lib/search/triage/failure.ts";
+import { harmOf, isPrivate } from "../../lib/search/triage/harm.ts";
+import { SLOW } from "../support/marks.ts";
+import { shrinkingWith } from "../support/scripted-queue.ts";
+import { type SimulatedRun, simulate } from "../support/simulate.ts";
+import { assertPassed } from "../support/steps.ts";
+import { plannerOf, registry } from "../unit/search/support.ts";
+
+const { written } = calmNetwork({ drawnSeed: "1" }, registry);
+const planner = plannerOf(written);
+const calm = planner.resolve(written.document);
+const space = spaceOf(documentOf(calm.plan, undefined, registry), calm, {}, true);
+const coverageIn = (run: SimulatedRun) => coverageOf(run.report.expectations, run, written.customs, ["invalid-blocks"]);
+const first = drawScenario(smallestSpace(space, calm), { family: "1", trial: "1" }, planner, [
+  "invalid-blocks",
+]).document;
+
+for (const [form, drawn] of Object.entries({ smallest: smallestSpace(space, calm), usual: space })) {
+  test(`healthy nodes pass the ${form} form of the theme invalid-blocks, with every case tested`, async () => {
+    const { document, themes } = drawScenario(drawn, { family: "1", trial: "1" }, planner, ["invalid-blocks"]);
+    assert.deepEqual(themes, ["invalid-blocks"]);
+    const run = await simulate({ ...written, document }, { seed: "1" });
+    assertPassed(run);
+    assert.deepEqual(coverageIn(run).themes, themes, "a comparison passes only if each theme counts as judged");
+    const cases = run.events.flatMap((event) => (event.type === "peer.tried" ? event.case : []));
+    for (const name of ["false-leader-proof", "damaged-signature", "download-stalls"])
+      assert.ok(cases.includes(name), name);
+  });
+}
+
+test("an invalid-blocks trial is undecided if its time runs out before its last case", async () => {
+  const run = await simulate({ ...written, document: { ...first, durationMs: 20_000 } }, { seed: "1" });
+  assert.ok(coverageIn(run).undecided.includes("test-peer"));
+});
+
+test("blocks of an unknown format are neither a pass nor a finding, and the search leaves the theme out", async () => {
+  const chain = must(referenceKind.chain, "a chain");
+  const peer = (plan: Plan) => ({ ...must(chain.peer?.(plan), "the peer's rules"), canRead: () => false });
+  const nodeKind = { ...referenceKind, chain: { ...chain, peer } };
+  const run = await simulate({ ...written, document: { ...first, durationMs: 20_000 } }, { seed: "1", nodeKind });
+  assert.equal(run.report.verdict, "inconclusive");
+  const { themes, undecided, leftOut } = coverageIn(run);
+  assert.deepEqual([themes, undecided], [[], ["test-peer"]]);
+  assert.match(leftOut?.["invalid-blocks"] ?? "", /a format that the test peer doesn't know/);
+});
+
+test(
+  "a search's first round finds a node that accepts false proofs, as a private finding that shrinks to one block",
+  SLOW,
+  async () => {
+    let best: typeof first = {
+      ...first,
+      topology: { ...first.topology, configPatches: { 0: { misbehave: { kind: "trust-blocks" } } } },
+    };
+    const run = async (document: typeof first) => {
+      const ended = await simulate({ ...written, document }, { seed: String(document.seed) });
+      return { verdict: ended.report.verdict, why: "", failures: failuresOf(ended.report, ended) };
+    };
+    const failure = must(
+      (await run(best)).failures.find(({ expectation }) => expectation === "test-peer"),
+      "a failure",
+    );
+    assert.ok(isPrivate(harmOf([failure], [], false)));
+    const { signal } = new AbortController();
+    const onSmaller = (smaller: typeof first) => void (best = smaller);
+    await new Shrinker(
+      best,
+      shrinkingWith({ failure, isExact: true, jobs: 1, planner, signal, run, onSmaller }),
+    ).shrink();
+    assert.deepEqual(
+      actionsOf(best).map(({ action }) => action),
+      [{ case: "false-leader-proof" }],
+    );
+  },
+);

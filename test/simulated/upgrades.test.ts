@@ -1,0 +1,186 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { must } from "../../lib/core/errors.ts";
+import type { SimulationOptions } from "../../lib/deployers/simulation/simulation.ts";
+import { compatibility } from "../../lib/expectations/compatibility.ts";
+import { foldHistory } from "../../lib/expectations/diagnosis/fold-history.ts";
+import { lotteryOf } from "../../lib/model/node/node-kind.ts";
+import { referenceKind } from "../../lib/nodes/embedded/kind.ts";
+import type { JsonObject } from "../../lib/plan/written.ts";
+import { reasonsFor } from "../../lib/report/explanation.ts";
+import type { Upgrade } from "../../lib/workloads/faults/kinds/upgrade.ts";
+import { type SimulatedRun, simulate } from "../support/simulate.ts";
+import { assertPassed, failureIn, mesh, simulateSteps, wrongUseIn } from "../support/steps.ts";
+
+const two = (patch: JsonObject = { mempoolCapacity: 100 }) => mesh().program("old").program("new", { patch });
+/** A patch with an unknown peer. Only the node itself notices the mistake, and then exits. */
+const CRASHES = { peers: { neighbours: ["nobody"] } };
+
+function upgraded(options: Partial<Upgrade>, network = two(), simulation: SimulationOptions = {}) {
+  const written = network
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.maxUnavailable(3).upgrade({ at: "30s", to: "new", ...options }))
+    .withRunDuration("100s");
+  return simulate(written.build(), { seed: "upgrade", ...simulation });
+}
+
+const compatibilityOf = ({ report }: SimulatedRun) =>
+  must(
+    report.expectations.find(({ kind }) => kind === "compatibility"),
+    "the judgement",
+  );
+
+const evidenceOf = ({ plan, events }: SimulatedRun) => ({
+  plan,
+  events,
+  occupancy: lotteryOf(referenceKind, plan),
+  judgementOf: () => undefined,
+});
+
+const laterStarts = ({ events }: SimulatedRun) =>
+  events.flatMap((one) => (one.type === "node.started" && one.start > 1 ? [`${one.node} ${one.program?.name}`] : []));
+
+test("a rolling upgrade changes one node after another, and rolls one back", async () => {
+  const run = await upgraded({ rollback: "validator-1" });
+  assertPassed(run);
+  assert.deepEqual(laterStarts(run), ["validator-0 new", "validator-1 new", "validator-2 new", "validator-1 old"]);
+  assert.match(compatibilityOf(run).summary, /new accepted \d+ blocks of old, old accepted \d+ blocks of new/);
+});
+
+test("upgrading all nodes at once never runs both versions together, and neither does the rollback", async () => {
+  const run = await upgraded({ atOnce: true, rollback: true });
+  assertPassed(run);
+  assert.match(compatibilityOf(run).summary, /in 6 changes of program; no two programs ran side by side/);
+});
+
+test("an upgrade or rollback that the end of the run or of the steps cuts short is inconclusive", async () => {
+  const chaos = (options: Partial<Upgrade>) =>
+    two()
+      .enableNodeControl()
+      .expect("coverage", { maxSkippedPercent: 100 })
+      .chaosWith((one) => one.upgrade({ at: "10s", to: "new", pause: "20s", ...options }));
+  const cut = [
+    [await upgraded({ at: "75s" }), "validator-2 never changed to new"],
+    [await simulateSteps(({ sleep }) => sleep("40s"), chaos({})), "validator-2 never changed to new"],
+    [await simulateSteps(({ sleep }) => sleep("60s"), chaos({ rollback: true })), "validator-2 never changed to old"],
+  ] as const;
+  for (const [{ report }, text] of cut) {
+    assert.equal(report.verdict, "inconclusive");
+    assert.match(report.why, new RegExp(`an upgrade or rollback is unfinished: ${text}`));
+  }
+});
+
+test("a repeating upgrade with rollback skips a round that it has no time to finish", async () => {
+  const run = await upgraded({ every: "60s", targets: "validator-1", rollback: true });
+  assertPassed(run);
+  assert.deepEqual(laterStarts(run), ["validator-1 new", "validator-1 old"]);
+});
+
+test("a rolling upgrade stops if the new program exits, and the failure names each node's version", async () => {
+  const run = await upgraded({}, two(CRASHES));
+  const { summary, findings } = compatibilityOf(run);
+  assert.equal(run.report.verdict, "failed");
+  assert.deepEqual(laterStarts(run), ["validator-0 new"]);
+  assert.match(summary, /^validator-0 ended 600ms after its change from old \S+ to new \S+ at/);
+  assert.match(findings.join("\n"), /validator-0 logged: .*no entry for nobody/);
+  assert.match(run.report.why, /old \S+ on validator-1 and validator-2; new \S+ on validator-0/);
+  const reasons = reasonsFor(run.report, [], foldHistory(evidenceOf(run)));
+  assert.match(reasons.at(-1)?.culprits.at(-1) ?? "", /^new \S+ on validator-0$/);
+});
+
+test("a stall of the host excuses blocks rejected after an upgrade only if it happened at the same time", async () => {
+  const run = await upgraded({ targets: "validator-1" }, two({ misbehave: { kind: "stall" } }));
+  const outcomeWith = (ms: number) => {
+    const events = [
+      ...run.events,
+      {
+        v: 1,
+        seq: run.events.findIndex(({ type }) => type === "window.opened"),
+        t: ms,
+        type: "machine.stalled",
+        ms,
+        asleep: false,
+      } as const,
+    ];
+    return compatibility.judge({ ...evidenceOf(run), events }, { minAccepted: 1, maxMissed: 7, rejoinMs: 3_000 })
+      .outcome;
+  };
+  assert.deepEqual([20_000, 600_000].map(outcomeWith), ["failed", "inconclusive"]);
+});
+
+test("nodes that discard their state in an upgrade are reported as having lost final blocks", async () => {
+  const run = await upgraded({ atOnce: true }, two(), {
+    begin: (cluster) => cluster.onEnd(({ node }) => cluster.network.wipe(node)),
+  });
+  assert.match(compatibilityOf(run).summary, /^validator-0 lost its final block at height \d+ in its change from old/);
+  assert.equal(compatibilityOf(run).outcome, "failed");
+});
+
+test("an upgrade doesn't count if the backend finds the node running an unexpected executable", async () => {
+  const run = await upgraded({ targets: "validator-1" }, two(), {
+    begin(cluster) {
+      const { observe } = cluster;
+      const executable = { seen: "/bin/old", isRendered: false };
+      Object.assign(cluster, { observe: async (name: string) => ({ ...(await observe(name)), executable }) });
+    },
+  });
+  assert.equal(run.report.verdict, "inconclusive");
+  const missed = run.events.find((event) => event.type === "fault.ineffective");
+  assert.match(missed?.seen ?? "", /validator-1 runs \/bin\/old, which is not the program new/);
+});
+
+test("the compatibility check ignores blocks that a node version missed because of a partition", async () => {
+  const written = mesh()
+    .topologyWith((t) => t.securityParam(40))
+    .program("old")
+    .program("new", { patch: { logLevel: "WARN" }, nodes: "validator-2" })
+    .expect("compatibility", { maxMissed: 0 })
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.partition({ at: "4s", for: "30s", targets: "validator-2" }));
+  assertPassed(await simulate(written.build(), { seed: "apart" }));
+});
+
+test("a node that a step upgraded keeps its new program on restart, and a later rolling upgrade skips it", async () => {
+  const run = await simulateSteps(async ({ nodes: [a, b], faults }) => {
+    await a.upgrade("new");
+    await a.restart();
+    await faults.upgrade({ to: "new", pause: "1s", rollback: [b] });
+  }, two());
+  assertPassed(run);
+  assert.deepEqual(
+    laterStarts(run),
+    ["0 new", "0 new", "1 new", "2 new", "1 old"].map((end) => `validator-${end}`),
+  );
+});
+
+test("an upgrade step fails if the new program exits, unless the step expects the exit", async () => {
+  const failure = failureIn(await simulateSteps(({ nodes: [a] }) => a.upgrade("new"), two(CRASHES)));
+  assert.match(failure.seen, /no entry for nobody/);
+  const injected = failureIn(await simulateSteps(({ faults }) => faults.upgrade({ to: "new" }), two(CRASHES)));
+  assert.match(injected.seen, /validator-0 ended with the program new/);
+  const expected = await simulateSteps(async ({ nodes: [a], expect }) => {
+    await a.stop();
+    await expect(a).toRefuseToStart({ program: "new", saying: /nobody/ });
+    await a.start({ program: "old" });
+  }, two(CRASHES));
+  assertPassed(expected);
+});
+
+for (const [program, says] of [
+  ["old", /validator-0 already runs the program old/],
+  ["nwe", /has no program "nwe"/],
+] as const) {
+  test(`an upgrade step refuses an upgrade from old to ${program}`, async () => {
+    assert.match(wrongUseIn(await simulateSteps(({ nodes: [a] }) => a.upgrade(program), two())).message, says);
+  });
+}
+
+test("a failed upgrade quotes the first error of the node that exited, not the errors that followed", async () => {
+  const lines = ["ERROR no peers", "INFO ready", "ERROR the state is unreadable", "ERROR no start", "", "Exiting..."];
+  const written = two(CRASHES).steps(({ nodes: [a] }) => a.upgrade("new"));
+  const run = await simulate(written.build(), {
+    seed: "exit",
+    begin: (cluster) => Object.assign(cluster, { log: () => lines }),
+  });
+  assert.equal(compatibilityOf(run).findings.at(-1), "validator-0 logged: ERROR the state is unreadable");
+});
