@@ -2,11 +2,14 @@
 
 /** One observed behaviour of a build, such as the status of one request. */
 export interface Fact {
-  readonly topic: "flaw" | "status" | "fields" | "type" | "depth" | "error";
+  readonly topic: "flaw" | "status" | "answer" | "fields" | "type" | "depth" | "error";
   /** The request or property that was observed, without numbers and ids specific to the run. */
   readonly subject: string;
   readonly value: string;
 }
+
+/** The value of the topic `answer` for a successful answer that is blank or cut off. */
+export const BROKEN = "broken";
 
 /** A difference between two nodes that have the same chain. */
 export interface Disagreement {
@@ -16,6 +19,8 @@ export interface Disagreement {
   readonly fails: boolean;
   /** True if both nodes ran the old build. Otherwise the first node ran the old build, and the second the new one. */
   readonly isNoise: boolean;
+  /** Set if the answers differed twice, but a block may have arrived between them each time. */
+  readonly isUnsteady?: true;
   readonly nodes: readonly [string, string];
   readonly values: readonly [string, string];
   readonly request?: string | undefined;
@@ -34,6 +39,8 @@ export interface Observed {
   readonly error: string | null;
   /** True if the run had both builds. It has no facts then. */
   readonly isMixed: boolean;
+  /** The nodes that never ran the old build. */
+  readonly newNodes: readonly string[];
   readonly facts: readonly Fact[];
   readonly disagreements: readonly Disagreement[];
   /** The number of requests that both builds have answered at the same tip. */

@@ -1,6 +1,6 @@
 /** The answers that a run has sampled, and their shape: the fields of each object and the type of each value. */
 
-import type { Fact } from "../observed.ts";
+import { BROKEN, type Fact } from "../observed.ts";
 
 /** Matches object keys that are data rather than field names: ids, addresses and numbers. */
 const DATA_KEY = /^\d|^[\da-f]{16}|^.{40}/;
@@ -42,6 +42,21 @@ export function bodyOf({ text, hasLines }: Answer): unknown {
     }
   };
   return hasLines ? text.split("\n").filter(Boolean).map(read) : read(text);
+}
+
+/** Returns true if an answer is JSON, or has JSON on each line. */
+export function isReadable({ text, hasLines }: Answer): boolean {
+  try {
+    for (const json of hasLines ? text.split("\n").filter(Boolean) : [text]) JSON.parse(json);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Returns true if an answer is blank, or begins as JSON but can't be read. A list of lines may be empty. */
+function isBroken(answer: Answer): boolean {
+  return /^\s*([{[]|$)/.test(answer.text) && !isReadable(answer);
 }
 
 /** Keeps all digits of a large whole number, because two amounts can differ in the last one alone. */
@@ -90,6 +105,7 @@ export function shapeOf(answers: readonly Answer[]): Fact[] {
     facts.push({ topic: "status", subject: requestName(answer), value: String(answer.status ?? "no answer") });
   }
   for (const [route, own] of Map.groupBy(answers.filter(isSuccess), (answer) => answer.route)) {
+    facts.push({ topic: "answer", subject: route, value: own.some(isBroken) ? BROKEN : "whole" });
     const bodies = own.map(bodyOf);
     walk(route, bodies, []);
   }

@@ -1,4 +1,14 @@
-/** Decides whether a disagreement between two nodes of one chain is due to their builds. */
+/**
+ * Decides whether a disagreement between two nodes of one chain is due to their builds. Each scenario that showed it is a
+ * case, and each case is ruled by itself:
+ *
+ * 1. The scenario runs with the builds' places swapped, and with the old build alone.
+ * 2. If two old nodes disagree in one of its runs, the case is noise.
+ * 3. If the builds disagree after the swap too, it is confirmed.
+ * 4. Otherwise the scenario is repeated. Two hits confirm it, and two misses make it rare.
+ *
+ * No case is ever dropped. So a disagreement goes unreported only if a run has explained each of its cases.
+ */
 
 import { counted } from "../../model/evidence/text.ts";
 import type { Disagreement } from "../observed.ts";
@@ -33,11 +43,10 @@ type Ruling =
   | { readonly is: "rare" }
   | { readonly is: "open"; readonly wanted: readonly Wanted[] };
 
-/**
- * A disagreement is tested in at most this many scenarios. If it would fail the comparison, the limit rises by one for
- * each scenario in which the disagreement was rare.
- */
-const MAX_CASES = 4;
+/** A disagreement that can't fail the comparison gets runs in this many scenarios. */
+const MAX_HARMLESS_CASES = 4;
+/** After this many cases of noise, a case that had no time for its runs is probably noise too. */
+const USUAL_NOISE = 4;
 /** A disagreement that never repeats, but shows in this many scenarios, may be a race in the new build. */
 const SUSPICIOUS_CASES = 3;
 /** Unless swapping the builds confirms a disagreement, it needs this many repeats and runs of the old build. */
@@ -57,16 +66,27 @@ export class Dispute {
 
   add(found: Case): void {
     const isKnown = this.#cases.some(({ scenario, swapped }) => [scenario.id, swapped?.id].includes(found.scenario.id));
-    const spent = this.#cases.filter((other) => !other.disagreement.fails || this.#rulingOf(other).is !== "rare");
-    if (!isKnown && spent.length < MAX_CASES && this.#rulingOf(found).is !== "noise") this.#cases.push(found);
+    if (!isKnown && this.#rulingOf(found).is !== "noise") this.#cases.push(found);
+  }
+
+  get #ruled(): (Case & Ruling)[] {
+    return this.#cases.map((found, index) => {
+      const ruling = this.#rulingOf(found);
+      const getsRuns = found.disagreement.fails || index < MAX_HARMLESS_CASES;
+      return { ...found, ...(ruling.is === "open" && !getsRuns ? { is: "open", wanted: [] } : ruling) };
+    });
   }
 
   /** The case with the strongest evidence, and its ruling. Undefined if all cases are noise. */
   get best(): (Case & Ruling) | undefined {
-    const ruled = this.#cases.map((found) => ({ ...found, ...this.#rulingOf(found) }));
+    // A long search has thousands of cases of one steady difference, and the first usually settles it.
+    const [first] = this.#cases;
+    const ruling = first && this.#rulingOf(first);
+    if (first && ruling?.is === "confirmed") return { ...first, ...ruling };
+    const ruled = this.#ruled;
     return (
       ruled.find(({ is }) => is === "confirmed") ??
-      ruled.find((ruling) => ruling.is === "open" && ruling.wanted.length > 0) ??
+      ruled.find((one) => one.is === "open" && one.wanted.length > 0) ??
       ruled.find(({ is }) => is === "open") ??
       ruled.find(({ is }) => is === "rare")
     );
@@ -77,16 +97,20 @@ export class Dispute {
     if (!best) return null;
     const { fails, topic } = best.disagreement;
     if (best.is === "confirmed") return fails ? "new" : "differs";
-    const rare = this.#cases.filter((found) => this.#rulingOf(found).is === "rare");
-    if (fails && (best.is === "open" || (rare.length >= SUSPICIOUS_CASES && !this.isNoisy))) return "undecided";
     // The new nodes have more work, so a higher cost proves nothing until the builds have swapped places.
-    return topic === "figure" ? null : "unconfirmed";
+    if (!fails) return topic === "figure" ? null : "unconfirmed";
+    const { open = [], rare = [], noise = [] } = Object.groupBy(this.#ruled, ({ is }) => is);
+    const isUntested = open.length >= (noise.length < USUAL_NOISE ? 1 : SUSPICIOUS_CASES);
+    const mayBeRace = rare.length >= SUSPICIOUS_CASES && !this.isNoisy;
+    return isUntested || mayBeRace ? "undecided" : "unconfirmed";
   }
 
   #rulingOf({ disagreement, first, scenario, swapped = scenario }: Case): Ruling {
     const alike = (trial: Trial) =>
       disagreementsOf(trial).filter((other) => disputeKey(other) === disputeKey(disagreement));
     const shows = (trial: Trial) => alike(trial).some(({ isNoise }) => !isNoise);
+    // More runs would have the same pace of blocks.
+    if (disagreement.isUnsteady) return { is: alike(first).some(({ isNoise }) => isNoise) ? "noise" : "rare" };
     const wasLongEnough = (trial: Trial) => alike(trial).length > 0 || !hasEndedEarly(trial) || hasEndedEarly(first);
     const runsOf = (of: Scenario, side: Side, counts: typeof wasJudged = () => true) => {
       const all = this.#table.resultsOf(of, side);
@@ -100,7 +124,9 @@ export class Dispute {
     if (disagreement.topic === "figure") {
       const { judged, lacks } = runsOf(swapped, "mixed", wasLongEnough);
       if (judged.length === 0) return { is: "open", wanted: lacks(1) };
-      return judged.some(shows) ? bySwap : { is: "noise" };
+      if (judged.some(shows)) return bySwap;
+      // A leak may need a fault, which has hit an old node after the swap. So a leak goes on like a wrong value.
+      if (!disagreement.fails) return { is: "noise" };
     }
     const [swaps, controls] = [runsOf(swapped, "mixed"), runsOf(scenario, "old", wasLongEnough)];
     const repeats = runsOf(scenario, "mixed", wasLongEnough);
@@ -137,7 +163,8 @@ function isReverse({ topic, values: [old, mine] }: Disagreement, { values: befor
 
 export const disagreementsOf = ({ run }: Trial) => run?.observed?.disagreements ?? [];
 
-export const disputeKey = ({ topic, subject, fails }: Disagreement) => JSON.stringify([topic, subject, fails]);
+export const disputeKey = ({ topic, subject, fails, isUnsteady }: Disagreement) =>
+  JSON.stringify([topic, subject, fails, isUnsteady]);
 
 /** Returns both answers in words. */
 export function disagreementText({ topic, values: [old, mine] }: Disagreement): string {

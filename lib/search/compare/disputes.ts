@@ -33,7 +33,8 @@ export class Disputes {
       const { disagreement } = best;
       const { nodes, request, subject } = disagreement;
       const where = `${nodes[1]} and ${nodes[0]} ${request ? `disagreed about ${request}` : "differed on one chain"}`;
-      const evidence = best.is === "confirmed" ? `${where}; ${best.evidence}` : where;
+      const doubt = disagreement.isUnsteady ? "; a block may have arrived between their answers" : "";
+      const evidence = best.is === "confirmed" ? `${where}; ${best.evidence}` : where + doubt;
       return {
         state,
         name: nameOf(disagreement),

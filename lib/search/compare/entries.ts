@@ -6,9 +6,19 @@ import type { ExploreResult } from "../explore/results.ts";
 import { gapsOf } from "../explore/verdict.ts";
 import type { Side } from "../runs/entries.ts";
 import { isFinished } from "../store/failure-file.ts";
-import { bugOf } from "../triage/failure.ts";
+import { bugOf, type Failure } from "../triage/failure.ts";
 import { harmOf, isPrivate, mayBecomeAttack } from "../triage/harm.ts";
-import { findingNamed, hasManyCauses, isAccepted, isFault, nameOf, shownIn } from "../triage/observations.ts";
+import {
+  findingNamed,
+  hasManyCauses,
+  isAccepted,
+  isFault,
+  nameOf,
+  type Observation,
+  findingOf as observationOf,
+  shownIn,
+} from "../triage/observations.ts";
+import type { Trial } from "../trial.ts";
 import { FIELD_SEPARATOR, routeIn } from "./answers.ts";
 import type { ChangedCode } from "./changed-code.ts";
 import type { Comparison } from "./comparison.ts";
@@ -49,6 +59,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     ...suspects.flatMap((suspect) => {
       const { state } = suspect;
       if (state === "in both" && isDecidedAlone(suspect, suspects)) return [];
+      if (state === "in both" && isOnlyOnOldNodes(suspect, comparison)) return oldCrash(suspect);
       if (state !== "in both" && comesWithFailure(suspect, suspects, accept)) return [];
       return state && !isSymptom(suspect, suspects, search) ? describe(suspect, state, comparison, search, given) : [];
     }),
@@ -140,6 +151,25 @@ function isDecidedAlone({ side, observation }: Suspect, all: readonly Suspect[])
   return side === "mixed" && all.some((other) => isOwn(other) && other.state !== null && other.state !== "unconfirmed");
 }
 
+/** Returns true if a mixed network has shown something that neither its new nodes nor the new build alone have shown. */
+function isUnseenOnNew({ side, observation, sightings }: Suspect, { seen }: Comparison): boolean {
+  const hitsNewNode = ({ failures, run }: Trial) =>
+    failures.some((one) => isOf(one, observation) && run?.observed?.newNodes.includes(one.trace?.node ?? ""));
+  return side === "mixed" && !seen.has("new", observation) && !sightings.some(({ first }) => hitsNewNode(first));
+}
+
+const isOf = (failure: Failure, observation: Observation) => nameOf(observationOf(failure)) === nameOf(observation);
+
+/** A crash belongs to one node, so the crash of an old node says nothing about the new build. */
+function isOnlyOnOldNodes(suspect: Suspect, comparison: Comparison): boolean {
+  return suspect.observation.failure?.trace?.role === "crash" && isUnseenOnNew(suspect, comparison);
+}
+
+function oldCrash({ observation }: Suspect): Entry {
+  const evidence = "only old nodes have shown it, so the new build may have fixed it";
+  return { state: "unconfirmed", name: nameOf(observation), evidence, isPrivate: true };
+}
+
 function findingOf({ observation }: Suspect, { failures }: ExploreResult) {
   const alike = failures.filter(({ bug }) => observation.failure && findingNamed(bug).subject === observation.subject);
   const own = alike.find(({ bug }) => observation.failure && bug === bugOf(observation.failure));
@@ -178,7 +208,9 @@ function describe(
   const known = topic === "known bug" ? comparison.seen.knownFaults.find(({ id }) => id === subject)?.title : undefined;
   const logged = topic === "error" ? `only in the logs${WHERE[side] || " of the new build"}` : lead?.text;
   const change = value === "" || state === "in both" ? value : changeOf(suspect, comparison);
-  const evidence = evidenceOf(suspect, comparison);
+  const isIndirect = state === "in both" && isUnseenOnNew(suspect, comparison);
+  const evidence =
+    evidenceOf(suspect, comparison) ?? (isIndirect ? "no run of the new build alone has shown it" : undefined);
   return {
     state,
     name: nameOf(observation),

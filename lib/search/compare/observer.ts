@@ -11,7 +11,7 @@ import type { RunReport } from "../../runner/record/run-report.ts";
 import type { Fact, Observed } from "../../search/observed.ts";
 import { type Answer, joinFacts, shapeOf } from "./answers.ts";
 import type { MetricName } from "./metrics.ts";
-import { buildsIn, compareRequests, flawAnswers, oddRequestName, Pairing } from "./pairing.ts";
+import { buildsIn, compareRequests, flawAnswers, newNodesIn, oddRequestName, Pairing } from "./pairing.ts";
 import { costlierIn } from "./resources.ts";
 import { askOnce, Sampler, visitStreams } from "./sampler.ts";
 
@@ -65,6 +65,7 @@ export class ComparisonObserver {
       build: events.find((event) => event.type === "node.started")?.program ?? null,
       error: report.errors[0]?.code ?? null,
       isMixed: isMixed(plan),
+      newNodes: newNodesIn(events),
       facts: joinFacts(facts),
       disagreements: this.#pairing.disagreements,
       compared: this.#pairing.compared,

@@ -49,7 +49,8 @@ export class Pairing {
   }
 }
 
-const keyOf = ({ topic, subject, fails, isNoise }: Disagreement) => JSON.stringify([topic, subject, fails, isNoise]);
+export const keyOf = ({ topic, subject, fails, isNoise, isUnsteady }: Disagreement) =>
+  JSON.stringify([topic, subject, fails, isNoise, isUnsteady]);
 
 /** Returns a function that tells which build a node ran at a time. An upgrade changes that. */
 export function buildsIn(events: readonly RunEvent[]): (node: string, atMs?: number) => OfNode {
@@ -58,6 +59,15 @@ export function buildsIn(events: readonly RunEvent[]): (node: string, atMs?: num
     const start = starts.findLast((event) => event.node === node && event.t <= atMs);
     return { node, isNew: start?.program?.name !== OLD_NAME };
   };
+}
+
+/** Returns the nodes that never ran the old build. */
+export function newNodesIn(events: readonly RunEvent[]): string[] {
+  const starts = Map.groupBy(
+    events.filter((event) => event.type === "node.started"),
+    ({ node }) => node,
+  );
+  return [...starts].flatMap(([node, own]) => (own.some(({ program }) => program?.name === OLD_NAME) ? [] : node));
 }
 
 /** Compares what the nodes said to the odd requests and the wrong transactions that workloads sent to several of them. */

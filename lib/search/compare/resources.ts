@@ -48,19 +48,25 @@ const RESOURCES: readonly Resource[] = [
   { name: "growth of threads", unit: "", of: gain("threads"), slack: 12, fails: true },
 ];
 
-/** Returns the resources of which every new node has used clearly more than every old one. */
+/**
+ * Returns the resources of which every new node has used clearly more than every old one. An old node that leaks more
+ * than any other node is returned as noise, because a node's place in the network can then cause that leak.
+ */
 export function costlierIn(usages: readonly Usage[]): Disagreement[] {
   return RESOURCES.flatMap(({ name, unit, of, slack, hasBuffers, fails = false }) => {
-    const sorted = usages.filter((usage) => !Number.isNaN(of(usage))).sort((a, b) => of(a) - of(b));
-    const [old, mine] = [sorted.findLast(({ isNew }) => !isNew), sorted.find(({ isNew }) => isNew)];
-    if (!old || !mine) return [];
-    const buffers = hasBuffers ? COPIES * (gain("diskBytes", MIB)(old) || 0) : 0;
-    if (of(mine) <= FACTOR * of(old) + slack + buffers) return [];
     const shown = (usage: Usage) => Number(of(usage).toPrecision(3)) + unit;
-    const [nodes, values] = [
-      [old.node, mine.node],
-      [shown(old), shown(mine)],
-    ] as const;
-    return { topic: "figure", subject: name, fails, isNoise: false, nodes, values };
+    const excess = (less: Usage | undefined, more: Usage | undefined): Disagreement[] => {
+      if (!less || !more) return [];
+      const buffers = hasBuffers ? COPIES * (gain("diskBytes", MIB)(less) || 0) : 0;
+      if (of(more) <= FACTOR * of(less) + slack + buffers) return [];
+      const nodes = [less.node, more.node] as const;
+      return [
+        { topic: "figure", subject: name, fails, isNoise: !more.isNew, nodes, values: [shown(less), shown(more)] },
+      ];
+    };
+    const sorted = usages.filter((usage) => !Number.isNaN(of(usage))).sort((a, b) => of(a) - of(b));
+    const costliestOld = sorted.findLast(({ isNew }) => !isNew);
+    const cheapestNew = sorted.find(({ isNew }) => isNew);
+    return [...excess(costliestOld, cheapestNew), ...(fails ? excess(sorted[0], costliestOld) : [])];
   });
 }

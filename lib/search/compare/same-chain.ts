@@ -5,7 +5,7 @@ import type { RouteSample, Value } from "../../model/odd-requests.ts";
 import { jsonOf } from "../../workloads/traffic/odd-requests/oddities.ts";
 import type { Disagreement } from "../observed.ts";
 import type { Answer } from "./answers.ts";
-import { bodyOf, FIELD_SEPARATOR, isSuccess, itemsOf, requestName, typeOf } from "./answers.ts";
+import { bodyOf, FIELD_SEPARATOR, isReadable, isSuccess, itemsOf, requestName, typeOf } from "./answers.ts";
 
 /** One way in which two answers differ. */
 export type Mismatch = Pick<Disagreement, "topic" | "subject" | "fails" | "values">;
@@ -17,6 +17,8 @@ const OBJECT_ID = /[\da-f]{64}/;
 
 /** Compares two answers to one request. For fields that are specific to a node, compares only the shape. */
 export function mismatchesOf(route: RouteSample, first: Answer, second: Answer): Mismatch[] {
+  if (isSuccess(first) && isSuccess(second) && isSpoilt(first, second))
+    return [{ topic: "value", subject: first.route, fails: true, values: [quotedBody(first), quotedBody(second)] }];
   if (first.status !== second.status) {
     if (first.status === null || second.status === null) return silenceMismatch(first, second);
     if (route.isOwnDecision && ![first, second].some(lacksRoute)) return [];
@@ -33,8 +35,10 @@ export function mismatchesOf(route: RouteSample, first: Answer, second: Answer):
         ? []
         : [{ topic, subject: `${first.route} ${field}`.trim(), fails: topic === "value", values }];
     if (a === b) return [];
-    if (a !== null && b !== null && typeOf(a) !== typeOf(b)) return here("type", [typeOf(a), typeOf(b)]);
-    if (!isComposite(a) || !isComposite(b)) return here("value", [quoted(a), quoted(b)]);
+    const otherValue = () => here("value", [quoted(a), quoted(b)]);
+    if (a !== null && b !== null && typeOf(a) !== typeOf(b))
+      return [...here("type", [typeOf(a), typeOf(b)]), ...(mayMeanTheSame(a, b) ? [] : otherValue())];
+    if (!isComposite(a) || !isComposite(b) || isEmptied(a, b)) return otherValue();
     const [left, right] = [new Map(Object.entries(a)), new Map(Object.entries(b))];
     const isCollection = itemsOf(a) !== null && itemsOf(b) !== null;
     const extra = [keysOnlyIn(left, right), keysOnlyIn(right, left)] as const;
@@ -46,9 +50,36 @@ export function mismatchesOf(route: RouteSample, first: Answer, second: Answer):
     const fields = hasExtra ? here("fields", [extra[0].join(FIELD_SEPARATOR), extra[1].join(FIELD_SEPARATOR)]) : [];
     const found = [...fields, ...distinct(inside)];
     const isOtherItem = path.at(-1) === "*" && found.filter(({ fails }) => fails).length > MAX_FIELDS_OF_ITEM;
-    return isOtherItem ? here("value", [quoted(a), quoted(b)]) : found;
+    return isOtherItem ? otherValue() : found;
   };
   return walk(bodyOf(first), bodyOf(second), [], route.ownFields === "all");
+}
+
+/** Returns true if the first answer is whole, and the second is empty, cut off or unreadable. No node's state explains that. */
+function isSpoilt(first: Answer, second: Answer): boolean {
+  if (first.text === second.text) return false;
+  if (!isReadable(first)) return /^\s*[^\s{[]/.test(first.text) && second.text.trim() === "";
+  const whole = bodyOf(first);
+  return whole !== null && !isEmpty(whole) && (!isReadable(second) || isEmptied(whole, bodyOf(second)));
+}
+
+function isEmpty(value: unknown): boolean {
+  return value === "" || (isComposite(value) && Object.keys(value).length === 0);
+}
+
+/** Returns true if a value with content has become empty. A collection may lose its items, but not its type. */
+function isEmptied(before: unknown, after: unknown): boolean {
+  const isCollection = isComposite(before) && itemsOf(before) !== null && typeOf(before) === typeOf(after);
+  return !isEmpty(before) && isEmpty(after) && !isCollection;
+}
+
+/** Returns true for values of different types that may be two spellings of one, such as 255 and "0xff". */
+function mayMeanTheSame(a: unknown, b: unknown): boolean {
+  // Nothing tells how a list or an object encodes a value.
+  if (isComposite(a) || isComposite(b)) return !isEmptied(a, b);
+  const spelt = (value: unknown) =>
+    /^0x[\da-f]+$/i.test(String(value)) ? String(BigInt(String(value))) : String(value);
+  return spelt(a) === spelt(b);
 }
 
 function distinct(all: readonly Mismatch[]): Mismatch[] {
@@ -97,6 +128,11 @@ function keysOnlyIn(own: ReadonlyMap<string, unknown>, other: ReadonlyMap<string
 function quoted(value: unknown): string {
   const text = jsonOf(value as Value);
   return text.length > QUOTED ? `${text.slice(0, QUOTED)}…` : text;
+}
+
+function quotedBody(answer: Answer): string {
+  if (answer.text.trim() === "") return "an empty answer";
+  return isReadable(answer) ? quoted(bodyOf(answer)) : `the text ${quoted(answer.text)}`;
 }
 
 function sized(collection: object): string {

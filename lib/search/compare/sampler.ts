@@ -11,8 +11,9 @@ import { blockIntervalMs } from "../../plan/forecast.ts";
 import { requestOf } from "../../workloads/traffic/odd-requests/oddities.ts";
 import { routeName } from "../../workloads/traffic/odd-requests/options.ts";
 import { materialFor } from "../../workloads/traffic/odd-requests/workload.ts";
+import type { Disagreement } from "../observed.ts";
 import { type Answer } from "./answers.ts";
-import { buildsIn, Pairing } from "./pairing.ts";
+import { buildsIn, keyOf, Pairing } from "./pairing.ts";
 import { isDecision, mismatchesOf, NO_ANSWER } from "./same-chain.ts";
 
 const ANSWER_MS = 5_000;
@@ -109,9 +110,12 @@ export class Sampler {
     if (!peers || !material) return;
     const silent = new Set<string>();
     const doubted: Question[] = [];
+    const firstLooks = new Map<Question, readonly Disagreement[]>();
     for (const question of routesOf(ctx).flatMap((route) => questionsTo(route, material))) {
       if (!isLast && (question.route.isCostly || this.#long.has(question.route.path + question.variant))) continue;
-      if ((await this.#compare(ctx, peers.nodes, question, silent)).length > 0) doubted.push(question);
+      const found = await this.#compare(ctx, peers.nodes, question, silent);
+      if (found.length > 0) doubted.push(question);
+      firstLooks.set(question, found);
     }
     // A block may have come between two answers, or a node's services may have been a moment behind its chain.
     for (let misses = 0; doubted.length > 0 && misses < SECOND_LOOKS; misses++) {
@@ -141,6 +145,18 @@ export class Sampler {
     }
     // The next round asks again about the blocks whose answers are still in doubt.
     for (const id of doubted.length > 0 ? material.busyBlocks : []) this.#askedBlocks.delete(id);
+    if (!isLast) return;
+    // No round follows, so whatever differs once more is reported as unsteady.
+    for (const question of doubted) {
+      // A fork explains why the answers differ.
+      const isOneChain = (await peersAmong(ctx, peers.nodes))?.nodes.length === peers.nodes.length;
+      if (!isOneChain || !ctx.feed.isCanonical(peers.tip)) continue;
+      const before = firstLooks.get(question)?.map(keyOf) ?? [];
+      const again = (await this.#compare(ctx, peers.nodes, question, silent)).filter((one) =>
+        before.includes(keyOf(one)),
+      );
+      this.#pairing.record(again.map((one) => ({ ...one, isUnsteady: true })));
+    }
   }
 
   /** @param silent the nodes that have stopped answering in this round, by name; this method adds to the set */

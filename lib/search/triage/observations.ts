@@ -1,7 +1,7 @@
 /** An observation is a bug, known bug, lead or fact of a run, under a name that is the same for every build. */
 
 import { wholeWords } from "../../model/evidence/text.ts";
-import type { Disagreement, Fact } from "../observed.ts";
+import { BROKEN, type Disagreement, type Fact } from "../observed.ts";
 import { hasEndedEarly, type Symptom, type Trial } from "../trial.ts";
 import { APART, bugOf, type Failure, GENERIC_PANIC, leadingFolders, mainFailures, portable } from "./failure.ts";
 import type { Lead } from "./lead.ts";
@@ -30,6 +30,7 @@ export function nameOf({ topic, subject, rest, failure }: Omit<Observation, "val
 
 /** Returns true if an observation fails a comparison when only the new build shows it. */
 export function isFault({ topic, value }: Observation): boolean {
+  if (topic === "answer") return value === BROKEN;
   return ["finding", "known bug", "lead"].includes(topic) || (topic === "operation" && value !== TAKEN);
 }
 

@@ -241,6 +241,14 @@ test("in a comparison, a bug is undecided before it is repeated, new afterwards,
   assert.deepEqual([swapped.verdict, swapped.names], ["passed", { fixed: [PANIC] }]);
 });
 
+test("a crash of old nodes in a mixed network isn't put down to both builds", async (t) => {
+  const { search, comparison } = await comparing(t)(HARMLESS, buggy("panic-in-task"), SECOND_SHARD);
+  // Only the suspect of the mixed network is left if the budget ends before the new build's runs prove the fix.
+  const suspects = comparison.suspects.filter(({ side }) => side === "mixed");
+  t.mock.getter(comparison, "suspects", () => suspects);
+  assert.deepEqual(namesIn(outcomeOf(comparison, exploreResult(search), GIVEN)), { unconfirmed: [PANIC] });
+});
+
 test("a comparison uses a smaller scenario than the original to decide whether a rule violation is new", async (t) => {
   const { verdict, comparison } = await comparing(t)(buggy("keep-spent-notes"), HEALTHY);
   assert.equal(verdict, "failed");

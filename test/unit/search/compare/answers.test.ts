@@ -63,6 +63,42 @@ test("a changed response structure is reported without failing, and doesn't hide
   ]);
 });
 
+test("a response that is empty, cut off or unreadable only in the new build fails, even if its values are a node's own", () => {
+  const whole = answer({ peers: [1, 2], id: "a" });
+  const broken = ["", " \n", '{"peers":[1,', "<html>", "{}", "[]", '""'].map((text) => answer(text));
+  const fails = (found: readonly string[]) => found.some((one) => one.startsWith("fails value GET /x"));
+  for (const route of [{}, { ownFields: "all" }] as const) {
+    for (const mine of [...broken, answer("", 204)]) assert.ok(fails(mismatches(whole, mine, route)), mine.text);
+    for (const old of broken) assert.ok(!fails(mismatches(old, whole, route)), old.text);
+    assert.ok(fails(mismatches(answer("version 1"), answer(""), route)));
+  }
+  assert.ok(fails(mismatches(answer({ info: { slot: 1 } }), answer({ info: {} }))));
+  const lines = (text: string) => ({ ...answer(text), hasLines: true });
+  for (const kind of ["finite", "endless"] as const)
+    assert.ok(fails(mismatches(lines(`{"id":"${"a".repeat(64)}"}`), lines('{"id":"aa'), { lines: kind })), kind);
+  assert.deepEqual(mismatches(answer([1]), answer([]), { ownFields: "all" }), [], "a node's own list may be empty");
+});
+
+test("a value fails a comparison if it changes along with its type", () => {
+  const found = (old: unknown, mine: unknown) => mismatches(answer({ a: old }), answer({ a: mine }));
+  assert.deepEqual(found(100, "0"), ["differs type GET /x a: number | string", 'fails value GET /x a: 100 | "0"']);
+  assert.equal(found(100, "").length, 2);
+  assert.equal(found(0, "").length, 2);
+  for (const [old, mine] of [
+    [100, "100"],
+    ["255", 255],
+    [255, "0xff"],
+    [true, "true"],
+    [1, { value: 1 }],
+  ])
+    assert.equal(found(old, mine).length, 1, JSON.stringify(mine));
+});
+
+test("a build that runs alone records which of its responses are broken", () => {
+  const state = (body: string) => shapeOf([answer(body)]).find(({ topic }) => topic === "answer")?.value;
+  assert.deepEqual(['{"a":1}', "text", "", '{"a":'].map(state), ["whole", "whole", "broken", "broken"]);
+});
+
 test("node-specific response fields are compared only by structure, and all other fields by value", () => {
   const [old, mine] = [answer({ peer: { id: 1 }, later: 1 }), answer({ peer: { id: 2, age: 1 }, later: 2 })];
   const shape = "differs fields GET /x peer:  | age";
@@ -97,10 +133,20 @@ test("a new build counts as leaking files only if each of its nodes opens many m
     costlierIn(
       files.map((openFiles, i): Usage => ({ node: `n${i}`, isNew: i > 0, before, after: { ...before, openFiles } })),
     )
-      .filter(({ fails }) => fails)
+      .filter(({ fails, isNoise }) => fails && !isNoise)
       .map(({ subject, values }) => [subject, ...values]);
   assert.deepEqual(leaks(33, 70, 72), [["growth of open files", "3", "40"]]);
   assert.deepEqual([leaks(33, 70, 34), leaks(70, 70, 72), leaks(70, 33, 33)], [[], [], []]);
+});
+
+test("an old node that opens many more files than another node shows that a leak belongs to a place in the network", () => {
+  const before = { cpuSeconds: 0, residentBytes: 0, privateBytes: 0, openFiles: 30 };
+  const noise = (...files: number[]) =>
+    costlierIn(
+      files.map((openFiles, i): Usage => ({ node: `n${i}`, isNew: i > 1, before, after: { ...before, openFiles } })),
+    ).flatMap(({ isNoise, subject }) => (isNoise ? subject : []));
+  assert.deepEqual([...noise(70, 33), ...noise(70, 70, 33)], ["growth of open files", "growth of open files"]);
+  assert.deepEqual([noise(70, 72), noise(33, 33, 70)], [[], []]);
 });
 
 test("a new build's memory may grow more than the old one's by the buffers of the data that the nodes stored", () => {

@@ -1,13 +1,21 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import fc from "fast-check";
+import { must } from "../../../../lib/core/errors.ts";
 import { getOrMake } from "../../../../lib/core/get-or-make.ts";
 import { Dispute } from "../../../../lib/search/compare/dispute.ts";
 import type { Disagreement } from "../../../../lib/search/observed.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
+import { repeats } from "../../../support/repeats.ts";
 
 /** Names who disagrees in a run. In `reversed`, each build gives the answer that the other gave in the first run. */
-type Outcome = "builds" | "reversed" | "old nodes" | "nobody" | "crash" | "error";
-type Outcomes = Record<"swap" | "repeat" | "control", Outcome> & { first?: Outcome[] };
+const OUTCOMES = ["builds", "reversed", "old nodes", "nobody", "crash", "error"] as const;
+type Outcome = (typeof OUTCOMES)[number];
+type Outcomes = Record<"swap" | "repeat" | "control", Outcome> & {
+  first?: Outcome[];
+  /** Set if the budget has ended, so that the scenario gets no further runs. */
+  isLate?: boolean;
+};
 
 /** Makes the runs that a disagreement needs, scenario by scenario. Returns its state and the number of runs. */
 function decided(scenarios: Outcomes | Outcomes[], more: Partial<Disagreement> = {}, isNoisy = false) {
@@ -38,10 +46,12 @@ function decided(scenarios: Outcomes | Outcomes[], more: Partial<Disagreement> =
   const resultsOf = ({ id }: { id: string }, side: string) => getOrMake(results, `${side} ${id}`, (): Trial[] => []);
   const named = (id: string) => ({ id, jobFor: () => assert.fail("no job is needed") });
   const dispute = Object.assign(new Dispute({ resultsOf }), { isNoisy });
-  for (const [i, { first = ["builds" as const], swap, repeat, control }] of [scenarios].flat().entries()) {
+  const all = [scenarios].flat();
+  for (const [i, { first = ["builds" as const], isLate }] of all.entries()) {
     dispute.add({ disagreement, first: runWith(...first), scenario: named(`first ${i}`), swapped: named(`swap ${i}`) });
-    for (let { best } = dispute; best?.is === "open" && best.wanted.length > 0; { best } = dispute) {
+    for (let { best } = dispute; !isLate && best?.is === "open" && best.wanted.length > 0; { best } = dispute) {
       for (const { scenario, side } of best.wanted) {
+        const { swap, repeat, control } = must(all[Number(scenario.id.split(" ")[1])], "the scenario");
         const ofBoth = scenario.id.startsWith("swap") ? swap : repeat;
         resultsOf(scenario, side).push(runWith(side === "old" ? control : ofBoth));
       }
@@ -51,6 +61,8 @@ function decided(scenarios: Outcomes | Outcomes[], more: Partial<Disagreement> =
 }
 
 const STEADY = { swap: "builds", repeat: "builds", control: "nobody" } as const;
+
+const fourTimes = (one: Outcomes) => [one, one, one, one];
 
 test("a mismatch between builds is confirmed by a run with the builds swapped and a run of the old build", () => {
   assert.deepEqual(decided(STEADY), ["new", 2]);
@@ -73,8 +85,17 @@ test("a mismatch that disappears when the builds swap nodes is confirmed by repe
 });
 
 test("higher resource use counts against a build only if it persists when the builds swap nodes", () => {
-  assert.deepEqual(decided(STEADY, { topic: "figure" }), ["new", 1]);
-  assert.deepEqual(decided({ ...STEADY, swap: "nobody" }, { topic: "figure" }), [null, 1]);
+  const cost = { topic: "figure", fails: false } as const;
+  assert.deepEqual(decided(STEADY, cost), ["differs", 1]);
+  assert.deepEqual(decided({ ...STEADY, swap: "nobody" }, cost), [null, 1]);
+});
+
+test("a leak that disappears when the builds swap nodes is repeated, unless an old node leaks in its place", () => {
+  const leak = { topic: "figure" } as const;
+  assert.deepEqual(decided(STEADY, leak), ["new", 1]);
+  assert.deepEqual(decided({ ...STEADY, swap: "nobody" }, leak), ["new", 5]);
+  assert.deepEqual(decided({ swap: "nobody", repeat: "nobody", control: "nobody" }, leak), ["unconfirmed", 4]);
+  assert.deepEqual(decided({ ...STEADY, swap: "old nodes" }, leak), [null, 1]);
 });
 
 test("a mismatch between builds stays undecided if its repeats end with errors", () => {
@@ -97,7 +118,8 @@ test("a repeat that a crash has cut short doesn't clear a mismatch between build
 test("a consistent mismatch between builds is confirmed even if it was rare or noise in earlier scenarios", () => {
   const rare: Outcomes = { swap: "nobody", repeat: "nobody", control: "nobody" };
   const noise: Outcomes = { ...STEADY, first: ["builds", "old nodes"] };
-  for (const earlier of [rare, noise]) assert.equal(decided([...Array(5).fill(earlier), STEADY])[0], "new");
+  const ofPlace: Outcomes = { ...STEADY, control: "old nodes" };
+  for (const earlier of [rare, noise, ofPlace]) assert.equal(decided([...Array(5).fill(earlier), STEADY])[0], "new");
 });
 
 test("a mismatch that never repeats, but shows in three scenarios, leaves the comparison undecided", () => {
@@ -109,4 +131,38 @@ test("a mismatch that never repeats, but shows in three scenarios, leaves the co
 
 test("a run of the old build that a crash has cut short doesn't show that old nodes agree", () => {
   assert.equal(decided({ ...STEADY, control: "crash" })[0], "undecided");
+});
+
+test("a harmless difference gets runs in four scenarios, and is unconfirmed if further scenarios show it", () => {
+  const ofPlace: Outcomes = { ...STEADY, control: "old nodes" };
+  assert.deepEqual(decided(fourTimes(ofPlace), { fails: false }), [null, 8]);
+  assert.deepEqual(decided([...fourTimes(ofPlace), STEADY], { fails: false }), ["unconfirmed", 8]);
+});
+
+test("a mismatch that old nodes often show doesn't hold up the verdict because its last scenario had no time", () => {
+  const ofPlace: Outcomes = { ...STEADY, control: "old nodes" };
+  const late: Outcomes = { ...STEADY, isLate: true };
+  assert.equal(decided([ofPlace, late])[0], "undecided");
+  assert.equal(decided([...fourTimes(ofPlace), late])[0], "unconfirmed");
+  assert.equal(decided([...fourTimes(ofPlace), late, late, late])[0], "undecided");
+});
+
+test("answers that differed only while blocks arrived are unconfirmed, and undecided in three scenarios", () => {
+  assert.deepEqual(decided(STEADY, { isUnsteady: true }), ["unconfirmed", 0]);
+  assert.deepEqual(decided([STEADY, STEADY, STEADY], { isUnsteady: true }), ["undecided", 0]);
+});
+
+test("whatever only the new build has shown ends as an entry, unless a run of its scenario explains it", () => {
+  const outcome = fc.constantFrom(...OUTCOMES);
+  const scenario = fc.record({ swap: outcome, repeat: outcome, control: outcome, isLate: fc.boolean() });
+  const kind = fc.record({ topic: fc.constantFrom("value", "status", "flaw", "figure"), fails: fc.boolean() });
+  const property = fc.property(fc.array(scenario, { maxLength: 12 }), kind, (scenarios, { topic, fails }) => {
+    const isCost = topic === "figure" && !fails;
+    const explains = (one: Outcome) => one === "old nodes" || (one === "reversed" && topic !== "value");
+    const isExplained = ({ swap, repeat, control }: Outcomes) => [swap, repeat, control].some(explains);
+    // New nodes have more work, so a higher cost says nothing until a swap shows it too.
+    if (!isCost && !scenarios.every(isExplained)) assert.notEqual(decided(scenarios, { topic, fails })[0], null);
+    if (fails) assert.equal(decided([...scenarios, STEADY], { topic, fails })[0], "new");
+  });
+  fc.assert(property, { seed: 1, numRuns: repeats({ usual: 300, thorough: 20_000 }) });
 });

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Clock } from "../../../../lib/core/clock.ts";
 import { CodedError, must } from "../../../../lib/core/errors.ts";
 import type { NodeClient, Transport } from "../../../../lib/model/node/node-client.ts";
 import type { BoundNodes, NodeProgram } from "../../../../lib/model/node/node-program.ts";
+import type { RunContext } from "../../../../lib/model/run-context.ts";
 import { referenceKind } from "../../../../lib/nodes/embedded/kind.ts";
 import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { ComparisonObserver } from "../../../../lib/search/compare/observer.ts";
@@ -18,16 +20,18 @@ const programs = [
   { name: "new", nodes: ["validator-1", "validator-2"], embeddedPatch: { mempoolCapacity: 5_000 } },
 ];
 
-type Change = (client: NodeClient) => Partial<NodeClient>;
+type Change = (client: NodeClient, clockOf: () => Clock) => Partial<NodeClient>;
 
 /** Compares two builds whose clients are changed in these ways. */
 async function compared(changes: { readonly old?: Change; readonly new?: Change }) {
+  let clock: Clock | undefined;
+  const clockOf = () => must(clock, "the run's clock");
   const altered = (bound: BoundNodes): BoundNodes => ({
     ...bound,
     connect: (node, transport) => {
       const client = bound.connect(node, transport);
       const change = changes[node.name === "validator-0" ? "old" : "new"];
-      return Object.create(client, Object.getOwnPropertyDescriptors(change?.(client) ?? {}));
+      return Object.create(client, Object.getOwnPropertyDescriptors(change?.(client, clockOf) ?? {}));
     },
   });
   const prepare: NodeProgram["prepare"] = async (request) => {
@@ -35,7 +39,12 @@ async function compared(changes: { readonly old?: Change; readonly new?: Change 
     return { ...prepared, bind: (binding, context) => prepared.bind(binding, context).then(altered) };
   };
   const nodeKind = { ...referenceKind, program: { ...referenceKind.program, prepare } };
-  const observer = new ComparisonObserver();
+  const observer = new (class extends ComparisonObserver {
+    override observe(ctx: RunContext): Promise<void> {
+      clock = ctx.clock;
+      return super.observe(ctx);
+    }
+  })();
   const written = { ...WRITTEN, document: { ...document, programs } };
   const { plan, report, events } = await simulate(written, { seed: "1", nodeKind, observer });
   return observer.observed(plan, report, events);
@@ -68,11 +77,11 @@ test("a disagreement isn't cleared by a second look that lacks the old node", as
   // The old node has another tip at the first look after each round's questions.
   let lags = false;
   let looksSinceLag = Infinity;
-  const old: Change = (client) => ({
+  const old: Change = (client, clockOf) => ({
     ...forHeaders((request) => {
       lags ||= looksSinceLag > 0 && !request.path.includes("?");
       return client.transport.request(request);
-    })(client),
+    })(client, clockOf),
     async info(options) {
       const info = await client.info(options);
       if (options?.timeoutMs !== undefined) return info;
@@ -81,10 +90,25 @@ test("a disagreement isn't cleared by a second look that lacks the old node", as
       return looksSinceLag === 0 ? { ...info, tip: info.lib } : info;
     },
   });
-  const empty: Change = (client) =>
-    forHeaders(async (request) => ({ ...(await client.transport.request(request)), text: "[]" }))(client);
+  const empty: Change = (client, clockOf) =>
+    forHeaders(async (request) => ({ ...(await client.transport.request(request)), text: "[]" }))(client, clockOf);
   const { disagreements } = await compared({ old, new: empty });
   assert.ok(disagreements.some(({ subject, fails }) => fails && subject.startsWith("GET /cryptarchia/headers")));
+});
+
+test("answers that differ at every look are reported as unsteady if each look takes longer than a slot", async () => {
+  const slowAndEmpty: Change = (client, clockOf) =>
+    forHeaders(async (request) => {
+      const response = await client.transport.request(request);
+      await clockOf().sleep(3_000, request.signal ?? new AbortController().signal);
+      return { ...response, text: "[]" };
+    })(client, clockOf);
+  const { disagreements } = await compared({ new: slowAndEmpty });
+  assert.ok(disagreements.length > 0);
+  for (const { subject, isUnsteady } of disagreements) {
+    assert.match(subject, /^GET \/cryptarchia\/headers/);
+    assert.ok(isUnsteady);
+  }
 });
 
 test("enough clients leave a stream to show a node that keeps a file and a thread for each of them", async () => {
