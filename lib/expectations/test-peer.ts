@@ -39,9 +39,12 @@ export const testPeer: BuiltInExpectation<typeof noOptions> = {
 
 function judge(evidence: Evidence): Judgement {
   const { events } = evidence;
-  const all = withoutHidden(events.filter((event) => event.type === "peer.tried"));
+  const ended = events.filter((event) => event.type === "peer.tried");
+  const all = withoutHidden(ended.filter(({ outcome }) => outcome !== "inapplicable"));
+  const skipped = [...new Set(ended.flatMap((tried) => (tried.outcome === "inapplicable" ? tried.case : [])))];
+  const aside = skipped.map((name) => `; ${name} doesn't apply to this build`).join("");
   const cut = events.filter((event) => event.type === "action.ended" && event.workload === TEST_PEER && event.isCut);
-  if (all.length + cut.length === 0) return undecided("the test peer offered nothing");
+  if (all.length + cut.length === 0) return undecided(`the test peer offered nothing${aside}`);
   const untested = all.filter(({ outcome }) => outcome === "untested");
   const figures = {
     offers: all.length + cut.length,
@@ -64,7 +67,7 @@ function judge(evidence: Evidence): Judgement {
   }));
   const gaps = cut.length > 0 ? [`the run ended before ${counted(cut.length, "offer")}`] : unconcluded(events);
   const warnings = [...ofCases, ...gaps.map((said) => ({ kind: "untested-case", text: said, fields: { said } }))];
-  const facts = `${figures.tested} of ${counted(figures.offers, "offer")} tested`;
+  const facts = `${figures.tested} of ${counted(figures.offers, "offer")} tested${aside}`;
   const judgement = judgeViolations(evidence, {
     facts,
     figures,

@@ -1,14 +1,14 @@
 /** The types of the test peer, which checks that a run's own nodes refuse invalid blocks. */
 
 import type { Random } from "../core/random.ts";
-import type { Binding, BoundNode } from "./backend/binding.ts";
+import type { BoundNode } from "./backend/binding.ts";
 import type { HeaderId } from "./chain/types.ts";
 
 /** The kind and name of the workload, and of the expectation that judges it. Embedded nodes admit peers of this name. */
 export const TEST_PEER = "test-peer";
 
-/** If the peer can't read the build's blocks, the reason of each untested case ends with this text. */
-export const UNKNOWN_FORMAT = "a format that the test peer doesn't know";
+/** What `doctor` calls its check of the peer. A build that fails it loses only the tests that need the peer. */
+export const PEER_ASSUMPTION = "the test peer's protocols";
 
 /** The ways in which a block reaches a node. */
 export const WAYS = ["gossip", "download"] as const;
@@ -42,13 +42,11 @@ export interface PeerLink {
 }
 
 /** What the peer's process needs to reach a node. */
-export interface PeerContact {
-  readonly protocol: "libp2p" | "embedded";
-  readonly host: string;
-  readonly port: number;
-  /** The chain's name for libp2p, and the id of the genesis for embedded nodes. */
-  readonly chain: string;
-}
+export type PeerContact = { readonly host: string; readonly port: number } & (
+  | { readonly protocol: "libp2p" }
+  /** `chain` is the id of the genesis. */
+  | { readonly protocol: "embedded"; readonly chain: string }
+);
 
 /** A block that a node of the run made, as that node serves it. */
 export interface TrueBlock {
@@ -92,6 +90,8 @@ export interface Material {
   readonly block: TrueBlock;
   readonly parent: TrueBlock;
   readonly random: Random;
+  /** The digest that binds a transaction to the chain's present rules, if the build has one. */
+  readonly forkDigest?: string | undefined;
 }
 
 /** A limit that only some protocols have. */
@@ -101,12 +101,13 @@ export type PeerLimit = "message-length" | "known-blocks";
 export interface PeerRules {
   /** Returns why this installation has no peer for these nodes, or null if it has. */
   lacks(): string | null;
-  contactOf(node: BoundNode, binding: Binding): PeerContact;
+  contactOf(node: BoundNode): PeerContact;
   readonly limits: readonly PeerLimit[];
   /** The flaws that the peer can forge for these nodes. A forgery without `only` is sent by gossip and by download. */
   readonly forges: { readonly [Flaw in ForgedFlaw]?: { readonly only?: Way; make(material: Material): Offer } };
-  readonly damages: { readonly [Flaw in Damage]?: (block: TrueBlock) => Offer };
-  /** Returns true if the block has the format that the peer knows. A matching block id proves that. */
+  /** A damage returns null if the block's format lacks the part that it changes. */
+  readonly damages: { readonly [Flaw in Damage]?: (block: TrueBlock) => Offer | null };
+  /** Returns true if the block has a format that the peer knows. A matching block id proves that. */
   canRead(block: TrueBlock): boolean;
   /** Encodes a true block for sending. Omits the gossip form if the node might lack the block's transactions. */
   offerOf(block: TrueBlock): Offer;

@@ -6,6 +6,7 @@ import { must } from "../core/errors.ts";
 import { pause } from "../core/wait.ts";
 import { SYSTEM_ADDRESSES } from "../deployers/local/addresses.ts";
 import { reserveAddresses } from "../deployers/local/reserve.ts";
+import { PeerProcess } from "../deployers/local/test-peer.ts";
 import { FastClock } from "../host/fast-clock/fast-clock.ts";
 import { checkProgram } from "../host/fast-clock/followers.ts";
 import { temporaryFolder } from "../host/files/temporary-folder.ts";
@@ -29,6 +30,7 @@ import {
   soloPlan,
 } from "../nodes/logos/assumptions/bench.ts";
 import { START } from "../nodes/logos/files/files.ts";
+import { logosPeer } from "../nodes/logos/peer/rules.ts";
 import type { LogosProgram } from "../nodes/logos/program.ts";
 import type { NetworkPlan } from "../nodes/real/network.ts";
 import { refusalOf } from "../nodes/real/program.ts";
@@ -82,11 +84,15 @@ export async function onSite<T>(
     solo: benchProcess(SOLO, alone, longAgo, place),
   };
   for (const { transport } of Object.values(nodes)) cleanup.defer(() => transport.close());
+  // The call that finds the process gone reports that.
+  const peer = new PeerProcess({ spawner: place.guardian, folder, clock }, () => undefined);
+  cleanup.defer(() => peer.remove());
+  const joinPeer = ({ bound }: BenchProcess) => peer.join(logosPeer, bound, signal);
   cleanup.defer(() => over.abort("the trial is over"));
   const files = { chain: await program.define(plan, binding), binding, blendRefusal };
   const time = { clock, wallNow: wall };
   const timeServer = await openTimeServer("127.0.0.1", 0, time, over.signal);
-  const site = { program, ...files, ...nodes, ...time, timeServer, signal };
+  const site = { program, ...files, ...nodes, ...time, timeServer, joinPeer, signal };
   if (!fast) return await work(site);
   cleanup.defer(() => fast.keepRealPace());
   await checkProgram(program.path);

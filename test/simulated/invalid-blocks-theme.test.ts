@@ -5,7 +5,7 @@ import type { Plan } from "../../lib/model/plan.ts";
 import { referenceKind } from "../../lib/nodes/embedded/kind.ts";
 import { calmNetwork } from "../../lib/search/explore/subject.ts";
 import { actionsOf } from "../../lib/search/generate/actions.ts";
-import { coverageOf } from "../../lib/search/generate/coverage.ts";
+import { CoverageTotals, coverageOf } from "../../lib/search/generate/coverage.ts";
 import { documentOf } from "../../lib/search/generate/document.ts";
 import { drawScenario } from "../../lib/search/generate/draw.ts";
 import { spaceOf } from "../../lib/search/generate/space.ts";
@@ -55,6 +55,29 @@ test("blocks of an unknown format are neither a pass nor a finding, and the sear
   const { themes, undecided, leftOut } = coverageIn(run);
   assert.deepEqual([themes, undecided], [[], ["test-peer"]]);
   assert.match(leftOut?.["invalid-blocks"] ?? "", /a format that the test peer doesn't know/);
+
+  const lacking = { ...coverageIn(run), refused: [], falseAlarm: 0 };
+  const testing = { ...lacking, themes: ["invalid-blocks"], leftOut: {} };
+  const leftOutAfter = (...trials: (typeof lacking)[]) => {
+    const total = new CoverageTotals();
+    for (const trial of trials) total.add(trial);
+    return Object.keys(total.leftOut);
+  };
+  assert.deepEqual(leftOutAfter(lacking), [], "one such trial may be the machine's fault");
+  assert.deepEqual(leftOutAfter(lacking, lacking), ["invalid-blocks"]);
+  assert.deepEqual([leftOutAfter(testing, lacking, lacking), leftOutAfter(lacking, lacking, testing)], [[], []]);
+});
+
+test("a search leaves the theme out if the nodes can't read what the test peer sends", async () => {
+  const chain = must(referenceKind.chain, "a chain");
+  const offerOf = ({ id }: { id: string }) => ({ id, gossip: "00", download: "00" });
+  const peer = (plan: Plan) => ({ ...must(chain.peer?.(plan), "the peer's rules"), offerOf });
+  const nodeKind = { ...referenceKind, chain: { ...chain, peer } };
+  const run = await simulate({ ...written, document: first }, { seed: "1", nodeKind });
+  assert.deepEqual(
+    [run.report.verdict, Object.keys(coverageIn(run).leftOut ?? {})],
+    ["inconclusive", ["invalid-blocks"]],
+  );
 });
 
 test(

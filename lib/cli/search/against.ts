@@ -133,6 +133,7 @@ export function searchResult(
       assumptions,
       changed,
       spoiltThemes: search.guide.firstRound.spoilt,
+      lackedThemes: search.coverage.leftOut,
       isInterrupted: session.interrupted.aborted,
       shown: (path) => session.shown(path),
     }),

@@ -1,8 +1,8 @@
 import type { Clock } from "../../core/clock.ts";
-import type { CodedError } from "../../core/errors.ts";
+import { type CodedError, must } from "../../core/errors.ts";
 import { sweepProcesses } from "../../host/processes/processes.ts";
 import { isKeeper } from "../../host/processes/run-marks.ts";
-import type { BoundNode } from "../../model/backend/binding.ts";
+import { type BoundNode, boundNode } from "../../model/backend/binding.ts";
 import { CAPABILITIES, NODE_CONDITIONS } from "../../model/backend/capability.ts";
 import type { DeployContext, Deployer, Deployment, Leftover } from "../../model/backend/deployer.ts";
 import type { Transport } from "../../model/node/node-client.ts";
@@ -83,7 +83,8 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
       const openTransport = (node: BoundNode) => options.openTransport(node, context.clock);
       const joinPeer = (name: string, until: AbortSignal) => {
         peer ??= new PeerProcess(context, lost.resolve);
-        return peer.join(bound.binding, name, until);
+        const rules = must(context.nodeKind.chain?.peer?.(context.plan), "the rules of the test peer");
+        return peer.join(rules, boundNode(bound.binding, name), until);
       };
       cluster = new ManagedCluster(context, { nodes, access: bound, openTransport, relays, joinPeer });
       await cluster.startAll(signal);

@@ -1,34 +1,29 @@
-import { CodedError, must } from "../../core/errors.ts";
-import { type Binding, boundNode } from "../../model/backend/binding.ts";
-import type { DeployContext } from "../../model/backend/deployer.ts";
-import type { PeerLink } from "../../model/peer.ts";
+import { CodedError } from "../../core/errors.ts";
+import type { BoundNode } from "../../model/backend/binding.ts";
+import type { PeerLink, PeerRules } from "../../model/peer.ts";
 import { type JoinCall, type LinkCall, PEER, type PeerResult } from "../../nodes/peer/calls.ts";
-import { HelperProcess } from "../managed/helper-process.ts";
+import { type HelperContext, HelperProcess } from "../managed/helper-process.ts";
 
 const NAMES = { name: "test peer", subject: "the test peer", code: "NR-HOST-PEER" } as const;
 
 /** The test peer of a run. Its process starts with the first link, and gets only the addresses of the run's nodes. */
 export class PeerProcess {
-  readonly #context: DeployContext;
   readonly #process: HelperProcess;
   #started: Promise<void> | undefined;
   #links = 0;
 
-  constructor(context: DeployContext, onLost: (error: CodedError) => void) {
-    this.#context = context;
+  constructor(context: HelperContext, onLost: (error: CodedError) => void) {
     this.#process = new HelperProcess(context, { ...PEER, ...NAMES }, onLost);
   }
 
-  async join(binding: Binding, node: string, signal: AbortSignal): Promise<PeerLink> {
-    const { nodeKind, plan } = this.#context;
-    const rules = must(nodeKind.chain?.peer?.(plan), "the rules of the test peer");
-    const contact = rules.contactOf(boundNode(binding, node), binding);
+  async join(rules: PeerRules, node: BoundNode, signal: AbortSignal): Promise<PeerLink> {
+    const contact = rules.contactOf(node);
     this.#started ??= this.#process.start(signal);
     await this.#started;
     const call = async (name: string, body: JoinCall | LinkCall, until?: AbortSignal) => {
       const result = (await this.#process.call(name, body, until)) as PeerResult;
       if (!("broken" in result)) return result.value as never;
-      throw new CodedError("NR-PEER-LINK", `the test peer's link to ${node} failed: ${result.broken}`);
+      throw new CodedError("NR-PEER-LINK", `the test peer's link to ${node.name} failed: ${result.broken}`);
     };
     const link = this.#links++;
     await call("join", { link, contact }, signal);

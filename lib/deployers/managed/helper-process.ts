@@ -24,9 +24,13 @@ interface NamedHelper extends Helper {
   readonly code: ErrorCode;
 }
 
+/** What a helper process needs from its run. */
+export type HelperContext = Pick<DeployContext, "spawner" | "folder" | "clock"> &
+  Partial<Pick<DeployContext, "inventory">>;
+
 /** A nomos-run process that serves one run. The guardian owns the process, so it doesn't outlive the nodes. */
 export class HelperProcess {
-  readonly #context: DeployContext;
+  readonly #context: HelperContext;
   readonly #helper: NamedHelper;
   readonly #token = randomUUID();
   readonly #logFile: string;
@@ -36,7 +40,7 @@ export class HelperProcess {
   #isWanted = true;
 
   /** @param onLost called if the process ends before `remove` */
-  constructor(context: DeployContext, helper: NamedHelper, onLost: (error: CodedError) => void) {
+  constructor(context: HelperContext, helper: NamedHelper, onLost: (error: CodedError) => void) {
     this.#context = context;
     this.#helper = helper;
     this.#logFile = join(context.folder, "guardian.log");
@@ -67,7 +71,7 @@ export class HelperProcess {
       {
         started(identity) {
           const id = `pid ${identity.pid} @ ${identity.startTicks}`;
-          inventory.add({ kind: "process", id, name, by: "run" }, async () => lookAt(identity) === null);
+          inventory?.add({ kind: "process", id, name, by: "run" }, async () => lookAt(identity) === null);
         },
       },
     );

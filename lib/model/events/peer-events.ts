@@ -17,7 +17,7 @@ export const PEER_EVENTS = {
     isLast: v.boolean(),
     since: v.number(),
   }),
-  /** A case of the test peer has ended. `said` completes a sentence about the node, or says why it is `untested`. */
+  /** A case of the test peer has ended. `said` completes a sentence about the node, or says why the case didn't run. */
   "peer.tried": v.object({
     n: v.optional(v.pipe(v.number(), v.integer())),
     node: id,
@@ -26,6 +26,7 @@ export const PEER_EVENTS = {
     outcome: v.picklist([
       "passed",
       "untested",
+      "inapplicable",
       "invalid-block-taken",
       "true-block-refused",
       "rule-skipped",

@@ -22,7 +22,7 @@ import type { Trial } from "../trial.ts";
 import { FIELD_SEPARATOR, routeIn } from "./answers.ts";
 import type { ChangedCode } from "./changed-code.ts";
 import type { Comparison } from "./comparison.ts";
-import { distinct, type Entry, type Outcome, type State } from "./outcome.ts";
+import { blinds, distinct, type Entry, type Outcome, type State } from "./outcome.ts";
 import type { Suspect } from "./suspect.ts";
 import { WAYS, type Way } from "./together.ts";
 
@@ -38,13 +38,14 @@ interface Surroundings {
   readonly assumptions: Readonly<Record<string, string>>;
   readonly changed?: ChangedCode | undefined;
   readonly spoiltThemes?: readonly string[];
+  readonly lackedThemes?: Readonly<Record<string, string>>;
   readonly isInterrupted: boolean;
   shown(path: string): string;
 }
 
 export function outcomeOf(comparison: Comparison, search: ExploreResult, given: Surroundings): Outcome {
   const { suspects, together, identities, queue, cutTrials, disputes, sharesChain } = comparison;
-  const { against, accept, assumptions, shown, spoiltThemes = [] } = given;
+  const { against, accept, assumptions, shown, spoiltThemes = [], lackedThemes = {} } = given;
   // The first shard reports every way of mixing the builds. Other shards report only splits, which the first may miss.
   const ways = (search.shard.index === 1 ? WAYS : (together?.splits ?? [])).map((name) => ({
     name,
@@ -75,7 +76,9 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
       ([name, what]): Entry => ({ state: "differs", name: `assumption ${name}`, what }),
     ),
   ];
-  const blinding = Object.keys(assumptions).filter((name) => !isAccepted(`assumption ${name}`, accept));
+  const blinding = Object.keys(assumptions).filter(
+    (name) => blinds({ name: `assumption ${name}` }) && !isAccepted(`assumption ${name}`, accept),
+  );
   const decided = (search.verdicts["passed"] ?? 0) + (search.verdicts["failed"] ?? 0);
   const error = queue.table.replaced ?? (search.firstError && "not every run could be completed");
   const label = (side: "old" | "new") => {
@@ -109,6 +112,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     answers: disputes.answers,
     ...(comparesAnswers && blindThemes.length > 0 && { blindThemes }),
     ...(spoiltThemes.length > 0 && { spoiltThemes: [...spoiltThemes] }),
+    ...(Object.keys(lackedThemes).length > 0 && { lackedThemes }),
     isApart: !sharesChain || undefined,
     changed: given.changed,
     trouble: given.isInterrupted

@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { counted, few } from "../../model/evidence/text.ts";
+import { PEER_ASSUMPTION } from "../../model/peer.ts";
 import { VERDICTS_WORST_FIRST, type Verdict } from "../../model/verdict.ts";
 import { isAccepted } from "../triage/observations.ts";
 import { ChangedCodeSchema, joinChangedCode } from "./changed-code.ts";
@@ -36,6 +37,8 @@ export const OutcomeSchema = v.object({
   blindThemes: v.optional(v.array(v.string())),
   /** The themes of the first round whose every trial a failure has cut short. */
   spoiltThemes: v.optional(v.array(v.string())),
+  /** The themes that trials have shown the builds not to support, each with the reason. */
+  lackedThemes: v.optional(v.record(v.string(), v.string())),
   /** Set if the trials ran only the new build, because the builds can't share their networks. */
   isApart: v.optional(v.boolean()),
   /** The number of scenarios in which a build gave no answers to compare. Only stored results have it. */
@@ -54,6 +57,11 @@ export function distinct(entries: readonly Entry[]): Entry[] {
   const rankOf = ({ state, isWeak }: Entry) => STATES.indexOf(isWeak ? "open lead" : state);
   const sorted = entries.toSorted((a, b) => rankOf(a) - rankOf(b));
   return sorted.filter((entry, i) => sorted.findIndex(({ name }) => name === entry.name) === i);
+}
+
+/** Returns true if a comparison can't pass with this entry, because checks may no longer work on the new build. */
+export function blinds({ name }: Pick<Entry, "name">): boolean {
+  return name.startsWith("assumption ") && name !== `assumption ${PEER_ASSUMPTION}`;
 }
 
 /** Groups all entries by state, including the changed metrics and the accepted changes. */
@@ -100,6 +108,7 @@ export function joinOutcomes([first, ...others]: readonly [Outcome, ...Outcome[]
     answers: sum(({ answers = 0 }) => answers),
     blindThemes: [...new Set(all.flatMap(({ blindThemes = [] }) => blindThemes))],
     spoiltThemes: [...new Set(all.flatMap(({ spoiltThemes = [] }) => spoiltThemes))],
+    lackedThemes: Object.assign({}, ...all.map(({ lackedThemes }) => lackedThemes)),
     isApart: all.some(({ isApart }) => isApart) || undefined,
     changed: joinChangedCode(all.map(({ changed }) => changed)),
     trouble: all.find(({ trouble }) => trouble)?.trouble ?? null,
@@ -138,7 +147,8 @@ export function comparedVerdict(outcome: Outcome, named = ({ name }: Entry) => n
     const apart = outcome.isApart && "the builds ran apart, so the values in their answers weren't compared";
     const blind = blindThemes.length > 0 && `no whole trial compared the answers in ${few(blindThemes)}`;
     const spoilt = spoiltThemes.length > 0 && `old or accepted bugs cut short every trial of ${few(spoiltThemes)}`;
-    const unseen = verdict === "passed" ? [blind, spoilt] : [];
+    const lacked = Object.keys(outcome.lackedThemes ?? {});
+    const unseen = verdict === "passed" ? [blind, spoilt, lacked.length > 0 && `left out ${few(lacked)}`] : [];
     const parts = [start, [...counts, ...others].join(", "), differences, apart, ...unseen];
     return { verdict, why: parts.filter(Boolean).join("; ") };
   };

@@ -125,7 +125,8 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
   );
   const unused = unmatched(outcome);
   const never = neverReached(Object.entries(themes));
-  const missing = [...(never.length > 0 ? [`the themes ${never.join(", ")}`] : []), ...uncompared(outcome)];
+  const lacked = Object.entries(outcome.lackedThemes ?? {}).map(([theme, reason]) => `the theme ${theme}: ${reason}`);
+  const missing = [...(never.length > 0 ? [`the themes ${never.join(", ")}`] : []), ...lacked, ...uncompared(outcome)];
   return [
     `## ${verdict.toUpperCase()}: ${prose(why)}`,
     `The new build ${code(builds.new)} was compared with ${code(against)}, which is ${code(builds.old)}. ` +

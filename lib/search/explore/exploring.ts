@@ -355,6 +355,7 @@ export class Exploration {
     const marked = mainFailures(trial.failures).flatMap((failure) => this.findings.markOf(failure) ?? []);
     const known = [...coverage.known, ...marked];
     this.coverage.add({ ...coverage, themes, known, reasons: trial.verdict === "inconclusive" ? reasons : [] });
+    if (this.#adapts) this.guide.mixes?.leaveOut(Object.keys(this.coverage.leftOut));
     if (!carried || (!isDecided(trial) && !isRepeat)) return;
     // One theme may have ended the trial before the others were tested, so the next search tries them again.
     if (!hasEndedEarly(trial) || coverage.themes.length === 1) memory?.addTrial(coverage.themes, isRepeat);

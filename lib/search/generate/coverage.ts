@@ -16,7 +16,7 @@ import { THEMES } from "./themes/themes.ts";
 export interface Coverage {
   /** The trial's themes. A theme about faults counts only if a fault took effect. */
   readonly themes: readonly string[];
-  /** The themes that the build turned out not to support, each with the reason. */
+  /** The themes that the build seemed not to support, each with the reason. */
   readonly leftOut?: Readonly<Record<string, string>>;
   /** The known bugs that the trial met. */
   readonly known: readonly string[];
@@ -96,11 +96,12 @@ export function coverageOf(
   const tookEffect = ({ add, needs, faults: drawn }: Theme) =>
     add || !drawn ? !needs || kinds.length > 0 : drawn.some((kind) => kinds.includes(kind));
   const had = THEMES.filter(({ name }) => themes.includes(name));
+  const cutAt = events.findIndex(cutsShort);
   const lacked = had.flatMap((theme) => {
-    const why = theme.lackedIn?.(events);
+    // A node that has crashed says nothing about what its build supports.
+    const why = cutAt < 0 && theme.lackedIn?.(events);
     return why ? [[theme.name, why] as const] : [];
   });
-  const cutAt = events.findIndex(cutsShort);
   const driveEndsAt = events.findIndex(
     (event) => event.type === "stage.ended" && event.stage === "drive" && event.outcome === "done",
   );
@@ -205,12 +206,19 @@ export class CoverageTotals {
   readonly refused = new Map<string, number>();
   /** The types of operation that no trial could test. */
   readonly untested = new Map<string, string>();
+  /** The themes that the build doesn't support, each with the reason. */
   readonly leftOut: Record<string, string> = {};
+  readonly #lackedOnce = new Set<string>();
   readonly #tested = new Set<string>();
   falseAlarm = 0;
 
   add(coverage: Coverage): void {
-    Object.assign(this.leftOut, coverage.leftOut);
+    // A busy machine can look like a lack of support, so it takes two such trials, and none that tested the theme.
+    for (const [theme, why] of Object.entries(coverage.leftOut ?? {})) {
+      if (this.#lackedOnce.has(theme) && !this.themes.get(theme)) this.leftOut[theme] = why;
+      this.#lackedOnce.add(theme);
+    }
+    for (const theme of coverage.themes) delete this.leftOut[theme];
     for (const list of ["themes", "known", "faults", "states", "undecided", "reasons", "refused"] as const) {
       for (const name of coverage[list]) count(this[list], name);
     }

@@ -38,9 +38,9 @@ export function withFoundations(theme: Theme, themes: readonly Theme[]): readonl
 export class Mixes {
   /** The themes of each small trial that this build hasn't run yet. These trials precede those that `of` chooses. */
   readonly firstRound: readonly (readonly string[])[];
-  readonly #themes: readonly Theme[];
+  #themes: readonly Theme[];
   readonly #seed: string;
-  readonly #opening: (readonly Theme[])[];
+  #opening: (readonly Theme[])[];
   /** Counts the mixes that were handed out, so that the choice doesn't depend on which trial ends first. */
   readonly #pairs: Map<string, number>;
   readonly #trials: Map<string, number>;
@@ -86,6 +86,13 @@ export class Mixes {
       count(this.#trials, name);
       count(this.#repeats, name, Number(isRepeat));
     }
+  }
+
+  /** Stops choosing the themes that the build turned out not to support. */
+  leaveOut(names: readonly string[]): void {
+    const isKept = ({ name }: Theme) => !names.includes(name);
+    this.#themes = this.#themes.filter(isKept);
+    this.#opening = this.#opening.map((mix) => mix.filter(isKept)).filter((mix) => mix.length > 0);
   }
 
   #mixOf(themes: readonly Theme[]): readonly Theme[] {

@@ -3,7 +3,6 @@ import { CodedError, must } from "../../core/errors.ts";
 import type { HeaderId } from "../../model/chain/types.ts";
 import type { BlockOutline } from "../../model/feed.ts";
 import type { DownloadAnswer, Offer, PeerLink, PeerRules, TrueBlock, Way } from "../../model/peer.ts";
-import { UNKNOWN_FORMAT } from "../../model/peer.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { TWIN } from "../../model/twins.ts";
@@ -69,6 +68,10 @@ export class PeerEnd {
     return hasBlock(this.#ctx, this.name, id);
   }
 
+  async forkDigest(): Promise<string | undefined> {
+    return await clientOf(this.#ctx, this.name).forkDigest?.({ signal: this.#ctx.signal });
+  }
+
   /** Yields the node's chain from its tip down, without the genesis. */
   async *chain(): AsyncGenerator<BlockOutline> {
     const { signal } = this.#ctx;
@@ -104,7 +107,7 @@ export class PeerEnd {
     if (bytes === undefined) throw untested(`${this.name} didn't serve its block ${id}`);
     const block = { id, parent, slot, bytes };
     if (this.#rules.canRead(block)) return block;
-    throw untested(`the blocks of ${this.name} have ${UNKNOWN_FORMAT}`);
+    throw untested(`the blocks of ${this.name} have a format that the test peer doesn't know`);
   }
 
   /** Fetches one block at a time, because a node serves only a few requests at once. */

@@ -16,6 +16,6 @@ export function whyNoPeer(plan: Plan, { chain }: Pick<NodeKind, "chain">): Omit<
   }
   const lack = rules.lacks();
   if (lack === null) return null;
-  const hint = "Install nomos-run with its optional dependencies, or use its executable.";
+  const hint = "Install nomos-run with its optional dependencies, or use its executable. On Linux, both need glibc.";
   return { code: "NR-PLAN-CAPABILITY", message: `the test peer can't reach these nodes, because ${lack}`, hint };
 }

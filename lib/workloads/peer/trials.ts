@@ -36,7 +36,10 @@ async function materialOf({ ctx, target, bridge, random }: Bench): Promise<Mater
     const found = [];
     for await (const outline of target.chain()) if (outline.slot < over && found.push(outline) === 2) break;
     const [block, parent] = found;
-    if (block && parent) return { block: await target.fetch(block), parent: await target.fetch(parent), random };
+    if (block && parent) {
+      const forkDigest = await target.forkDigest();
+      return { block: await target.fetch(block), parent: await target.fetch(parent), random, forkDigest };
+    }
     await bridge.withheld(1, () => true);
     await bridge.level(0);
     await ctx.clock.sleep(ctx.plan.consensus.slotMs, ctx.signal);
@@ -102,6 +105,7 @@ export const damaged =
     const block = must((await bridge.withheld(1, travels(bench, by)))[0], "a true block");
     const copy = { block: block.id, isCopy: true } as const;
     const offer = must(rules.damages[damage], `the damage ${damage}`)(block);
+    if (!offer) return { outcome: "inapplicable", said: `the blocks of ${target.name} have no such field` };
     await target.send(by, [offer], block);
     if (await target.has(block.id)) return { outcome: "invalid-block-taken", said: "took it", ...copy };
     if (!(await target.takes(by, block))) return { ...refusedTrue("the true block after it"), ...copy };
@@ -118,7 +122,7 @@ export const damagedBeforeChild: Trial = async (bench) => {
   const blocks = await bridge.withheld(2, travels(bench, "gossip"));
   const [block, child] = [must(blocks[0], "a true block"), must(blocks[1], "its child")];
   const copy = { block: block.id, isCopy: true } as const;
-  await target.send("gossip", [must(rules.damages["damaged-signature"], "a damage")(block)], block);
+  await target.send("gossip", [must(rules.damages["damaged-signature"]?.(block), "a damaged copy")], block);
   if (await target.has(block.id)) return { outcome: "invalid-block-taken", said: "took it", ...copy };
   const answer = { blocks: blocks.map(({ bytes }) => bytes), ending: "end" } as const;
   for (const { id: want } of blocks) await target.link.prepare({ want, ...answer });

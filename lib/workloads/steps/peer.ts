@@ -121,7 +121,7 @@ export function peerWaits({ ctx }: StepTools, nodes: readonly string[], check: C
       if (!tried)
         throw wrongUse(`toRefuse: ${shown(offer)} is no offer`, "Pass the awaited result of peer.offer(...).");
       const { block, isCopy, outcome, said } = tried;
-      if (outcome === "untested") {
+      if (outcome === "untested" || outcome === "inapplicable") {
         const hint = "See docs/reference/test-peer.md.";
         throw new CodedError("NR-PEER-UNTESTED", `the case ${offer.case} was not tested: ${said}`, { hint });
       }

@@ -38,6 +38,14 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
     );
   });
 
+  it("doctor reports a header that the test peer doesn't know as the only difference", async (t) => {
+    const { differing } = await doctor(t, { STAND_IN_VERSION: "0.3.6", STAND_IN_CHANGE: "header-order" });
+    assert.deepEqual(
+      differing.map(({ name, how }) => `${name}: ${how}`),
+      ["the test peer's protocols: its blocks have a format that the test peer doesn't know"],
+    );
+  });
+
   it("doctor reports an operation that crashes a node, and continues with the other checks", async (t) => {
     const { differing, saved } = await doctor(t, { STAND_IN_CHANGE: "exits-on-opcode 20" });
     assert.deepEqual(

@@ -88,10 +88,10 @@ function transactionRoot(hashes: string[]): string {
   return hash(fromHex(transactionRoot(hashes.slice(0, half)) + transactionRoot(right)));
 }
 
-export function bodyRoot(transactions: { hash: string }[]): string {
+export function bodyRoot(transactions: { hash: string }[], uncles: Buffer[] = []): string {
   const root = transactionRoot(transactions.map((transaction) => transaction.hash));
-  // The zero byte is the number of uncle blocks, which the 0.2 releases don't have.
-  return isSince(RECORDED) ? hash(text("BODY_ROOT_V1"), u8(0), fromHex(root)) : root;
+  // The 0.2 releases have no uncle blocks.
+  return isSince(RECORDED) ? hash(text("BODY_ROOT_V1"), u8(uncles.length), ...uncles, fromHex(root)) : root;
 }
 
 export function declarationId({ payload: { provider_id, zk_id, locators } }: Declaration): string {

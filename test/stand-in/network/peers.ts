@@ -32,7 +32,7 @@ export class Peers {
   /** Peers that stopped responding. The same instance can come back, but a restarted node has to dial again. */
   private readonly lost = new Map<string, Peer & { retryAt: number }>();
   private readonly instance = randomUUID();
-  private readonly wire = new Wire();
+  readonly wire = new Wire();
   private readonly answers = new Map<string, (peer: string) => void>();
   private readonly name: string;
   private readonly log: Log;

@@ -23,6 +23,9 @@ export class Wire {
   private readonly unconfirmed = new Set<string>();
   private readonly incomplete = new Map<string, { parts: Buffer[]; missing: number; since: number }>();
 
+  /** Gets the datagrams that no stand-in has sent. */
+  onForeign: (datagram: Buffer, from: Remote) => void = () => {};
+
   /** Resolves when the port is bound, and rejects if it is taken. */
   async open(host: string, port: number, receive: (message: unknown, from: Remote) => void): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
@@ -33,6 +36,7 @@ export class Wire {
     // On some systems, sending to a peer that is down raises an error. Ignore it: the peer may come back.
     this.socket.on("error", () => {});
     this.socket.on("message", (datagram, from) => {
+      if (datagram.length < HEAD || datagram.readUInt32BE() !== MAGIC) return this.onForeign(datagram, from);
       const message = this.join(datagram, from);
       if (message !== undefined) receive(message, from);
     });
@@ -56,6 +60,10 @@ export class Wire {
     this.unconfirmed.delete(key);
   }
 
+  sendForeign(datagram: Buffer, { address, port }: Remote): void {
+    this.socket.send(datagram, port, address, () => {});
+  }
+
   private sendPart(name: Buffer, index: number, count: number, part: Buffer, { address, port }: Remote): void {
     const head = Buffer.alloc(HEAD);
     head.writeUInt32BE(MAGIC);
@@ -66,7 +74,6 @@ export class Wire {
   }
 
   private join(datagram: Buffer, from: Remote): unknown {
-    if (datagram.length < HEAD || datagram.readUInt32BE() !== MAGIC) return undefined;
     const index = datagram.readUInt16BE(10);
     const count = datagram.readUInt16BE(12);
     const part = datagram.subarray(HEAD);

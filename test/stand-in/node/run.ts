@@ -6,7 +6,9 @@ import type { UserConfig } from "../config/user.ts";
 import { ed25519PublicKey, peerId } from "../crypto/keys.ts";
 import { serve } from "../http/server.ts";
 import { Discovery } from "../network/discovery.ts";
+import { Libp2p } from "../network/libp2p.ts";
 import { Peers } from "../network/peers.ts";
+import { listen } from "../network/quic.ts";
 import { followTimeServer } from "../network/time.ts";
 import { Log } from "./log.ts";
 import { pushMetrics } from "./metrics.ts";
@@ -41,6 +43,7 @@ export async function run(user: UserConfig, deployment: Deployment): Promise<voi
   const heights = `tip_height=${chain.tip.height} lib_height=${chain.final.height}`;
   const node = new Node({ user, deployment, chain, peers, log, name });
   warnOfSkippedEpochs(node);
+  admitTestPeer(node);
   // The real node logs nothing if the port is taken.
   await peers.open(swarm.host, swarm.port, (content, peer) => node.receive(content, peer)).catch(() => process.exit(1));
   log.info("logos_blockchain::libp2p", `libp2p peer_id:${name}`);
@@ -53,6 +56,21 @@ export async function run(user: UserConfig, deployment: Deployment): Promise<voi
   log.info("chain::service", `${replayed} blocks replayed. Chain recovery finished ${heights}`);
   for (const address of initial_peers) void peers.dialAtStart(address);
   await passPhases(node, storage.lastWrite ? Date.now() - storage.lastWrite : 0);
+}
+
+/** Loads QUIC only for its first datagram, because most runs have no test peer. */
+function admitTestPeer(node: Node): void {
+  const { wire } = node.peers;
+  const libp2p = new Libp2p(node);
+  wire.onForeign = (first, from) => {
+    // A client's first datagram has the long header, and version 1.
+    if (first.length < 1_200 || first.readUInt32BE(1) !== 1) return;
+    wire.onForeign = listen(
+      (datagram, to) => wire.sendForeign(datagram, to),
+      (connection) => void libp2p.meet(connection),
+    );
+    wire.onForeign(first, from);
+  };
 }
 
 async function openStorage(user: UserConfig): Promise<Storage> {

@@ -17,7 +17,11 @@ async function keepAlive(connection: PeerConnection, clock: Clock, closed: Abort
 }
 
 /** Connects the test peer to the process of an embedded node. */
-export async function joinEmbedded({ host, port, chain }: PeerContact, name: string, clock: Clock): Promise<PeerLink> {
+export async function joinEmbedded(
+  { host, port, chain }: PeerContact & { readonly chain: string },
+  name: string,
+  clock: Clock,
+): Promise<PeerLink> {
   const open: OpenChannel = (on) =>
     new Promise((resolve, reject) => {
       const closed = new AbortController();

@@ -11,6 +11,7 @@ import type { Json } from "../../../model/json.ts";
 import { DEFAULT_EPOCH, DEFAULT_MINING } from "../../../model/node/chain-definition.ts";
 import type { NodeClient, Transport } from "../../../model/node/node-client.ts";
 import type { Reply, ServiceClient } from "../../../model/node/node-services.ts";
+import type { PeerLink } from "../../../model/peer.ts";
 import type { Caller } from "../../client/caller.ts";
 import { peerId } from "../../real/keys.ts";
 import { type NetworkPlan, sampleNetwork } from "../../real/network.ts";
@@ -106,6 +107,8 @@ export interface Site<Node = BenchProcess> {
   readonly leader: Node;
   readonly follower: Node;
   readonly solo: Node;
+  /** Connects the test peer to one of these nodes. */
+  joinPeer(node: BenchProcess): Promise<PeerLink>;
   readonly clock: Clock;
   readonly wallNow: () => number;
   readonly signal: AbortSignal;

@@ -8,6 +8,7 @@ import { type Assumption, asksForProof, type Bench, type BenchNode, type BenchPr
 import { genesis, info, OF_CHAIN, blocks as readsBlocks, slots, starts } from "./chain.ts";
 import { files, OF_FILES, strictCheck } from "./files.ts";
 import { OF_OPERATIONS } from "./operations.ts";
+import { testPeer } from "./peer.ts";
 import { OF_PROCESS } from "./process.ts";
 import { OF_SERVICES } from "./services.ts";
 import { noteIds, OF_TRANSACTIONS } from "./transactions.ts";
@@ -17,6 +18,7 @@ const ASSUMPTIONS = [
   ...OF_FILES,
   ...OF_CHAIN,
   strictCheck,
+  testPeer,
   ...OF_TRANSACTIONS,
   ...OF_SERVICES,
   ...OF_OPERATIONS,
@@ -27,7 +29,7 @@ const ASSUMPTIONS = [
 /** The assumptions that every run needs. Any other difference may be the very bug that a search should find. */
 export const ESSENTIAL: readonly string[] = [info, readsBlocks, genesis, slots, noteIds].map(({ name }) => name);
 
-const UNANSWERED = ["NR-NODE-UNREACHABLE", "NR-NODE-TIMEOUT", "NR-CORE-DEADLINE"];
+const UNANSWERED = ["NR-NODE-UNREACHABLE", "NR-NODE-TIMEOUT", "NR-CORE-DEADLINE", "NR-PEER-LINK"];
 
 export type Tried = Pick<Assumption, "name" | "usedBy"> &
   (

@@ -1,32 +1,29 @@
 /** The parts of the node's blocks that the test peer changes. It treats proofs and transactions as opaque bytes. */
 
 import { bytesToHex, concatBytes } from "../../../core/bytes.ts";
-import { decode } from "../../../model/chain/binary.ts";
+import { must } from "../../../core/errors.ts";
+import { attempt } from "../../../host/files/attempt.ts";
+import { decode, type Reader } from "../../../model/chain/binary.ts";
 import { Writer } from "../../../model/chain/encoding.ts";
+import { verifySignature } from "../../../model/chain/keys.ts";
 import type { HeaderId, TxHash } from "../../../model/chain/types.ts";
 import type { Offer, TrueBlock } from "../../../model/peer.ts";
 import { domainHash } from "../transactions/transaction.ts";
 
-/** The offsets of a header's fields. */
-export const AT = {
-  version: 0,
-  parent: 1,
-  slot: 33,
-  root: 41,
-  proof: 73,
-  entropy: 201,
-  key: 233,
-  voucher: 265,
-} as const;
-const HEADER_BYTES = 297;
+const FIELD_BYTES = { version: 1, parent: 32, slot: 8, root: 32, proof: 128, entropy: 32, key: 32, voucher: 32 };
+type Field = keyof typeof FIELD_BYTES;
 const SIGNATURE_BYTES = 64;
 
+/** The fields of a header. One that the build's headers lack is empty. */
+export type Header = Readonly<Record<Field, Uint8Array>>;
+
 export interface SignedHeader {
-  readonly header: Uint8Array;
+  readonly header: Header;
   readonly signature: Uint8Array;
 }
 
 export interface BlockParts extends SignedHeader {
+  readonly format: Format;
   readonly uncles: readonly SignedHeader[];
   readonly txs: readonly Uint8Array[];
 }
@@ -36,48 +33,90 @@ export interface EncodedTx {
   readonly bytes: Uint8Array;
 }
 
-/** @throws CodedError NR-CHAIN-DECODE if the block has another format */
-export function partsOf({ bytes }: Pick<TrueBlock, "bytes">): BlockParts {
-  return decode(Buffer.from(bytes, "hex"), "block", (input) => {
-    const signed = () => ({ header: input.bytes(HEADER_BYTES), signature: input.bytes(SIGNATURE_BYTES) });
+/** How a build encodes the blocks of a download. */
+interface Format {
+  /** The order of a header's fields. */
+  readonly fields: readonly Field[];
+  readonly encoding: "bincode" | "canonical";
+}
+
+const LAST_FIELDS = ["root", "proof", "entropy", "key", "voucher"] as const;
+/** The formats up to release 0.3.0, from 0.3.1, and from 0.4. A block shows which one its build has. */
+const FORMATS: readonly Format[] = [
+  { fields: ["version", "parent", "slot", ...LAST_FIELDS], encoding: "bincode" },
+  { fields: ["slot", "parent", ...LAST_FIELDS], encoding: "bincode" },
+  { fields: ["slot", "parent", ...LAST_FIELDS], encoding: "canonical" },
+];
+
+function read(bytes: Uint8Array, format: Format): BlockParts {
+  return decode(bytes, "block", (input) => {
+    const signed = () => ({ header: readHeader(input, format), signature: input.bytes(SIGNATURE_BYTES) });
     // The count is untrusted, so don't preallocate: the list grows only as items are read.
-    const list = <Item>(read: () => Item) => {
+    const list = <Item>(count: number, readItem: (index: number) => Item) => {
       const items: Item[] = [];
-      for (const count = input.safeInteger(); items.length < count; ) items.push(read());
+      while (items.length < count) items.push(readItem(items.length));
       return items;
     };
-    return { ...signed(), uncles: list(signed), txs: list(() => input.bytes(input.safeInteger())) };
+    if (format.encoding === "bincode") {
+      const start = { format, ...signed(), uncles: list(input.safeInteger(), signed) };
+      return { ...start, txs: list(input.safeInteger(), () => input.bytes(input.safeInteger())) };
+    }
+    const start = { format, header: readHeader(input, format), uncles: list(input.u8(), signed) };
+    // These transactions have no lengths. The peer only passes them on, so the first one gets the bytes of all.
+    const txs = list(input.u16(), () => input.bytes(Math.max(0, input.left - SIGNATURE_BYTES)));
+    return { ...start, txs, signature: input.bytes(SIGNATURE_BYTES) };
   });
 }
 
-export function idOf(header: Uint8Array): HeaderId {
-  return domainHash(
-    "BLOCK_ID_V1",
-    header.subarray(0, AT.proof),
-    header.subarray(AT.voucher),
-    header.subarray(AT.entropy, AT.key),
-    header.subarray(AT.proof, AT.entropy),
-    header.subarray(AT.key, AT.voucher),
-  );
+function readHeader(input: Reader, { fields }: Format): Header {
+  const entries = fields.map((field) => [field, input.bytes(FIELD_BYTES[field])]);
+  return { version: new Uint8Array(), ...Object.fromEntries(entries) };
 }
 
-const joined = (uncles: readonly SignedHeader[]) =>
-  concatBytes(...uncles.flatMap(({ header, signature }) => [header, signature]));
+/** Reads a block in the format in which it has its id and a valid signature. Returns null if there is none. */
+export function readBlock({ id, bytes }: Pick<TrueBlock, "id" | "bytes">): BlockParts | null {
+  for (const format of FORMATS) {
+    const parts = attempt(() => read(Buffer.from(bytes, "hex"), format), ["NR-CHAIN-DECODE"]);
+    if (!parts || idOf(parts.header) !== id) continue;
+    if (verifySignature(bytesToHex(parts.header.key), headerBytes(parts.header, format), parts.signature)) return parts;
+  }
+  return null;
+}
+
+export const partsOf = (block: TrueBlock): BlockParts => must(readBlock(block), `the format of block ${block.id}`);
+
+/** Returns the bytes that a leader signs. */
+export function headerBytes(header: Header, { fields }: Format): Uint8Array {
+  return concatBytes(...fields.map((field) => header[field]));
+}
+
+/** The id hashes the fields in the same order in every format. */
+function idOf({ version, parent, slot, root, voucher, entropy, proof, key }: Header): HeaderId {
+  return domainHash("BLOCK_ID_V1", version, parent, slot, root, voucher, entropy, proof, key);
+}
+
+const joined = (uncles: readonly SignedHeader[], format: Format) =>
+  concatBytes(...uncles.flatMap(({ header, signature }) => [headerBytes(header, format), signature]));
 
 /** Returns the root of a body with at most two transactions. */
-export function bodyRoot(uncles: readonly SignedHeader[], txs: readonly EncodedTx[]): string {
+export function bodyRoot(uncles: readonly SignedHeader[], txs: readonly EncodedTx[], format: Format): string {
   const leaves = txs.map(({ id }) => Buffer.from(id, "hex"));
   const [first = new Uint8Array(32)] = leaves;
   const root = leaves.length > 1 ? Buffer.from(domainHash("", ...leaves), "hex") : first;
-  return domainHash("BODY_ROOT_V1", Uint8Array.of(uncles.length), joined(uncles), root);
+  return domainHash("BODY_ROOT_V1", Uint8Array.of(uncles.length), joined(uncles, format), root);
 }
 
 /** Encodes a block. Only an empty one has a gossip form: a proposal just names transactions that the node may lack. */
-export function encoded({ header, signature, uncles, txs }: BlockParts): Offer {
-  const block = new Writer().bytes(header).bytes(signature).u64(uncles.length).bytes(joined(uncles)).u64(txs.length);
-  for (const tx of txs) block.u64(tx.length).bytes(tx);
-  const download = bytesToHex(block.finish());
-  if (txs.length > 0) return { id: idOf(header), download };
-  const proposal = new Writer().bytes(header).u8(uncles.length).bytes(joined(uncles)).u16(0).bytes(signature);
-  return { id: idOf(header), download, gossip: bytesToHex(proposal.finish()) };
+export function encoded({ format, header, signature, uncles, txs }: BlockParts): Offer {
+  const [head, others] = [headerBytes(header, format), joined(uncles, format)];
+  // The proposal of an empty block is its canonical encoding, in every format.
+  const canonical = new Writer().bytes(head).u8(uncles.length).bytes(others).u16(txs.length);
+  const bincode = new Writer().bytes(head).bytes(signature).u64(uncles.length).bytes(others).u64(txs.length);
+  for (const tx of txs) {
+    canonical.bytes(tx);
+    bincode.u64(tx.length).bytes(tx);
+  }
+  const forms = { canonical: canonical.bytes(signature).finish(), bincode: bincode.finish() };
+  const download = bytesToHex(forms[format.encoding]);
+  return { id: idOf(header), download, ...(txs.length === 0 && { gossip: bytesToHex(forms.canonical) }) };
 }

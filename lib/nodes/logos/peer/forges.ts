@@ -13,9 +13,17 @@ import { damagedForms, flipped } from "../../peer/damage.ts";
 import { encodeInscription } from "../../real/transaction.ts";
 import { ECONOMY } from "../economy.ts";
 import { idOfTransaction } from "../transactions/transaction.ts";
-import { AT, type BlockParts, bodyRoot, type EncodedTx, encoded, partsOf, type SignedHeader } from "./blocks.ts";
+import {
+  type BlockParts,
+  bodyRoot,
+  type EncodedTx,
+  encoded,
+  headerBytes,
+  partsOf,
+  type SignedHeader,
+} from "./blocks.ts";
 
-const MAX_UNCLES = 4;
+const PROOF_BYTES = 128;
 const FAR_SLOTS = 1_000;
 const INSCRIBE = 17;
 
@@ -30,30 +38,36 @@ interface Changes {
 
 /** Returns a rival of the block, signed by a new key. */
 export function resigned({ block, random }: Pick<Material, "block" | "random">, changes: Changes = {}): BlockParts {
-  const { parent = block.parent, slot = block.slot, uncles = [], txs = [], root = bodyRoot(uncles, txs) } = changes;
+  const { format, header: original } = partsOf(block);
+  const { parent = block.parent, slot = block.slot, uncles = [], txs = [], proof = original.proof } = changes;
   const signer = signerOf(random.bytes(32));
-  const header = Uint8Array.from(partsOf(block).header);
-  header.set(new Writer().id(parent).u64(slot).id(root).finish(), AT.parent);
-  if (changes.proof) header.set(changes.proof, AT.proof);
-  header.set(hexToBytes(signer.key), AT.key);
-  return { header, signature: signer.sign(header), uncles, txs: txs.map(({ bytes }) => bytes) };
+  const header = {
+    ...original,
+    parent: hexToBytes(parent),
+    slot: new Writer().u64(slot).finish(),
+    root: hexToBytes(changes.root ?? bodyRoot(uncles, txs, format)),
+    proof,
+    key: hexToBytes(signer.key),
+  };
+  const signature = signer.sign(headerBytes(header, format));
+  return { format, header, signature, uncles, txs: txs.map(({ bytes }) => bytes) };
 }
 
 /** The proof doesn't bind the voucher, so this block has a new id, a valid proof, and only an invalid signature. */
 function withOtherVoucher({ block, random }: Material): BlockParts {
   const parts = partsOf(block);
-  const header = Uint8Array.from(parts.header);
-  header.set(random.bytes(16), AT.voucher);
-  return { ...parts, header };
+  const voucher = concatBytes(random.bytes(16), parts.header.voucher.subarray(16));
+  return { ...parts, header: { ...parts.header, voucher } };
 }
 
-function message(random: Random, length: number, isForged = false): EncodedTx {
+function message({ random, forkDigest = "" }: Material, length: number, isForged = false): EncodedTx {
   const signer = signerOf(random.bytes(32));
   const fields = { channel_id: randomId(random), parent: ZERO_ID, signer: signer.key };
   const bytes = encodeInscription({ ...fields, inscription: new Uint8Array(length) });
-  const id = idOfTransaction({}, [{ opcode: INSCRIBE, bytes }]);
+  const id = idOfTransaction({ fork_digest: forkDigest }, [{ opcode: INSCRIBE, bytes }]);
   const signature = signer.sign(hexToBytes(id));
-  return { id, bytes: concatBytes(Uint8Array.of(1, INSCRIBE), bytes, isForged ? flipped(signature, 32) : signature) };
+  const proof = isForged ? flipped(signature, 32) : signature;
+  return { id, bytes: concatBytes(hexToBytes(forkDigest), Uint8Array.of(1, INSCRIBE), bytes, proof) };
 }
 
 export const randomId = (random: Random) => bytesToHex(random.bytes(32));
@@ -72,7 +86,7 @@ const downloaded = (...forge: Parameters<typeof hidden>) => ({ ...hidden(...forg
 export const FORGES: PeerRules["forges"] = {
   "false-leader-proof": { make: (material) => encoded(resigned(material)) },
   "malformed-leader-proof": {
-    make: (material) => encoded(resigned(material, { proof: new Uint8Array(AT.entropy - AT.proof).fill(255) })),
+    make: (material) => encoded(resigned(material, { proof: new Uint8Array(PROOF_BYTES).fill(255) })),
   },
   "false-signature": { make: (material) => encoded(withOtherVoucher(material)) },
   "unknown-parent": {
@@ -91,11 +105,11 @@ export const FORGES: PeerRules["forges"] = {
   "wrong-body-root": hidden(/NoMatchingReconstruction|Body root mismatch/, ({ random }) => ({
     root: randomId(random),
   })),
-  "forged-transaction": downloaded(/Error while fetching blocks: .{0,200}signature/i, ({ random }) => ({
-    txs: [message(random, 8, true)],
+  "forged-transaction": downloaded(/Error while fetching blocks: .{0,200}signature/i, (material) => ({
+    txs: [message(material, 8, true)],
   })),
-  "oversized-body": downloaded(/Total storage size \d+ exceeds/, ({ random }) => ({
-    txs: [0, 1].map(() => message(random, ECONOMY.max_transactions_size / 2)),
+  "oversized-body": downloaded(/Total storage size \d+ exceeds/, (material) => ({
+    txs: [0, 1].map(() => message(material, ECONOMY.max_transactions_size / 2)),
   })),
   "uncle-on-chain": hidden(ofUncle("OnChain"), ({ block }) => ({ ...childOf(block), uncles: [partsOf(block)] })),
   "uncle-not-older": hidden(ofUncle("NotStrictlyOlder"), (material) => ({
@@ -118,7 +132,7 @@ export const FORGES: PeerRules["forges"] = {
   "too-many-uncles": downloaded(/Error while fetching blocks: .{0,200}Item count \d+ exceeds/, ({ block }) => ({
     ...childOf(block),
     parent: block.parent,
-    uncles: Array.from({ length: MAX_UNCLES + 1 }, () => partsOf(block)),
+    uncles: Array.from({ length: ECONOMY.max_uncles + 1 }, () => partsOf(block)),
   })),
 };
 
@@ -130,6 +144,9 @@ const changing = (change: (parts: BlockParts) => Partial<BlockParts>) => (block:
 export const DAMAGES: PeerRules["damages"] = {
   "damaged-signature": changing(unsigned),
   "changed-body": changing((parts) => ({ uncles: parts.uncles.length > 0 ? parts.uncles.slice(1) : [parts] })),
-  "unknown-version": changing(({ header }) => ({ header: flipped(header, AT.version, 3) })),
+  "unknown-version": (block) =>
+    partsOf(block).header.version.length === 0
+      ? null
+      : changing(({ header }) => ({ header: { ...header, version: flipped(header.version, 0, 3) } }))(block),
   ...damagedForms((block) => encoded(partsOf(block))),
 };

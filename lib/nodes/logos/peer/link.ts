@@ -10,11 +10,15 @@ import * as wire from "./wire.ts";
 
 const MULTISTREAM = "/multistream/1.0.0";
 const GOSSIP = "/meshsub/1.1.0";
-const TOPICS = { blocks: "cryptarchia", transactions: "mempool" } as const;
+const IDENTIFY = "/ipfs/id/1.0.0";
+/** The word in a name that says what it is for. The other parts are a chain's name, a fork digest or a version. */
+const TOPICS = { blocks: /\/cryptarchia(?:\/[^/]+)?$/, transactions: /\/mempool(?:\/[^/]+)?$/ } as const;
+const DOWNLOADS = /\/chain[_-]?sync(?:\/[^/]+)?$/;
 /** A node drops a request that it can't read, and for a few seconds it may drop all. */
 const ATTEMPTS = 10;
 const RETRY_MS = 200;
 const SUBSCRIBES_MS = 10_000;
+const MOST_NAMED = 10;
 /** A node handles gossip and requests in one loop, in random order. So one answer doesn't prove that gossip is done. */
 const FLUSH = { afterMs: 100, requests: 4 } as const;
 /** The peer requests one block per download. It stops reading if a node sends many more. */
@@ -25,25 +29,29 @@ const OVERLONG = { promised: 64 * 1024 * 1024, sentMiB: 28 } as const;
 /** Speaks gossipsub and the node's downloads on one connection. It subscribes to nothing, so it joins no mesh. */
 export class Libp2pLink implements PeerLink {
   readonly #connection: QuicConnection;
-  readonly #chain: string;
+  /** The name of the protocol for downloads. */
+  readonly #downloads: string;
   readonly #clock: Clock;
   readonly #answers = new Answers();
   readonly #topics = new Set<string>();
   /** The add-on closes a stream when it is garbage-collected, so streams that must stay silent are kept here. */
   readonly #silent: QuicStream[] = [];
-  #gossip: ReturnType<Libp2pLink["dial"]> | undefined;
+  #gossip: ReturnType<typeof dial> | undefined;
 
-  constructor(connection: QuicConnection, chain: string, clock: Clock) {
+  constructor(connection: QuicConnection, downloads: string, clock: Clock) {
     this.#connection = connection;
-    this.#chain = chain;
+    this.#downloads = downloads;
     this.#clock = clock;
     void this.#accept();
   }
 
-  /** Resolves once the node has subscribed to the topic of blocks, which shows that it uses the expected names. */
-  static async open(connection: QuicConnection, chain: string, clock: Clock): Promise<Libp2pLink> {
-    const link = new Libp2pLink(connection, chain, clock);
+  /** Resolves once the node has announced its protocol for downloads, and its topic of blocks. */
+  static async open(connection: QuicConnection, clock: Clock): Promise<Libp2pLink> {
     try {
+      const protocols = wire.protocolsIn(await (await dial(connection, IDENTIFY)).reader.delimited());
+      const downloads = protocols.find((name) => DOWNLOADS.test(name));
+      if (!downloads) throw wire.brokenLink(`the node announces no known protocol for downloads: ${few(protocols)}`);
+      const link = new Libp2pLink(connection, downloads, clock);
       await link.#subscribed("blocks");
       return link;
     } catch (thrown) {
@@ -54,7 +62,7 @@ export class Libp2pLink implements PeerLink {
 
   async publish(topic: keyof typeof TOPICS, message: string): Promise<void> {
     const name = await this.#subscribed(topic);
-    this.#gossip ??= this.dial(GOSSIP);
+    this.#gossip ??= dial(this.#connection, GOSSIP);
     await (await this.#gossip).stream.write(wire.publication(name, Buffer.from(message, "hex")));
   }
 
@@ -90,32 +98,18 @@ export class Libp2pLink implements PeerLink {
     this.#connection.abort();
   }
 
-  /** Opens a stream, and agrees on its protocol. */
-  async dial(protocol: string): Promise<{ readonly stream: QuicStream; readonly reader: wire.MessageReader }> {
-    const stream = await this.#connection.outboundStream();
-    const reader = new wire.MessageReader(stream);
-    await stream.write(concatBytes(wire.line(MULTISTREAM), wire.line(protocol)));
-    await reader.line();
-    if ((await reader.line()) !== protocol) throw wire.brokenLink(`the node doesn't speak ${protocol}`);
-    return { stream, reader };
-  }
-
-  #named(name: string): string {
-    return `/${this.#chain}/${name}/1.0.0`;
-  }
-
   #subscribed(topic: keyof typeof TOPICS): Promise<string> {
-    const name = this.#named(TOPICS[topic]);
     return waitFor({
       clock: this.#clock,
-      what: `a subscription to ${name}`,
+      what: `the node to announce a known topic of ${topic}`,
       timeoutMs: SUBSCRIBES_MS,
       intervalMs: 20,
       code: "NR-PEER-LINK",
-      look: () =>
-        this.#topics.has(name)
-          ? { done: true, value: name }
-          : { done: false, seen: [...this.#topics].slice(0, 4).join(", ") || "none" },
+      look: () => {
+        // A node that enters a new era announces new topics.
+        const value = [...this.#topics].findLast((name) => TOPICS[topic].test(name));
+        return value ? { done: true, value } : { done: false, seen: few([...this.#topics]) };
+      },
     });
   }
 
@@ -123,7 +117,7 @@ export class Libp2pLink implements PeerLink {
   async #ask(request: Uint8Array): Promise<{ readonly first: Uint8Array; readonly reader: wire.MessageReader } | null> {
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       await this.#clock.sleep(attempt * RETRY_MS);
-      const { stream, reader } = await this.dial(this.#named("chain_sync"));
+      const { stream, reader } = await dial(this.#connection, this.#downloads);
       const answer = stream.write(request).then(() => reader.packed());
       const first = await answer.catch(() => null);
       if (first) return { first, reader };
@@ -146,7 +140,7 @@ export class Libp2pLink implements PeerLink {
     await reader.line();
     await stream.write(wire.line(MULTISTREAM));
     let protocol = await reader.line();
-    for (; protocol !== GOSSIP && protocol !== this.#named("chain_sync"); protocol = await reader.line()) {
+    for (; protocol !== GOSSIP && protocol !== this.#downloads; protocol = await reader.line()) {
       await stream.write(wire.line("na"));
     }
     await stream.write(wire.line(protocol));
@@ -170,6 +164,18 @@ export class Libp2pLink implements PeerLink {
     await stream.finishWrite();
     return false;
   }
+}
+
+const few = (names: readonly string[]) => names.slice(0, MOST_NAMED).join(", ") || "none";
+
+/** Opens a stream, and agrees on its protocol. */
+async function dial(connection: QuicConnection, protocol: string) {
+  const stream = await connection.outboundStream();
+  const reader = new wire.MessageReader(stream);
+  await stream.write(concatBytes(wire.line(MULTISTREAM), wire.line(protocol)));
+  await reader.line();
+  if ((await reader.line()) !== protocol) throw wire.brokenLink(`the node doesn't speak ${protocol}`);
+  return { stream, reader };
 }
 
 /** Returns true if the node keeps reading. If it refuses the length, it closes the stream and the next write fails. */

@@ -1,25 +1,19 @@
 import { bytesToHex } from "../../../core/bytes.ts";
 import { must } from "../../../core/errors.ts";
-import { attempt } from "../../../host/files/attempt.ts";
 import { Writer } from "../../../model/chain/encoding.ts";
 import type { PeerRules } from "../../../model/peer.ts";
 import { whyNoAddon } from "./addon.ts";
-import { encoded, idOf, partsOf } from "./blocks.ts";
+import { encoded, partsOf, readBlock } from "./blocks.ts";
 import { DAMAGES, FORGES, randomId, resigned } from "./forges.ts";
 
 /** How the test peer deals with `logos-blockchain-node`. */
 export const logosPeer: PeerRules = {
   lacks: whyNoAddon,
-  contactOf: ({ host, peerPort, relay }, { runId, chainId = runId }) => ({
-    protocol: "libp2p",
-    host: relay?.from ?? host,
-    port: peerPort,
-    chain: chainId,
-  }),
+  contactOf: ({ host, peerPort, relay }) => ({ protocol: "libp2p", host: relay?.from ?? host, port: peerPort }),
   limits: ["message-length", "known-blocks"],
   forges: FORGES,
   damages: DAMAGES,
-  canRead: (block) => attempt(() => idOf(partsOf(block).header), ["NR-CHAIN-DECODE"]) === block.id,
+  canRead: (block) => readBlock(block) !== null,
   offerOf: (block) => encoded(partsOf(block)),
   pointer(block, random) {
     // A node can't check the proof of a block without its parent, so it asks its peers for the chain.

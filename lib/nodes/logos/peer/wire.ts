@@ -64,8 +64,8 @@ const delimited = (bytes: Uint8Array) => protobuf.Writer.create().bytes(bytes).f
 const utf8 = (text: string) => new TextEncoder().encode(text);
 export const line = (text: string) => delimited(utf8(`${text}\n`));
 
-/** The numbers of gossipsub's fields. */
-const FIELD = { subscription: 1, subscribedTopic: 2, publish: 2, data: 2, topic: 4 } as const;
+/** The numbers of the fields of gossipsub's messages, and of the one in which a node identifies itself. */
+const FIELD = { subscription: 1, subscribedTopic: 2, publish: 2, data: 2, topic: 4, protocols: 3 } as const;
 const BYTES = 2;
 
 function field(number: number, bytes: Uint8Array): Uint8Array {
@@ -82,7 +82,7 @@ function fieldsOf(message: Uint8Array, number: number): Uint8Array[] {
       else input.skipType(tag & 7);
     }
   } catch {
-    throw brokenLink("a message of gossip is malformed");
+    throw brokenLink("a message of libp2p is malformed");
   }
   return found;
 }
@@ -96,6 +96,11 @@ export function topicsIn(message: Uint8Array): string[] {
   return fieldsOf(message, FIELD.subscription)
     .flatMap((subscription) => fieldsOf(subscription, FIELD.subscribedTopic))
     .map((topic) => new TextDecoder().decode(topic));
+}
+
+/** Returns the protocols that a node lists when it identifies itself. */
+export function protocolsIn(message: Uint8Array): string[] {
+  return fieldsOf(message, FIELD.protocols).map((protocol) => new TextDecoder().decode(protocol));
 }
 
 /** The variants of the node's enums, which bincode writes as 32 bits. */

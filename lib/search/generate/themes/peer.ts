@@ -1,7 +1,7 @@
 /** The theme in which the test peer offers invalid blocks. */
 import { must } from "../../../core/errors.ts";
 import type { RunEvent } from "../../../model/events/events.ts";
-import { TEST_PEER, UNKNOWN_FORMAT } from "../../../model/peer.ts";
+import { TEST_PEER } from "../../../model/peer.ts";
 import { DEFAULT_STAKE } from "../../../plan/bounds.ts";
 import { roster } from "../../../plan/topology/topology.ts";
 import type { JsonObject, WrittenDocument } from "../../../plan/written.ts";
@@ -49,7 +49,13 @@ function withUncles(document: WrittenDocument, draw: ThemeDraw): WrittenDocument
 }
 
 function hasTested(events: readonly RunEvent[]): boolean {
-  return events.some((event) => event.type === "peer.tried" && event.outcome !== "untested");
+  return events.some((event) => event.type === "peer.tried" && !["untested", "inapplicable"].includes(event.outcome));
+}
+
+/** Returns why the peer couldn't give the node even one valid block, such as unknown names or formats. */
+function whyNoExchange(events: readonly RunEvent[]): string | null {
+  if (events.some((event) => event.type === "peer.proved" && event.isTaken)) return null;
+  return events.find((event) => event.type === "peer.tried")?.said ?? null;
 }
 
 export const invalidBlocks: Theme = {
@@ -61,9 +67,6 @@ export const invalidBlocks: Theme = {
   // The peer makes the only cut itself, and needs blocks without transactions.
   onlyWith: [],
   add: withCases,
-  lackedIn: (events) =>
-    events.some((event) => event.type === "peer.tried" && event.said.endsWith(UNKNOWN_FORMAT)) && !hasTested(events)
-      ? `the blocks of these nodes have ${UNKNOWN_FORMAT}`
-      : null,
+  lackedIn: whyNoExchange,
   tookEffect: hasTested,
 };

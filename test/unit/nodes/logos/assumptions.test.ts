@@ -48,7 +48,8 @@ async function trialOf(node: (name: string) => BenchProcess, isStrict: boolean, 
   const clock = { now: () => now, sleep: async (ms: number) => void (now += ms) };
   const nodes = { leader: node(LEADER), follower: node(FOLLOWER), solo: node(LEADER) };
   const site = { program, chain, binding: SAMPLE.binding, blendRefusal: null, timeServer: null, ...nodes };
-  const { assumptions } = await tryAll({ ...site, clock, wallNow: clock.now, signal }, () => undefined);
+  const joinPeer = () => Promise.reject(new CodedError("NR-PEER-LINK", "these nodes have no port for peers"));
+  const { assumptions } = await tryAll({ ...site, joinPeer, clock, wallNow: clock.now, signal }, () => undefined);
   return assumptions;
 }
 

@@ -137,3 +137,10 @@ test("many differences between builds on one API route don't push another route 
     /range 0.*\n.*GET \/prices tip/,
   );
 });
+
+test("a comparison passes without a theme that the builds don't support, and names it", () => {
+  const lackedThemes = { "invalid-blocks": "its blocks have an unknown format" };
+  const outcome = joinOutcomes([outcomeWith([]), outcomeWith([], { lackedThemes })]);
+  assert.deepEqual(comparedVerdict(outcome), { verdict: "passed", why: "nothing new; left out invalid-blocks" });
+  assert.match(comparisonPage(outcome, { trials: 1, themes: {} }).join(), /invalid-blocks: its blocks have an unknown/);
+});

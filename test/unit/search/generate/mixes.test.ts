@@ -77,3 +77,11 @@ test("a search theme that keeps hitting an old bug is picked less often, but sti
   assert.ok(having("blend").length > 10);
   assert.ok(having("blend").every((mix) => mix.includes("epochs")));
 });
+
+test("a search stops choosing a theme that the build turned out not to support", () => {
+  const [lacked = ""] = NAMES;
+  const mixes = new Mixes(THEMES, "1", NOTHING_COVERED);
+  mixes.leaveOut([lacked]);
+  const chosen = new Set(Array.from({ length: 30 }, (_, i) => mixes.of(i + 1)).flat());
+  assert.deepEqual([chosen.has(lacked), chosen.size > 0], [false, true]);
+});

@@ -10,7 +10,7 @@ const want = "ab".repeat(32);
 
 test("two peers download from each other over QUIC, and each prepared answer serves one request", async (t) => {
   const listening = listeningPeer(t);
-  const link = await Libp2pLink.open(await dialler(tmpdir())(listening.contact), "chain", systemClock);
+  const link = await Libp2pLink.open(await dialler(tmpdir())(listening.contact), systemClock);
   t.after(() => link.close());
   const other = await listening.link;
   await link.publish("blocks", "0102");
@@ -27,5 +27,26 @@ test("two peers download from each other over QUIC, and each prepared answer ser
   await assert.rejects(other.download(want, []), /the stream ended after 3 of 4 bytes/);
   await link.prepare({ want, blocks: ["01"], ending: "overlong" });
   await assert.rejects(other.download(want, []), /a message has 67108864 bytes/);
-  await assert.rejects(link.dial("/other/chain_sync/1.0.0"), /doesn't speak \/other\/chain_sync/);
+});
+
+test("the test peer uses the names that a node announces, whatever its chain is called", async (t) => {
+  for (const [blocks, downloads] of [
+    [`/logos-blockchain/${want}/cryptarchia`, `/logos-blockchain/${want}/chainsync`],
+    ["/logos-blockchain/cryptarchia/0.2.1", "/logos-blockchain/chainsync/0.2.1"],
+  ]) {
+    const listening = listeningPeer(t, { blocks, downloads });
+    const link = await Libp2pLink.open(await dialler(tmpdir())(listening.contact), systemClock);
+    t.after(() => link.close());
+    await (await listening.link).prepare({ want, blocks: ["01"], ending: "end" });
+    assert.deepEqual(await link.download(want, []), ["01"]);
+  }
+});
+
+test("the test peer quotes a node's protocols if it knows none of them", async (t) => {
+  const { contact } = listeningPeer(t, { downloads: "/chain/fetch/2" });
+  const opening = Libp2pLink.open(await dialler(tmpdir())(contact), systemClock);
+  await assert.rejects(opening, {
+    code: "NR-PEER-LINK",
+    message: /no known protocol for downloads: \/chain\/fetch\/2/,
+  });
 });

@@ -3,27 +3,56 @@ import test from "node:test";
 import { bytesToHex } from "../../../../../lib/core/bytes.ts";
 import { CodedError, must } from "../../../../../lib/core/errors.ts";
 import { randomStream } from "../../../../../lib/core/random.ts";
-import { verifySignature } from "../../../../../lib/model/chain/keys.ts";
-import { AT, bodyRoot, partsOf, type SignedHeader } from "../../../../../lib/nodes/logos/peer/blocks.ts";
+import { publicKeyOf } from "../../../../../lib/model/chain/keys.ts";
+import { bodyRoot, partsOf, readBlock } from "../../../../../lib/nodes/logos/peer/blocks.ts";
 import { logosPeer } from "../../../../../lib/nodes/logos/peer/rules.ts";
 import * as wire from "../../../../../lib/nodes/logos/peer/wire.ts";
+import { domainHash } from "../../../../../lib/nodes/logos/transactions/transaction.ts";
 import { repeats } from "../../../../support/repeats.ts";
 import recorded from "./recorded-blocks.json" with { type: "json" };
 
 const [full, parent, block] = [0, 1, 2].map((i) => must(recorded.blocks[i], "a recorded block"));
 assert.ok(full && parent && block);
-const isSigned = ({ header, signature }: SignedHeader) =>
-  verifySignature(bytesToHex(header.subarray(AT.key, AT.voucher)), header, signature);
+
+/** A block in both later formats. Its root and its signature are those of the node's own test of the codec. */
+function laterBlocks() {
+  const fill = (byte: string, count = 32) => byte.repeat(count);
+  const [slot, proof] = ["2a".padEnd(16, "0"), fill("22", 128)];
+  const [entropy, voucher] = ["5555".padEnd(64, "0"), "4444".padEnd(64, "0")];
+  const [root, key] = [
+    "c2eaa1987bc57571837cbbc91f16df75c24f4ce83a84cbed5cf13cb8877afcc8",
+    publicKeyOf(Buffer.alloc(32, 1)),
+  ];
+  const signature =
+    "117fc06f79dd2c7535cc06d6afa6f9669a5f7a6218059128588e84b6ace74fac2108a07ed8d02d7abbe48f23e5efd79ee488da6671d3fd27fe3cb2508f5efe07";
+  const header = slot + fill("11") + root + proof + entropy + key + voucher;
+  const uncles = ["66", "77", "88"]
+    .map((byte) => slot + fill(byte) + fill("22") + proof + entropy + fill("33") + voucher + fill(byte, 64))
+    .join("");
+  const id = domainHash("BLOCK_ID_V1", Buffer.from(fill("11") + slot + root + voucher + entropy + proof + key, "hex"));
+  const common = { id, parent: fill("11"), slot: 42, txs: [] };
+  return {
+    of031: { ...common, bytes: `${header}${signature}${"03".padEnd(16, "0")}${uncles}${fill("00", 8)}` },
+    of04: { ...common, bytes: `${header}03${uncles}0000${signature}` },
+  };
+}
+const { of031, of04 } = laterBlocks();
 
 test("the test peer computes the ids and roots of a real node's blocks, and writes the same bytes", () => {
-  for (const each of recorded.blocks) {
+  for (const each of [...recorded.blocks, of031, of04]) {
     const parts = partsOf(each);
-    assert.ok(logosPeer.canRead(each) && isSigned(parts));
+    assert.ok(logosPeer.canRead(each));
     assert.equal(logosPeer.offerOf(each).download, each.bytes);
     const txs = each.txs.map((id) => ({ id, bytes: new Uint8Array() }));
-    assert.equal(bodyRoot(parts.uncles, txs), bytesToHex(parts.header.subarray(AT.root, AT.proof)));
+    assert.equal(bodyRoot(parts.uncles, txs, parts.format), bytesToHex(parts.header.root));
   }
   assert.equal(logosPeer.offerOf(full).gossip, undefined, "a node may lack the transaction of a proposal");
+  assert.equal(logosPeer.offerOf(of031).gossip, of04.bytes);
+});
+
+test("the test peer passes on the transactions of a canonical block, although they have no lengths", () => {
+  const bytes = `${of04.bytes.slice(0, -132)}0200abcdef${of04.bytes.slice(-128)}`;
+  assert.deepEqual(logosPeer.offerOf({ ...of04, bytes }), { id: of04.id, download: bytes });
 });
 
 test("the test peer can't read a block of another format", () => {
@@ -31,29 +60,36 @@ test("the test peer can't read a block of another format", () => {
   for (const other of [
     `${bytes}00`,
     bytes.slice(2),
+    `${bytes.slice(0, 594)}${"00".repeat(64)}${bytes.slice(722)}`,
     bytes.slice(0, 66) + bytes.slice(82, 146) + bytes.slice(66, 82) + bytes.slice(146),
   ]) {
     assert.equal(logosPeer.canRead({ ...block, bytes: other }), false);
   }
 });
 
-test("each forged block has a new id, and only the false-signature case has an invalid signature", () => {
-  const random = randomStream("forgeries");
-  for (const [flaw, { make, only }] of Object.entries(logosPeer.forges)) {
-    const { id, download = "", gossip } = make({ block, parent, random });
-    assert.ok(id !== block.id && logosPeer.canRead({ ...block, id, bytes: download }), flaw);
-    assert.equal(isSigned(partsOf({ bytes: download })), flaw !== "false-signature", flaw);
-    assert.ok(gossip !== undefined || only === "download", flaw);
-  }
-});
+for (const [format, model] of Object.entries({ "3ae4ba9f4": block, "0.3.1": of031, "0.4": of04 })) {
+  test(`each block forged for ${format} has its format and a new id, and only false-signature is unsigned`, () => {
+    const random = randomStream("forgeries");
+    for (const [flaw, { make, only }] of Object.entries(logosPeer.forges)) {
+      const { id, download = "", gossip } = make({ block: model, parent, random });
+      assert.notEqual(id, model.id, flaw);
+      const expected = flaw === "false-signature" ? undefined : partsOf(model).format;
+      assert.equal(readBlock({ id, bytes: download })?.format, expected, flaw);
+      assert.ok(gossip !== undefined || only === "download", flaw);
+    }
+  });
 
-test("each damaged copy of a block keeps its id, but differs from it in both gossip and download form", () => {
-  const whole = logosPeer.offerOf(block);
-  for (const [name, damage] of Object.entries(logosPeer.damages)) {
-    const { id, gossip, download } = damage(block);
-    assert.ok(id === block.id && gossip && gossip !== whole.gossip && download && download !== whole.download, name);
-  }
-});
+  test(`each damaged copy of a block of ${format} keeps its id, but differs in both gossip and download form`, () => {
+    const whole = logosPeer.offerOf(model);
+    for (const [name, damage] of Object.entries(logosPeer.damages)) {
+      const copy = damage(model);
+      assert.equal(copy === null, name === "unknown-version" && model !== block, name);
+      if (!copy) continue;
+      const { id, gossip, download } = copy;
+      assert.ok(id === model.id && gossip && gossip !== whole.gossip && download && download !== whole.download, name);
+    }
+  });
+}
 
 function readerOf(bytes: Uint8Array, chunk: number): wire.MessageReader {
   let at = 0;
@@ -64,7 +100,7 @@ const READS: readonly ((reader: wire.MessageReader) => Promise<unknown>)[] = [
   async (reader) => wire.topicsIn(await reader.delimited()),
   async (reader) => wire.wantedIn(await reader.packed()),
   async (reader) => wire.readResponse(await reader.packed()),
-  async (reader) => partsOf({ bytes: bytesToHex((await reader.packed()).subarray(12)) }),
+  async (reader) => readBlock({ id: full.id, bytes: bytesToHex((await reader.packed()).subarray(12)) }),
 ];
 const MESSAGES = [
   wire.publication("topic", Buffer.from(block.bytes, "hex")),

@@ -1,0 +1,44 @@
+/** What the test peer assumes about a node's protocols. */
+
+import { randomStream } from "../../../core/random.ts";
+import type { HeaderId } from "../../../model/chain/types.ts";
+import { PEER_ASSUMPTION, type PeerLink } from "../../../model/peer.ts";
+import { logosPeer } from "../peer/rules.ts";
+import { type Assumption, assume, type Bench, differs, layoutOf, until } from "./bench.ts";
+import { genesis } from "./chain.ts";
+
+/** Downloads a block, and gossips one whose parent is unknown. A node that can read it asks the peer for its chain. */
+async function exchange(bench: Bench, link: PeerLink): Promise<void> {
+  const { client } = bench.leader;
+  const random = randomStream("doctor", "peer");
+  const announced: HeaderId[] = [];
+  await until(bench, "the node to ask the test peer for a block that it has announced", async () => {
+    for (const id of announced) if ((await link.fateOf(id)) !== "unasked") return true;
+    // A node drops a block whose slot is final, so each attempt starts from the newest block.
+    const tip = await client.outline((await client.info()).tip);
+    const bytes = tip && (await link.download(tip.id, [tip.parent]))?.at(-1);
+    if (!tip || !bytes) return false;
+    const block = { ...tip, bytes };
+    if (!logosPeer.canRead(block)) throw differs("its blocks have a format that the test peer doesn't know");
+    const { id, gossip } = logosPeer.pointer(block, random);
+    await link.prepare({ want: id, blocks: [], ending: "refusal" });
+    await link.publish("blocks", gossip);
+    await link.flush();
+    announced.push(id);
+    return false;
+  });
+}
+
+export const testPeer: Assumption = {
+  // Another check lists the follower's peers, so the test peer joins the leader.
+  ...assume(PEER_ASSUMPTION, "testPeerWith, invalid-blocks", [genesis], async (bench) => {
+    const link = await bench.joinPeer(bench.leader);
+    try {
+      await exchange(bench, link);
+    } finally {
+      await link.close();
+    }
+  }),
+  // The peer knows no blocks of the releases 0.2, which have no uncles.
+  appliesTo: (site) => layoutOf(site).hasUncles === true && logosPeer.lacks() === null,
+};

@@ -1,0 +1,35 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import test from "node:test";
+import { writeStandIn } from "../../support/planted-builds.ts";
+import { latestRun, nomosRun, readReport, scratch } from "../../support/program.ts";
+import { variants } from "../../support/repeats.ts";
+import { STEADY_CLOCK } from "./steady-clock.ts";
+
+const SCENARIO = `import { scenario } from "nomos-run";
+export default scenario("table")
+  .topologyWith((t) => t.validators(2).stake(1, 19_000).slotDuration("1s").activeSlotCoeff(0.6).securityParam(20))
+  .chainWith({ epoch: { stakeStabilization: 99, nonceBuffer: 99, nonceStabilization: 99 } })
+  .testPeerWith((peer) => peer)
+  .withRunDuration("120s")
+  .build();`;
+const WITHOUT_VERSION = "48 of 48 offers tested; unknown-version doesn't apply to this build";
+
+for (const [version, summary] of variants({
+  usual: [
+    ["0.3.6", WITHOUT_VERSION],
+    ["0.4.0-rc.2", WITHOUT_VERSION],
+  ],
+  thorough: [["0.3.0", "50 of 50 offers tested"]],
+})) {
+  test(`the test peer learns the names and the blocks of release ${version}, and tests every case`, async (t) => {
+    const cwd = scratch(t);
+    writeFileSync(join(cwd, "table.scenario.ts"), SCENARIO);
+    const node = writeStandIn(join(cwd, "node"), { STAND_IN_VERSION: String(version), STAND_IN_PAUSE_FACTOR: "0.05" });
+    const args = ["run", "table.scenario.ts", "--node-bin", node, "--seed", "1", ...STEADY_CLOCK];
+    const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
+    assert.equal(code, 0, stdout + stderr);
+    assert.equal(readReport(latestRun(cwd)).expectations.find(({ kind }) => kind === "test-peer")?.summary, summary);
+  });
+}
