@@ -28,7 +28,7 @@ export {
   type DefinedNodeKind,
   nodeKind,
 } from "./plan/topology/custom-node-kind.ts";
-export type { CustomExpectation, CustomWorkload, WrittenPlan } from "./plan/written.ts";
+export type { CustomExpectation, WrittenPlan } from "./plan/written.ts";
 export type { DeployedCluster, NodeUrl, Within } from "./runner/library/deployed-cluster.ts";
 export type { LibraryOptions } from "./runner/library/options.ts";
 export type { RunReport } from "./runner/record/run-report.ts";
@@ -88,5 +88,6 @@ export type { Steps } from "./workloads/steps/steps.ts";
 export type { StepTransactions } from "./workloads/steps/wallets/batch.ts";
 export type { KnownTransaction, StepTransaction } from "./workloads/steps/wallets/transaction.ts";
 export type { StepWallet } from "./workloads/steps/wallets/wallet.ts";
+export type { CustomWorkload, WorkloadContext } from "./workloads/steps/workload-faults.ts";
 export type { Flaw } from "./workloads/traffic/operations/flaws.ts";
 export type { OperationKind } from "./workloads/traffic/operations/kinds.ts";

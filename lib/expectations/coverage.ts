@@ -2,6 +2,7 @@ import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { largest } from "../core/statistics/extremes.ts";
 import type { RunEvent } from "../model/events/events.ts";
+import { holdsProcess } from "../model/evidence/folds/control-faults.ts";
 import { type FaultLife, foldFaults } from "../model/evidence/folds/faults.ts";
 import { connectedPeers } from "../model/evidence/folds/peering.ts";
 import { cutLinks, type Obstacle } from "../model/evidence/folds/reach.ts";
@@ -14,7 +15,7 @@ import type { Evidence } from "../model/expectation.ts";
 import type { PlannedNode } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
-import { faultTimes } from "./judging/fault-times.ts";
+import { calledFaults, faultTimes } from "./judging/fault-times.ts";
 import { inWindow, listed, summarise } from "./judging/judgements.ts";
 import { marginsOf } from "./judging/margins.ts";
 import type { BuiltInExpectation } from "./kind.ts";
@@ -191,6 +192,10 @@ function foldOutages(evidence: Pick<Evidence, "events" | "plan">, window: Window
   const disruptions: Disruption[] = [
     ...timeline.of("links").map(cutLinks),
     ...faultTimes(evidence).map((fault) => ({ ...fault, isPlanned: true as const })),
+    // A call may take the hub of a star down. But no plan has checked calls that stop or cut off all nodes.
+    ...calledFaults(evidence)
+      .filter(holdsProcess)
+      .map(({ from, to }) => ({ from, to, isPlanned: true as const })),
     ...nodes
       .flatMap(({ name }) => timeline.absencesOf(name))
       .filter(({ cause }) => cause !== "clock")

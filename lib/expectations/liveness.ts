@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
+import type { RunEvent } from "../model/events/events.ts";
 import { foldChain } from "../model/evidence/folds/chain.ts";
 import { foldStakeAlive } from "../model/evidence/folds/reach.ts";
 import { slotStart, slotsOf, type Window } from "../model/evidence/folds/window.ts";
@@ -70,8 +71,9 @@ export const liveness: BuiltInExpectation<typeof schema> = {
      * run then adds a few slots.
      */
     suspects: suspectsIn((evidence, window, promise) => {
-      if (!evidence.events.some((one) => one.type === "fault.started" || (one.type === "node.ended" && one.expected)))
-        return null;
+      const isPlanned = (one: RunEvent) =>
+        one.type === "fault.started" || one.type === "control.called" || (one.type === "node.ended" && one.expected);
+      if (!evidence.events.some(isPlanned)) return null;
       const { nodes } = evidence.plan.topology;
       const alive = foldStakeAlive(evidence, window);
       const slots = slotsOf(window);

@@ -33,6 +33,8 @@ export interface Judgement {
   readonly findings: readonly string[];
   /** Marks those lines of `findings` that reports format specially, such as causes and samples of a metric. */
   readonly details?: readonly Detail[] | undefined;
+  /** The main causes of a failure, each in one short sentence. The terminal shows them in place of the findings. */
+  readonly causes?: readonly string[] | undefined;
   /**
    * Set this if the check had nothing to examine, and give the reason in `summary`. Such a check has the outcome
    * `passed`, so that the verdict doesn't change, but reports show it as "not judged".

@@ -31,8 +31,8 @@ interface CustomPart {
   readonly metrics?: readonly string[];
 }
 
-/** A custom workload. Its `options` are part of the plan, so `--set` can change them and `ctx.plan` has them. */
-export interface CustomWorkload extends Omit<Workload, "resend">, CustomPart {
+/** A custom workload, without the faults in its context. Their type is defined in a higher layer. */
+export interface WrittenWorkload extends Omit<Workload, "resend">, CustomPart {
   /** Capabilities that the backend and the node kind must have; checked before the run starts. */
   readonly needs?: readonly Capability[];
   /** Returns the expectations that are added to the scenario together with the workload. */
@@ -47,7 +47,7 @@ export interface CustomExpectation extends Expectation, CustomPart {
 
 /** The custom code that a scenario file supplies, by name. */
 export interface Customs {
-  readonly workloads: ReadonlyMap<string, CustomWorkload>;
+  readonly workloads: ReadonlyMap<string, WrittenWorkload>;
   readonly expectations: ReadonlyMap<string, CustomExpectation>;
   /** Tasks that the scenario passes to `.setup`, or that a file next to it exports. */
   readonly tasks: ReadonlyMap<string, Task>;

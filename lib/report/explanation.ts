@@ -1,13 +1,14 @@
+import { faultsOf } from "../expectations/diagnosis/blame.ts";
 import { tallyText } from "../expectations/diagnosis/culprit-text.ts";
 import { marginsIn, talliesOf } from "../expectations/diagnosis/culprits.ts";
 import { extremesOf } from "../expectations/diagnosis/extremes.ts";
 import { stepText } from "../expectations/diagnosis/failed-step.ts";
-import type { History } from "../expectations/diagnosis/history.ts";
+import type { Blame, History } from "../expectations/diagnosis/history.ts";
 import type { Life } from "../expectations/diagnosis/lives.ts";
 import { marginText, tight } from "../expectations/diagnosis/margin.ts";
 import { versionsIn } from "../expectations/diagnosis/versions.ts";
 import type { Warning } from "../expectations/diagnosis/warnings.ts";
-import { few, shortIds } from "../expectations/diagnosis/words.ts";
+import { faultName, few, shortIds } from "../expectations/diagnosis/words.ts";
 import { findingsOf } from "../model/details.ts";
 import { atTime } from "../model/evidence/text.ts";
 import { isSteps } from "../model/steps.ts";
@@ -59,6 +60,7 @@ export function reasonsFor(
 
 /** Beside counted causes, this many findings of a judgement are enough as examples. */
 const EXAMPLES = 2;
+const MOST_FAULTS = 4;
 
 function reasonOf(judged: JudgedExpectation, trouble: readonly string[], history: History): readonly Reason[] {
   const { expectation, outcome, summary } = judged;
@@ -76,6 +78,20 @@ function reasonOf(judged: JudgedExpectation, trouble: readonly string[], history
   const most = causes.length === 0 ? own.length : tallies.some(({ topic }) => topic === "lost-blocks") ? EXAMPLES : 0;
   const shown = own.filter(({ kind }, i) => i < most || kind === "samples").map(({ text }) => shortIds(text));
   return [{ title: `${expectation} ${how}: ${detail}`, culprits: [...causes, ...shown] }];
+}
+
+/** Says when each fault that did harm was in force, and which other nodes it hit. The verdict has neither. */
+export function faultReasons(culprits: readonly Pick<Blame, "fault">[], history: History): readonly Reason[] {
+  const faults = [...new Set(culprits.flatMap((one) => faultsOf(one, history)))];
+  const lines = faults.slice(0, MOST_FAULTS).map((fault) => {
+    const { inForce, harm, state, targets } = fault;
+    const undone = harm.until < history.end ? `was undone ${atTime(harm.until)}` : "lasted until the end";
+    const healed = state === "healed" && inForce ? `; the nodes had recovered ${atTime(inForce.to)}` : "";
+    const others = harm.nodes.filter((node) => !targets.includes(node));
+    const beyond = others.length > 0 ? `, also hit ${few(others)},` : "";
+    return `${faultName(fault)} began ${atTime(inForce?.from ?? fault.intended)}${beyond} and ${undone}${healed}`;
+  });
+  return lines.length === 0 ? [] : [{ title: "the faults that did the harm", culprits: lines }];
 }
 
 /** Quotes the warnings about the culprits. */

@@ -97,7 +97,7 @@ export class LiveRun {
 
   /** Names the faults that have begun and not yet healed. */
   faults(): string[] {
-    return [...this.#narrator.faults.values()].map(({ kind, target }) => `${kind} ${target}`);
+    return this.#narrator.faults.map(({ kind, targets }) => `${kind} ${targets.join(", ")}`);
   }
 
   /** Returns the time on the run's clock. */

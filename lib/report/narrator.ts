@@ -1,9 +1,10 @@
 import { formatDuration } from "../core/duration.ts";
 import type { EventData, EventOf, RunEvent } from "../model/events/events.ts";
+import { ControlFaults } from "../model/evidence/folds/control-faults.ts";
 import { stepName } from "../model/evidence/folds/steps.ts";
-import { duration, seconds } from "../model/evidence/text.ts";
+import { duration, few, seconds } from "../model/evidence/text.ts";
 import { standingOf } from "../model/standing.ts";
-import { faultHas } from "../workloads/faults/kinds.ts";
+import { faultHas, kindNamed } from "../workloads/faults/kinds.ts";
 import { printable } from "./printable.ts";
 import { shortIds } from "./shorten.ts";
 
@@ -26,14 +27,23 @@ const bad = (text: string): EventLine => ({ weight: "bad", text });
  */
 export type Detail = "screen" | "log" | "all";
 
+/** A fault that has begun and not yet healed, whoever caused it. */
+interface Fault extends Pick<EventData<"fault.started">, "fault" | "kind" | "program"> {
+  readonly targets: readonly string[];
+  /** True once the fault has been undone, while its nodes recover. */
+  readonly isUndone?: boolean;
+}
+
 /** Turns events into one-line messages for the user. */
 export class Narrator {
   /** Nodes that aren't expected to answer, because they are still starting or have ended. */
   readonly #excused = new Set<string>();
   /** Nodes whose outage wasn't reported, so their recovery isn't either. */
   readonly #unreported = new Set<string>();
-  /** The faults that have begun and not yet healed, by name. */
-  readonly faults = new Map<string, EventOf<"fault.started">>();
+  readonly #planned = new Map<string, Fault>();
+  readonly #called = new ControlFaults();
+  /** The planned faults that steps inject. The step's own line names such a fault. */
+  readonly #ofSteps = new Set<string>();
   /** The steps that have begun and not yet ended, by number. */
   readonly steps = new Map<number, EventOf<"step.started"> & { readonly seen?: string }>();
 
@@ -46,21 +56,41 @@ export class Narrator {
     this.#detail = detail;
   }
 
+  get faults(): readonly Fault[] {
+    return [...this.#planned.values(), ...this.#called.open];
+  }
+
   /** Returns the event's line; null for routine events and for those that are only counted. */
   line(event: RunEvent): EventLine | null {
     if (event.type === "run.started") return printable(plain(`${this.#nodes}; run ${event.runId}, seed ${event.seed}`));
-    if (event.type === "fault.started") this.faults.set(event.fault, event);
+    this.#noteBeginning(event);
+    const line = this.#isExcused(event) ? null : (this.#stepLine(event) ?? this.#otherLine(event));
+    this.#noteEnd(event);
+    return printable(line);
+  }
+
+  #noteBeginning(event: RunEvent): void {
+    if (event.type === "control.called") this.#called.take(event);
+    if (event.type === "fault.planned" && event.inStep) this.#ofSteps.add(event.fault);
+    if (event.type === "fault.started") this.#planned.set(event.fault, { ...event, targets: event.targets ?? [] });
     if (event.type === "step.started") this.steps.set(event.step, event);
     if (event.type === "step.waiting") {
       const step = this.steps.get(event.step);
       if (step) this.steps.set(event.step, { ...step, seen: event.seen, withinMs: event.withinMs });
     }
-    const line = this.#isExcused(event) ? null : (this.#stepLine(event) ?? this.#otherLine(event));
+  }
+
+  /** Runs after the event's line is made, because that line names what has ended. */
+  #noteEnd(event: RunEvent): void {
+    if (event.type !== "control.called") this.#called.take(event);
+    if (event.type === "fault.ended") {
+      const fault = this.#planned.get(event.fault);
+      if (fault) this.#planned.set(event.fault, { ...fault, isUndone: true });
+    }
     if (event.type === "fault.healed" || event.type === "fault.unhealed" || event.type === "fault.ineffective") {
-      this.faults.delete(event.fault);
+      this.#planned.delete(event.fault);
     }
     if (event.type === "step.ended") this.steps.delete(event.step);
-    return printable(line);
   }
 
   #isExcused(event: RunEvent): boolean {
@@ -68,13 +98,22 @@ export class Narrator {
     if (event.type === "node.answered") this.#excused.delete(event.node);
     if (event.type !== "node.reachable") return false;
     if (event.reachable) return this.#unreported.delete(event.node);
-    const isPaused = this.#detail !== "all" && faultHas(this.#faultOn(event.node)?.kind, "freezes");
-    if (isPaused || this.#excused.has(event.node)) this.#unreported.add(event.node);
-    return this.#unreported.has(event.node);
+    const isExplained = this.#excused.has(event.node) || (this.#detail !== "all" && this.#maySilence(event.node));
+    this.#unreported[isExplained ? "add" : "delete"](event.node);
+    return isExplained;
   }
 
-  #faultOn(node: string): EventOf<"fault.started"> | undefined {
-    return [...this.faults.values()].find(({ targets }) => targets?.includes(node));
+  /** A request to a frozen node can time out just after the node was resumed. Any other fault ends its silence. */
+  #maySilence(node: string): boolean {
+    return this.#faultsOn(node).some(
+      ({ kind, isUndone }) =>
+        faultHas(kind, "freezes") ||
+        (!isUndone && !faultHas(kind, "sparesRequests") && !faultHas(kind, "asksProvider")),
+    );
+  }
+
+  #faultsOn(node: string): readonly Fault[] {
+    return this.faults.filter(({ targets }) => targets.includes(node));
   }
 
   #stepLine(event: RunEvent): EventLine | undefined {
@@ -99,7 +138,7 @@ export class Narrator {
     return line && (isVerbatim ? line : { ...line, text: shortIds(line.text) });
   }
 
-  /** Leaves out what happens as planned, so that a restart is one line. */
+  /** Leaves out what happens as planned and the errors that a fault explains, so that an outage is one line. */
   #calmLine(event: RunEvent): EventLine | null {
     switch (event.type) {
       case "service.ready":
@@ -109,18 +148,31 @@ export class Narrator {
         return event.expected ? null : eventLine(event);
       case "node.started":
         if (event.by !== "fault") return eventLine(event);
-        return this.steps.size > 0 || this.#faultOn(event.node) ? null : plain(`${event.node} started again`);
+        return this.steps.size > 0 || this.#faultsOn(event.node).length > 0
+          ? null
+          : plain(`${event.node} started again`);
+      case "control.called":
+        return event.inStep ? null : this.#callLine(event);
       case "fault.started":
-        return faultHas(event.kind, "restartsAtOnce") || event.program || this.steps.size > 0 ? null : eventLine(event);
+        return this.#ofSteps.has(event.fault) ? null : plain(`${doing(event)} (${event.fault})`);
       case "fault.effective":
-        return null;
       case "fault.healed":
+        return null;
       case "fault.unhealed":
-      case "fault.ineffective":
-        return this.#faultEnd(event);
+      case "fault.ineffective": {
+        const { kind, targets, program } = this.#planned.get(event.fault) ?? {};
+        const about = targets ? `: ${kind} ${targets.join(", ")}${program ? ` to ${program}` : ""},` : "";
+        return eventLine({ ...event, fault: event.fault + about });
+      }
+      case "tx.refused":
+        return this.#faultsOn(event.node).length > 0 ? null : eventLine(event);
+      // These need several nodes, so a fault on any of them can be the cause. The checks still judge them.
+      case "inscription.failed":
+      case "blob.failed":
+        return this.faults.length > 0 ? null : eventLine(event);
       case "expectation.judged":
-        if (event.outcome === "passed") return null;
-        return eventLine(event.source ? { ...event, summary: firstLine(event.summary) } : event);
+        // The verdict follows at once, and begins with the failures.
+        return null;
       case "workload.ended":
         return eventLine({ ...event, why: firstLine(event.why) });
       default:
@@ -128,15 +180,20 @@ export class Narrator {
     }
   }
 
-  #faultEnd(
-    event: EventOf<"fault.healed"> | EventOf<"fault.unhealed"> | EventOf<"fault.ineffective">,
-  ): EventLine | null {
-    const started = this.faults.get(event.fault);
-    if (!started) return eventLine(event);
-    const fault = `${event.fault}: ${started.kind} ${started.target}${started.program ? ` to ${started.program}` : ""}`;
-    if (event.type !== "fault.healed") return eventLine({ ...event, fault: `${fault},` });
-    return this.steps.size > 0 ? null : plain(`fault ${fault}, healed after ${seconds(event.t - started.t)}`);
+  #callLine(call: EventOf<"control.called">): EventLine | null {
+    const begun = this.#called.open.filter((fault) => fault.call === call);
+    return begun.length === 0 ? null : plain(`${begun.map(doing).join(" and ")} (called by ${call.by})`);
   }
+}
+
+/** Says what a fault does: `restarting executor-1`. */
+function doing({
+  kind,
+  targets = [],
+  program,
+}: Pick<Fault, "kind" | "program"> & { readonly targets?: readonly string[] | undefined }): string {
+  const whom = few(targets);
+  return (kindNamed(kind)?.doing(whom) ?? `${kind} ${whom}`) + (program ? ` to ${program}` : "");
 }
 
 /** Returns the first line only. The verdict shows the other lines, such as the diff of an assertion. */
@@ -145,10 +202,10 @@ function firstLine(text: string): string {
   return more.length > 0 ? first.replace(/:$/, "") : first;
 }
 
-/** Returns true for events that need no line on a screen, because its panel or its verdict shows them. */
+/** Returns true for events that need no line on a screen, because its panel shows them. */
 function isOnlyForLogs(event: RunEvent): boolean {
   if (event.type === "stage.ended" || event.type === "workload.ended") return event.outcome === "done";
-  return event.type === "window.opened" || event.type === "window.closed" || event.type === "expectation.judged";
+  return event.type === "window.opened" || event.type === "window.closed";
 }
 
 function eventLine(event: RunEvent): EventLine | null {
@@ -187,6 +244,8 @@ function eventLine(event: RunEvent): EventLine | null {
       return warning(`blob ${event.n} failed: ${event.why}`);
     case "blob.read":
       return event.ok ? null : bad(`blob ${short(event.blob)} can't be read back: ${event.why}`);
+    case "control.called":
+      return plain(`${event.by} calls control.${event.call}${event.node === undefined ? "" : ` on ${event.node}`}`);
     case "fault.started":
       return plain(`fault ${event.fault}: ${event.kind} ${event.target}`);
     case "fault.effective":

@@ -35,13 +35,13 @@ export function recheckText(written: RecheckReport, events: readonly RunEvent[],
   const { rows, failures, remarks } = resultsOf(written, events);
   const lines = [
     `${stateOf(report).toUpperCase()}  ${report.name}, run ${report.runId} judged again`,
+    ...failures.flatMap((failure) => ["", ...failureLines(failure, verbose ? ALL : ROOM, view)]),
     "",
     ...rowLines(rows, view),
     ...(report.notJudged?.length
       ? [wrap(`- not judged, because the run has no evidence for them: ${report.notJudged.join(", ")}`, columns, "  ")]
       : []),
     ...remarkLines(remarks, ALL, view),
-    ...failures.flatMap((failure) => ["", ...failureLines(failure, verbose ? ALL : ROOM, view)]),
     "",
     report.verdict === report.recorded.verdict
       ? `  the verdict is unchanged: ${report.verdict}`

@@ -129,6 +129,7 @@ export function metricLines(metrics: readonly KeyMetric[], { paint, columns }: V
 export function failureLines(failure: Failure, room: number, view: View): string[] {
   const { paint, columns } = view;
   const { outcome, title, facts = [], hint } = failure;
+  const mark = MARKS[outcome === "error" ? "failed" : outcome];
   const most = room === ALL ? ALL : room > 2 ? 3 : 2;
   // An error's hashes may be checksums that the reader has to compare.
   const head = clamp(outcome === "error" ? printable(title) : prose(title, view), columns - 4, most);
@@ -146,7 +147,7 @@ export function failureLines(failure: Failure, room: number, view: View): string
   const rest =
     isCut && !body.some((line) => line.includes(view.run)) ? [restLine("the whole text", failure, view)] : [];
   return [
-    ...head.map((line, i) => `${i === 0 ? "  " : "    "}${paint(["bold", STYLES[outcome]], line)}`),
+    ...head.map((line, i) => `  ${paint(["bold", STYLES[outcome]], `${i === 0 ? mark : " "} ${line}`)}`),
     ...[...body, ...rest].map((line) => `    ${line}`),
   ];
 }
@@ -177,7 +178,8 @@ function quotedLines(failure: Failure, room: number, view: View): string[] {
 }
 
 function findingLines(failure: Failure, room: number, view: View): string[] {
-  const { findings = [] } = failure;
+  const { causes = [], findings: details = [] } = failure;
+  const findings = view.verbose ? [...causes, ...details] : causes.length > 0 ? causes : details;
   const shown: string[][] = [];
   for (const finding of findings.slice(0, room === ALL ? ALL : MOST_FINDINGS)) {
     const lines = clamp(prose(finding, view), view.columns - 6, room === ALL ? ALL : Math.min(4, room));

@@ -32,6 +32,10 @@ export interface Failure {
   readonly title: string;
   /** Absent if it is the failure of a step, a workload, the machine or the run itself. */
   readonly expectation?: string;
+  /** The row that says the same in one line. */
+  readonly row?: string;
+  /** The main causes. If there are any, the terminal leaves the findings to `why`. */
+  readonly causes?: readonly string[] | undefined;
   /** Short facts, each with its label. */
   readonly facts?: readonly (readonly [label: string, text: string])[];
   /** Lines to show as they are: a diff, or the end of a log. */
@@ -111,7 +115,16 @@ function judgementFailure(judged: JudgedExpectation, trouble: readonly string[])
     .map((finding) => ("figure" in finding ? inWords(finding, judged) : finding.text));
   // Without findings, only the summary names the nodes.
   const findings = own.length > 0 || showsSummary ? own : [first];
-  return { outcome, title: `${expectation}: ${headline}`, expectation, quoted, source, findings };
+  return {
+    outcome,
+    title: `${expectation}: ${headline}`,
+    expectation,
+    row: expectation,
+    quoted,
+    source,
+    findings,
+    causes: judged.causes,
+  };
 }
 
 /** Formats a finding with the name of its metric instead of the identifier. */
@@ -143,7 +156,7 @@ function workloadResult({ workload, outcome, what, why, source, unplaced = why }
   const { first, quoted } = splitMessage(unplaced);
   return {
     row: { name, outcome, text: what === "failed" ? first : `${what}: ${first}` },
-    failure: { outcome, title: `${name} ${what}: ${first}`, quoted, source },
+    failure: { outcome, title: `${name} ${what}: ${first}`, row: name, quoted, source },
   };
 }
 
@@ -168,6 +181,7 @@ function stepFailure(
   return {
     outcome: judged?.outcome === "inconclusive" ? "inconclusive" : "failed",
     title: `${stepName(step)} failed: ${step.title}`,
+    ...(judged && { row: judged.expectation }),
     facts: facts.filter(([, text]) => text !== ""),
     quoted,
     findings: findings.filter(({ kind }) => kind !== "machine").map(({ text }) => text),

@@ -28,6 +28,8 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
   const run = new LiveRun(header, "screen", clock);
   const nodes = plan.topology.nodes.length;
   let drawn = 0;
+  /** The rows above the panel, which stay on the screen. */
+  let printed = 0;
   let isHeld = false;
 
   const progress = (): string => {
@@ -81,6 +83,7 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
   const above = (t: number, weight: Weight, text: string) => {
     erase();
     const lines = clamp(printable(text), screen.columns() - 11, header.verbose ? Number.POSITIVE_INFINITY : MOST_LINES);
+    printed += lines.length;
     for (const [i, line] of lines.entries()) {
       writer.write(`${paint("dim", (i === 0 ? seconds(t) : "").padStart(8))}  ${paint(STYLES[weight], line)}\n`);
     }
@@ -108,7 +111,7 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
         writer.write(HIDE_CURSOR);
       };
     },
-    end: (report) => leave(verdictBlock(report, header, run.events, screen)),
+    end: (report) => leave(verdictBlock(report, header, run.events, screen, printed)),
     abandon: () => leave(""),
   };
 }

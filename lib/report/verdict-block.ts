@@ -34,6 +34,8 @@ import { clamp, heightOf, shortIds } from "./shorten.ts";
 /** The block's maximum height in rows: for a run that passed without remarks or kept nodes, and for any other run. */
 const PASSED_ROWS = 20;
 const OTHER_ROWS = 32;
+/** The block gives up rows so that the run's earlier lines stay on the screen, but only down to this height. */
+const FEWEST_ROWS = 16;
 
 /** One way to lay the block out. */
 interface Layout {
@@ -69,14 +71,16 @@ export function viewOf(
 }
 
 /**
- * Renders the end of a run so that it fits one screen: a line for each expectation, the key metrics, the failures, the
+ * Renders the end of a run so that it fits one screen: the failures, the other expectations, the key metrics, the
  * verdict, and the command to type next.
+ * @param rowsAbove the rows that the run has printed on this screen so far
  */
 export function verdictBlock(
   report: RunReport,
   header: RunHeader,
   events: readonly RunEvent[],
   screen: Screen,
+  rowsAbove = 0,
 ): string {
   const view = viewOf(header, screen);
   const results = resultsOf(report, events);
@@ -84,17 +88,18 @@ export function verdictBlock(
   const verdict = verdictLines(report, results, events, view);
   const versions = versionTexts(events);
   const addresses = report.kept ? keptAddresses(header.folder, header.plan) : [];
-  const mostRows =
-    report.verdict === "passed" && results.remarks.length + addresses.length === 0 ? PASSED_ROWS : OTHER_ROWS;
+  const isPlain = report.verdict === "passed" && results.remarks.length + addresses.length === 0;
+  const rowsLeft = OTHER_ROWS - rowsAbove;
+  const mostRows = Math.min(isPlain ? PASSED_ROWS : OTHER_ROWS, rowsLeft >= FEWEST_ROWS ? rowsLeft : ALL);
   let lines: readonly string[] = [];
   // Rendering many long failures takes seconds, so skip the layouts that have more failures than rows.
   const layouts = LAYOUTS.filter(({ most }) => Math.min(most, results.failures.length) <= mostRows);
   for (const layout of view.verbose ? [WHOLE] : layouts) {
     const failures = explanations(results, layout, view);
     const parts = [
-      [...overview(results.rows, layout, view), ...remarkLines(results.remarks, mostRemarks(layout), view)],
-      metrics,
       ...failures,
+      [...overview(results, layout, view), ...remarkLines(results.remarks, mostRemarks(layout), view)],
+      metrics,
       factLines(report, { versions, addresses }, header, layout, view),
       verdict,
     ].filter((part) => part.length > 0);
@@ -108,9 +113,15 @@ export function verdictBlock(
   return `${lines.join("\n")}\n`;
 }
 
-function overview(rows: readonly Row[], { quiet, most }: Layout, view: View): string[] {
+/** Lists the checks that no explanation has named. After a failure, all passes share one line. */
+function overview({ rows: all, failures }: Results, layout: Layout, view: View): string[] {
+  const { most } = layout;
+  const folds = failures.length > 0 && !view.verbose;
+  const quiet = folds ? 0 : layout.quiet;
+  const explained = new Set(view.verbose ? [] : failures.slice(0, most).map(({ row }) => row));
+  const rows = all.filter(({ name }) => !explained.has(name));
   const worstFirst = rows
-    .filter((row) => !isQuiet(row))
+    .filter((row) => !isQuiet(row) && !(folds && row.outcome === "passed"))
     .toSorted((a, b) => Number(b.outcome === "failed") - Number(a.outcome === "failed"));
   const kept = new Set([
     ...worstFirst.slice(0, 2 * most + 2),
@@ -120,11 +131,11 @@ function overview(rows: readonly Row[], { quiet, most }: Layout, view: View): st
       .slice(0, quiet),
   ]);
   const shown = quiet === 0 ? [...kept] : rows.filter((row) => kept.has(row));
-  const shared = (["passed", "not judged", "inconclusive", "failed"] as const).flatMap((outcome) => {
+  const shared = (["failed", "inconclusive", "passed", "not judged"] as const).flatMap((outcome) => {
     const own = rows.filter((row) => row.outcome === outcome && !kept.has(row));
     const text = own.map(({ name }) => name).join(", ");
-    const more = shown.some((row) => row.outcome === outcome) ? " more" : "";
-    const mostLines = most === ALL ? 3 : 1;
+    const more = own.length < all.filter((row) => row.outcome === outcome).length ? " more" : "";
+    const mostLines = most === ALL && !folds ? 3 : 1;
     return own.length === 0 ? [] : { name: `${own.length}${more} ${outcome}`, outcome, text, mostLines };
   });
   return rowLines([...shown, ...shared], view);

@@ -4,6 +4,7 @@ import type { Cluster } from "../model/backend/cluster.ts";
 import { introduced, lastLines } from "../model/evidence/log-quote.ts";
 import type { PreparedNodes } from "../model/node/node-program.ts";
 import { hasLoad, hasSteps } from "../model/steps.ts";
+import { linkFaultsOf } from "../workloads/faults/run/links.ts";
 import { hasCode } from "./coded.ts";
 import { type EarlyEnd, untilEarlyEnd, watchForCertainFailure } from "./early-end.ts";
 import { pauseAfterFailure } from "./pause.ts";
@@ -102,6 +103,7 @@ async function baseline(run: Run, network: Network): Promise<void> {
 async function heal(run: Run, network: Network, early: EarlyEnd): Promise<void> {
   const { cluster, dead, health, leftDown } = network;
   await run.stages.runForEvidence("heal", async (signal, timeoutMs) => {
+    linkFaultsOf(cluster).forget();
     await cluster.control.release(signal);
     if (early.signal.aborted) return;
     const down = new Set([...leftDown, ...dead]);

@@ -9,6 +9,7 @@ import { nearestOrAll } from "../plan/nearest.ts";
 import { isPlainObject } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
 import { guardListeners } from "./own-listeners.ts";
+import { withRecordedControl } from "./recorded-control.ts";
 import type { Network, Run } from "./run.ts";
 import { runningKind } from "./running-kind.ts";
 import { prometheusAt } from "./telemetry/prometheus.ts";
@@ -43,7 +44,13 @@ export function contextFor(
     wallAtStart: run.wallAtStart,
     chainStart,
     driveEnds,
-    ...(custom ? guardListeners(network, { name: component, isWorkload }, recorder) : { cluster, feed }),
+    ...(custom
+      ? guardListeners(
+          { cluster: withRecordedControl(run, cluster, { by: component }), feed },
+          { name: component, isWorkload },
+          recorder,
+        )
+      : { cluster, feed }),
     health,
     wallets,
     signal,

@@ -15,6 +15,7 @@ import { contextFor } from "./context.ts";
 import { withLastLooks } from "./last-looks.ts";
 import { userPlaces } from "./own-error-text.ts";
 import { watchOwnWork } from "./own-work.ts";
+import { withRecordedControl } from "./recorded-control.ts";
 import type { Network, Run } from "./run.ts";
 import { snapshotStore } from "./snapshots/store.ts";
 
@@ -39,7 +40,11 @@ export function stepHost(run: Run, network: Network, driveEnds: number, signal: 
   const { deployer, folder, outside, plan, recorder } = run;
   // A program that uses the library has no drive, and can act on the network beside its steps.
   const ownsNodes = Number.isFinite(driveEnds) && network.cluster.starts !== undefined && !mayControl(run);
+  const recording = (caller: { readonly inStep?: true }) =>
+    withLastLooks(run, { ...network, cluster: withRecordedControl(run, network.cluster, { by: STEPS, ...caller }) });
   return {
+    control: recording({ inStep: true }).control,
+    lentCluster: recording({}),
     ctx: contextFor(run, { ...network, cluster: withLastLooks(run, network) }, driveEnds, STEPS, signal, true),
     bound: network.access,
     folder: folder.path,

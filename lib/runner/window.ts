@@ -3,9 +3,11 @@ import { withDeadline } from "../core/wait.ts";
 import type { Expectation } from "../model/expectation.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { Workload } from "../model/workload.ts";
+import { WorkloadWithFaults } from "../workloads/steps/workload-faults.ts";
 import { makeExpectations, makeWorkloads, type PlannedExpectation } from "./components.ts";
 import { contextFor } from "./context.ts";
 import { currentSlot, type Network, type Run } from "./run.ts";
+import { stepHost } from "./steps.ts";
 
 /** The time that a custom observer gets to finish its last pause or request. */
 const END_OBSERVING_MS = 30_000;
@@ -28,10 +30,17 @@ export interface Window {
   endObserving(): Promise<void>;
 }
 
+function workloadsOf(run: Run, network: Network): readonly Workload[] {
+  const hostFor = ({ driveEnds, signal }: RunContext) => stepHost(run, network, driveEnds, signal);
+  return makeWorkloads(run.plan, run.registry, run.customs).map((workload) =>
+    run.customs.workloads.has(workload.name) ? new WorkloadWithFaults(workload, hostFor) : workload,
+  );
+}
+
 /** Creates the plan's workloads, and lets the built-in ones probe the nodes if these are running. */
 export async function probedWorkloads(run: Run, network: Network): Promise<readonly Workload[]> {
-  const { clock, customs, plan, registry, signal } = run;
-  const workloads = makeWorkloads(plan, registry, customs);
+  const { clock, customs, plan, signal } = run;
+  const workloads = workloadsOf(run, network);
   if (plan.topology.startedBySteps) return workloads;
   for (const workload of workloads.filter(({ name }) => !customs.workloads.has(name))) {
     await workload.probe?.(contextFor(run, network, clock.now(), workload.name, signal));
@@ -40,12 +49,7 @@ export async function probedWorkloads(run: Run, network: Network): Promise<reado
 }
 
 /** Opens the window. Its expectations observe in the background until the network is taken down. */
-export function openWindow(
-  run: Run,
-  network: Network,
-  driveMs: number,
-  workloads = makeWorkloads(run.plan, run.registry, run.customs),
-): Window {
+export function openWindow(run: Run, network: Network, driveMs: number, workloads = workloadsOf(run, network)): Window {
   const { clock, customs, plan, recorder, registry, teardown } = run;
   recorder.emit("window.opened", {
     slot: Math.max(0, currentSlot(run, network)) + 1,

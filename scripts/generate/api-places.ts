@@ -84,5 +84,5 @@ export const INTERNAL_MEMBERS: Readonly<Record<string, readonly string[]>> = {
   ],
   RunContext: ["recorded", "signAhead"],
   Transport: ["requestValue", "changed", "onUnknownForm", "onRefusal", "close"],
-  Workload: ["probe", "resend"],
+  Workload: ["probe", "resend", "start"],
 };

@@ -17,6 +17,7 @@ test("the chaos scenario passes, heals its restarts and leaves nothing", (t) =>
       env: { TMPDIR: temporary },
     });
     assert.equal(code, 0, `${stdout}\n${stderr}`);
+    assert.doesNotMatch(stdout, /ECONNREFUSED|ECONNRESET/, "a planned restart explains a closed port");
 
     const folder = latestRun(cwd);
     const report = readReport(folder);

@@ -99,7 +99,7 @@ describe("recheck", () => {
   it("recheck fails with a limit that the run exceeds, and says what changed", async (t) => {
     const { code, stdout } = await recheck(t, copy(t), "--set", "expectations.own.most=10");
     assert.equal(code, 1);
-    assert.match(stdout, /^ {2}own: counted events/m);
+    assert.match(stdout, /^ {2}x own: counted events/m);
     assert.match(stdout, /^FAILED {2}recorded, run .* judged again$/m);
     assert.match(stdout, /the verdict was passed and is now failed\n {4}- own: was passed, now failed\n/);
     assert.match(stdout, /- own: limit most was 100000, now 10/);

@@ -7,7 +7,14 @@ import { lookUp } from "../../expectations/diagnosis/lives.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import { foldMachineTrouble } from "../../model/evidence/folds/machine-trouble.ts";
 import { didYouMean } from "../../plan/nearest.ts";
-import { lifeText, type Reason, reasonsFor, reasonsText, warningReasons } from "../../report/explanation.ts";
+import {
+  faultReasons,
+  lifeText,
+  type Reason,
+  reasonsFor,
+  reasonsText,
+  warningReasons,
+} from "../../report/explanation.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { wrap } from "../../report/screen.ts";
 import { evidenceOf } from "../../runner/record/recheck.ts";
@@ -52,6 +59,7 @@ export const whyCommand: CommandDetail = {
       const head = hasHead ? `${title}\n${wrap(printable(rest.why), output.columns(), "  ")}\n` : `${title}\n`;
       const reasons = [
         ...reasonsFor(report, foldMachineTrouble(events), history),
+        ...faultReasons(found, history),
         ...warningReasons(warnings),
         ...(hasHead ? [] : givenUp(events)),
       ];

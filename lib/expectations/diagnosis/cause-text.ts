@@ -1,5 +1,5 @@
 import { faultsOf } from "./blame.ts";
-import type { Blame, Cause, Harm, History } from "./history.ts";
+import type { Blame, Cause, FaultHistory, Harm, History } from "./history.ts";
 import { few } from "./words.ts";
 
 const CAUSES: Readonly<Record<Exclude<Cause, "fault">, (node: string) => string>> = {
@@ -53,9 +53,17 @@ export function causeText(
   if (one.cause !== "fault") return CAUSES[one.cause](one.node ?? "a node");
   const [fault] = faultsOf(one, history);
   if (!fault) return `during ${one.fault}`;
-  const { name, kind, targets, harm } = fault;
+  return `${effectText(fault)} (${fault.kind}, ${fault.name})`;
+}
+
+/** The effects that are a moment or a process, and not a state that lasts. */
+const TIMELESS: readonly Harm["effect"][] = ["wiped", "joining", "role"];
+
+/** Describes what a fault did: `while validator-0 was down`. @param lasted its duration, if the text is to name it */
+export function effectText({ targets, harm }: FaultHistory, lasted?: string): string {
   // Name only the harmed nodes. A partition's targets also include the side that kept the chain going.
   const hit = targets.filter((node) => harm.nodes.includes(node));
   const nodes = hit.length > 0 ? hit : targets;
-  return `${EFFECTS[harm.effect](few(nodes), nodes.length === 1 ? "was" : "were")} (${kind}, ${name})`;
+  const time = lasted === undefined || TIMELESS.includes(harm.effect) ? "" : ` for ${lasted}`;
+  return EFFECTS[harm.effect](few(nodes), nodes.length === 1 ? "was" : "were") + time;
 }

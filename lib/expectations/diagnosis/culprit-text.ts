@@ -46,6 +46,11 @@ const HEADLINES: Readonly<Record<Tally["topic"], Headline | null>> = {
   "unhealed-faults": null,
 };
 
+/** Says what happened to this many victims; undefined for a topic that has nothing to count. */
+export function harmText(count: number, tally: Tally, history: History): string | undefined {
+  return HEADLINES[tally.topic]?.(count, tally, history);
+}
+
 /** Maximum number of causes in a sentence. */
 const MAX_CAUSES = 4;
 

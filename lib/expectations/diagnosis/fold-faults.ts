@@ -1,4 +1,5 @@
 import type { EventOf, RunEvent } from "../../model/events/events.ts";
+import { type ControlFault, foldControlFaults } from "../../model/evidence/folds/control-faults.ts";
 import { foldFaults, isFaultEvent } from "../../model/evidence/folds/faults.ts";
 import { connectedGroups } from "../../model/evidence/folds/peering.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
@@ -20,6 +21,34 @@ const FAULT_STEPS = {
 
 /** Builds the history of each fault. @param end the time until which a fault lasts if it never healed */
 export function foldFaultHistories(events: readonly RunEvent[], plan: Plan, end: number): readonly FaultHistory[] {
+  const called = foldControlFaults(events).map((fault) => calledHistory(fault, plan, end));
+  return [...plannedHistories(events, plan, end), ...called];
+}
+
+function calledHistory(fault: ControlFault, plan: Plan, end: number): FaultHistory {
+  const { kind, targets, links, call, undone, recoveredAt } = fault;
+  const steps = [
+    { t: call.t, text: `started with control.${call.call}, called by ${call.by}` },
+    ...(undone ? [{ t: undone.t, text: FAULT_STEPS["fault.ended"] }] : []),
+    ...(recoveredAt === null ? [] : [{ t: recoveredAt, text: FAULT_STEPS["fault.healed"] }]),
+  ];
+  const over = recoveredAt ?? Math.max(call.t, end);
+  return {
+    name: fault.fault,
+    by: call.by,
+    kind,
+    target: targets.join(", "),
+    targets,
+    intended: call.t,
+    state: recoveredAt === null ? "started" : "healed",
+    seen: `${call.by} called control.${call.call}`,
+    inForce: { from: call.t, to: over },
+    harm: { ...harmOf(kind, targets, [[], links], plan), until: undone?.t ?? over },
+    steps,
+  };
+}
+
+function plannedHistories(events: readonly RunEvent[], plan: Plan, end: number): readonly FaultHistory[] {
   const byFault = Map.groupBy(events.filter(isFaultEvent), ({ fault }) => fault);
   const changes = events.filter((event) => event.type === "links.set");
   return foldFaults(events).map(({ fault: name, kind, target, intended, state, seen, startedAt, healedAt }) => {

@@ -159,6 +159,8 @@ export interface BlobHistory extends Scheduled {
 
 export interface FaultHistory {
   readonly name: string;
+  /** The caller of `cluster.control`. Absent for a fault that was planned and verified. */
+  readonly by?: string;
   readonly kind: string;
   readonly target: string;
   /** The nodes that it hit; empty if it never started. */

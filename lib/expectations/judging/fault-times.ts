@@ -1,3 +1,5 @@
+import { endsProcess } from "../../model/evidence/folds/control-faults.ts";
+import type { IntervalOf } from "../../model/evidence/folds/intervals.ts";
 import type { Start } from "../../model/evidence/folds/start.ts";
 import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import type { Span } from "../../model/evidence/span.ts";
@@ -8,13 +10,15 @@ import { hitsServices } from "../../workloads/faults/members.ts";
 
 /** Returns true if a fault of its process or disk may have made a node answer late, with an error or not at all. */
 export function mayFailRequests(timeline: Timeline, span: Span, node: string): boolean {
-  return timeline.hitting(span, node).some((one) => one.cause !== "fault" || !faultHas(one.kind, "sparesRequests"));
+  return timeline.hitting(span, node).some((one) => !("kind" in one) || !faultHas(one.kind, "sparesRequests"));
+}
+
+interface FaultTime extends Span {
+  readonly stopsAll: boolean;
 }
 
 /** Returns the period from the start of each planned fault until the network recovered from it. */
-export function faultTimes(
-  evidence: Pick<Evidence, "events" | "plan">,
-): readonly (Span & { readonly stopsAll: boolean })[] {
+export function faultTimes(evidence: Pick<Evidence, "events" | "plan">): readonly FaultTime[] {
   const { nodes } = evidence.plan.topology;
   return new Timeline(evidence)
     .of("fault")
@@ -24,6 +28,27 @@ export function faultTimes(
       to,
       stopsAll: kindNamed(kind)?.takesDown === "stopped" && targets?.length === nodes.length,
     }));
+}
+
+/** Returns the faults of nodes that control calls have caused. Each lasts until its nodes have recovered. */
+export function calledFaults(evidence: Pick<Evidence, "events" | "plan">): readonly IntervalOf<"control">[] {
+  return new Timeline(evidence)
+    .of("control")
+    .filter((fault) => !hitsServices(fault, evidence.plan.topology.nodes))
+    .map((fault) => ({ ...fault, to: fault.recoveredAt ?? fault.to }));
+}
+
+function calledTimes(evidence: Evidence): readonly FaultTime[] {
+  const faults = calledFaults(evidence);
+  const stops = faults.filter(endsProcess);
+  // Each call stops one node, so an outage of all begins with the last of several calls.
+  const outages = stops.flatMap(({ from, fromSeq }) => {
+    const down = stops.filter((one) => one.fromSeq <= fromSeq && fromSeq < one.toSeq);
+    if (new Set(down.flatMap(({ targets }) => targets)).size < evidence.plan.topology.nodes.length) return [];
+    return { from, to: Math.min(...down.map(({ to }) => to)), stopsAll: true };
+  });
+  // The network must go on without a node that a call has stopped for good.
+  return [...faults.map(({ from, to }) => ({ from, to: to < Infinity ? to : from, stopsAll: false })), ...outages];
 }
 
 /** After a fault, lost transactions and blobs need this many blocks to be sent again and included. */
@@ -50,7 +75,7 @@ export function outsideOutages<Send extends Start>(
   wasTaken: (send: Send) => boolean,
 ): Sends<Send> {
   const { plan } = evidence;
-  const faults = faultTimes(evidence);
+  const faults = [...faultTimes(evidence), ...calledTimes(evidence)];
   const outages = faults.filter(({ stopsAll }) => stopsAll);
   // A send may still be under way a slot after it was due.
   const isInOutage = ({ intended }: Send) =>

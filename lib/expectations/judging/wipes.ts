@@ -1,4 +1,5 @@
 import type { RunEvent } from "../../model/events/events.ts";
+import { foldIntervals, withCause } from "../../model/evidence/folds/intervals.ts";
 import type { Span } from "../../model/evidence/span.ts";
 import { faultHas, kindNamed } from "../../workloads/faults/kinds.ts";
 
@@ -27,5 +28,10 @@ export function foldWipes(events: readonly RunEvent[]): readonly Wipe[] {
         }))
       : [],
   );
-  return [...wipes, ...restores];
+  const called = withCause(foldIntervals(events), "control")
+    .filter(({ kind }) => faultHas(kind, "erasesState"))
+    .flatMap(({ kind, targets, from, to }) =>
+      targets.map((node) => ({ node, isEmpty: kindNamed(kind)?.effect === "wiped", from, to })),
+    );
+  return [...wipes, ...called, ...restores];
 }

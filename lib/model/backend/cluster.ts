@@ -79,8 +79,8 @@ export interface NodeControl {
    */
   wipe(name: string, signal?: AbortSignal): Promise<void>;
   /**
-   * Replaces the conditions of all links; unlisted links return to normal. Resolves once every running, unpaused node
-   * has applied them. Nodes that start, restart, join or resume later apply them immediately.
+   * Replaces the conditions that earlier calls have set; those of planned faults stay. Resolves once every running,
+   * unpaused node has applied them. Nodes that start, restart, join or resume later apply them immediately.
    */
   setLinks(conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void>;
   /** Offsets a node's clock: positive is ahead, negative is behind, and 0 resets it. The offset survives restarts. */

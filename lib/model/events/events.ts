@@ -28,6 +28,11 @@ const programBuild = v.object({
 /** A named program, its version, and the checksum of its file or image. A simulation has no checksum. */
 export type ProgramBuild = v.InferOutput<typeof programBuild>;
 
+const diskCondition = v.picklist(["sound", "full", "volatile"]);
+const linkConditions = v.array(
+  v.object({ from: id, to: id, delayMs: ms, jitterMs: ms, loss: v.number(), bandwidthKbit: v.optional(v.number()) }),
+);
+
 /** A message on a channel: an inscription, or a blob's reference. */
 const channelMessage = v.object({ channel: id, id, blob: v.nullable(id) });
 
@@ -127,7 +132,7 @@ export const EVENT_SCHEMAS = {
   /** A control call set the node's clock ahead, or behind when negative; 0 corrects it. */
   "node.clock": v.object({ node: id, offsetMs: v.number() }),
   /** A control call set the condition of the node's disk. A `volatile` disk loses new writes when the node exits. */
-  "node.disk": v.object({ node: id, condition: v.picklist(["sound", "full", "volatile"]) }),
+  "node.disk": v.object({ node: id, condition: diskCondition }),
   /** A service's process started. The fields are those of `node.started`. */
   "service.started": v.object({
     service: id,
@@ -152,18 +157,33 @@ export const EVENT_SCHEMAS = {
   /** A control call paused or resumed the service. */
   "service.paused": v.object({ service: id, paused: v.boolean() }),
   /** A control call replaced the conditions of all links; those not listed are clear. */
-  "links.set": v.object({
-    conditions: v.array(
-      v.object({
-        from: id,
-        to: id,
-        delayMs: ms,
-        jitterMs: ms,
-        loss: v.number(),
-        bandwidthKbit: v.optional(v.number()),
-      }),
-    ),
+  "links.set": v.object({ conditions: linkConditions }),
+  /** A call of `cluster.control` begins, outside any planned fault. The optional fields are its arguments. */
+  "control.called": v.object({
+    /** The name of a workload or an expectation, `steps`, or `library`. */
+    by: v.string(),
+    /** Set if the call is the work of a step, such as `node.stop()`. */
+    inStep: v.optional(v.literal(true)),
+    call: v.picklist([
+      "restart",
+      "stop",
+      "start",
+      "kill",
+      "pause",
+      "resume",
+      "wipe",
+      "setLinks",
+      "setClockOffset",
+      "setDisk",
+      "release",
+    ]),
+    node: v.optional(id),
+    conditions: v.optional(linkConditions),
+    offsetMs: v.optional(v.number()),
+    condition: v.optional(diskCondition),
   }),
+  /** A call was refused or failed. `call` is the `seq` of its `control.called`. */
+  "control.failed": v.object({ call: int, node: v.optional(id) }),
   ...USAGE_EVENTS,
   /**
    * Metrics that a node pushed, or that were scraped from `/metrics` for thresholds. Each value is the sum of the
@@ -259,6 +279,8 @@ export const EVENT_SCHEMAS = {
     program: v.optional(v.string()),
     /** The first fault of this round. Set if the upgrade repeats endlessly, so that a whole round may be skipped. */
     round: v.optional(v.string()),
+    /** Set if a step injects the fault. */
+    inStep: v.optional(v.literal(true)),
   }),
   /** The fault was not started, because of its cooldown, the quorum or the judged window. */
   "fault.skipped": v.object({ fault: v.string(), why: v.string() }),

@@ -31,6 +31,7 @@ const details: v.GenericSchema<readonly Detail[]> = v.array(
     v.object({ kind: v.picklist(["result", "samples"]), text: v.string(), figure: v.string(), said: v.string() }),
   ]),
 );
+const causes: v.GenericSchema<readonly string[]> = v.array(v.string());
 const judgement = {
   outcome: v.picklist(["passed", "failed", "inconclusive"]),
   summary: v.string(),
@@ -39,6 +40,7 @@ const judgement = {
   limits: figures,
   findings: v.array(v.string()),
   details: v.optional(details),
+  causes: v.optional(causes),
   notJudged: v.optional(v.literal(true)),
   cases: v.optional(v.record(v.string(), int)),
   violations: v.optional(findings),

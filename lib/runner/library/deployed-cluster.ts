@@ -15,6 +15,7 @@ import { shown } from "../../plan/shown.ts";
 import { slownessMs } from "../../workloads/faults/slowness.ts";
 import type { StepsFunction } from "../../workloads/steps/steps.ts";
 import type { RunReport } from "../record/run-report.ts";
+import { withRecordedControl } from "../recorded-control.ts";
 import type { Network, Run } from "../run.ts";
 import { HeldTime } from "./held-time.ts";
 import { LibrarySteps } from "./library-steps.ts";
@@ -184,7 +185,7 @@ export function deployedCluster(run: Run, network: Network, { close, closed, war
     },
     node: (name) => lent(cluster.node(name)),
     service: (name) => cluster.service(name),
-    control: whileOpen(cluster.control, checkOpen, named),
+    control: whileOpen(withRecordedControl(run, cluster, { by: "library" }).control, checkOpen, named),
     feed,
     wallets,
     get namedWallets() {

@@ -5,6 +5,7 @@ import { tallyText } from "../../expectations/diagnosis/culprit-text.ts";
 import { talliesOf } from "../../expectations/diagnosis/culprits.ts";
 import { foldHistory } from "../../expectations/diagnosis/fold-history.ts";
 import type { History } from "../../expectations/diagnosis/history.ts";
+import { mainCauseText } from "../../expectations/diagnosis/main-cause.ts";
 import { versionTexts } from "../../expectations/diagnosis/versions.ts";
 import { cutOff, cutShort } from "../../expectations/judging/cut-short.ts";
 import { knownFaultsFor, withAbsentFaults } from "../../expectations/judging/known-faults.ts";
@@ -16,6 +17,7 @@ import { Excuses } from "../../model/evidence/judgement/excuses.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { Evidence, Expectation } from "../../model/expectation.ts";
 import { lotteryOf } from "../../model/node/node-kind.ts";
+import type { Plan } from "../../model/plan.ts";
 import { standingOf } from "../../model/standing.ts";
 import { isExpectationThat } from "../../model/traits.ts";
 import { type Judgement, type Verdict, worstVerdict } from "../../model/verdict.ts";
@@ -120,7 +122,9 @@ export function judgeAll(
     judgements.set(name, undefined);
     const evidence = { ...recorded, knownFaults: knownFaultsFor(recorded, name), judgementOf };
     const bare = judgeOne(found.expectation, found.custom ? copyOfEvidence(evidence) : evidence);
-    const judged = found.custom ? bare : withCulprits(bare, found.kind, () => (history ??= foldHistory(recorded)));
+    const judged = found.custom
+      ? bare
+      : withCulprits(bare, found.kind, recorded.plan, () => (history ??= foldHistory(recorded)));
     const weighed = unlessBlind(excuses.weigh(judged, found.dependsOnPace), recorded.events, name);
     // Ending the run early can't have caused such a failure.
     const isProof = weighed.outcome === "failed" && !weighed.violations && !found.dependsOnPace;
@@ -146,10 +150,12 @@ export function judgeAll(
 }
 
 /** Puts the counted causes before the findings of a judgement that didn't pass. */
-function withCulprits(judgement: Judgement, kind: string, history: () => History): Judgement {
+function withCulprits(judgement: Judgement, kind: string, plan: Plan, history: () => History): Judgement {
   if (judgement.outcome === "passed") return judgement;
-  const culprits = talliesOf({ ...judgement, kind }, history).flatMap((tally) => tallyText(tally, history()));
-  return withFirst(judgement, "cause", culprits);
+  const tallies = talliesOf({ ...judgement, kind }, history);
+  const culprits = tallies.flatMap((tally) => tallyText(tally, history()));
+  const causes = [...new Set(tallies.flatMap((tally) => mainCauseText(tally, history(), plan) ?? []))];
+  return withFirst(causes.length > 0 ? { ...judgement, causes } : judgement, "cause", culprits);
 }
 
 /** Copies the evidence for custom code, which may sort and change it without affecting other judgements. */

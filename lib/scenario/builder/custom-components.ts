@@ -5,12 +5,12 @@ import { isNot, type Read, readJsonObject, readName, refusal } from "../../plan/
 import { asText, shown } from "../../plan/shown.ts";
 import { isTask, withoutSecrets } from "../../plan/task.ts";
 import { CUSTOM_CAPABILITIES, type CustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
-import type { CustomExpectation, CustomWorkload } from "../../plan/written.ts";
+import type { CustomExpectation, WrittenWorkload } from "../../plan/written.ts";
 import type { Draft } from "./draft.ts";
 import type { Site } from "./part.ts";
 
 /** Adds a custom workload with its expectations. */
-export function addWorkload(draft: Draft, workload: CustomWorkload, at: Site): void {
+export function addWorkload(draft: Draft, workload: WrittenWorkload, at: Site): void {
   if (typeof workload?.start !== "function") {
     const message = `withWorkload: ${shown(workload)} is not a workload`;
     return draft.part("workloads", at).refuse(message, "A workload has a name and start(ctx).");
@@ -24,7 +24,7 @@ export function addWorkload(draft: Draft, workload: CustomWorkload, at: Site): v
 }
 
 /** Reads the expectations that a custom workload brings with it. */
-function readBrought(workload: CustomWorkload): Read<readonly CustomExpectation[]> {
+function readBrought(workload: WrittenWorkload): Read<readonly CustomExpectation[]> {
   const call = `withWorkload(${shown(workload.name)}) expectations`;
   const hint = "Write expectations: () => [...].";
   if (workload.expectations === undefined || workload.expectations === null) return { value: [] };
@@ -85,7 +85,7 @@ const CALLS = { workloads: "withWorkload", expectations: "withExpectation" } as 
 function addComponent(
   draft: Draft,
   list: keyof typeof CALLS,
-  given: CustomWorkload | CustomExpectation,
+  given: WrittenWorkload | CustomExpectation,
   at: Site,
 ): boolean {
   const part = draft.part(`${list}.${asText(given.name)}`, at);

@@ -10,12 +10,12 @@ import type { CustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
 import {
   type CustomExpectation,
   type Customs,
-  type CustomWorkload,
   RefusedPlan,
   refusedPlan,
   type WrittenComponent,
   type WrittenDocument,
   type WrittenPlan,
+  type WrittenWorkload,
   writtenPlan,
 } from "../../plan/written.ts";
 import { CallLog, Part, type Site } from "./part.ts";
@@ -38,7 +38,7 @@ export interface DraftComponent extends WrittenComponent {
 /** The state that all builders of a scenario share. A refused value leaves the document unchanged. */
 export class Draft {
   readonly document: DraftDocument;
-  readonly customWorkloads = new Map<string, CustomWorkload>();
+  readonly customWorkloads = new Map<string, WrittenWorkload>();
   readonly customExpectations = new Map<string, CustomExpectation>();
   readonly customTasks = new Map<string, Task>();
   readonly customServices = new Map<string, ServiceCode>();

@@ -7,13 +7,14 @@ import { readWhole } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
 import { readSnapshotPath } from "../../plan/snapshot.ts";
 import type { CustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
-import type { CustomWorkload, WrittenPlan } from "../../plan/written.ts";
+import type { WrittenPlan } from "../../plan/written.ts";
 import { refusalOf } from "../../plan/written.ts";
 import { chaos } from "../../workloads/faults/chaos.ts";
 import type { FaultMethod } from "../../workloads/faults/kinds.ts";
 import { testPeer } from "../../workloads/peer/test-peer.ts";
 import type { StepsFunction } from "../../workloads/steps/steps.ts";
 import type { StepWallet } from "../../workloads/steps/wallets/wallet.ts";
+import type { CustomWorkload } from "../../workloads/steps/workload-faults.ts";
 import { dataAvailability } from "../../workloads/traffic/data-availability/data-availability.ts";
 import { inscriptions } from "../../workloads/traffic/inscriptions/inscriptions.ts";
 import { oddRequests } from "../../workloads/traffic/odd-requests/odd-requests.ts";
@@ -306,8 +307,8 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
   }
 
   /**
-   * Prepares the network for the faults of links, clocks and disks that your steps inject. `plan` refuses a fault that
-   * the backend or the nodes don't support.
+   * Prepares the network for the faults of links, clocks and disks that your steps or workloads inject. `plan`
+   * refuses a fault that the backend or the nodes don't support.
    * @example .allowFaults("partition", "delay")
    */
   allowFaults(...faults: readonly FaultMethod[]): this {

@@ -295,8 +295,9 @@ function symptomTrace(
   const warnings = warningsOf(node);
   const { near, looping, earlier } = tellingWarnings(warnings, atMs);
   const warning = near ?? looping ?? earlier;
+  // Control calls stay out of a bug's name, so that stored names keep matching.
   const fault = history.faults.findLast(
-    ({ targets, inForce }) => inForce && inForce.from <= atMs && targets.includes(node),
+    ({ by, targets, inForce }) => by === undefined && inForce && inForce.from <= atMs && targets.includes(node),
   );
   const what = fork || (ofNode && ASTRAY.includes(ofNode.cause)) ? "a node goes astray" : bug;
   const nameWith = (logged: string | undefined) => {

@@ -5,7 +5,6 @@ import type { BodyOf } from "../../model/control-calls.ts";
 import { foldFaults } from "../../model/evidence/folds/faults.ts";
 import { names } from "../../model/evidence/text.ts";
 import { runsIn } from "../../model/traits.ts";
-import { linkFaultsOf } from "../faults/run/links.ts";
 import { type StepFaults, stepFaults } from "../steps/faults.ts";
 import type { StepTools } from "../steps/tools.ts";
 import { type Members, refusal } from "./members.ts";
@@ -74,7 +73,7 @@ export class Links {
     if (conditions.length === 0 && !this.#isSetByAttach) return;
     this.#isSetByAttach = conditions.length > 0;
     const title = `${conditions.length > 0 ? "impair" : "heal"} links for an attached run`;
-    await this.#tools.step({ title, nodes: [] }, () => linkFaultsOf(ctx.cluster).impose(ctx, this, conditions));
+    await this.#tools.step({ title, nodes: [] }, () => this.#tools.control.setLinks(conditions, ctx.signal));
   }
 
   /** Returns true if cuts separate a node or service from all its running peers. */

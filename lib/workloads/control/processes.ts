@@ -38,7 +38,7 @@ export class Processes {
       // A heal must not wait for this node.
       leftDown.add(name);
       this.#members.paused.add(name);
-      await ctx.cluster.control.pause(name, ctx.signal);
+      await this.#tools.control.pause(name, ctx.signal);
       await this.#until(`${name} to be frozen`, async () =>
         doneIf((await ctx.cluster.observe(name)).paused, "its process still runs"),
       );
@@ -49,7 +49,7 @@ export class Processes {
     const { ctx, leftDown } = this.#tools;
     this.#members.require("resume", name, "paused");
     await this.#tools.step({ title: `resume ${name}`, nodes: [name] }, async () => {
-      await ctx.cluster.control.resume(name, ctx.signal);
+      await this.#tools.control.resume(name, ctx.signal);
       leftDown.delete(name);
       this.#members.paused.delete(name);
       await this.#until(`${name} to answer`, () => orNotYet(ctx.signal, () => this.#answers(name)));
@@ -58,8 +58,7 @@ export class Processes {
 
   /** Forwards an attached run's action to the backend, and returns as soon as the backend has performed it. */
   async act(name: string, { act }: BodyOf<"act">): Promise<void> {
-    const { ctx, leftDown } = this.#tools;
-    const { control } = ctx.cluster;
+    const { control, ctx, leftDown } = this.#tools;
     const members = this.#members;
     members.stateOf(name);
     if (typeof act === "object") {

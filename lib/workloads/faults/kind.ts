@@ -114,6 +114,8 @@ export interface FaultKind<Options = unknown> {
   readonly traits: readonly FaultTrait[];
   /** Returns an instruction for injecting the fault by hand, such as `freeze validator-1`. */
   words(whom: string): string;
+  /** Says what the run does, such as `pausing validator-1`. */
+  doing(whom: string): string;
   /** Capabilities that backend and node kind must have. */
   readonly needs: readonly Capability[];
   /** Whether the fault stops or freezes its targets. If it does, the remaining nodes must keep a quorum. */

@@ -53,12 +53,19 @@ export type StepFaults = {
     : Inject<FaultInputs[Method] & (Method extends "join" ? Pick<StartOptions, "peers"> : unknown)>;
 };
 
-export function stepFaults(tools: StepTools): StepFaults {
+/** A workload that injects faults without steps. */
+interface Owner {
+  readonly name: string;
+  /** Gets each fault as it begins. */
+  readonly runs: FaultRun[];
+}
+
+export function stepFaults(tools: StepTools, owner?: Owner): StepFaults {
   let count = 0;
   const method =
     (kind: FaultName) =>
     (written: object = {}, meanwhile?: () => Promise<unknown>) => {
-      const id = `${STEPS} ${++count}`;
+      const id = `${owner?.name ?? STEPS} ${++count}`;
       const options = readFault(tools, kind, written);
       const faults = drawFaults(tools, id, options);
       // Without `for`, only the steps decide how long the fault lasts.
@@ -71,7 +78,7 @@ export function stepFaults(tools: StepTools): StepFaults {
         for (const [i, fault] of faults.entries()) {
           if (i > 0 && "pauseMs" in options) await tools.ctx.clock.sleep(options.pauseMs, tools.ctx.signal);
           if (kindOf(fault).joins) admit(tools, fault.targets, written);
-          await inject(tools, fault, meanwhile && { run: meanwhile, isOpen });
+          await inject(tools, fault, meanwhile && { run: meanwhile, isOpen }, owner);
         }
       });
     };
@@ -150,7 +157,12 @@ function admit(tools: StepTools, targets: readonly string[], options: Pick<Start
   }
 }
 
-async function inject(tools: StepTools, drawn: PlannedFault, meanwhile: Meanwhile | undefined): Promise<void> {
+async function inject(
+  tools: StepTools,
+  drawn: PlannedFault,
+  meanwhile: Meanwhile | undefined,
+  owner?: Owner,
+): Promise<void> {
   const { ctx, leftDown } = tools;
   const planned = drawn.targets.length > 0 ? drawn : { ...drawn, targets: [await leader(tools, drawn)] };
   const { fault, kind, options, targets } = planned;
@@ -162,11 +174,19 @@ async function inject(tools: StepTools, drawn: PlannedFault, meanwhile: Meanwhil
   if (missing) throw wrongUse(`no link of this ${kind} has a running node at both ends`, "Start the nodes first.");
   const same = whyNoChange(planned, programsIn(ctx.cluster));
   if (same !== null) throw wrongUse(`faults.${kind}: ${same}`, "Choose other nodes or another program.");
-  ctx.events.emit("fault.planned", { fault, kind, target: targets.join(", "), at: ctx.clock.now() });
+  ctx.events.emit("fault.planned", {
+    fault,
+    kind,
+    target: targets.join(", "),
+    at: ctx.clock.now(),
+    ...(!owner && { inStep: true }),
+  });
   const act = kindOf(planned).act(options, targets, linkFaultsOf(ctx.cluster), planned.program);
   // A node that the steps have stopped can't recover.
   const affected: typeof act.affected = (now) => act.affected(now).filter((name) => !leftDown.has(name));
-  await new FaultRun(planned, { ...act, affected }, () => new Set(), meanwhile).run(ctx);
+  const run = new FaultRun(planned, { ...act, affected }, () => new Set(), meanwhile);
+  owner?.runs.push(run);
+  await run.run(ctx);
   const life = foldFaults(tools.recorded).find((one) => one.fault === fault);
   if (life?.state === "ineffective" && planned.program !== undefined) {
     throw new StepFailure({ nodes: [...targets], expected: `the nodes to run ${planned.program}`, seen: life.seen });

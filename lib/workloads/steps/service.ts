@@ -71,7 +71,7 @@ export function stepService(tools: StepTools, name: string): StepService {
   const end = (verb: "stop" | "kill") => () =>
     tools.step({ title: `${verb} ${name}`, nodes: [name] }, async () => {
       tools.leftDown.add(name);
-      await cluster.control[verb](name, signal);
+      await tools.control[verb](name, signal);
     });
   const made: StepService = {
     ...nodeRoutes(tools, name),
@@ -105,7 +105,7 @@ function begin(
   return tools.step({ title: `${verb} ${name}`, nodes: [name], withinMs }, async () => {
     if (args) cluster.starts?.choose(name, { args });
     tools.leftDown.delete(name);
-    await cluster.control[verb](name, signal);
+    await tools.control[verb](name, signal);
     const lacking = await untilReady(cluster.service(name), withinMs, clock, signal);
     if (lacking === null) return;
     const expected = `${name} to be ready within ${formatDuration(withinMs)} of its start`;
@@ -121,7 +121,7 @@ function stateVerbs(tools: StepTools, { name, state }: PlannedService): Pick<Ste
     throw wrongUse(`${name} declares no state to ${verb}`, 'Give the service a list such as state: ["data"].');
   };
   return {
-    wipe: () => step("wipe", () => cluster.control.wipe(name, signal)),
+    wipe: () => step("wipe", () => tools.control.wipe(name, signal)),
     save: () =>
       step("save", async () => {
         const folder = `${tools.folder}/states/${name}-${tools.recorded.length}`;

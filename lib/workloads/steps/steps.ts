@@ -74,6 +74,21 @@ export function toolsOf(steps: Steps): StepTools {
   return must(TOOLS.get(steps), "the tools of the steps");
 }
 
+/** Returns the tools whose steps a journal records. */
+export function stepTools(host: StepHost, journal: Journal, hasOwnWork = () => false): StepTools {
+  return {
+    ...host,
+    // The context has a getter that opens a shell, so it must not be copied.
+    ctx: Object.create(host.ctx, { signal: { value: journal.signal } }),
+    step: (about, work) => journal.step(about, work),
+    instant: (about, work) => journal.instant(about, work),
+    promiseCheck: () => journal.promiseCheck(),
+    report: (seen, deadline) => journal.report(seen, deadline),
+    branches: journal.branches,
+    hasOwnWork,
+  };
+}
+
 /** Runs steps on one network. After a failed step, it runs no more. */
 export class StepRunner {
   readonly #host: StepHost;
@@ -84,18 +99,8 @@ export class StepRunner {
 
   constructor(host: StepHost) {
     const journal = new Journal(host);
-    // The context has a getter that opens a shell, so it must not be copied.
-    const ctx: RunContext = Object.create(host.ctx, { signal: { value: journal.signal } });
-    const tools: StepTools = {
-      ...host,
-      ctx,
-      step: (about, work) => journal.step(about, work),
-      instant: (about, work) => journal.instant(about, work),
-      promiseCheck: () => journal.promiseCheck(),
-      report: (seen, deadline) => journal.report(seen, deadline),
-      branches: journal.branches,
-      hasOwnWork: () => this.#ownWork?.isUnderWay() ?? false,
-    };
+    const tools = stepTools(host, journal, () => this.#ownWork?.isUnderWay() ?? false);
+    const { ctx } = tools;
     const nodes = ctx.plan.topology.nodes.map(({ name }) => stepNode(tools, name));
     this.#host = host;
     this.#journal = journal;
@@ -128,7 +133,7 @@ export class StepRunner {
         tools.instant({ title: `record ${label}: ${valueText(value)}`, nodes: [] }, () => undefined);
       },
       byHand: byHand(tools, () => ({ ...this.#steps.wallets, ...this.#steps })),
-      ctx: journal.branches.lend(ctx),
+      ctx: journal.branches.lend(Object.create(ctx, { cluster: { value: host.lentCluster } })),
     };
     TOOLS.set(this.#steps, tools);
   }

@@ -1,4 +1,5 @@
 import type { Capability } from "../../model/backend/capability.ts";
+import type { Cluster, NodeControl } from "../../model/backend/cluster.ts";
 import type { EventData, RunEvent } from "../../model/events/events.ts";
 import type { BoundNodes } from "../../model/node/node-program.ts";
 import type { RunContext } from "../../model/run-context.ts";
@@ -53,7 +54,12 @@ export interface OwnWork {
 
 /** The services that a run lends to its steps. */
 export interface StepHost {
+  /** Its `cluster.control` records no calls, and so is for faults that record themselves. */
   readonly ctx: RunContext;
+  /** Acts on nodes and links as the work of a step. The run counts what these calls do as faults. */
+  readonly control: NodeControl;
+  /** The cluster for the user's own code, whose calls count as faults too. */
+  readonly lentCluster: Cluster;
   /** The nodes' kind, bound to their addresses. */
   readonly bound: BoundNodes;
   /** Absolute path of the run folder. */

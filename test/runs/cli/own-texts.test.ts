@@ -31,7 +31,7 @@ test("run, recheck, logs and task print texts from scenarios and nodes safely", 
     return stdout + stderr;
   };
   const ran = await told("forger.scenario.ts", "--deployer", "sim", "--reporter", "plain", "--reporter", "github");
-  assert.match(ran, /^ {2}x mine +a\\x1b\[31mred ::error::forged #\\x23\[error\]forged$/m);
+  assert.match(ran, /^ {2}x mine: a\\x1b\[31mred ::error::forged #\\x23\[error\]forged$/m);
   assert.match(ran, /^::error file=forger\.scenario\.ts,line=7,title=forger%3A mine failed::a\\x1b\[31mred%0A::error/m);
   await told("recheck", "latest");
   await told("list");

@@ -11,15 +11,18 @@ const PROGRAM = ["python3", join(import.meta.dirname, "on-terminal.py"), "100", 
 /** Simulates a scenario on a terminal of 100 x 35, and returns the lines that follow the live panel. */
 async function finalBlock(t: TestContext, cwd: string, ...flags: readonly string[]) {
   const args = ["it.scenario.ts", "--deployer", "sim", ...flags];
-  const { code, stdout } = await nomosRun(t, args, { cwd, program: PROGRAM, env: { TERM: "xterm" } });
+  const { code, stdout } = await nomosRun(t, args, { cwd, program: PROGRAM, env: { TERM: "xterm", CI: "" } });
   assert.ok(stdout.includes(SHOW_CURSOR), stdout);
   const text = stripVTControlCharacters(stdout.slice(stdout.lastIndexOf(SHOW_CURSOR))).replaceAll("\r", "");
-  return { code, text, lines: text.trimEnd().split("\n") };
+  return { code, text, lines: text.trimEnd().split("\n"), screen: linesLeftBy(stdout) };
 }
 
-function assertGlance({ text, lines }: { text: string; lines: readonly string[] }, most: number): void {
+function assertGlance({ text, lines, screen }: Awaited<ReturnType<typeof finalBlock>>, most: number): void {
   assert.ok(lines.length <= most, text);
-  for (const line of lines) assert.ok(line.length <= 100, line);
+  // The screen's last line is that of the next prompt, and the command itself takes one more.
+  assert.ok(screen.length < 35, screen.join("\n"));
+  for (const line of screen) assert.ok(line.length <= 100, line);
+  assert.doesNotMatch(screen.join("\n"), /warning|error |doesn't answer|\(transactions \d/);
   assert.doesNotMatch(text, /[a-z][A-Z]/);
   assert.doesNotMatch(text, /[0-9a-f]{13}/);
   for (const heading of ["blocks", "throughput", "p50 latency", "p95 latency", "p99 latency", "recovery time"]) {
@@ -109,7 +112,7 @@ describe("a live panel on a terminal", { concurrency: 2 }, () => {
 });
 
 describe("the verdict on a terminal of 100 x 35", { concurrency: 2 }, () => {
-  it("the verdict fills at most 20 lines after a chaos run that passed, and names each expectation", async (t) => {
+  it("a chaos run that passed fits the screen without a warning, and its verdict names each expectation", async (t) => {
     const cwd = scratch(t);
     copyFileSync(scenario("chaos"), join(cwd, "it.scenario.ts"));
     const block = await finalBlock(t, cwd, "--seed", "glance");
@@ -122,15 +125,15 @@ describe("the verdict on a terminal of 100 x 35", { concurrency: 2 }, () => {
     assert.equal(block.lines.at(-1), `  next    nomos-run report ${runId} --open`);
   });
 
-  it("the verdict fills at most 32 lines after a run with two failures, each of which begins with its broken limit", async (t) => {
+  it("a run with two failures fits the screen, and its verdict begins with their broken limits", async (t) => {
     const cwd = scratch(t);
     writeFileSync(join(cwd, "it.scenario.ts"), TWO_CAUSES);
     const block = await finalBlock(t, cwd, "--seed", "g");
     assert.equal(block.code, 1, block.text);
     assertGlance(block, 32);
-    assert.match(block.text, /^ {2}x transaction-inclusion +p95 latency was [\d.]+s, limit 6s$/m);
-    assert.match(block.text, /^ {2}transaction-inclusion: p95 latency was [\d.]+s, limit 6s\n {4}- \S/m);
-    assert.match(block.text, /^ {2}thresholds: p99 latency was [\d.]+s, limit 8s\n {4}- \S/m);
+    assert.match(block.text, /^\n {2}x transaction-inclusion: p95 latency was [\d.]+s, limit 6s\n {4}- \S/);
+    assert.equal(block.lines.filter((line) => line.startsWith("  + ")).length, 1, block.text);
+    assert.match(block.text, /^ {2}x thresholds: p99 latency was [\d.]+s, limit 8s\n {4}- \S/m);
     assert.match(block.lines.at(-2) ?? "", /^FAILED {2}red, [\d.]+s: transaction-inclusion and thresholds failed$/);
     assert.equal(block.lines.at(-1), `  next    nomos-run why ${readReport(latestRun(cwd)).runId}`);
   });
@@ -142,7 +145,7 @@ describe("the verdict on a terminal of 100 x 35", { concurrency: 2 }, () => {
     assert.equal(code, 1, text);
     assert.ok(lines.length <= 32, text);
     assert.doesNotMatch(text, /[0-9a-f]{13}/, "the drawn seed is short");
-    assert.match(text, /^ {2}x workload count +Expected values to be/m);
+    assert.match(text, /^ {2}x workload count failed: Expected values to be/m);
     // The last command works as it is printed, although the run isn't in the default folder.
     const [, , , run = ""] = (lines.at(-1) ?? "").trim().split(/ +/);
     const again = await nomosRun(t, ["recheck", run, "--verbose"], { cwd });

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { NodeControl } from "../../../lib/model/backend/cluster.ts";
-import type { CustomWorkload } from "../../../lib/plan/written.ts";
 import type { ChaosBuilder } from "../../../lib/scenario/builder/chaos.ts";
 import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { one } from "../../../lib/workloads/faults/targets.ts";
+import type { CustomWorkload } from "../../../lib/workloads/steps/workload-faults.ts";
 import { SLOW } from "../../support/marks.ts";
 import { simulate } from "../../support/simulate.ts";
 

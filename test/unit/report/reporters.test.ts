@@ -34,25 +34,24 @@ test("the plain reporter prints a line for each notable event, then the verdict"
     `[   0.000s] stand-in nodes; run run-1, seed s33d
 [   0.013s] reserve: done after 13ms
 [   1.500s] the judged window opens at slot 2, height 1
-[   2.700s] fault restart-0: restart validator-1, healed after 700ms
+[   2.000s] restarting validator-1 (restart-0)
 [   4.000s] validator-2 ended unexpectedly: SIGKILL, not by us
 [   5.000s] warning: the network is slow
 [   6.000s] error NR-RUN-STAGE in heal: stage heal failed (Look.)
 
-  + liveness            90 blocks in 100 slots, at least 70 were needed
-  x no-unexpected-exit  1 node ended although nobody asked it to
-
-  blocks
-  90
-
-  no-unexpected-exit: 1 node ended although nobody asked it to
+  x no-unexpected-exit: 1 node ended although nobody asked it to
     - validator-2, start 1: SIGKILL, not by us
     - more 0
     - more 1
     … 4 more: nomos-run why /tmp/runs/run-1-2
 
-  error NR-RUN-STAGE in heal: stage heal failed
+  x error NR-RUN-STAGE in heal: stage heal failed
     Look.
+
+  + 1 passed  liveness
+
+  blocks
+  90
 
   tested  embedded nodes
   folder  /tmp/runs/run-1-2
@@ -132,6 +131,7 @@ test("progress shows the current step and no time left, and a log has one line f
   const workloads = [{ kind: "steps", name: "steps", options: {}, custom: false }];
   const events = [
     event(0, "step.started", { step: 1, title: "restart validator-1", nodes: ["validator-1"] }),
+    event(0, "fault.planned", { fault: "restart-0", kind: "restart", target: "validator-1", at: 0, inStep: true }),
     ...story.filter(({ t }) => t >= 2_000 && t <= 2_700),
     event(2_700, "step.ended", { step: 1, outcome: "passed", ms: 2_700 }),
     event(2_700, "step.started", { step: 2, title: "wait for height 9", nodes: [], withinMs: 30_000 }),

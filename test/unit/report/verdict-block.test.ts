@@ -66,7 +66,7 @@ test("a failing verdict fits 32 rows whatever its texts, and names the command t
       const text = block({ name: "n".repeat(63), expectations, errors: count % 2 ? [error] : [] }, [], { columns });
       assert.ok(rowsOf(text, columns) <= 32, text);
       assert.doesNotMatch(text, /[0-9a-f]{13}/);
-      assert.match(text, /^ {2}failed-0: validator-0 lost block ab12ab12ab,/m);
+      assert.match(text, /^ {2}x failed-0: validator-0 lost block ab12ab12ab,/m);
       assert.match(text, /… \d+ more.*: nomos-run why run-1$/m);
       assert.match(text, /\nFAILED {2}n+.*\n(.*\n)* {2}next {4}nomos-run why run-1\n$/);
     }
@@ -88,6 +88,15 @@ test("the verdict shortens a long diff to its changed lines, and a long log to i
     log,
     /\nERROR {2}conformance, 90s: NR-RUN-NODE-DIED in ready\n {2}next +nomos-run explain NR-RUN-NODE-DIED\n$/,
   );
+});
+
+test("a failed run begins with its failure and its cause, and folds all passes into one line", () => {
+  const causes = ["pausing validator-1 split the star for 9s, and 3 transactions waited"];
+  const failed = judged("slow", { outcome: "failed", summary: "too slow", causes, findings: [`see ${HASH}`] });
+  const [, ...lines] = block({ expectations: [...many(40), failed] }).split("\n");
+  assert.deepEqual(lines.slice(0, 3), ["  x slow: too slow", `    - ${causes[0]}`, ""]);
+  assert.match(lines[3] ?? "", /^ {2}\+ 40 passed {2}passed-0, passed-1, .* …$/);
+  assert.equal(lines[4], "");
 });
 
 test("--verbose shows the raw figures, whole ids and every finding", () => {
@@ -117,10 +126,7 @@ test("the verdict shows a failed step first, with its node, what was expected, w
   const expectations = ["keep-up", "steps"].map((name) => judged(name, { outcome: "failed", summary: "it broke" }));
   const text = block({ expectations }, events);
   const expected = `
-  x keep-up  it broke
-  x steps    step 2 failed: wait for height 9
-
-  step 2 failed: wait for height 9
+  x step 2 failed: wait for height 9
     node       validator-1
     expected   height 9
     last seen  height 4, tip ab12ab12ab
@@ -130,7 +136,7 @@ test("the verdict shows a failed step first, with its node, what was expected, w
         |           ^
       3 | await net.stop();
 
-  keep-up: it broke
+  x keep-up: it broke
 `;
   assert.equal(text.slice(0, expected.length), expected);
 });
@@ -142,7 +148,10 @@ test("an inconclusive run names the machine's problems first, and a workload tha
     event(9_500, "workload.ended", { workload: "own", outcome: "cancelled", why: "it went on", figures: {} }),
   ];
   const text = block({ verdict: "inconclusive", expectations: many(1) }, events);
-  assert.match(text, /^ {2}\? workload own +was abandoned: it went on\n\n {2}the machine had problems\n {4}- .*clock/m);
+  assert.match(
+    text,
+    /^\n {2}\? the machine had problems\n {4}- .*clock(.*\n)+ {2}\? workload own was abandoned: it went on$/m,
+  );
 });
 
 test("the verdict gives figures names and units, and enough digits to tell a violated limit from the value", () => {

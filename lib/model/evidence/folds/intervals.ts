@@ -4,6 +4,7 @@ import { getOrMake } from "../../../core/get-or-make.ts";
 import type { EventOf, RunEvent } from "../../events/events.ts";
 import { GRACES, NOTICE_MS } from "../graces.ts";
 import type { Span } from "../span.ts";
+import { type ControlFault, ControlFaults } from "./control-faults.ts";
 
 /** Nodes are starved, and can miss their slots, when they wait for a processor for this percentage of the time. */
 export const STARVED_PERCENT = 50;
@@ -30,6 +31,8 @@ type Disturbance =
       /** The time from which the fault can do no more harm. Absent if it was never undone, or never healed. */
       readonly harmlessAt?: number | undefined;
     }
+  /** A fault that a control call caused lasts until it is undone. */
+  | ({ readonly cause: "control" } & ControlFault)
   /** The runner's machine stood still. */
   | { readonly cause: "stalled" }
   /** The nodes had too little CPU time. */
@@ -76,15 +79,17 @@ class IntervalReader {
   readonly #nodes = new Set<string>();
   readonly #ineffective = new Set<string>();
   readonly #undone = new Set<string>();
+  readonly #controlFaults = new ControlFaults();
   #read = 0;
 
   read(events: readonly RunEvent[]): readonly Interval[] {
     for (const event of events.slice(this.#read)) {
       if (isOfNode(event)) this.#takeOfNode(event);
       else this.#take(event);
+      this.#controlFaults.take(event);
     }
     this.#read = events.length;
-    return [...this.#closed, ...this.#open.values()];
+    return [...this.#closed, ...this.#open.values(), ...this.#controlFaults.all.map(controlInterval)];
   }
 
   #takeOfNode(event: NodeEvent): void {
@@ -183,6 +188,12 @@ class IntervalReader {
   #past({ t, seq }: RunEvent, ms: number, what: Disturbance): void {
     this.#closed.push({ ...what, from: t - ms, to: t, fromSeq: seq, toSeq: seq });
   }
+}
+
+function controlInterval(fault: ControlFault): Interval {
+  const { call, undone } = fault;
+  const { t: to = Infinity, seq: toSeq = Infinity } = undone ?? {};
+  return { cause: "control", ...fault, from: call.t, to, fromSeq: call.seq, toSeq };
 }
 
 const OF_NODES = [

@@ -3,6 +3,7 @@ import type { RunEvent } from "../../events/events.ts";
 import type { Evidence } from "../../expectation.ts";
 import { GRACES, NOTICE_MS } from "../graces.ts";
 import { joined, type Span, touch } from "../span.ts";
+import { holdsProcess } from "./control-faults.ts";
 import { foldIntervals, type Interval, type IntervalOf, neverStarted, withCause } from "./intervals.ts";
 import type { Window } from "./window.ts";
 
@@ -158,6 +159,10 @@ function staleTimes(one: Interval): StaleTime[] {
   switch (one.cause) {
     case "fault":
       return [{ from, to: (one.harmlessAt ?? Infinity) + GRACES.answers.ms, cause: one, nodes: one.targets }];
+    case "control":
+      // The intervals of the process say exactly when a stop or a pause hit the node.
+      if (holdsProcess(one)) return [];
+      return [{ from, to: Math.max(to, one.recoveredAt ?? to) + GRACES.answers.ms, cause: one, nodes: one.targets }];
     case "paused":
       return [{ from, to: answersAt, cause: one, nodes: [one.node] }];
     case "ending":

@@ -43,6 +43,7 @@ export const bandwidth: FaultKind<Options> = {
   effect: "bandwidth",
   traits: ["sparesRequests"],
   words: (whom) => `slow down the links of ${whom}`,
+  doing: (whom) => `limiting the bandwidth of ${whom}`,
   needs: ["link.bandwidth"],
   takesDown: false,
   links,

@@ -25,6 +25,7 @@ export const clockOffset: FaultKind<OptionsOf<typeof fields>> = {
   effect: "clock",
   traits: ["sparesRequests"],
   words: (whom) => `shift the clock of ${whom}`,
+  doing: (whom) => `shifting the clock of ${whom}`,
   needs: ["clock.offset"],
   takesDown: false,
   links: null,

@@ -38,6 +38,7 @@ export const delay: FaultKind<Options> = {
   effect: "delay",
   traits: ["sparesRequests"],
   words: (whom) => `delay the links of ${whom}`,
+  doing: (whom) => `delaying the links of ${whom}`,
   needs: ["link.delay"],
   takesDown: false,
   links,

@@ -12,6 +12,7 @@ export const diskFull: FaultKind<OptionsOf<typeof LASTING_FIELDS>> = {
   effect: "down",
   traits: ["fillsDisk"],
   words: (whom) => `fill the disk of ${whom}`,
+  doing: (whom) => `filling the disk of ${whom}`,
   needs: ["node.kill", "disk.full"],
   takesDown: "stopped",
   links: null,

@@ -34,6 +34,7 @@ export const flap: FaultKind<Options> = {
   effect: "cut",
   traits: ["endsByItself", "sparesRequests"],
   words: (whom) => `cut the links of ${whom} again and again`,
+  doing: (whom) => `flapping the links of ${whom}`,
   needs: ["link.partition"],
   takesDown: false,
   links,

@@ -23,6 +23,7 @@ export const join: FaultKind<OptionsOf<typeof fields>> = {
   effect: "joining",
   traits: [],
   words: (whom) => `start ${whom} for the first time`,
+  doing: (whom) => `letting ${whom} join`,
   needs: ["node.join"],
   takesDown: false,
   joins: true,

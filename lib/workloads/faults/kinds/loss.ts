@@ -36,6 +36,7 @@ export const loss: FaultKind<Options> = {
   effect: "loss",
   traits: ["sparesRequests"],
   words: (whom) => `drop packets on the links of ${whom}`,
+  doing: (whom) => `dropping packets of ${whom}`,
   needs: ["link.loss"],
   takesDown: false,
   links,

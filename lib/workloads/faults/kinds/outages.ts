@@ -17,6 +17,7 @@ function outage(how: "stop" | "kill"): FaultKind<OptionsOf<typeof LASTING_FIELDS
     effect: "down",
     traits: how === "kill" ? ["hitsProcesses", "kills"] : ["hitsProcesses"],
     words: (whom) => `${how} ${whom}`,
+    doing: (whom) => `${how === "kill" ? "killing" : "stopping"} ${whom}`,
     needs: [`node.${how}`],
     takesDown: "stopped",
     links: null,

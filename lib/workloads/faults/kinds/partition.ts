@@ -50,6 +50,7 @@ export const partition: FaultKind<Options> = {
   effect: "cut",
   traits: ["sparesRequests"],
   words: (whom) => `cut ${whom} off from the other nodes`,
+  doing: (whom) => `cutting off ${whom}`,
   needs: ["link.partition"],
   takesDown: false,
   links,

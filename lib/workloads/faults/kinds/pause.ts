@@ -8,6 +8,7 @@ export const pause: FaultKind<OptionsOf<typeof LASTING_FIELDS>> = {
   effect: "paused",
   traits: ["hitsProcesses", "freezes"],
   words: (whom) => `freeze ${whom}`,
+  doing: (whom) => `pausing ${whom}`,
   needs: ["node.pause"],
   takesDown: "frozen",
   links: null,

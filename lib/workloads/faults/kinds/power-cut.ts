@@ -24,6 +24,7 @@ export const powerCut: FaultKind<OptionsOf<typeof fields>> = {
   effect: "down",
   traits: ["erasesState"],
   words: (whom) => `cut the power of ${whom}`,
+  doing: (whom) => `cutting the power of ${whom}`,
   needs: ["node.kill", "disk.power-cut"],
   takesDown: "stopped",
   links: null,

@@ -74,6 +74,7 @@ function kindOf(change: Change): FaultKind<Options> {
     effect: "role",
     traits: ["asksProvider"],
     words: (whom) => `${change.verb} ${whom} as a Blend provider`,
+    doing: (whom) => `letting ${whom} ${change.verb} as a Blend provider`,
     needs: [],
     takesDown: false,
     links: null,

@@ -11,6 +11,7 @@ export const restart: FaultKind<OptionsOf<typeof fields>> = {
   effect: "down",
   traits: ["hitsProcesses", "restartsAtOnce"],
   words: (whom) => `restart ${whom}`,
+  doing: (whom) => `restarting ${whom}`,
   needs: ["node.restart"],
   takesDown: "stopped",
   links: null,

@@ -24,6 +24,7 @@ export const rollingRestart: FaultKind<OptionsOf<typeof fields>> = {
   effect: "down",
   traits: ["hitsProcesses"],
   words: (whom) => `restart ${whom}, one after the other`,
+  doing: (whom) => `restarting ${whom}`,
   needs: ["node.restart"],
   takesDown: "stopped",
   inTurn: () => true,

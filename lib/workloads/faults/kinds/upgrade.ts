@@ -48,6 +48,7 @@ export const upgrade: FaultKind<Options> = {
   effect: "down",
   traits: [],
   words: (whom) => `upgrade ${whom}`,
+  doing: (whom) => `upgrading ${whom}`,
   needs: ["node.restart"],
   takesDown: "stopped",
   links: null,

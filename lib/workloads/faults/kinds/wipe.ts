@@ -12,6 +12,7 @@ export const wipe: FaultKind<OptionsOf<typeof LASTING_FIELDS>> = {
   effect: "wiped",
   traits: ["hitsProcesses", "erasesState"],
   words: (whom) => `delete the state of ${whom}, and keep it down`,
+  doing: (whom) => `wiping ${whom}`,
   needs: ["node.stop", "disk.wipe"],
   takesDown: "stopped",
   links: null,

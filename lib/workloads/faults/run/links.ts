@@ -1,6 +1,6 @@
 import { getOrMake } from "../../../core/get-or-make.ts";
 import type { Look } from "../../../core/wait.ts";
-import { type Cluster, isLinked } from "../../../model/backend/cluster.ts";
+import { type Cluster, isLinked, type NodeControl } from "../../../model/backend/cluster.ts";
 import type { LinkCondition } from "../../../model/conditions.ts";
 import { counted } from "../../../model/evidence/text.ts";
 import type { RunContext } from "../../../model/run-context.ts";
@@ -67,11 +67,12 @@ export function linksInUse(cluster: Cluster, conditions: readonly LinkCondition[
   );
 }
 
-const byCluster = new WeakMap<Cluster, LinkFaults>();
+/** A network's cluster has many views, but those that inject faults share this function. */
+const byNetwork = new WeakMap<NodeControl["setLinks"], LinkFaults>();
 
 /** Returns the state of the links that all faults of a network share, whether chaos or a step injects them. */
 export function linkFaultsOf(cluster: Cluster): LinkFaults {
-  return getOrMake(byCluster, cluster, () => new LinkFaults());
+  return getOrMake(byNetwork, cluster.control.setLinks, () => new LinkFaults());
 }
 
 /** Combines the link conditions of all current faults and applies them to the network, one change at a time. */
@@ -82,12 +83,30 @@ export class LinkFaults {
 
   impose(ctx: RunContext, fault: object, conditions: readonly LinkCondition[]): Promise<void> {
     this.#faults.set(fault, conditions);
-    return this.#apply(ctx);
+    return this.#apply(ctx.cluster.control, ctx.signal);
   }
 
   lift(ctx: Pick<RunContext, "cluster" | "signal">, fault: object): Promise<void> {
     this.#faults.delete(fault);
-    return this.#apply(ctx);
+    return this.#apply(ctx.cluster.control, ctx.signal);
+  }
+
+  /** Replaces the conditions that earlier control calls have set. Those of planned faults stay in force. */
+  async setByCall(control: NodeControl, conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void> {
+    const before = this.#faults.get(this) ?? [];
+    this.#faults.set(this, conditions);
+    try {
+      await this.#apply(control, signal);
+    } catch (thrown) {
+      // Otherwise refused conditions would make every later change fail too.
+      if (this.#faults.get(this) === conditions) this.#faults.set(this, before);
+      throw thrown;
+    }
+  }
+
+  /** Notes that all links are being cleared, so that the next change doesn't bring their conditions back. */
+  forget(): void {
+    this.#faults.clear();
   }
 
   /** Returns the combined conditions that were last applied. The array's identity changes only when they do. */
@@ -95,7 +114,7 @@ export class LinkFaults {
     return this.#inForce;
   }
 
-  #apply({ cluster: { control }, signal }: Pick<RunContext, "cluster" | "signal">): Promise<void> {
+  #apply(control: NodeControl, signal: AbortSignal | undefined): Promise<void> {
     const applied = this.#last.then(() => {
       this.#inForce = combined(this.#faults.values());
       return control.setLinks(this.#inForce, signal);

@@ -23,11 +23,11 @@ const ANSWER_MS = 60_000;
 const DIAL_TIMEOUT_MS = 6_000;
 
 export function lifecycle(tools: StepTools, name: string): Lifecycle {
-  const { cluster, signal } = tools.ctx;
+  const { signal } = tools.ctx;
   const end = (verb: "stop" | "kill") => () =>
     tools.step({ title: `${verb} ${name}`, nodes: [name] }, async () => {
       tools.leftDown.add(name);
-      await cluster.control[verb](name, signal);
+      await tools.control[verb](name, signal);
     });
   const begin =
     (verb: "start" | "restart") =>
@@ -36,7 +36,7 @@ export function lifecycle(tools: StepTools, name: string): Lifecycle {
       const settings = settingsWith(tools, verb, name, options);
       const withinMs = deadlineOf(options);
       return tools.step({ title: `${verb} ${name}${described(settings)}`, nodes: [name], withinMs }, async () => {
-        if (verb === "restart") await cluster.control.stop(name, signal);
+        if (verb === "restart") await tools.control.stop(name, signal);
         await start(tools, name, settings, withinMs);
       });
     };
@@ -87,7 +87,7 @@ function upgrade(tools: StepTools, name: string, to: unknown, options: StartOpti
   if (same !== null) throw wrongUse(`upgrade: ${same}`, "Name another program, or use start() or restart().");
   return tools.step({ title: `upgrade ${name} to ${program}`, nodes: [name], withinMs }, async () => {
     const { identity } = await cluster.observe(name);
-    if (cluster.node(name).state === "running") await cluster.control.stop(name, signal);
+    if (cluster.node(name).state === "running") await tools.control.stop(name, signal);
     await start(tools, name, settings, withinMs);
     const wrong = await until(tools, [name], withinMs, async () => {
       const look = await lookForProgram(tools.ctx, name, program, identity);

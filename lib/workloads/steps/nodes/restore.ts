@@ -49,7 +49,7 @@ export function restorable(tools: StepTools, name: string): Restorable {
 export async function whileStopped<T>(tools: StepTools, nodes: readonly string[], work: () => Promise<T>): Promise<T> {
   const { cluster, signal } = tools.ctx;
   const running = nodes.filter((name) => cluster.node(name).state === "running");
-  await Promise.all(running.map((name) => cluster.control.stop(name, signal)));
+  await Promise.all(running.map((name) => tools.control.stop(name, signal)));
   const result = await work();
   await Promise.all(running.map((name) => startAgain(tools, name)));
   return result;

@@ -1,0 +1,70 @@
+import * as v from "valibot";
+import type { Cluster, NodeControl } from "../model/backend/cluster.ts";
+import { EVENT_SCHEMAS, type EventData } from "../model/events/events.ts";
+import { linkFaultsOf } from "../workloads/faults/run/links.ts";
+import { overriding } from "./own-listeners.ts";
+import type { Run } from "./run.ts";
+
+type Call = EventData<"control.called">;
+type Caller = Pick<Call, "by" | "inStep">;
+
+/**
+ * Returns the cluster for code that acts on nodes without a planned fault. Each call of its `control` is recorded
+ * before it acts, so that the run knows the cause of an outage from its first sign.
+ */
+export function withRecordedControl({ recorder }: Pick<Run, "recorder">, cluster: Cluster, caller: Caller): Cluster {
+  const { control } = cluster;
+  const links = linkFaultsOf(cluster);
+  const recorded = async (
+    about: Omit<Call, keyof Caller>,
+    signal: AbortSignal | undefined,
+    act: () => Promise<void>,
+  ) => {
+    const { node } = about;
+    // A wrong argument is refused before it can get into the events, which would then be unreadable.
+    if (about.call !== "setLinks" && about.call !== "release") cluster.node(node as string);
+    const { issues: [issue] = [] } = v.safeParse(EVENT_SCHEMAS["control.called"], { ...caller, ...about });
+    if (issue) throw new TypeError(`control.${about.call}: ${v.getDotPath(issue)}: ${issue.message}`);
+    recorder.emit("control.called", { ...caller, ...about });
+    const call = recorder.events.findLast(({ type }) => type === "control.called")?.seq ?? 0;
+    try {
+      await act();
+    } catch (thrown) {
+      // An aborted call may still take effect.
+      if (!signal?.aborted) recorder.emit("control.failed", { call, ...(node !== undefined && { node }) });
+      throw thrown;
+    }
+  };
+  const onNode =
+    (call: "restart" | "stop" | "start" | "kill" | "pause" | "resume" | "wipe") =>
+    (node: string, signal?: AbortSignal) =>
+      recorded({ call, node }, signal, () => control[call](node, signal));
+  const { setDisk } = control;
+  const own: NodeControl = {
+    restart: onNode("restart"),
+    stop: onNode("stop"),
+    start: onNode("start"),
+    kill: onNode("kill"),
+    pause: onNode("pause"),
+    resume: onNode("resume"),
+    wipe: onNode("wipe"),
+    async setLinks(given, signal) {
+      const conditions = given.map((link) => ({ ...link }));
+      await recorded({ call: "setLinks", conditions }, signal, () => links.setByCall(control, conditions, signal));
+    },
+    setClockOffset: (node, offsetMs, signal) =>
+      recorded({ call: "setClockOffset", node, offsetMs }, signal, () =>
+        control.setClockOffset(node, offsetMs, signal),
+      ),
+    ...(setDisk && {
+      setDisk: (node, condition, signal) =>
+        recorded({ call: "setDisk", node, condition }, signal, () => setDisk(node, condition, signal)),
+    }),
+    release: (signal) =>
+      recorded({ call: "release" }, signal, () => {
+        links.forget();
+        return control.release(signal);
+      }),
+  };
+  return overriding(cluster, { control: own });
+}

@@ -1,0 +1,86 @@
+import { foldFaults } from "../../model/evidence/folds/faults.ts";
+import type { RunContext } from "../../model/run-context.ts";
+import type { Workload } from "../../model/workload.ts";
+import type { WrittenWorkload } from "../../plan/written.ts";
+import type { FaultRun } from "../faults/run/fault-run.ts";
+import { StepFailure } from "./failure.ts";
+import { type StepFaults, stepFaults } from "./faults.ts";
+import { Journal } from "./journal.ts";
+import { stepTools } from "./steps.ts";
+import type { StepHost } from "./tools.ts";
+
+/** The context of a custom workload's `start`. */
+export interface WorkloadContext extends RunContext {
+  /** The faults that steps have. Each method injects its fault, verifies it, ends it and waits for the recovery. */
+  readonly faults: StepFaults;
+}
+
+/** A custom workload. Its `options` are part of the plan, so `--set` can change them and `ctx.plan` has them. */
+export interface CustomWorkload extends Omit<WrittenWorkload, "start"> {
+  /**
+   * Does the workload's work, until it is done or `ctx.signal` aborts. If `start` throws, the run fails with that
+   * error.
+   */
+  start(ctx: WorkloadContext): Promise<void>;
+}
+
+/** Lends the faults of steps to a custom workload, and answers for their outcomes. */
+export class WorkloadWithFaults implements Workload {
+  readonly name: string;
+  readonly #workload: CustomWorkload;
+  readonly #hostFor: (ctx: RunContext) => StepHost;
+  readonly #runs: FaultRun[] = [];
+  #hasThrown = false;
+
+  /** @param hostFor returns the tools that work under the signal of a context */
+  constructor(workload: CustomWorkload, hostFor: (ctx: RunContext) => StepHost) {
+    this.name = workload.name;
+    this.#workload = workload;
+    this.#hostFor = hostFor;
+  }
+
+  async start(ctx: RunContext): Promise<void> {
+    const host = this.#hostFor(ctx);
+    const tools = { ...stepTools(host, new Journal(host)), ctx: host.ctx, step: withoutStep };
+    const faults = stepFaults(tools, { name: this.name, runs: this.#runs });
+    try {
+      await this.#workload.start(Object.assign(ctx, { faults }));
+    } catch (thrown) {
+      this.#hasThrown = thrown !== ctx.signal.reason;
+      throw thrown;
+    }
+  }
+
+  async settle(ctx: RunContext): Promise<void> {
+    const [, idle] = await Promise.all([this.#workload.settle?.(ctx), this.#complete(this.#hostFor(ctx))]);
+    if (idle) throw new Error(`the ${idle.kind} of ${idle.target} had no visible effect: ${idle.seen}`);
+  }
+
+  abandon(ctx: RunContext): void {
+    this.#workload.abandon?.(ctx);
+  }
+
+  /** Completes the faults that outlasted the drive. Returns a fault that had its full time, but showed no effect. */
+  async #complete({ ctx, recorded }: StepHost) {
+    if (this.#runs.length === 0) return undefined;
+    const lives = () =>
+      foldFaults(recorded).filter(({ fault }) => this.#runs.some((run) => run.planned.fault === fault));
+    const idle = lives().find(({ state }) => state === "ineffective");
+    await Promise.all(this.#runs.filter(({ isOpen }) => isOpen).map((run) => run.complete(ctx)));
+    const unhealed = lives().find(({ state }) => state === "unhealed");
+    if (unhealed && !this.#hasThrown) {
+      const why = `${unhealed.target} did not recover from the ${unhealed.kind}: ${unhealed.seen}`;
+      ctx.events.emit("workload.ended", { workload: this.name, outcome: "failed", why, figures: {} });
+    }
+    return idle;
+  }
+}
+
+async function withoutStep<T>(_about: unknown, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (thrown) {
+    // A workload's coded error would mean that the environment failed, but here the nodes did.
+    throw thrown instanceof StepFailure ? new Error(thrown.message, { cause: thrown }) : thrown;
+  }
+}

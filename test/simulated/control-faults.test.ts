@@ -1,0 +1,217 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { foldFaultHistories } from "../../lib/expectations/diagnosis/fold-faults.ts";
+import { mayFailRequests } from "../../lib/expectations/judging/fault-times.ts";
+import { foldWipes } from "../../lib/expectations/judging/wipes.ts";
+import { type CustomWorkload, scenario, type WorkloadContext } from "../../lib/index.ts";
+import type { NodeControl } from "../../lib/model/backend/cluster.ts";
+import { Timeline } from "../../lib/model/evidence/folds/timeline.ts";
+import { Narrator } from "../../lib/report/narrator.ts";
+import { SLOW } from "../support/marks.ts";
+import { type SimulatedRun, simulate } from "../support/simulate.ts";
+
+const [A, B, C] = ["validator-0", "validator-1", "validator-2"] as const;
+const CLEAR = { delayMs: 0, jitterMs: 0, loss: 0 };
+
+const network = () =>
+  scenario("calls")
+    .topologyWith((t) => t.networkFull().validators(3))
+    .enableNodeControl()
+    .withRunDuration("30s");
+
+const own = (start: CustomWorkload["start"]): CustomWorkload => ({ name: "own", start });
+const run = (builder: ReturnType<typeof network>) => simulate(builder.build(), { seed: "1" });
+
+function faultsIn({ events, plan }: SimulatedRun) {
+  return foldFaultHistories(events, plan, events.at(-1)?.t ?? 0);
+}
+
+/** Returns the lines that a terminal shows above its panel, without the first. */
+function linesOf({ events }: SimulatedRun): readonly string[] {
+  const narrator = new Narrator("nodes", "screen");
+  return events.flatMap((event) => narrator.line(event)?.text ?? []).slice(1);
+}
+
+type Calls = (control: NodeControl) => Promise<unknown>;
+const linksOfB = (effect: object) => (control: NodeControl) =>
+  control.setLinks([A, C].map((to) => ({ from: B, to, ...CLEAR, ...effect })));
+const start: Calls = (control) => control.start(B);
+const release: Calls = (control) => control.release();
+
+const CALLS: Readonly<Record<string, readonly [begin: Calls, end: Calls, line: string]>> = {
+  stop: [(control) => control.stop(B), start, `stopping ${B}`],
+  kill: [(control) => control.kill(B), start, `killing ${B}`],
+  restart: [(control) => control.restart(B), release, `restarting ${B}`],
+  pause: [(control) => control.pause(B), (control) => control.resume(B), `pausing ${B}`],
+  partition: [linksOfB({ loss: 1 }), release, `cutting off ${B}`],
+  loss: [linksOfB({ loss: 0.3 }), (control) => control.setLinks([]), `dropping packets of ${B}`],
+  delay: [linksOfB({ delayMs: 200 }), release, `delaying the links of ${B}`],
+  "clock-offset": [(control) => control.setClockOffset(B, -3_000), release, `shifting the clock of ${B}`],
+  "power-cut": [
+    (control) => Promise.resolve(control.setDisk?.(B, "volatile")).then(() => control.kill(B)),
+    (control) => control.release().then(() => control.start(B)),
+    `cutting the power of ${B}`,
+  ],
+};
+
+const calling = (begin: Calls, end: Calls) =>
+  own(async ({ clock, cluster, signal }) => {
+    await clock.sleep(4_000, signal);
+    await begin(cluster.control);
+    await clock.sleep(6_000, signal);
+    await end(cluster.control);
+  });
+
+for (const [kind, [begin, end, line]] of Object.entries(CALLS)) {
+  test(`a workload's control call is a fault in the history, and one line in the terminal: ${kind}`, async () => {
+    const ran = await run(network().allowFaults("powerCut").withWorkload(calling(begin, end)));
+    assert.equal(ran.report.verdict, "passed", ran.report.why);
+    const faults = faultsIn(ran);
+    assert.deepEqual(
+      faults.map(({ name, by, kind, targets, state }) => ({ name, by, kind, targets, state })),
+      [{ name: "control call 1", by: "own", kind, targets: [B], state: "healed" }],
+    );
+    const lastedMs = (faults[0]?.harm.until ?? 0) - (faults[0]?.intended ?? 0);
+    assert.equal(Math.round(lastedMs / 6_000), kind === "restart" ? 0 : 1, String(lastedMs));
+    assert.deepEqual(linesOf(ran), [`${line} (called by own)`]);
+  });
+}
+
+test("a cut by a control call excuses stale state of its node at that time, and nothing else", async () => {
+  const ran = await run(network().withWorkload(calling(linksOfB({ loss: 1 }), release)));
+  const timeline = new Timeline(ran);
+  const from = faultsIn(ran)[0]?.intended ?? 0;
+  const after = (ms: number) => ({ from: from + ms, to: from + ms });
+  assert.ok(timeline.explains("stale-state", after(3_000), B));
+  assert.ok(!timeline.explains("stale-state", after(3_000), A));
+  for (const ms of [-1_000, 30_000]) assert.ok(!timeline.explains("stale-state", after(ms), B));
+  assert.ok(!mayFailRequests(timeline, after(3_000), B));
+});
+
+test("a wipe by a control call excuses the final blocks that the node has lost", async () => {
+  const wiping = own(async ({ clock, cluster: { control }, signal }) => {
+    await clock.sleep(40_000, signal);
+    for (const call of ["stop", "wipe", "start"] as const) await control[call](B);
+  });
+  const ran = await run(network().withWorkload(wiping).withRunDuration("60s"));
+  assert.equal(ran.report.verdict, "passed", ran.report.why);
+  assert.deepEqual(
+    foldWipes(ran.events).map(({ node, isEmpty }) => ({ node, isEmpty })),
+    [{ node: B, isEmpty: true }],
+  );
+});
+
+test("a call that is refused is no fault, and leaves the links as they were", async () => {
+  const refused = own(async ({ cluster: { control } }) => {
+    await assert.rejects(control.wipe(B), { code: "NR-NODE-STATE" });
+    await assert.rejects(control.stop("nobody"), { code: "NR-NODE-UNKNOWN" });
+    await assert.rejects(control.setLinks([{ from: A, to: B }] as never), /control\.setLinks: conditions\.0\.delayMs/);
+    await linksOfB({ delayMs: 50 })(control);
+    await assert.rejects(control.setLinks([{ from: A, to: "nobody", ...CLEAR, loss: 1 }]));
+  });
+  const ran = await run(network().withWorkload(refused));
+  assert.equal(ran.report.verdict, "passed", ran.report.why);
+  const faults = faultsIn(ran);
+  assert.deepEqual(
+    faults.map(({ kind }) => kind),
+    ["delay"],
+  );
+  assert.equal(Math.round(((faults[0]?.harm.until ?? 0) - (faults[0]?.intended ?? 0)) / 1_000), 30);
+});
+
+test("the calls of steps are faults too, and a step that causes an outage is its only line", async () => {
+  const ran = await run(
+    network().steps(async ({ nodes: [, b], faults, ctx }) => {
+      await b.kill();
+      await b.start();
+      await faults.restart({ targets: C });
+      await ctx.cluster.control.pause(A);
+      await ctx.cluster.control.resume(A);
+    }),
+  );
+  assert.equal(ran.report.verdict, "passed", ran.report.why);
+  assert.deepEqual(
+    faultsIn(ran).map(({ name, kind, target }) => `${name}: ${kind} ${target}`),
+    [`steps 1: restart ${C}`, `control call 1: kill ${B}`, `control call 2: pause ${A}`],
+  );
+  assert.deepEqual(
+    linesOf(ran).map((line) => line.replace(/ \([\d.]+m?s\)$/, "")),
+    [`step 1: kill ${B}`, `step 2: start ${B}`, `step 3: inject restart of ${C}`, `pausing ${A} (called by steps)`],
+  );
+});
+
+test("a failure names the control call that caused it in one short sentence", SLOW, async () => {
+  const outage = own(async ({ clock, cluster: { control }, signal }) => {
+    await clock.sleep(10_000, signal);
+    await control.kill(A);
+    await clock.sleep(26_000, signal);
+    await control.start(A);
+  });
+  const { report } = await run(
+    network()
+      .topologyWith((t) => t.networkStar().validators(3).securityParam(30))
+      .wallets(30)
+      .transactionsWith((txs) => txs.rate(2))
+      .withWorkload(outage)
+      .expect("transaction-inclusion", { p95: "8s" })
+      .withRunDuration("60s"),
+  );
+  const [failed, ...others] = report.expectations.filter(({ outcome }) => outcome !== "passed");
+  assert.deepEqual(others, []);
+  assert.match(failed?.causes?.[0] ?? "", /^killing validator-0 split the star for 26s, and \d+ transactions waited/);
+});
+
+test("a custom workload has the faults of steps, and the run completes the one that outlasts the drive", async () => {
+  const injecting = own(async ({ faults }) => {
+    await faults.partition({ targets: B, for: "6s" });
+    await faults.kill({ targets: C }, () => Promise.resolve());
+    await faults.pause({ targets: A }, () => Promise.resolve());
+    await faults.stop({ targets: B, for: "18s" });
+  });
+  const ran = await run(network().allowFaults("partition").withWorkload(injecting).withRunDuration("24s"));
+  assert.equal(ran.report.verdict, "passed", ran.report.why);
+  assert.deepEqual(
+    faultsIn(ran).map(({ name, kind, state }) => `${name}: ${kind} ${state}`),
+    ["own 1: partition healed", "own 2: kill healed", "own 3: pause healed", "own 4: stop healed"],
+  );
+  assert.equal(ran.events.find((event) => event.type === "workload.ended")?.why, "the drive ended");
+  assert.deepEqual(linesOf(ran), [
+    `cutting off ${B} (own 1)`,
+    `killing ${C} (own 2)`,
+    `pausing ${A} (own 3)`,
+    `stopping ${B} (own 4)`,
+  ]);
+});
+
+test("a workload's fault from which the nodes don't recover fails the run, even if the error is caught", async () => {
+  const stuck = ({ cluster, faults }: WorkloadContext) =>
+    faults.delay({ targets: B, delay: "200ms" }, () => cluster.control.pause(B));
+  for (const start of [stuck, (ctx: WorkloadContext) => stuck(ctx).catch(() => undefined)]) {
+    const { report } = await run(network().allowFaults("delay").withWorkload(own(start)).withRunDuration("3m"));
+    assert.equal(report.verdict, "failed", report.why);
+    assert.match(report.why, /^workload own failed: .*recover from the delay/);
+  }
+});
+
+test("a workload's fault that shows no effect leaves the run inconclusive", async () => {
+  const unseen = own(async ({ cluster, faults }) => {
+    const pausing = faults.pause({ targets: B, for: "4s" });
+    await cluster.control.kill(B);
+    await pausing;
+  });
+  const { report } = await run(network().withWorkload(unseen));
+  assert.equal(report.verdict, "inconclusive", report.why);
+  assert.match(report.why, /the pause of validator-1 had no visible effect/);
+});
+
+test("control.setLinks leaves the links of a planned fault in force", async () => {
+  const ran = await run(
+    network()
+      .chaosWith((chaos) => chaos.partition({ at: "2s", for: "12s", targets: C }))
+      .withWorkload(calling(linksOfB({ delayMs: 50 }), (control) => control.setLinks([]))),
+  );
+  const cuts = ran.events
+    .filter((event) => event.type === "links.set")
+    .map(({ conditions }) => conditions.filter(({ loss }) => loss === 1).length);
+  assert.deepEqual(cuts, [4, 4, 4, 0]);
+});
