@@ -2,16 +2,13 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import test, { type TestContext } from "node:test";
-import { waitFor } from "../../lib/core/wait.ts";
-import { attempt } from "../../lib/host/files/attempt.ts";
-import { systemClock } from "../../lib/host/machine/system-clock.ts";
 import { PEER } from "../../lib/nodes/peer/calls.ts";
 import { nothingLeft } from "../paced/kill-series.ts";
 import { markedProcesses } from "../support/chain-fixture.ts";
 import { UNDER_DENO } from "../support/deno.ts";
 import { MAIN_PATH } from "../support/marks.ts";
 import { awaitEvent, EXECUTABLE, latestRun, nomosRun, readReport, scratch, start } from "../support/program.ts";
-import { listeningPeer } from "../support/quic-peer.ts";
+import { listeningPeer, startPeerProcess } from "../support/quic-peer.ts";
 
 function withTable(t: TestContext): string {
   const cwd = scratch(t);
@@ -58,21 +55,7 @@ for (const [name, program] of [
   test(`the test peer process of ${name} speaks QUIC, and accepts only loopback addresses`, async (t) => {
     const cwd = scratch(t);
     const { contact } = listeningPeer(t);
-    start(t, [PEER.command], { cwd, program, env: { [PEER.tokenVariable]: "token" } });
-    const port = await waitFor({
-      clock: systemClock,
-      what: "the peer's port",
-      timeoutMs: 60_000,
-      intervalMs: 50,
-      look() {
-        const value = attempt(() => readFileSync(join(cwd, PEER.portFile), "utf8"));
-        return value ? { done: true, value } : { done: false, seen: "no file" };
-      },
-    });
-    const call = async (path: string, body: object, authorization = "token") => {
-      const request = { method: "POST", headers: { authorization }, body: JSON.stringify(body) };
-      return await (await fetch(`http://127.0.0.1:${port}/${path}`, request)).text();
-    };
+    const call = await startPeerProcess(t, cwd, program);
     assert.equal(await call("join", { link: 0, contact }, "other"), "the token is wrong");
     assert.match(await call("join", { link: 0, contact: { ...contact, host: "localhost" } }), /is no loopback address/);
     assert.equal(await call("join", { link: 0, contact }), "{}");

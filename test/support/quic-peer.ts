@@ -1,11 +1,17 @@
+import { readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { join } from "node:path";
 import type { TestContext } from "node:test";
+import { waitFor } from "../../lib/core/wait.ts";
+import { attempt } from "../../lib/host/files/attempt.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
 import type { PeerContact } from "../../lib/model/peer.ts";
 import { Libp2pLink } from "../../lib/nodes/logos/peer/link.ts";
 import { loadAddon, newIdentity } from "../../lib/nodes/logos/peer/quic.ts";
 import { line } from "../../lib/nodes/logos/peer/wire.ts";
+import { PEER } from "../../lib/nodes/peer/calls.ts";
 import { delimited, field } from "../stand-in/network/quic.ts";
+import { start } from "./program.ts";
 
 /** Listens on the loopback. Its first connection becomes a link that announces these names. */
 export function listeningPeer(
@@ -30,4 +36,23 @@ export function listeningPeer(
     return link;
   };
   return { contact: { protocol: "libp2p", host, port: server.port() }, link: accept() };
+}
+
+/** Starts the test peer's process of a program, and returns a function that calls it. */
+export async function startPeerProcess(t: TestContext, cwd: string, program: readonly [string, ...string[]]) {
+  start(t, [PEER.command], { cwd, program, env: { [PEER.tokenVariable]: "token" } });
+  const port = await waitFor({
+    clock: systemClock,
+    what: "the peer's port",
+    timeoutMs: 60_000,
+    intervalMs: 50,
+    look() {
+      const value = attempt(() => readFileSync(join(cwd, PEER.portFile), "utf8"));
+      return value ? { done: true, value } : { done: false, seen: "no file" };
+    },
+  });
+  return async (path: string, body: object, authorization = "token") => {
+    const request = { method: "POST", headers: { authorization }, body: JSON.stringify(body) };
+    return await (await fetch(`http://127.0.0.1:${port}/${path}`, request)).text();
+  };
 }

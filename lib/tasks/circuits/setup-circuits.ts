@@ -11,8 +11,8 @@ import { localFile, type ReleaseFile, releaseOptions, remoteFile, shownFolder } 
 const VERSION = "v0.3.1";
 /** The node revision that matches this release. Its test folder contains the KZG parameters. */
 const NODE_REV = "ad104981ca79da20183550b5aced9e49773fb6d5";
-const RELEASES = "https://github.com/logos-co/nomos-circuits/releases/download";
-const NODE_FILES = "https://raw.githubusercontent.com/logos-co/nomos-node";
+const RELEASES = "https://github.com/logos-blockchain/logos-blockchain-circuits/releases/download";
+const NODE_FILES = "https://raw.githubusercontent.com/logos-blockchain/logos-blockchain";
 const KZG_FILE = "kzgrs_test_params";
 
 /** Fallbacks for a platform that has no release. Their provers need emulation or don't run at all. */

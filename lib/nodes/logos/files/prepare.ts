@@ -38,7 +38,7 @@ export async function prepareLogos(
     found: { program: first.executable.image ?? first.path, version, ...(first.treatedAs && { isUntried: true }) },
     build: first.fullVersion,
     ...(plan.programs && { programs }),
-    // A fork digest depends on the genesis, and therefore on the chain's start time.
+    // A digest in the genesis binds the chain's start time. 0.3.1 has a digest too, but only for the names of topics.
     keepsChainStart: builds.some(({ sample }) => sample.deployment.includes("fork_digest")),
     keyRule: first.dialect.keyRule,
     validationErrors: distinct([

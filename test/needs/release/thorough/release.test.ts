@@ -6,7 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { after, before, describe } from "node:test";
 import { engineAnswers } from "../../../support/docker-engine.ts";
-import { scenario } from "../../../support/program.ts";
+import { scenario, scratch } from "../../../support/program.ts";
+import { listeningPeer, startPeerProcess } from "../../../support/quic-peer.ts";
 import { release } from "../support/builds.ts";
 import { REPOSITORY } from "../support/installed.ts";
 
@@ -113,6 +114,11 @@ describe("a release", () => {
     const plan = nomosRun("plan", scenario("smoke"));
     assert.deepEqual([plan.status, plan.stderr], [0, ""]);
     assert.match(plan.stdout, /^smoke on local/);
+  });
+
+  test("the test peer of the arm64 executable loads its add-on, and speaks QUIC", async (t) => {
+    const call = await startPeerProcess(t, scratch(t), [QEMU, "-L", ARM_LIBRARIES, join(built, named("-linux-arm64"))]);
+    assert.equal(await call("join", { link: 0, contact: listeningPeer(t).contact }), "{}");
   });
 
   test("release images have correct digests, and their programs run with the included libraries", () => {
