@@ -37,6 +37,7 @@ import { rankOfRound } from "./rounds.ts";
 import { runLine } from "./run-line.ts";
 import { ALONE, type Builds, NO_TRIAL, Scenarios, swapOf } from "./scenarios.ts";
 import { Seen } from "./seen.ts";
+import { followsSplit, SPLIT, splitIn } from "./split.ts";
 import { type Background, type FirstRun, isSaved, keyOf, provesNewBug, type Round, Suspect } from "./suspect.ts";
 import { Together, WAYS } from "./together.ts";
 
@@ -77,6 +78,10 @@ export class Comparison {
   hasEnded = false;
   /** The number of trials that a failure has ended early, even without old nodes. */
   cutTrials = 0;
+  /** The number of trials of a theme that the builds seemed not to support. */
+  lackingTrials = 0;
+  /** The first split of the builds, if `--accept` takes it. The builds then run apart, so that the rest is judged. */
+  acceptedSplit: Failure | undefined;
   readonly queue: Queue;
   readonly #options: Options;
   readonly #accept: readonly string[];
@@ -162,7 +167,7 @@ export class Comparison {
 
   /** False if the builds can't share a network, so that each must run alone. */
   get sharesChain(): boolean {
-    return this.#leastValidators > 1 && this.together?.canMix !== false;
+    return this.#leastValidators > 1 && this.together?.canMix !== false && !this.acceptedSplit;
   }
 
   /** Waits until it is known whether the builds can share a chain. Returns the builds for each trial if they can. */
@@ -319,6 +324,7 @@ export class Comparison {
     if (!trial.run) return;
     const scenario = this.#scenarios.of({ type: "document", document: trial.run.document }, number);
     const sighting = { scenario, first: trial, seconds };
+    if (trial.run.coverage.leftOut) this.lackingTrials++;
     if (hasEndedEarly(trial)) this.cutTrials += Number(side === "new" || isCutByItsTheme(trial));
     else if (this.#sample.length < MAX_SAMPLED && wasJudged(trial)) {
       this.#sample.push(sighting);
@@ -334,6 +340,8 @@ export class Comparison {
     const { scenario, first: trial } = sighting;
     this.seen.add(sighting, side);
     this.#rounds.clear();
+    if (side === "mixed" && swapOf(scenario) && !this.isSameFile && isAccepted(SPLIT, this.#accept))
+      this.acceptedSplit ??= splitIn(trial);
     this.disputes.take(scenario, trial);
     // The new build never runs the control of an upgrade.
     const isControl =
@@ -387,8 +395,9 @@ export class Comparison {
   }
 
   /** Returns true if an incompatibility, or a run of the new build alone, explains what a mixed network has shown. */
-  #isExplained({ scenario, first }: FirstRun, observation: Observation): boolean {
-    if (this.together?.speaksFor(scenario, first)) return true;
+  #isExplained(sighting: FirstRun, observation: Observation): boolean {
+    if (this.together?.speaksFor(sighting.scenario, sighting.first)) return true;
+    if (this.acceptedSplit && followsSplit(sighting, observation)) return true;
     if (!hasManyCauses(observation)) return this.seen.by.new.has(observation);
     const { state } = this.#suspects.get(keyOf("new", observation)) ?? {};
     return state === "new" || state === "undecided";

@@ -23,6 +23,7 @@ import { FIELD_SEPARATOR, routeIn } from "./answers.ts";
 import type { ChangedCode } from "./changed-code.ts";
 import type { Comparison } from "./comparison.ts";
 import { blinds, distinct, type Entry, type Outcome, type State } from "./outcome.ts";
+import { partsOfSplit, SPLIT } from "./split.ts";
 import type { Suspect } from "./suspect.ts";
 import { WAYS, type Way } from "./together.ts";
 
@@ -52,13 +53,26 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     result: together?.resultOf(name),
   }));
   const isDoubted = (way: Way) =>
+    way === split?.name ||
     suspects.some(
       ({ state, openTests: [test] }) =>
         (state === "new" || state === "undecided") && test && together?.wayOf(test.sighting.scenario) === way,
     );
+  const parts = partsOfSplit(suspects, accept);
+  const split = splitOf(parts, comparison, given);
   const entries = [
+    // These come first, because they stop an operator from using the build at all.
+    ...(split ? [split] : []),
+    ...ways.flatMap(({ name, result }): Entry[] => {
+      if (name === "mixed network across epochs" && split?.state === "new") return [];
+      if (result?.is === "open") return [{ state: "undecided", name, what: wholeWords(result.why, REASON_CHARACTERS) }];
+      if (result?.is !== "broken") return [];
+      const path = result.folder === null ? undefined : shown(result.folder);
+      return [{ state: "new", name, what: "it doesn't work", evidence: result.evidence, path }];
+    }),
     ...suspects.flatMap((suspect) => {
       const { state } = suspect;
+      if (parts.includes(suspect)) return [];
       if (state === "in both" && isDecidedAlone(suspect, suspects)) return [];
       if (state === "in both" && isOnlyOnOldNodes(suspect, comparison)) return oldCrash(suspect);
       if (state !== "in both" && comesWithFailure(suspect, suspects, accept)) return [];
@@ -66,12 +80,6 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     }),
     ...untriedCrashes(comparison, search),
     ...disputes.entries,
-    ...ways.flatMap(({ name, result }): Entry[] => {
-      if (result?.is === "open") return [{ state: "undecided", name, what: wholeWords(result.why, REASON_CHARACTERS) }];
-      if (result?.is !== "broken") return [];
-      const path = result.folder === null ? undefined : shown(result.folder);
-      return [{ state: "new", name, what: "it doesn't work", evidence: result.evidence, path }];
-    }),
     ...Object.entries(assumptions).map(
       ([name, what]): Entry => ({ state: "differs", name: `assumption ${name}`, what }),
     ),
@@ -124,7 +132,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
       ...(comparison.hasEnded ? ["--until-failure ended the search early"] : []),
       ...(search.untried ? [untriedText(search.untried)] : []),
       ...(search.trials === 0 && search.verdict !== "passed" ? ["no trial ended in time"] : []),
-      ...(2 * decided < search.trials ? ["most trials couldn't be judged"] : []),
+      ...(2 * decided < search.trials - comparison.lackingTrials ? ["most trials couldn't be judged"] : []),
       ...(cutTrials >= MIN_CUT_TRIALS && 2 * cutTrials > search.trials ? ["failures cut most trials short"] : []),
       ...(["new", "old", "mixed"] as const)
         .filter(mostlyFails)
@@ -135,6 +143,24 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
         : []),
       ...(blinding.length > 0 ? [`the new build breaks assumptions of nomos-run: ${names(blinding)}`] : []),
     ],
+  };
+}
+
+/** Describes a split of the builds that trials have shown, with all its symptoms. */
+function splitOf(parts: readonly Suspect[], comparison: Comparison, { shown }: Surroundings): Entry | undefined {
+  const { acceptedSplit } = comparison;
+  if (acceptedSplit) return { state: "new", name: SPLIT, what: "it doesn't work", evidence: acceptedSplit.summary };
+  const [main] = parts;
+  const run = main?.openTests[0]?.sighting.first.run;
+  if (!main || !run) return undefined;
+  const { themes } = run.coverage;
+  const symptoms = new Set(parts.map(({ observation }) => nameOf(observation)));
+  return {
+    state: parts.some(({ state }) => state === "new") ? "new" : "undecided",
+    name: SPLIT,
+    what: `it doesn't work${themes.length > 0 ? ` in a trial of ${names(themes)}` : ""}`,
+    evidence: `${main.observation.failure?.summary}; ${evidenceOf(main, comparison)}; seen as ${names([...symptoms])}`,
+    path: run.folder ? shown(run.folder) : undefined,
   };
 }
 

@@ -4,7 +4,7 @@ import * as v from "valibot";
 import { counted, few } from "../../model/evidence/text.ts";
 import { PEER_ASSUMPTION } from "../../model/peer.ts";
 import { VERDICTS_WORST_FIRST, type Verdict } from "../../model/verdict.ts";
-import { isAccepted } from "../triage/observations.ts";
+import { currentName, isAccepted } from "../triage/observations.ts";
 import { ChangedCodeSchema, joinChangedCode } from "./changed-code.ts";
 import { type Entry, EntrySchema } from "./entry.ts";
 import { compareMetrics } from "./metrics.ts";
@@ -81,6 +81,17 @@ export function entriesOf({ entries, pairs, accept }: Outcome): Record<State, En
   const all = [...entries, ...changed];
   const byState = STATES.map((state) => [state, all.filter((entry) => stateFor(entry) === state)]);
   return Object.fromEntries(byState);
+}
+
+/**
+ * Returns the list for `accept` with which the reported changes no longer count. It offers no bug. Returns an empty
+ * list if there is nothing more to accept.
+ */
+export function toAccept(outcome: Outcome): string[] {
+  const entries = entriesOf(outcome);
+  const changes = entries.new.filter(({ name }) => !/^(finding|known bug|lead) /.test(currentName(name)));
+  const more = [...changes, ...entries.differs.filter(blinds)].map(({ name }) => name);
+  return more.length > 0 ? [...outcome.accept, ...more] : [];
 }
 
 /**

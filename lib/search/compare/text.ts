@@ -9,7 +9,7 @@ import { code, prose } from "../triage/markdown.ts";
 import { isAccepted } from "../triage/observations.ts";
 import { changedCodeText } from "./changed-code.ts";
 import { compareMetrics } from "./metrics.ts";
-import { comparedVerdict, type Entry, entriesOf, type Outcome, type State } from "./outcome.ts";
+import { comparedVerdict, type Entry, entriesOf, type Outcome, type State, toAccept } from "./outcome.ts";
 
 type Searched = Pick<ExploreResult, "trials" | "themes">;
 
@@ -24,6 +24,7 @@ const HEADINGS: Readonly<Record<State, string>> = {
   "in both": "In both builds",
 };
 const IN_ORDER = Object.keys(HEADINGS) as State[];
+const WHERE_TO_ACCEPT = "nomos.config.ts, or --accept with each name";
 const MAX_ROWS = 6;
 const MAX_ITEMS = 30;
 
@@ -56,6 +57,10 @@ export function comparisonText(outcome: Outcome, screen: Screen): string {
     ],
     ...changedRows(outcome),
     ...IN_ORDER.toReversed().flatMap(rowsOf),
+    ...acceptLine(outcome).flatMap((line): Row[] => [
+      ["if intended", line, "whole"],
+      ["", `in ${WHERE_TO_ACCEPT}`],
+    ]),
   ];
   return `Compared with ${printable(against)}\n${rowsText(rows, screen)}`;
 }
@@ -64,6 +69,12 @@ export function comparisonText(outcome: Outcome, screen: Screen): string {
 function routesFirst(entries: readonly Entry[]): Entry[] {
   const groups = [...Map.groupBy(entries, ({ name, route }) => route ?? name).values()];
   return [...groups.flatMap((same) => same.slice(0, 1)), ...groups.flatMap((same) => same.slice(1))];
+}
+
+/** Returns the line of the project file that takes the reported changes, if there are any. */
+function acceptLine(outcome: Outcome): string[] {
+  const names = toAccept(outcome).map((name) => JSON.stringify(name));
+  return names.length > 0 ? [`accept: [${names.join(", ")}]`] : [];
 }
 
 /** Returns the accepted names that no entry has. They are misspelt, or no longer needed. */
@@ -133,6 +144,7 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
       `Beside ${counted(trials, "trial")}, the new build had ${counted(runs.new, "run")}, the old one ${runs.old}, ` +
       `and both together ${runs.mixed}.${together.length > 0 ? ` The builds are compatible in these tests: ${together.join(", ")}.` : ""}`,
     ...sections,
+    ...acceptLine(outcome).map((line) => `If the change is intended, write ${code(line)} in ${WHERE_TO_ACCEPT}.`),
     ...(unused.length > 0 ? [`These accepted names match nothing: ${unused.map(code).join(", ")}.`] : []),
     ...(table.length > 0
       ? [

@@ -210,9 +210,11 @@ export class Exploration {
     };
     const alone = () =>
       chain && chosen.type === "draw" && !chosen.space.isSmallest ? chain.trial(chosen, run) : run(chosen);
-    const mixed = this.#both && (await run({ ...chosen, both: this.#both }));
-    // If a crash ends the mixed run early, run the new build alone, so that it still gets the whole trial.
-    const ran = mixed && (mixed.isCutOff || !hasEndedEarly(mixed) || isCutByItsTheme(mixed)) ? mixed : await alone();
+    const both = this.comparison?.sharesChain && this.#both;
+    const mixed = both && (await run({ ...chosen, both }));
+    // If a crash ends the mixed run early, or the builds part as intended, the new build gets the whole trial alone.
+    const isWhole = (one: Trial) => this.comparison?.sharesChain && (!hasEndedEarly(one) || isCutByItsTheme(one));
+    const ran = mixed && (mixed.isCutOff || isWhole(mixed)) ? mixed : await alone();
     this.#underWay.delete(number);
     this.guide.add(ran, number);
     if (ran.verdict === "interrupted") this.comparison?.takeInterrupted(ran, number);

@@ -16,7 +16,7 @@ import type { Violation } from "../../model/verdict.ts";
 import { brokenEnd, labelOf } from "../../report/metrics.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { busyBefore, cluesOf } from "../generate/actions.ts";
-import { type Failure, identityOf, type Trace, violationsOf } from "./failure.ts";
+import { type Failure, GOES_ASTRAY, identityOf, type Trace, violationsOf } from "./failure.ts";
 import { storyOf } from "./story.ts";
 
 /** The evidence from a failed run. */
@@ -299,7 +299,7 @@ function symptomTrace(
   const fault = history.faults.findLast(
     ({ by, targets, inForce }) => by === undefined && inForce && inForce.from <= atMs && targets.includes(node),
   );
-  const what = fork || (ofNode && ASTRAY.includes(ofNode.cause)) ? "a node goes astray" : bug;
+  const what = fork || (ofNode && ASTRAY.includes(ofNode.cause)) ? GOES_ASTRAY : bug;
   const nameWith = (logged: string | undefined) => {
     const after = logged === undefined ? fault && AFTER[fault.harm.effect] : `"${logged}"`;
     return after ? `${what} after ${after}` : what;

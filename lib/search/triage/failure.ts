@@ -150,6 +150,9 @@ export function mainFailures(failures: readonly Failure[]): readonly Failure[] {
   return main.filter((one) => fatalFirst.find((other) => isAlike(one, other)) === one);
 }
 
+/** The key of a failure whose node has fallen out of step with the others. */
+export const GOES_ASTRAY = "a node goes astray";
+
 /** Rust has these messages for a panic on any line, so only the line tells two such bugs apart. */
 export const GENERIC_PANIC =
   /::unwrap\(|index out of bounds|range \w+ index|: attempt to |entered unreachable|assertion .left|explicit panic|not (yet )?implemented/;

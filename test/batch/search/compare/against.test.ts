@@ -6,7 +6,13 @@ import { must } from "../../../../lib/core/errors.ts";
 import type { JsonObject } from "../../../../lib/plan/written.ts";
 import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { outcomeOf } from "../../../../lib/search/compare/entries.ts";
-import { comparedVerdict, entriesOf, joinOutcomes, type Outcome } from "../../../../lib/search/compare/outcome.ts";
+import {
+  comparedVerdict,
+  entriesOf,
+  joinOutcomes,
+  type Outcome,
+  toAccept,
+} from "../../../../lib/search/compare/outcome.ts";
 import { Scenarios } from "../../../../lib/search/compare/scenarios.ts";
 import type { FirstRun } from "../../../../lib/search/compare/suspect.ts";
 import { Exploration } from "../../../../lib/search/explore/exploring.ts";
@@ -16,6 +22,7 @@ import { faultsOf, fixedFault, withFaults } from "../../../../lib/search/generat
 import { spaceOf } from "../../../../lib/search/generate/space.ts";
 import { transfers } from "../../../../lib/search/generate/themes/basic.ts";
 import { placed } from "../../../../lib/search/generate/themes/opening.ts";
+import { invalidBlocks } from "../../../../lib/search/generate/themes/peer.ts";
 import { Memory } from "../../../../lib/search/store/memory.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 import { MAIN_PATH } from "../../../support/marks.ts";
@@ -80,7 +87,7 @@ function comparing(t: TestContext, { document } = SMALL) {
       await search.runSaved();
       await search.search();
     }
-    const outcome = outcomeOf(comparison, exploreResult(search), GIVEN);
+    const outcome = outcomeOf(comparison, exploreResult(search), { ...GIVEN, accept });
     return { outcome, search, comparison, ...comparedVerdict(outcome), names: namesIn(outcome) };
   };
 }
@@ -143,6 +150,40 @@ test("each shard of a comparison reports a chain split between the builds from i
   assert.ok(names["new"]?.includes("mixed network"), JSON.stringify(names));
   const other = { ...outcome, entries: [], together: ["mixed network", "upgrade"] };
   assert.deepEqual(joinOutcomes([other, outcome]).together, ["upgrade"]);
+});
+
+/** Lets the builds split in each trial, as a new format of large proposals would, but not in a calm network. */
+function splitInTrials(t: TestContext): void {
+  const { workers } = shared.session;
+  const run = workers.run.bind(workers);
+  const astray = { bug: "a node goes astray after a restart", key: "a node goes astray", role: "symptom", node: "a" };
+  const failures = [
+    { expectation: "compatibility", finding: "", summary: "old doesn't accept the blocks of new" },
+    { expectation: "keep-up", finding: "", summary: "a fell behind", trace: astray },
+  ];
+  t.mock.method(workers, "run", async (...given: Parameters<typeof run>) => {
+    const trial = await run(...given);
+    const isHit = given[0].both && /^1-\d/.test(String(trial.run?.document.seed));
+    return isHit ? ({ ...trial, verdict: "failed", failures } as Trial) : trial;
+  });
+}
+
+test("builds that split only in trials are one entry, and with its line for accept the rest is judged", async (t) => {
+  splitInTrials(t);
+  const first = await comparing(t)(HARMLESS, HEALTHY);
+  assert.deepEqual([first.names["new"], first.names["undecided"]], [["mixed network"], undefined]);
+  assert.deepEqual(first.outcome.together, ["upgrade", "rollback"]);
+  const entry = first.outcome.entries.find(({ state }) => state === "new");
+  assert.match(entry?.evidence ?? "", /^old doesn't accept .* seen as finding compatibility and/);
+
+  const options = { ...SECOND_SHARD, trials: 4, accept: toAccept(first.outcome) };
+  const { verdict, names, outcome, search } = await comparing(t)(HARMLESS, HEALTHY, options);
+  assert.deepEqual([verdict, names["accepted"], outcome.isApart], ["passed", ["mixed network"], true]);
+  const sides = search.queue.table.rows.flatMap(({ purpose, side }) => (purpose === "trial" ? side : []));
+  assert.deepEqual(sides, ["mixed", "new", "new"], "the trial that split runs again on the new build alone");
+
+  const withBug = await comparing(t)(buggy("panic-in-task"), HEALTHY, options);
+  assert.deepEqual(withBug.names["new"], [PANIC]);
 });
 
 test("a disagreement in a trial that the budget cuts off keeps the comparison from passing", async (t) => {
@@ -208,6 +249,27 @@ test("a comparison passes if a bug of both builds ends each trial of one theme, 
     verdict: "passed",
     why: "nothing new; 1 in both; old or accepted bugs cut short every trial of transfers",
   });
+});
+
+test("a comparison passes without a theme that two trials found unsupported, and names it", async (t) => {
+  const { search } = await comparing(t)(HARMLESS, HEALTHY, { ...SECOND_SHARD, settles: false });
+  const carried = { themes: [transfers, invalidBlocks].map(placed), leftOut: {} };
+  const themed = new Exploration({ ...search.options, carried, trials: 3, shard: WHOLE.shard });
+  const comparison = must(themed.comparison, "the comparison");
+  await comparison.begin();
+  const { workers } = shared.session;
+  const run = workers.run.bind(workers);
+  t.mock.method(workers, "run", async (...[job, ...rest]: Parameters<typeof run>) => {
+    if (job.type !== "draw" || !job.mix?.includes(invalidBlocks.name)) return await run(job, ...rest);
+    const trial = await run({ ...job, mix: [transfers.name] }, ...rest);
+    const coverage = { ...trial.run?.coverage, themes: [], leftOut: { [invalidBlocks.name]: "unknown names" } };
+    return { ...trial, verdict: "inconclusive", run: { ...trial.run, coverage } } as Trial;
+  });
+  await themed.runSaved();
+  await themed.search();
+  const given = { ...GIVEN, lackedThemes: themed.coverage.leftOut };
+  const { verdict, why } = comparedVerdict(outcomeOf(comparison, exploreResult(themed), given));
+  assert.deepEqual([verdict, why.split("; ").at(-1)], ["passed", "left out invalid-blocks"], why);
 });
 
 test("a crash that appeared only during shrinking is undecided, because the old build hasn't run its scenario", async (t) => {

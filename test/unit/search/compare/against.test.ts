@@ -6,7 +6,13 @@ import { randomStream } from "../../../../lib/core/random.ts";
 import { routeIn } from "../../../../lib/search/compare/answers.ts";
 import { compareMetrics } from "../../../../lib/search/compare/metrics.ts";
 import { oldBuildNamed } from "../../../../lib/search/compare/old-build.ts";
-import { comparedVerdict, type Entry, joinOutcomes, type Outcome } from "../../../../lib/search/compare/outcome.ts";
+import {
+  comparedVerdict,
+  type Entry,
+  joinOutcomes,
+  type Outcome,
+  toAccept,
+} from "../../../../lib/search/compare/outcome.ts";
 import { comparisonPage } from "../../../../lib/search/compare/text.ts";
 import { findingNamed, isAccepted } from "../../../../lib/search/triage/observations.ts";
 import { scratch } from "../../../support/program.ts";
@@ -143,4 +149,17 @@ test("a comparison passes without a theme that the builds don't support, and nam
   const outcome = joinOutcomes([outcomeWith([]), outcomeWith([], { lackedThemes })]);
   assert.deepEqual(comparedVerdict(outcome), { verdict: "passed", why: "nothing new; left out invalid-blocks" });
   assert.match(comparisonPage(outcome, { trials: 1, themes: {} }).join(), /invalid-blocks: its blocks have an unknown/);
+});
+
+test("the line for accept has the accepted names, the changes and the blinding assumptions, but no bug", () => {
+  const entries: Entry[] = [
+    ...["upgrade", "mixed network", "finding ledger", "known bug a"].map((name) => ({ state: "new" as const, name })),
+    { state: "differs", name: "assumption a deposit" },
+    { state: "differs", name: "assumption the test peer's protocols" },
+    { state: "differs", name: "fields GET /network/info" },
+  ];
+  const outcome = outcomeWith(entries, { accept: ["upgrade"] });
+  const line = 'accept: ["upgrade", "mixed network", "assumption a deposit"]';
+  assert.ok(comparisonPage(outcome, { trials: 1, themes: {} }).join().includes(line));
+  assert.deepEqual(toAccept({ ...outcome, accept: toAccept(outcome) }), []);
 });

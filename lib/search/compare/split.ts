@@ -1,0 +1,48 @@
+/** Builds that can't stay on one chain under some traffic fail many checks in many trials. That is one change. */
+
+import { compatibility } from "../../expectations/compatibility.ts";
+import { isExpectationThat } from "../../model/traits.ts";
+import { type Failure, GOES_ASTRAY, mainFailures } from "../triage/failure.ts";
+import { isAccepted, nameOf, type Observation } from "../triage/observations.ts";
+import type { Trial } from "../trial.ts";
+import { swapOf } from "./scenarios.ts";
+import type { FirstRun, Suspect } from "./suspect.ts";
+import type { Way } from "./together.ts";
+
+/** The name of the entry, which a split in a calm network has too. */
+export const SPLIT: Way = "mixed network";
+
+function isSplit({ expectation: kind, trace }: Failure): boolean {
+  return kind === compatibility.kind || isExpectationThat("forbidsForks")({ kind }) || trace?.key === GOES_ASTRAY;
+}
+
+/** Returns the failure that shows that a run's nodes left each other, unless a crash explains it. */
+export function splitIn({ failures }: Trial): Failure | undefined {
+  return mainFailures(failures).find(isSplit);
+}
+
+/** Returns true if a split in the same run can explain an observation. No node may crash, whatever its peers send. */
+export function followsSplit({ first }: FirstRun, { failure }: Observation): boolean {
+  return failure?.trace?.role !== "crash" && splitIn(first) !== undefined;
+}
+
+/**
+ * Returns the open suspects that only split networks of both builds have shown. The first is the split with the best
+ * evidence. Returns none if there is no such split, or if `accept` takes it under the name of its own failure.
+ */
+export function partsOfSplit(suspects: readonly Suspect[], accept: readonly string[]): Suspect[] {
+  const parts = suspects.filter(
+    ({ side, state, observation, openTests }) =>
+      side === "mixed" &&
+      (state === "new" || state === "undecided" || state === "open lead") &&
+      !isAccepted(nameOf(observation), accept) &&
+      openTests.every(({ sighting }) => followsSplit(sighting, observation)),
+  );
+  // A failure after an upgrade may come from the node's stored state.
+  const splits = parts.filter(
+    ({ observation: { failure }, openTests: [test] }) =>
+      failure && isSplit(failure) && test && swapOf(test.sighting.scenario),
+  );
+  const main = splits.find(({ state }) => state === "new") ?? splits[0];
+  return main ? [main, ...parts.filter((part) => part !== main)] : [];
+}
