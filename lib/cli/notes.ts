@@ -33,6 +33,10 @@ export function useLevel(args: Arguments): Disposable {
   return { [Symbol.dispose]: () => set(LEVELS.usual) };
 }
 
+export function isVerbose(): boolean {
+  return level === LEVELS.verbose;
+}
+
 export function isQuiet(): boolean {
   return level === LEVELS.quiet;
 }

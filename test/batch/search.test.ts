@@ -35,7 +35,7 @@ test(
     assert.equal(readdirSync(join(cwd, ".nomos-run/runs")).length, 2);
 
     assert.match(
-      (await nomosRun(t, [...explore, "--shard", "1/1"], { cwd })).stdout,
+      (await nomosRun(t, [...explore, "--shard", "1/1", "--verbose"], { cwd })).stdout,
       /1 run, first in a saved scenario/,
     );
     assert.match((await nomosRun(t, ["summary"], { cwd })).stdout, /shard 1 .*bug\.failures.*\n\nFAILED {2}shard 1\/1/);

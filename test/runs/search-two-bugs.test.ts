@@ -20,7 +20,7 @@ test("a search reports a second bug that appeared only while it shrank the first
     ["explore", "two.scenario.ts", "--trials", "1", "--seed", "1", "--jobs", "1"],
     options,
   );
-  assert.match(stdout, /shrinking +also met own: alone\n.*1 finding/s);
+  assert.match(stdout, /1 finding.*shrinking +also met own: alone\n/s);
 });
 
 test("shrink chooses between two bugs of one check by the names that a search gives them", async (t) => {

@@ -54,11 +54,11 @@ import {
   onlyOfNewBuild,
   publishComparison,
   readOldBuild,
-  searchOutput,
   searchResult,
 } from "../search/against.ts";
 import { searchClock } from "../search/clock.ts";
 import { panelOf, serveSearch } from "../search/live.ts";
+import { searchOutput } from "../search/output.ts";
 import { followHistory, GrowingPage } from "../search/page.ts";
 import { JOBS_OPTION, readBudget, readPace, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, needsOriginal, openSetting } from "../search/setting.ts";
@@ -94,6 +94,7 @@ export const exploreCommand: CommandDetail = {
     ...without(PLAN_OPTIONS, "backend", "strict"),
     ...PROJECT_OPTIONS,
     { flags: "--ui", summary: "Serve a live page during the search, and afterwards until Ctrl-C, except in CI" },
+    { flags: "--verbose", summary: "Also show what the search has covered, its leads, and each finding in full" },
     JSON_OPTION,
     OUT_OPTION,
   ],

@@ -11,18 +11,15 @@ import type { Plan } from "../../model/plan.ts";
 import { RefusedPlan, type WrittenDocument, type WrittenProgram } from "../../plan/written.ts";
 import { openJobSummary } from "../../report/job-summary.ts";
 import { printable } from "../../report/printable.ts";
-import type { Screen } from "../../report/screen.ts";
 import type { ChangedCode } from "../../search/compare/changed-code.ts";
 import type { Comparison } from "../../search/compare/comparison.ts";
 import { outcomeOf } from "../../search/compare/entries.ts";
 import { OLD_NAME, oldBuildNamed } from "../../search/compare/old-build.ts";
-import { comparedVerdict, entriesOf, type Outcome } from "../../search/compare/outcome.ts";
-import { comparisonText } from "../../search/compare/text.ts";
+import { comparedVerdict, type Outcome } from "../../search/compare/outcome.ts";
 import type { Exploration } from "../../search/explore/exploring.ts";
-import { type ExploreResult, exploreOutput, exploreResult } from "../../search/explore/results.ts";
+import { type ExploreResult, exploreResult } from "../../search/explore/results.ts";
 import { portable } from "../../search/triage/failure.ts";
 import { isUnedited, sealed } from "../../search/triage/markdown.ts";
-import { findingNamed, isAccepted, nameOf } from "../../search/triage/observations.ts";
 import type { SearchClock } from "../../search/workers/protocol.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
@@ -139,21 +136,6 @@ export function searchResult(
     }),
   );
   return { ...result, ...comparedVerdict(comparison), comparison };
-}
-
-/**
- * Formats the result of a search. For a comparison, the text shows only the new and undecided findings.
- * @param page the path of its page, if that was written
- */
-export function searchOutput(result: SearchResult, isJson: boolean, screen: Screen, page: string | null): string {
-  const last = page === null ? [] : [`The whole search: ${printable(page)}\n`];
-  const { comparison } = result;
-  if (!comparison || isJson) return exploreOutput(result, isJson, screen, last);
-  const { new: fresh, undecided } = entriesOf(comparison);
-  const counts = ({ bug }: { bug: string }) =>
-    [...fresh, ...undecided].some(({ name }) => isAccepted(name, [nameOf(findingNamed(bug))]));
-  const shown = { ...result, failures: result.failures.filter(counts), differences: {}, leads: [] };
-  return exploreOutput(shown, false, screen, [comparisonText(comparison, screen), ...last]);
 }
 
 /** Removes an earlier comparison's page, so that it isn't mistaken for the result if this one ends with an error. */

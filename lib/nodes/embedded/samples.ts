@@ -39,6 +39,7 @@ const SAMPLES: Partial<Record<RouteName, Omit<RouteSample, "method" | "path">>> 
   share: { sample: (material) => ({ body: { blob_id: blobOf(material), share_idx: [0, 0] } }) },
   addShare: { sample: () => ({ body: {} }) },
   samplingShares: {
+    lines: "finite",
     sample: (material) => ({
       body: { blob_id: blobOf(material), requested_shares: [[0, 0]], filter_shares: [], return_available: true },
     }),

@@ -39,6 +39,7 @@ import { ALONE, type Builds, NO_TRIAL, Scenarios, swapOf } from "./scenarios.ts"
 import { Seen } from "./seen.ts";
 import { followsSplit, SPLIT, splitIn } from "./split.ts";
 import { type Background, type FirstRun, isSaved, keyOf, provesNewBug, type Round, Suspect } from "./suspect.ts";
+import { Symptoms } from "./symptoms.ts";
 import { Together, WAYS } from "./together.ts";
 
 export interface Against {
@@ -68,6 +69,7 @@ export class Comparison {
   readonly seen: Seen;
   readonly identities: Partial<Record<Side, Observed["build"]>> = {};
   readonly disputes: Disputes;
+  readonly symptoms = new Symptoms();
   /** False if the routes of these nodes aren't described, so that no answer can be compared. */
   readonly hasRoutes: boolean;
   /** The tests of whether the builds can work together. Null if they are identical. */
@@ -97,6 +99,8 @@ export class Comparison {
    * answer.
    */
   readonly #rounds = new Map<Suspect, Round | null>();
+  /** Caches the names of the suspects that are symptoms of others. */
+  #grouped: ReadonlyMap<string, string> | undefined;
   readonly #sample: FirstRun[] = [];
   readonly #background: Background;
   #testingMix: Promise<void> | undefined;
@@ -269,7 +273,21 @@ export class Comparison {
   }
 
   #nextRoundOf(suspect: Suspect): Round | null {
-    return getOrMake(this.#rounds, suspect, () => suspect.nextRound ?? null);
+    return getOrMake(this.#rounds, suspect, () => (this.#isSymptom(suspect) ? null : (suspect.nextRound ?? null)));
+  }
+
+  /** Returns true if a suspect needs no runs of its own, because it has only come with one that is being decided, or is new. */
+  #isSymptom({ observation, side }: Suspect): boolean {
+    if (side === "old" || !isFault(observation)) return false;
+    if (!this.#grouped) {
+      const faults = this.suspects.filter((one) => one.side !== "old" && isFault(one.observation));
+      const isPursued = (one: Suspect) =>
+        !isAccepted(nameOf(one.observation), this.#accept) &&
+        (one.state === "new" || (one.state === "undecided" && one.nextRound !== undefined));
+      const namesOf = (some: readonly Suspect[]) => some.map((one) => nameOf(one.observation));
+      this.#grouped = this.symptoms.grouped(namesOf(faults.filter(isPursued)), namesOf(faults));
+    }
+    return this.#grouped.has(nameOf(observation));
   }
 
   #investigate(suspect: Suspect): void {
@@ -339,6 +357,7 @@ export class Comparison {
   #observe(sighting: FirstRun, side: Side): void {
     const { scenario, first: trial } = sighting;
     this.seen.add(sighting, side);
+    this.symptoms.add(scenario.id, side, trial);
     this.#rounds.clear();
     if (side === "mixed" && swapOf(scenario) && !this.isSameFile && isAccepted(SPLIT, this.#accept))
       this.acceptedSplit ??= splitIn(trial);
@@ -359,6 +378,7 @@ export class Comparison {
       const key = keyOf(side, observation);
       getOrMake(this.#suspects, key, () => new Suspect(observation, side, this.#background)).add(sighting);
     }
+    this.#grouped = undefined;
     // A run of one build can make a suspect of the other build need more runs.
     for (const suspect of this.#suspects.values()) this.#investigate(suspect);
   }
@@ -367,8 +387,8 @@ export class Comparison {
     return [...this.#suspects.values()];
   }
 
-  /** Waits until a failure is decided or the budget ends. Returns true if it isn't due to the new build. */
-  async isOld(failure: Failure): Promise<boolean> {
+  /** Waits until a failure is decided or the budget ends. Returns true if it is old, or a symptom of another new bug. */
+  async needsNoShrinking(failure: Failure): Promise<boolean> {
     const observation = findingOf(failure);
     // The run that shows the failure may not have been processed yet.
     await Promise.resolve();
@@ -378,7 +398,7 @@ export class Comparison {
     const sharesFile = ({ openTests }: Suspect) =>
       openTests.some(({ sighting: { scenario } }) => isSaved(scenario) && scenarios.includes(scenario));
     for (const [other, ended] of this.#investigations) if (other === suspect || sharesFile(other)) await ended;
-    return suspect ? suspect.isShared : this.seen.has("old", observation);
+    return suspect ? suspect.isShared || this.#isSymptom(suspect) : this.seen.has("old", observation);
   }
 
   /** The metrics of each run of the old build, with those of the same scenario on the new one. */

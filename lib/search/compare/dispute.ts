@@ -17,6 +17,7 @@ import type { Scenario } from "../runs/table.ts";
 import { Table } from "../runs/table.ts";
 import { wasJudged } from "../triage/observations.ts";
 import { hasEndedEarly, type Trial } from "../trial.ts";
+import type { Counts } from "./chance.ts";
 import type { State } from "./suspect.ts";
 
 /** A run of both builds in which they disagreed. */
@@ -67,6 +68,15 @@ export class Dispute {
   add(found: Case): void {
     const isKnown = this.#cases.some(({ scenario, swapped }) => [scenario.id, swapped?.id].includes(found.scenario.id));
     if (!isKnown && this.#rulingOf(found).is !== "noise") this.#cases.push(found);
+  }
+
+  /** Counts the runs of a case. The first run counts too, because a swap and a control can settle a case. */
+  countsOf({ disagreement, first, scenario, swapped = scenario }: Case): Counts {
+    const judged = (of: Scenario, side: Side) => this.#table.resultsOf(of, side).filter(wasJudged);
+    const runs = [...new Set([first, ...judged(scenario, "mixed"), ...judged(swapped, "mixed")])];
+    const isAlike = (other: Disagreement) => !other.isNoise && disputeKey(other) === disputeKey(disagreement);
+    const hits = runs.filter((trial) => disagreementsOf(trial).some(isAlike)).length;
+    return { hits, repeats: runs.length, controls: judged(scenario, "old").length };
   }
 
   get #ruled(): (Case & Ruling)[] {

@@ -10,6 +10,7 @@ import { routeIn } from "./answers.ts";
 import { Dispute, disagreementsOf, disagreementText, disputeKey } from "./dispute.ts";
 import type { Entry } from "./entry.ts";
 import { swapOf } from "./scenarios.ts";
+import { disagreementTitle } from "./titles.ts";
 
 export class Disputes {
   /** The number of requests that both builds have answered at the same tip. */
@@ -28,7 +29,8 @@ export class Disputes {
 
   /** The confirmed, undecided and unconfirmed disagreements. */
   get entries(): Entry[] {
-    return [...this.#all.values()].flatMap(({ best, state }) => {
+    return [...this.#all.values()].flatMap((dispute) => {
+      const { best, state } = dispute;
       if (!best || !state) return [];
       const { disagreement } = best;
       const { nodes, request, subject } = disagreement;
@@ -38,6 +40,7 @@ export class Disputes {
       return {
         state,
         name: nameOf(disagreement),
+        ...(disagreement.fails && { title: disagreementTitle(disagreement), counts: dispute.countsOf(best) }),
         route: routeIn(subject),
         what: disagreementText(disagreement),
         evidence,

@@ -25,6 +25,7 @@ import type { Comparison } from "./comparison.ts";
 import { blinds, distinct, type Entry, type Outcome, type State } from "./outcome.ts";
 import { partsOfSplit, SPLIT } from "./split.ts";
 import type { Suspect } from "./suspect.ts";
+import { BROKEN_WAYS, observationTitle } from "./titles.ts";
 import { WAYS, type Way } from "./together.ts";
 
 /** The reason for an inconclusive run is cut to this length, because it can name many checks. */
@@ -68,14 +69,17 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
       if (result?.is === "open") return [{ state: "undecided", name, what: wholeWords(result.why, REASON_CHARACTERS) }];
       if (result?.is !== "broken") return [];
       const path = result.folder === null ? undefined : shown(result.folder);
-      return [{ state: "new", name, what: "it doesn't work", evidence: result.evidence, path }];
+      return [
+        { state: "new", name, title: BROKEN_WAYS[name], what: "it doesn't work", evidence: result.evidence, path },
+      ];
     }),
     ...suspects.flatMap((suspect) => {
       const { state } = suspect;
       if (parts.includes(suspect)) return [];
       if (state === "in both" && isDecidedAlone(suspect, suspects)) return [];
+      // Some routes have nothing to say, so an empty answer of both builds is no bug.
+      if (state === "in both" && suspect.observation.topic === "answer") return [];
       if (state === "in both" && isOnlyOnOldNodes(suspect, comparison)) return oldCrash(suspect);
-      if (state !== "in both" && comesWithFailure(suspect, suspects, accept)) return [];
       return state && !isSymptom(suspect, suspects, search) ? describe(suspect, state, comparison, search, given) : [];
     }),
     ...untriedCrashes(comparison, search),
@@ -111,7 +115,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     builds: { old: label("old"), new: label("new") },
     isSameFile: comparison.isSameFile,
     accept: [...accept],
-    entries: distinct(entries),
+    entries: withSymptoms(distinct(entries), comparison, accept),
     oldFaults: [...comparison.seen.oldFaults],
     pairs: comparison.pairs,
     together: ways.flatMap(({ name, result }) => (result?.is === "working" && !isDoubted(name) ? name : [])),
@@ -149,7 +153,14 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
 /** Describes a split of the builds that trials have shown, with all its symptoms. */
 function splitOf(parts: readonly Suspect[], comparison: Comparison, { shown }: Surroundings): Entry | undefined {
   const { acceptedSplit } = comparison;
-  if (acceptedSplit) return { state: "new", name: SPLIT, what: "it doesn't work", evidence: acceptedSplit.summary };
+  if (acceptedSplit)
+    return {
+      state: "new",
+      name: SPLIT,
+      title: BROKEN_WAYS[SPLIT],
+      what: "it doesn't work",
+      evidence: acceptedSplit.summary,
+    };
   const [main] = parts;
   const run = main?.openTests[0]?.sighting.first.run;
   if (!main || !run) return undefined;
@@ -158,6 +169,7 @@ function splitOf(parts: readonly Suspect[], comparison: Comparison, { shown }: S
   return {
     state: parts.some(({ state }) => state === "new") ? "new" : "undecided",
     name: SPLIT,
+    title: BROKEN_WAYS[SPLIT],
     what: `it doesn't work${themes.length > 0 ? ` in a trial of ${names(themes)}` : ""}`,
     evidence: `${main.observation.failure?.summary}; ${evidenceOf(main, comparison)}; seen as ${names([...symptoms])}`,
     path: run.folder ? shown(run.folder) : undefined,
@@ -214,13 +226,16 @@ function isSymptom(suspect: Suspect, all: readonly Suspect[], search: ExploreRes
   return suspect.observation.failure !== undefined && !findingOf(suspect, search) && all.some(isMain);
 }
 
-/** Returns true if a lead occurred only in runs with a new failure. One chain split makes nodes log many errors. */
-function comesWithFailure({ observation, sightings }: Suspect, all: readonly Suspect[], accept: readonly string[]) {
-  if (!observation.lead) return false;
-  const failures = all
-    .filter((other) => other.observation.failure && other.state === "new")
-    .filter((other) => !isAccepted(nameOf(other.observation), accept));
-  return sightings.every(({ first }) => failures.some((failure) => shownIn(first).has(failure.observation)));
+/** Marks the entries that are symptoms of another one. An accepted entry has no symptoms. */
+function withSymptoms(entries: readonly Entry[], { symptoms }: Comparison, accept: readonly string[]): Entry[] {
+  const namesIn = (...states: State[]) =>
+    entries.flatMap(({ state, name }) => (states.includes(state) && !isAccepted(name, accept) ? name : []));
+  const ofNew = symptoms.grouped(namesIn("new"), namesIn("undecided", "unconfirmed", "open lead"));
+  const ofUndecided = symptoms.grouped(namesIn("undecided").filter((name) => !ofNew.has(name)));
+  return entries.map((entry) => {
+    const symptomOf = ofNew.get(entry.name) ?? ofUndecided.get(entry.name);
+    return symptomOf === undefined ? entry : { ...entry, symptomOf };
+  });
 }
 
 function describe(
@@ -238,12 +253,16 @@ function describe(
   const known = topic === "known bug" ? comparison.seen.knownFaults.find(({ id }) => id === subject)?.title : undefined;
   const logged = topic === "error" ? `only in the logs${WHERE[side] || " of the new build"}` : lead?.text;
   const change = value === "" || state === "in both" ? value : changeOf(suspect, comparison);
+  const counts = side === "old" ? undefined : (suspect.provingTrials ?? test);
   const isIndirect = state === "in both" && isUnseenOnNew(suspect, comparison);
   const evidence =
     evidenceOf(suspect, comparison) ?? (isIndirect ? "no run of the new build alone has shown it" : undefined);
   return {
     state,
     name: nameOf(observation),
+    ...(isFault(observation) && { title: finding?.title ?? observationTitle(observation, known) }),
+    harm: finding?.harm ?? (failure ? harmOf([failure], [], true) : lead && "lateness"),
+    counts: counts && { hits: counts.hits, repeats: counts.repeats, controls: counts.controls },
     route: value === "" ? undefined : routeIn(subject),
     what: change || (known ?? (state === "in both" ? undefined : (logged ?? failure?.summary))),
     evidence: state === "in both" && evidence ? `presumed: ${evidence}` : evidence,

@@ -1,11 +1,19 @@
 /** One bug or difference in the outcome of a comparison. */
 import * as v from "valibot";
+import { WORST_FIRST } from "../triage/harm.ts";
 import { STATES } from "./suspect.ts";
 
 export const EntrySchema = v.object({
   state: v.picklist(STATES),
   /** The name that `--accept` takes for this entry. */
   name: v.string(),
+  /** Says what the node did wrong. Absent in results of 1.0, and for a difference that is no bug. */
+  title: v.optional(v.string()),
+  harm: v.optional(v.picklist(WORST_FIRST)),
+  /** How many of the new build's runs have shown it, and how many of the old build's runs haven't. */
+  counts: v.optional(v.object({ hits: v.number(), repeats: v.number(), controls: v.number() })),
+  /** The name of the more telling entry that the same runs have shown. */
+  symptomOf: v.optional(v.string()),
   /** The route whose answer differs, such as `GET /network/info`. */
   route: v.optional(v.string()),
   /** A description, if the name isn't enough. */

@@ -4,11 +4,13 @@ import * as v from "valibot";
 import { counted, few } from "../../model/evidence/text.ts";
 import { PEER_ASSUMPTION } from "../../model/peer.ts";
 import { VERDICTS_WORST_FIRST, type Verdict } from "../../model/verdict.ts";
+import { WORST_FIRST } from "../triage/harm.ts";
 import { currentName, isAccepted } from "../triage/observations.ts";
 import { ChangedCodeSchema, joinChangedCode } from "./changed-code.ts";
 import { type Entry, EntrySchema } from "./entry.ts";
 import { compareMetrics } from "./metrics.ts";
 import { STATES, type State } from "./suspect.ts";
+import { WAYS } from "./together.ts";
 
 export type { Entry, State };
 
@@ -55,7 +57,9 @@ export type Outcome = v.InferOutput<typeof OutcomeSchema>;
 /** Keeps one entry of each name. */
 export function distinct(entries: readonly Entry[]): Entry[] {
   const rankOf = ({ state, isWeak }: Entry) => STATES.indexOf(isWeak ? "open lead" : state);
-  const sorted = entries.toSorted((a, b) => rankOf(a) - rankOf(b));
+  // If one shard has seen a symptom by itself, it is a bug of its own.
+  const isSymptom = ({ symptomOf }: Entry) => Number(symptomOf !== undefined);
+  const sorted = entries.toSorted((a, b) => rankOf(a) - rankOf(b) || isSymptom(a) - isSymptom(b));
   return sorted.filter((entry, i) => sorted.findIndex(({ name }) => name === entry.name) === i);
 }
 
@@ -64,8 +68,25 @@ export function blinds({ name }: Pick<Entry, "name">): boolean {
   return name.startsWith("assumption ") && name !== `assumption ${PEER_ASSUMPTION}`;
 }
 
-/** Groups all entries by state, including the changed metrics and the accepted changes. */
-export function entriesOf({ entries, pairs, accept }: Outcome): Record<State, Entry[]> {
+/** Returns the entries that are further symptoms of a bug. They count only while that bug does. */
+export function symptomsOf(bug: Entry, { entries, accept }: Outcome): Entry[] {
+  const covered: Partial<Record<State, readonly State[]>> = {
+    new: ["new", "undecided", "unconfirmed", "open lead"],
+    undecided: ["undecided"],
+  };
+  if (bug.symptomOf !== undefined || isAccepted(bug.name, accept)) return [];
+  return entries.filter(({ symptomOf, state }) => symptomOf === bug.name && covered[bug.state]?.includes(state));
+}
+
+/** A build that can't replace the old one comes first. Then the harm decides. */
+function badnessOf({ name, harm = "rule" }: Entry): number {
+  return WAYS.some((way) => way === name) ? -1 - Number(name === "upgrade") : WORST_FIRST.indexOf(harm);
+}
+
+/** Returns one entry for each bug or change, by state and worst first. It includes the metrics and the accepted changes. */
+export function entriesOf(outcome: Outcome): Record<State, Entry[]> {
+  const { entries, pairs, accept } = outcome;
+  const symptoms = new Set(entries.flatMap((entry) => symptomsOf(entry, outcome)));
   const changed = compareMetrics(pairs)
     .filter(({ outcome }) => outcome === "differs" || outcome === "unconfirmed")
     .map(
@@ -78,7 +99,8 @@ export function entriesOf({ entries, pairs, accept }: Outcome): Record<State, En
     );
   const stateFor = ({ state, name }: Entry) =>
     state !== "in both" && state !== "fixed" && isAccepted(name, accept) ? "accepted" : state;
-  const all = [...entries, ...changed];
+  const bugs = entries.filter((entry) => !symptoms.has(entry));
+  const all = [...bugs, ...changed].sort((a, b) => badnessOf(a) - badnessOf(b));
   const byState = STATES.map((state) => [state, all.filter((entry) => stateFor(entry) === state)]);
   return Object.fromEntries(byState);
 }
@@ -89,7 +111,8 @@ export function entriesOf({ entries, pairs, accept }: Outcome): Record<State, En
  */
 export function toAccept(outcome: Outcome): string[] {
   const entries = entriesOf(outcome);
-  const changes = entries.new.filter(({ name }) => !/^(finding|known bug|lead) /.test(currentName(name)));
+  const isChange = ({ name }: Entry) => !/^(finding|known bug|lead) /.test(currentName(name));
+  const changes = entries.new.filter(isChange).flatMap((one) => [one, ...symptomsOf(one, outcome).filter(isChange)]);
   const more = [...changes, ...entries.differs.filter(blinds)].map(({ name }) => name);
   return more.length > 0 ? [...outcome.accept, ...more] : [];
 }

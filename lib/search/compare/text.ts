@@ -3,13 +3,14 @@
 import { counted } from "../../model/evidence/text.ts";
 import { printable } from "../../report/printable.ts";
 import type { Screen } from "../../report/screen.ts";
+import { type ListedBug, otherWays } from "../explore/bug-list.ts";
 import { type ExploreResult, type Row, rowsText } from "../explore/results.ts";
 import { neverReached } from "../generate/coverage.ts";
 import { code, prose } from "../triage/markdown.ts";
 import { isAccepted } from "../triage/observations.ts";
 import { changedCodeText } from "./changed-code.ts";
 import { compareMetrics } from "./metrics.ts";
-import { comparedVerdict, type Entry, entriesOf, type Outcome, type State, toAccept } from "./outcome.ts";
+import { comparedVerdict, type Entry, entriesOf, type Outcome, type State, symptomsOf, toAccept } from "./outcome.ts";
 
 type Searched = Pick<ExploreResult, "trials" | "themes">;
 
@@ -28,7 +29,65 @@ const WHERE_TO_ACCEPT = "nomos.config.ts, or --accept with each name";
 const MAX_ROWS = 6;
 const MAX_ITEMS = 30;
 
-/** Formats a comparison for the terminal. The most important rows come last, just above the verdict. */
+const MAX_BRIEF_ROWS = 3;
+
+/** Returns the new bugs of a comparison, worst first. */
+export function newBugsOf(outcome: Outcome): ListedBug[] {
+  return entriesOf(outcome).new.map((entry) => {
+    const { name, title, what, counts, evidence, path, isPrivate } = entry;
+    const rate = counts && `${counts.hits} of ${counted(counts.repeats, "run")}; old build 0 of ${counts.controls}`;
+    return {
+      title: title ?? [name, what].filter(Boolean).join(": "),
+      reason: counts ? undefined : evidence,
+      facts: [rate, otherWays(symptomsOf(entry, outcome).length), isPrivate && "keep it private"],
+      place: path,
+    };
+  });
+}
+
+/** Returns the verdict's reason without the names that the lists below it repeat. Null if the reason has no such names. */
+export function briefReason(outcome: Outcome): string | null {
+  const { new: fresh, undecided } = entriesOf(outcome);
+  const open = `${undecided.length} undecided`;
+  if (fresh.length > 0) return counted(fresh.length, "new bug") + (undecided.length > 0 ? `, and ${open}` : "");
+  return undecided.length > 0 && !outcome.trouble ? `nothing new so far, but ${open}` : null;
+}
+
+/** Returns the rows that follow the list of new bugs: whatever else the user may have to act on. */
+export function briefRows(outcome: Outcome): Row[] {
+  const entries = entriesOf(outcome);
+  const rowsOf = (state: State): Row[] => {
+    const all = routesFirst(entries[state]);
+    const texts = all
+      .slice(0, MAX_BRIEF_ROWS)
+      .map(({ name, title, what }) => title ?? (what ? `${name}: ${what}` : name));
+    const more = all.length > MAX_BRIEF_ROWS ? [`and ${all.length - MAX_BRIEF_ROWS} more`] : [];
+    return [...texts, ...more].map((text, i) => [i === 0 ? state : "", text, "one line"]);
+  };
+  const tally = (["in both", "fixed", "accepted", "unconfirmed", "open lead"] as const).flatMap((state) => {
+    const { length } = entries[state];
+    return length === 0 ? [] : state === "open lead" ? counted(length, state) : `${length} ${state}`;
+  });
+  return [
+    ...rowsOf("undecided"),
+    ...rowsOf("differs"),
+    // Any other verdict has these counts in its reason.
+    ["besides", briefReason(outcome) ? tally.join(", ") : null],
+    ...acceptLine(outcome).flatMap((line): Row[] => [
+      ["if intended", line, "whole"],
+      ["", `in ${WHERE_TO_ACCEPT}`],
+    ]),
+    unmatchedRow(outcome),
+    ["changed code", outcome.changed && changedCodeText(outcome.changed).summary],
+  ];
+}
+
+function unmatchedRow(outcome: Outcome): Row {
+  const flags = unmatched(outcome).map((name) => `--accept ${name}`);
+  return ["unmatched", flags.join("; ")];
+}
+
+/** Formats all that a comparison has found, for `--verbose`. The most important rows come last. */
 export function comparisonText(outcome: Outcome, screen: Screen): string {
   const { against, builds, together, runs } = outcome;
   const entries = entriesOf(outcome);
@@ -36,12 +95,15 @@ export function comparisonText(outcome: Outcome, screen: Screen): string {
     const all = routesFirst(entries[state]);
     const isBrief = ["in both", "accepted", "open lead"].includes(state);
     if (isBrief) return [[state, all.map(({ name }) => name).join("; ")]];
-    const rows = all.slice(0, MAX_ROWS).flatMap(({ name, what, evidence, path }): Row[] => [
-      [state, what && !path ? `${name}: ${what}` : name],
-      ["", state === "differs" || state === "unconfirmed" ? null : evidence],
-      ["", path, "whole"],
-    ]);
-    return [...rows, ["", all.length > MAX_ROWS ? `and ${all.length - MAX_ROWS} more, which --json lists` : null]];
+    return all.flatMap((entry): Row[] => {
+      const { name, what, evidence, path } = entry;
+      return [
+        [state, what && !path ? `${name}: ${what}` : name],
+        ["", state === "differs" || state === "unconfirmed" ? null : evidence],
+        ...symptomsOf(entry, outcome).map((symptom): Row => ["", `also ${symptom.name}`]),
+        ["", path, "whole"],
+      ];
+    });
   };
   const rows: Row[] = [
     ["builds", `old ${builds.old}, new ${builds.new}`],
@@ -49,20 +111,11 @@ export function comparisonText(outcome: Outcome, screen: Screen): string {
     ["together", together.join(", ")],
     ["same chain", outcome.answers ? `both builds answered ${counted(outcome.answers, "request")}` : null],
     ["not compared", uncompared(outcome).join("; ")],
-    [
-      "unmatched",
-      unmatched(outcome)
-        .map((name) => `--accept ${name}`)
-        .join("; "),
-    ],
+    unmatchedRow(outcome),
     ...changedRows(outcome),
     ...IN_ORDER.toReversed().flatMap(rowsOf),
-    ...acceptLine(outcome).flatMap((line): Row[] => [
-      ["if intended", line, "whole"],
-      ["", `in ${WHERE_TO_ACCEPT}`],
-    ]),
   ];
-  return `Compared with ${printable(against)}\n${rowsText(rows, screen)}`;
+  return `All that differs from ${printable(against)}\n${rowsText(rows, screen)}`;
 }
 
 /** Puts one entry of each route first. One change can alter a dozen facts, which would push other routes off the list. */
@@ -116,20 +169,27 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
   const { against, builds, together, runs, pairs } = outcome;
   const entries = entriesOf(outcome);
   const { verdict, why } = comparedVerdict(outcome, ({ name, isPrivate }) => (isPrivate ? PRIVATE : name));
-  const item = ({ name, what, evidence, path, isPrivate }: Entry) => {
+  const item = (entry: Entry, mark = "-") => {
+    const { name, title, what, evidence, path, isPrivate } = entry;
     // Hide the whole entry, because even its evidence can quote a panic.
-    if (isPrivate) return `- ${PRIVATE}`;
-    const title = `${code(name)}${what ? `: ${prose(what)}` : ""}`;
-    return `- ${[title, evidence && prose(evidence), path && code(path)].filter(Boolean).join("  \n  ")}`;
-  };
-  const sections = IN_ORDER.filter((state) => entries[state].length > 0).flatMap((state) => {
-    const rest = entries[state].length - MAX_ITEMS;
-    const items = [
-      ...routesFirst(entries[state]).slice(0, MAX_ITEMS).map(item),
-      ...(rest > 0 ? [`- and ${rest} more`] : []),
+    if (isPrivate) return `${mark} ${PRIVATE}`;
+    const symptoms = symptomsOf(entry, outcome).map((one) => (one.isPrivate ? PRIVATE : code(one.name)));
+    const lines = [
+      title && entry.state === "new" && `**${prose(title)}**`,
+      `${code(name)}${what ? `: ${prose(what)}` : ""}`,
+      evidence && prose(evidence),
+      symptoms.length > 0 && `Also seen as ${symptoms.join(", ")}`,
+      path && code(path),
     ];
-    return [`### ${HEADINGS[state]}`, items.join("\n")];
-  });
+    return `${mark} ${lines.filter(Boolean).join(`  \n${" ".repeat(mark.length + 1)}`)}`;
+  };
+  const listOf = (state: State, mark?: string) => {
+    const rest = entries[state].length - MAX_ITEMS;
+    const items = routesFirst(entries[state]).slice(0, MAX_ITEMS);
+    return [...items.map((entry) => item(entry, mark)), ...(rest > 0 ? [`- and ${rest} more`] : [])].join("\n");
+  };
+  const sectionsOf = (states: readonly State[]) =>
+    states.filter((state) => entries[state].length > 0).flatMap((state) => [`### ${HEADINGS[state]}`, listOf(state)]);
   const table = compareMetrics(pairs).map(
     ({ name, before, after, pairs: count, outcome: result }) =>
       `| ${name} | ${before} | ${after} | ${count} | ${result} |`,
@@ -139,12 +199,15 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
   const lacked = Object.entries(outcome.lackedThemes ?? {}).map(([theme, reason]) => `the theme ${theme}: ${reason}`);
   const missing = [...(never.length > 0 ? [`the themes ${never.join(", ")}`] : []), ...lacked, ...uncompared(outcome)];
   return [
-    `## ${verdict.toUpperCase()}: ${prose(why)}`,
+    `## ${verdict.toUpperCase()}: ${prose(briefReason(outcome) ?? why)}`,
+    ...(entries.new.length > 0 ? [listOf("new", "1.")] : []),
+    ...acceptLine(outcome).map((line) => `If the change is intended, write ${code(line)} in ${WHERE_TO_ACCEPT}.`),
+    ...sectionsOf(["undecided"]),
+    "<details><summary>What else was compared</summary>",
     `The new build ${code(builds.new)} was compared with ${code(against)}, which is ${code(builds.old)}. ` +
       `Beside ${counted(trials, "trial")}, the new build had ${counted(runs.new, "run")}, the old one ${runs.old}, ` +
       `and both together ${runs.mixed}.${together.length > 0 ? ` The builds are compatible in these tests: ${together.join(", ")}.` : ""}`,
-    ...sections,
-    ...acceptLine(outcome).map((line) => `If the change is intended, write ${code(line)} in ${WHERE_TO_ACCEPT}.`),
+    ...sectionsOf(IN_ORDER.filter((state) => state !== "new" && state !== "undecided")),
     ...(unused.length > 0 ? [`These accepted names match nothing: ${unused.map(code).join(", ")}.`] : []),
     ...(table.length > 0
       ? [
@@ -154,5 +217,6 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
       : []),
     ...changedSection(outcome),
     ...(missing.length > 0 ? ["### Not reached", missing.map((text) => `- ${prose(text)}`).join("\n")] : []),
+    "</details>",
   ];
 }

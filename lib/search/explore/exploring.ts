@@ -254,7 +254,7 @@ export class Exploration {
     const isFirst = () => [...this.#underWay].every((number) => number >= (groupOf().trial ?? 0));
     if (queue.isSimulated) await this.#changes.until(isFirst);
     // Another scenario may still prove that the bug is new, so check again after later runs.
-    if (await comparison?.isOld(groupOf().file.failure)) return void this.#shrinking.delete(bug);
+    if (await comparison?.needsNoShrinking(groupOf().file.failure)) return void this.#shrinking.delete(bug);
     // Shrinking begins only when the finding's turn comes, because other runs may give it a cheaper scenario until
     // then.
     const rank = findings.rankOf(groupOf());
@@ -271,7 +271,7 @@ export class Exploration {
     if (!budgetMs || this.queue.table.replaced) return;
     const { findings, comparison, queue } = this;
     const old = new Set<Group>();
-    for (const group of findings.unshrunk) if (await comparison?.isOld(group.file.failure)) old.add(group);
+    for (const group of findings.unshrunk) if (await comparison?.needsNoShrinking(group.file.failure)) old.add(group);
     const waiting = () => findings.unshrunk.filter((group) => !old.has(group));
     const lanes = space.isSimulated ? 1 : Math.max(1, Math.min(jobs, waiting().length));
     session.status = () => `shrinking: ${counted(waiting().length, "finding")} waiting`;

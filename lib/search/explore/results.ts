@@ -1,11 +1,11 @@
 /** The results of `explore` and `shrink`, as data and as text. */
 
 import { meanOf } from "../../core/statistics/student.ts";
-import { counted, duration } from "../../model/evidence/text.ts";
+import { counted } from "../../model/evidence/text.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { chance } from "../../plan/shown.ts";
 import { linesRows } from "../../report/lines-rows.ts";
-import { printable, printableJson } from "../../report/printable.ts";
+import { printable } from "../../report/printable.ts";
 import { paintFor, type Screen } from "../../report/screen.ts";
 import { clamp, shortIds } from "../../report/shorten.ts";
 import { neverReached, pairsOf } from "../generate/coverage.ts";
@@ -24,8 +24,8 @@ import type { Group } from "./group.ts";
 import type { Shrunk } from "./shrinking.ts";
 import { verdictOf } from "./verdict.ts";
 
-/** A row with empty text is left out. A row that the user may copy stays in one line. */
-export type Row = readonly [label: string, text: string | null | undefined, copied?: "whole"];
+/** A row with empty text is left out. A row that the user may copy stays whole. */
+export type Row = readonly [label: string, text: string | null | undefined, length?: "whole" | "one line"];
 
 const LABEL_COLUMNS = 15;
 const MAX_LINES = 3;
@@ -34,9 +34,10 @@ const MAX_WARNINGS = 6;
 
 export function rowsText(rows: readonly Row[], screen: Screen): string {
   const columns = Math.max(40, screen.columns()) - LABEL_COLUMNS;
-  const lines = rows.flatMap(([label, text, copied]) => {
+  const lines = rows.flatMap(([label, text, length]) => {
     if (!text) return [];
-    const parts = copied ? [printable(text)] : clamp(shortIds(printable(text)), columns, MAX_LINES);
+    const most = length === "one line" ? 1 : MAX_LINES;
+    const parts = length === "whole" ? [printable(text)] : clamp(shortIds(printable(text)), columns, most);
     return parts.map((part, i) => `${(i === 0 ? `  ${label}` : "").padEnd(LABEL_COLUMNS)}${part}\n`);
   });
   return lines.join("");
@@ -182,33 +183,19 @@ function groupResult(group: Group, findings: Findings) {
   };
 }
 
-/**
- * Formats the result of a search.
- * @param more blocks of text that come just before the verdict
- */
-export function exploreOutput(result: ExploreResult, isJson: boolean, screen: Screen, more: string[] = []): string {
-  return isJson ? `${printableJson(result, 2)}\n` : exploreText(result, screen, more);
-}
-
 const ADVICE: Readonly<Partial<Record<ExploreResult["saved"][string], string>>> = {
   "passed unexpectedly": "didn't show its bug; if that is fixed, remove the mark, which would hide its return",
 };
 
-function exploreText(result: ExploreResult, screen: Screen, more: readonly string[]): string {
-  const { name, seed, seconds, verdict, why, saved, failures, earlier, leftOut } = result;
+/** Returns the rows about saved scenarios and errors, on which the user may have to act. */
+export function actionRows(result: ExploreResult): Row[] {
+  const { saved } = result;
   const savedBy = Map.groupBy(Object.values(saved), (one) => one);
-  const rows: Row[] = [
+  return [
     ["saved", [...savedBy].map(([outcome, { length }]) => `${length} ${outcome}`).join(", ")],
     ...Object.entries(saved).map(([file, state]): Row => ["", ADVICE[state] && `${file} ${ADVICE[state]}`]),
     ...Object.entries(result.savedDoubts ?? {}).map(([file, doubt]): Row => ["", `${file} ${doubt}`]),
     ["", savedBy.has("failed") ? 'to let a bug that you track pass, add .fail("its issue") to its scenario' : null],
-    ["index", result.index, "whole"],
-    ["earlier", earlier.trials > 0 ? `${counted(earlier.trials, "trial")} of other searches guided this one` : null],
-    ...guidanceRows(result.guidance),
-    ...coverageRows(result, earlier.themes),
-    ...[...Map.groupBy(Object.keys(leftOut), (theme) => leftOut[theme])].map(
-      ([why, themes], i): Row => [i === 0 ? "left out" : "", `${themes.join(", ")}: ${why}`],
-    ),
     ...Object.entries(result.differences).map(([what, how], i): Row => [i === 0 ? "differs" : "", `${what}: ${how}`]),
     ...Object.values(result.untested).map((text, i): Row => [i === 0 ? "untested" : "", text]),
     ...(result.lines ? linesRows(result.lines) : []),
@@ -216,16 +203,29 @@ function exploreText(result: ExploreResult, screen: Screen, more: readonly strin
     ["first error", result.firstError?.why],
     ["repeat", result.firstError?.command, "whole"],
   ];
-  const blocks = [
-    `Explored ${name} for ${duration(1_000 * seconds)} with the seed ${printable(seed)}${result.clock ? ", on the fast clock" : ""}\n${rowsText(rows, screen)}`,
-    ...(result.leads.length > 0 ? [leadsText(result.leads, screen)] : []),
-    ...failures
-      .toSorted((a, b) => WORST_FIRST.indexOf(a.harm) - WORST_FIRST.indexOf(b.harm))
-      .map((failure) => failureText(failure, screen)),
-    ...more,
-    verdictLine(verdict, why, screen),
+}
+
+/** Returns the blocks that `--verbose` adds: what the search has covered, its leads, and each finding in full. */
+export function detailBlocks(result: ExploreResult, screen: Screen): string[] {
+  const { failures, earlier, leftOut } = result;
+  const rows: Row[] = [
+    ["index", result.index, "whole"],
+    ["earlier", earlier.trials > 0 ? `${counted(earlier.trials, "trial")} of other searches guided this one` : null],
+    ...guidanceRows(result.guidance),
+    ...coverageRows(result, earlier.themes),
+    ...[...Map.groupBy(Object.keys(leftOut), (theme) => leftOut[theme])].map(
+      ([why, themes], i): Row => [i === 0 ? "left out" : "", `${themes.join(", ")}: ${why}`],
+    ),
   ];
-  return `\n${blocks.join("\n")}`;
+  return [
+    `Coverage\n${rowsText(rows, screen)}`,
+    ...(result.leads.length > 0 ? [leadsText(result.leads, screen)] : []),
+    ...worstFirst(failures).map((failure) => failureText(failure, screen)),
+  ];
+}
+
+export function worstFirst(failures: ExploreResult["failures"]): ExploreResult["failures"] {
+  return failures.toSorted((a, b) => WORST_FIRST.indexOf(a.harm) - WORST_FIRST.indexOf(b.harm));
 }
 
 type Counted =
@@ -244,6 +244,11 @@ type Counted =
   | "rules"
   | "refused";
 
+export function trialsRow({ verdicts }: Pick<ExploreResult, "verdicts">): Row {
+  const counts = Object.entries(verdicts).map(([outcome, trials]) => `${trials} ${outcome}`);
+  return ["trials", counts.join(", ")];
+}
+
 /** @param covered the themes that earlier searches have tried on this build */
 export function coverageRows(
   result: Pick<ExploreResult, Counted | "trials" | "falseAlarm" | "leads">,
@@ -256,12 +261,7 @@ export function coverageRows(
   );
   const total = (counts: Counts) => Object.values(counts).reduce((sum, one) => sum + one, 0);
   return [
-    [
-      "trials",
-      Object.entries(result.verdicts)
-        .map(([outcome, trials]) => `${trials} ${outcome}`)
-        .join(", "),
-    ],
+    trialsRow(result),
     ["undecided", countsText(result.undecided)],
     ...Object.entries(result.reasons)
       .sort(([, a], [, b]) => b - a)

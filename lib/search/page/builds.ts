@@ -1,7 +1,7 @@
 /** Puts the old build and the new one side by side. */
 import { type Content, html, state, table } from "../../report/page/markup.ts";
 import { compareMetrics } from "../compare/metrics.ts";
-import { entriesOf, type Outcome, type State } from "../compare/outcome.ts";
+import { entriesOf, type Outcome, type State, symptomsOf } from "../compare/outcome.ts";
 import { COLOURS, type LinkTo } from "./findings.ts";
 
 /** Says whether the old build and the new one show a fault. The other states describe their own difference. */
@@ -14,9 +14,15 @@ const SIDES: Readonly<Partial<Record<State, readonly [string, string]>>> = {
 export function changesTable(outcome: Outcome, linkTo: LinkTo): Content {
   const entries = entriesOf(outcome);
   const rows = (Object.keys(COLOURS) as State[]).flatMap((shown) =>
-    entries[shown].map(({ name, what, evidence, path, isPrivate }) => {
+    entries[shown].map((entry) => {
+      const { name, title, what, evidence, path, isPrivate } = entry;
+      const symptoms = symptomsOf(entry, outcome).map(
+        (one) => `also ${[one.name, one.what].filter(Boolean).join(": ")}`,
+      );
       const link = linkTo(path);
-      const more = [what, evidence].map((text) => text && html`<div class="dim">${text}</div>`);
+      const more = [shown === "new" && title, what, evidence, ...symptoms].map(
+        (text) => text && html`<div class="dim">${text}</div>`,
+      );
       return [
         state(shown, COLOURS[shown]),
         html`<b>${link ? html`<a href="${link}">${name}</a>` : name}</b> ${isPrivate && state("private", "private")}${more}`,

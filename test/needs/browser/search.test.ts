@@ -30,7 +30,7 @@ test("a search's page opens with its finding, advice and what wasn't tested, and
   const file = writeBuggy(cwd, { kind: "ban-peers-after-pause" }, 3, calls);
   const { code, stdout, stderr } = await nomosRun(t, ["explore", file, "--trials", "1", ...ALONE], { cwd });
   assert.equal(code, 1, stderr);
-  assert.match(stdout, /The whole search: \.nomos-run\/search\.html\n\nFAILED/);
+  assert.match(stdout, /^FAILED .*report latest --open +\(\.nomos-run\/search\.html\)$/ms);
   const { page, troubles } = await open(await launch(t), pageIn(cwd));
   assert.equal(await page.locator("h1").innerText(), "failed 1 finding in 1 trial");
   assert.match(await page.locator(".steps").innerText(), /^Start \d validators.*freeze validator/s);

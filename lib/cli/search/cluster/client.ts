@@ -32,7 +32,8 @@ import { decidingWords, flagWords } from "../../running/again.ts";
 import { readJobCount } from "../../running/batch.ts";
 import { type JobClient, noVerdictError, receiveJob } from "../../running/follow-job.ts";
 import { checkNodes, INTERRUPTING, launchJob } from "../../running/in-cluster.ts";
-import { publishComparison, searchOutput } from "../against.ts";
+import { publishComparison } from "../against.ts";
+import { searchOutput } from "../output.ts";
 import { publishPage, type RecordedSearch } from "../page.ts";
 import { fetchEvidence, fetchFindings, fetchLayout, SEEN, write } from "./harvest.ts";
 import { jobFolder, LAYOUT_FILE, LayoutSchema, RESULT_FILE } from "./job-folder.ts";
@@ -76,7 +77,18 @@ export async function exploreInCluster(search: Search, context: CliContext): Pro
   const ofPods = plan.kubernetes ? plan : podPlan(search, context);
   checkSettings(context.env);
   const { layout, files, target, findings } = jobFolder(search, context);
-  const passed = without(options, "in-cluster", "jobs", "json", "to", "out", "preset", "config", "no-config");
+  const passed = without(
+    options,
+    "in-cluster",
+    "jobs",
+    "json",
+    "verbose",
+    "to",
+    "out",
+    "preset",
+    "config",
+    "no-config",
+  );
   const words = [
     ...["explore", ...(target === null ? [] : [target])],
     ...decidingWords(trialArguments(args, context), passed, plan.seed),

@@ -352,7 +352,7 @@ test("a bug that both builds have doesn't fail the comparison, and isn't shrunk"
       extent,
     );
     assert.deepEqual([verdict, names], ["passed", { "in both": [PANIC] }]);
-    const isOld = [...search.findings.groups.values()].map(({ file }) => comparison.isOld(file.failure));
+    const isOld = [...search.findings.groups.values()].map(({ file }) => comparison.needsNoShrinking(file.failure));
     assert.deepEqual(await Promise.all(isOld), [true]);
   }
 });

@@ -104,10 +104,11 @@ test("the page for a pull request hides private findings, escapes text from node
     { state: "differs", name: "status GET /x", what: "<b>@all</b> [x](y)" },
   ]);
   const page = comparisonPage(outcome, { trials: 1, themes: { payments: 1, blend: 0 } });
-  assert.equal(page[0], "## FAILED: 1 new: a finding that may need a private report; 1 difference: status GET /x");
+  assert.equal(page[0], "## FAILED: 1 new bug");
+  assert.equal(page[1], "1. a finding that may need a private report");
   assert.doesNotMatch(page.join("\n"), /secret|payments/);
   assert.ok(page.includes("- `status GET /x`: `<b>@all</b>` \\[x\\](y)"), page.join("\n"));
-  assert.match(page.at(-1) ?? "", /^- the themes blend\n- all figures/);
+  assert.match(page.at(-2) ?? "", /^- the themes blend\n- all figures/);
 });
 
 test("--against takes a file, a checkout, a release or an image, and refuses a path that is missing", (t) => {

@@ -1,0 +1,94 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import type { SearchResult } from "../../../lib/cli/search/against.ts";
+import { searchOutput } from "../../../lib/cli/search/output.ts";
+import { heightOf } from "../../../lib/report/shorten.ts";
+import { comparedVerdict, type Entry, joinOutcomes, type Outcome } from "../../../lib/search/compare/outcome.ts";
+import { comparisonPage } from "../../../lib/search/compare/text.ts";
+import { BROKEN_WAYS, disagreementTitle } from "../../../lib/search/compare/titles.ts";
+
+const SCREEN = { write: () => undefined, columns: () => 100, color: false };
+const COUNTS = { hits: 4, repeats: 4, controls: 4 };
+
+function outcomeWith(entries: Entry[], accept: string[] = []): Outcome {
+  const counts = { runs: { old: 1, new: 1, mixed: 0 }, uncompared: 0, pairs: [], together: [] };
+  return { against: "./main", builds: { old: "a", new: "b" }, accept, entries, doubts: [], trouble: null, ...counts };
+}
+
+function linesOf(comparison: Outcome): string[] {
+  const search = {
+    ...{ name: "nodes", seed: "1", seconds: 600, verdicts: { failed: 9, passed: 12 }, failures: [] },
+    ...{ themes: { payments: 1, "long-chain": 0 }, leftOut: { blobs: "only embedded nodes get blobs" } },
+    ...{ earlier: { trials: 0, themes: [] }, saved: {}, differences: {}, untested: {}, firstError: null },
+  };
+  const result = { ...search, ...comparedVerdict(comparison), comparison } as unknown as SearchResult;
+  return searchOutput(result, false, SCREEN, ".nomos-run/search.html").trim().split("\n");
+}
+
+const finding = (number: number, more: Partial<Entry> = {}): Entry => ({
+  state: "new",
+  name: `finding ${number}`,
+  title: `After payment 2 of a reversed chain of 4, a leader leaves valid transaction ${number} of its mempool out of its block`,
+  counts: COUNTS,
+  path: `nomos-findings/chain-rules-held-transaction-left-out-${number}.md`,
+  ...more,
+});
+
+const many = (state: Entry["state"]): Entry[] =>
+  Array.from({ length: 20 }, (_, i) => ({ state, name: `${state} ${i}`, what: "a long description ".repeat(20) }));
+
+test("a comparison with five new bugs fits one screen, and begins with the failed upgrade and the node's reason", () => {
+  const upgrade: Entry = {
+    state: "new",
+    name: "upgrade",
+    title: BROKEN_WAYS.upgrade,
+    evidence: "validator-0 ended 0.1s after its upgrade: can't read the saved state",
+  };
+  const bugs = [finding(1), finding(2, { harm: "crash" }), finding(3), finding(4), upgrade];
+  const lines = linesOf(outcomeWith([...bugs, ...many("in both"), ...many("differs"), ...many("undecided")]));
+  assert.ok(heightOf(lines, 100) <= 34, lines.join("\n"));
+  assert.deepEqual(lines.slice(0, 4), [
+    "FAILED  5 new bugs, and 20 undecided",
+    "",
+    "  1  Nodes fail after an upgrade to the new build",
+    "     validator-0 ended 0.1s after its upgrade: can't read the saved state",
+  ]);
+  assert.match(lines[4] ?? "", /^ {2}2 {2}.* transaction 2 /);
+  assert.match(
+    lines.join("\n"),
+    /besides +20 in both\n +if intended +accept: \["upgrade"\]\n.*\n +not tested +long-chain, blobs\n/,
+  );
+});
+
+const TIP: Entry = { state: "undecided", name: "value GET /info tip", symptomOf: "finding 1" };
+
+test("the other symptoms of a bug are counted in the terminal, and named on the comparison's page", () => {
+  const outcome = outcomeWith([finding(1, { path: "one.md" }), TIP]);
+  const lines = linesOf(outcome);
+  assert.equal(lines[0], "FAILED  1 new bug");
+  assert.match(lines[4] ?? "", /^ +4 of 4 runs; old build 0 of 4; also seen in 1 other way +one\.md$/);
+  const [, list, folded] = comparisonPage(outcome, { trials: 1, themes: {} });
+  assert.match(list ?? "", /^1\. \*\*After payment 2 .*Also seen as `value GET \/info tip`/s);
+  assert.match(folded ?? "", /^<details>/);
+});
+
+test("a symptom counts by itself if its bug is accepted or old, or if another shard has seen it alone", () => {
+  const own = outcomeWith([finding(1), TIP]);
+  assert.equal(comparedVerdict({ ...own, accept: ["finding 1"] }).verdict, "inconclusive");
+  assert.equal(
+    comparedVerdict(joinOutcomes([own, { ...outcomeWith([]), oldFaults: ["finding 1"] }])).verdict,
+    "inconclusive",
+  );
+  const alone = outcomeWith([{ state: "undecided", name: TIP.name }]);
+  assert.equal(linesOf(joinOutcomes([own, alone]))[0], "FAILED  1 new bug, and 1 undecided");
+});
+
+test("the title of a differing answer names the request, the field and both values", () => {
+  const title = (topic: "value" | "status", subject: string, values: [string, string]) =>
+    disagreementTitle({ topic, subject, values, fails: true, isNoise: false, nodes: ["a", "b"] });
+  assert.equal(
+    title("value", "GET /channel/{id} threshold", ["3", "1"]),
+    "GET /channel/{id} gives threshold 1 instead of 3",
+  );
+  assert.equal(title("status", "GET /a (old block)", ["200", "404"]), "GET /a (old block) gives 404 instead of 200");
+});

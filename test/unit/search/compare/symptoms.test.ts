@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { Symptoms } from "../../../../lib/search/compare/symptoms.ts";
+import type { Trial } from "../../../../lib/search/trial.ts";
+
+const NAMES = {
+  crash: "finding crash",
+  "other crash": "finding other crash",
+  rule: "finding rule",
+  "other rule": "finding other rule",
+  delay: "finding delay",
+  error: "lead error",
+  tip: "value GET /info tip",
+  slot: "value GET /info slot",
+  balance: "value GET /wallet balance",
+};
+type Shown = keyof typeof NAMES;
+
+function trialWith(shown: readonly Shown[]): Trial {
+  const subjects = (topic: string) =>
+    shown.flatMap((one) => (NAMES[one].startsWith(topic) ? NAMES[one].slice(topic.length + 1) : []));
+  const roleOf = (bug: string) => (bug.endsWith("crash") ? "crash" : bug === "delay" ? "symptom" : "proof");
+  return {
+    verdict: "failed",
+    failures: subjects("finding").map((bug) => ({ expectation: bug, finding: "", trace: { bug, role: roleOf(bug) } })),
+    leads: subjects("lead").map((id) => ({ id, kind: "error" })),
+    run: {
+      observed: { disagreements: subjects("value").map((subject) => ({ topic: "value", subject, fails: true })) },
+    },
+  } as unknown as Trial;
+}
+
+/** Gives each run its own scenario. Returns the symptoms that belong to another one, with that one. */
+function groupsOf(mixed: readonly Shown[][], alone: readonly Shown[][] = [], accepted?: Shown) {
+  const symptoms = new Symptoms();
+  for (const [i, shown] of mixed.entries()) symptoms.add(`mixed ${i}`, "mixed", trialWith(shown));
+  for (const [i, shown] of alone.entries()) symptoms.add(`alone ${i}`, "new", trialWith(shown));
+  const names = Object.entries(NAMES).flatMap(([short, name]) => (short === accepted ? [] : name));
+  const shortName = (name: string) => Object.entries(NAMES).find(([, own]) => own === name)?.[0];
+  return Object.fromEntries([...symptoms.grouped(names)].map((pair) => pair.map(shortName)));
+}
+
+const CALM: Shown[][] = [[], [], [], []];
+
+test("symptoms that only come together are one bug, which the most telling of them names", () => {
+  const groups = groupsOf([["error", "tip", "other rule", "crash"], ...CALM]);
+  assert.deepEqual(groups, { "other rule": "crash", tip: "crash", error: "crash" });
+});
+
+test("two symptoms are two bugs as soon as a run shows one without the other", () => {
+  const both: Shown[] = ["rule", "other rule"];
+  assert.deepEqual(groupsOf([both, both, ...CALM]), { "other rule": "rule" });
+  for (const one of both) assert.deepEqual(groupsOf([both, both, ...CALM], [[one]]), {});
+});
+
+test("a run of the new build alone doesn't separate a failure from an answer that only a mixed run can show", () => {
+  assert.deepEqual(groupsOf([["rule", "tip"], ...CALM], [["rule"]]), { tip: "rule" });
+  assert.deepEqual(groupsOf([["rule", "tip"], ["rule"], ...CALM]), {});
+});
+
+test("two crashes are two bugs, even if they only come together", () => {
+  assert.deepEqual(groupsOf([["crash", "other crash"], ...CALM]), {});
+});
+
+test("symptoms that most scenarios show are separate bugs, unless they are answers of one route", () => {
+  const all: Shown[] = ["tip", "slot", "balance", "rule"];
+  assert.deepEqual(groupsOf([all, all, []]), { slot: "tip" });
+});
+
+test("a delay or a logged error belongs to a failure until a run shows it without any failure", () => {
+  const runs: Shown[][] = [["rule", "delay", "error"], ["rule"], ["other rule", "error"], ["rule", "error"]];
+  assert.deepEqual(groupsOf(runs), { delay: "rule", error: "rule" });
+  assert.deepEqual(groupsOf(runs, [["error"]]), { delay: "rule" });
+});
+
+test("accepting one symptom doesn't accept the others", () => {
+  assert.deepEqual(groupsOf([["rule", "tip", "slot"], ...CALM], [], "rule"), { slot: "tip" });
+});
