@@ -12,8 +12,10 @@ class Indexer:
         # The outputs of each block in the node's chain, by the block's id, oldest first.
         self.blocks = {self._info()["lib"]: []}
 
-    def received(self, key):
-        return sum(output["value"] for outputs in self.blocks.values() for output in outputs if output["pk"] == key)
+    def received(self, key, confirmations=0):
+        """Counts only the blocks that have at least this many blocks on top of them."""
+        blocks = list(self.blocks.values())[: -confirmations or None]
+        return sum(output["value"] for outputs in blocks for output in outputs if output["pk"] == key)
 
     def sync(self):
         """Reads the blocks that are new. Returns False if the node doesn't answer."""

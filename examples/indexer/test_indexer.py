@@ -1,4 +1,4 @@
-"""Run with: nomos-run up net.scenario.ts -- pytest"""
+"""Run with: nomos-run up net.scenario.ts --clock fast -- pytest"""
 
 import json
 import os
@@ -42,6 +42,14 @@ def indexer():
     return indexer
 
 
+def test_confirmations(indexer):
+    before = indexer.received(BOB)
+    control("/wait", transaction=pay("bob", 5))
+    control("/mine", blocks=3)
+    sync(indexer)
+    assert indexer.received(BOB, confirmations=3) == before + 5
+
+
 def test_restart(indexer):
     before = indexer.received(BOB)
     control(f"/nodes/{NODE}/stop")
@@ -55,11 +63,11 @@ def test_restart(indexer):
     assert indexer.received(BOB) == before + 10
 
 
-def test_cut(indexer):
+def test_partition(indexer):
     before = indexer.received(BOB)
-    control("/links/cut", nodes=[NODE])
+    control("/links/partition", targets=NODE)
     payment = pay("bob", 20, via="validator-0")
-    control("/wait", transaction=payment, on=["validator-0"])
+    control("/wait", transaction=payment, on="validator-0")
     sync(indexer)
     assert indexer.received(BOB) == before
 
@@ -71,18 +79,10 @@ def test_cut(indexer):
 
 def test_reorganisation(indexer):
     bob, carol = indexer.received(BOB), indexer.received(CAROL)
-    control("/links/cut", nodes=[NODE])
-    payment = pay("bob", 30, via=NODE)
-    control("/wait", transaction=payment, on=[NODE])
+    payment = pay("bob", 30, via=NODE, reversible=True)
     sync(indexer)
     assert indexer.received(BOB) == bob + 30
 
-    # The other nodes give the same note to Carol, and can never go back on that.
-    control(f"/nodes/{NODE}/pause")
-    rival = pay("carol", 30, replaces=payment)
-    control("/wait", transaction=rival, final=True)
-    control("/links/heal")
-    control(f"/nodes/{NODE}/resume")
-    control("/wait", transaction=rival)
+    control("/reorg", transaction=payment, to="carol")
     sync(indexer)
     assert (indexer.received(BOB), indexer.received(CAROL)) == (bob, carol + 30)

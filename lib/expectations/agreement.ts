@@ -21,7 +21,8 @@ import {
   naturalConflict,
   sufficientSecurityParam,
 } from "../model/evidence/judgement/natural-conflict.ts";
-import { atTime, counted, names } from "../model/evidence/text.ts";
+import { ownSplit } from "../model/evidence/judgement/own-split.ts";
+import { atTime, counted, few, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { hasOwnPace } from "../model/node/node-kind.ts";
 import { fullOccupancy, stakeOf } from "../model/stake.ts";
@@ -110,6 +111,13 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
       const text = `nodes differ at or below their LIB, first at height ${divergence.height}: ${held.join(", ")}`;
       const span = conflictSpan(evidence.events, blocks, divergence);
       const reverter = reverterIn(divergence, evidence.events);
+      const cause = reverter === undefined ? ownSplit(evidence, blocks, divergence, span) : null;
+      if (cause !== null) {
+        const sides = divergence.blocks.map((block) => few(block.nodes)).join(" | ");
+        const why = `${cause} outlasted finality and split the chain for good (${sides}), so no node is to blame`;
+        const advice = `heal before each side has made ${evidence.plan.consensus.k} blocks, pause one side, or raise securityParam`;
+        return { ...undecided(why), figures: { ...figures, firstConflict: divergence.height }, findings: [advice] };
+      }
       return {
         outcome: "failed",
         summary: `${text}; in a healthy network this happens with probability ${natural.toExponential(1)}`,

@@ -11,13 +11,22 @@ export const MAX_BODY_BYTES = 65_536;
 const described = <Schema extends v.GenericSchema>(schema: Schema, text: string) => v.pipe(schema, v.description(text));
 const whole = (least: number) => v.pipe(v.number(), v.safeInteger(), v.minValue(least));
 const name = v.pipe(v.string(), v.maxLength(200));
-const names = v.pipe(v.array(name), v.minLength(1));
+const names = v.union(
+  [name, v.pipe(v.array(name), v.minLength(1, "expected at least one name"))],
+  "expected a name or a list of names",
+);
 const hash = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/, "expected 64 hex digits in lower case"));
 const duration = v.pipe(
   v.string(),
   v.check((text) => (parseDuration(text) ?? 0) > 0, 'expected a duration above 0, such as "500ms", "90s" or "1h"'),
 );
 const within = v.optional(described(duration, "The deadline; by default what the lottery all but surely allows"));
+const on = v.optional(described(names, "The nodes whose chains count; by default all that run and aren't paused"));
+const delays = {
+  delay: described(duration, "The added latency in each direction"),
+  jitter: v.optional(described(duration, "Further random latency, from 0 to this")),
+};
+const paid = v.object({ transaction: v.string(), fee: v.number() });
 const nothing = v.strictObject({});
 
 const node = v.object({
@@ -58,6 +67,8 @@ interface Call {
   readonly answer: v.GenericSchema;
   /** Set if only `attach --run` makes this call. That command verifies its faults itself, so the call doesn't. */
   readonly isForAttach?: true;
+  /** Set if another call does the same under the name that scenarios use. */
+  readonly isFormer?: true;
 }
 
 const post = <Body extends v.GenericSchema>(path: string, summary: string, body: Body) =>
@@ -72,21 +83,26 @@ export const CONTROL_CALLS = {
   restart: onNode("restart", "Stops a node or service, and starts it again"),
   pause: onNode("pause", "Freezes a node or service, so that it accepts connections but never answers"),
   resume: onNode("resume", "Lets a paused node or service go on. Returns when it answers"),
-  cut: post(
-    "/links/cut",
+  partition: post(
+    "/links/partition",
     "Cuts nodes or services off from all others. Their APIs stay reachable",
-    v.strictObject({ nodes: described(names, "One side of the cut") }),
+    v.strictObject({ targets: described(names, "One side of the partition") }),
   ),
-  slow: post(
-    "/links/slow",
+  delay: post(
+    "/links/delay",
     "Delays all links of nodes or services",
-    v.strictObject({
-      nodes: described(names, "Those whose links are slowed"),
-      delay: described(duration, "The added latency in each direction"),
-      jitter: v.optional(described(duration, "Further random latency, from 0 to this")),
-    }),
+    v.strictObject({ targets: described(names, "Those whose links are delayed"), ...delays }),
   ),
-  heal: post("/links/heal", "Ends all cuts and delays. Returns when the running nodes share a chain again", nothing),
+  cut: { ...post("/links/cut", "The former name of partition", v.strictObject({ nodes: names })), isFormer: true },
+  slow: {
+    ...post("/links/slow", "The former name of delay", v.strictObject({ nodes: names, ...delays })),
+    isFormer: true,
+  },
+  heal: post(
+    "/links/heal",
+    "Ends all partitions and delays. Returns when the running nodes share a chain again",
+    nothing,
+  ),
   pay: {
     ...post(
       "/pay",
@@ -97,19 +113,42 @@ export const CONTROL_CALLS = {
         amount: described(whole(1), "In the chain's smallest units"),
         via: v.optional(described(name, "The node that gets it; by default the first one that runs")),
         replaces: v.optional(described(hash, "An earlier payment, whose notes this one spends too")),
+        reversible: v.optional(
+          described(
+            v.boolean(),
+            "With true, the node is cut off first, and the call returns when its chain has the payment",
+          ),
+        ),
       }),
     ),
-    answer: v.object({ transaction: v.string(), fee: v.number() }),
+    answer: paid,
   },
+  reorg: {
+    ...post(
+      "/reorg",
+      "Takes a reversible payment back by a reorganisation, and heals the links. Returns the payment that replaced it",
+      v.strictObject({
+        transaction: described(hash, "A payment that only one side of a partition has"),
+        to: v.optional(described(name, "The wallet or public key that gets the money instead; by default the sender")),
+      }),
+    ),
+    answer: paid,
+  },
+  mine: post(
+    "/mine",
+    "Waits for the next blocks, and skips that time on a fast clock",
+    v.strictObject({ blocks: v.optional(described(whole(1), "The number of blocks; by default 1")), on }),
+  ),
   wait: post(
     "/wait",
-    "Waits for a height or a transaction",
+    "Waits for a height or a transaction, and skips that time on a fast clock",
     v.strictObject({
       height: v.optional(described(whole(0), "The height to reach")),
       transaction: v.optional(described(hash, "The transaction to be in the chain")),
       final: v.optional(described(v.boolean(), "With true, it must be final too")),
-      on: v.optional(described(names, "The nodes whose chains count; by default all that run and aren't paused")),
+      on,
       within,
+      realTime: v.optional(described(v.boolean(), "With true, the wait skips no time")),
     }),
   ),
   skip: post(
@@ -119,6 +158,7 @@ export const CONTROL_CALLS = {
       duration: v.optional(described(duration, "The time to skip")),
       epoch: v.optional(described(v.literal("next"), "Skips to the start of the next epoch")),
       transaction: v.optional(described(hash, "Skips until this transaction is final")),
+      on: v.optional(described(names, "The nodes on which it must be final; by default all that can get it")),
     }),
   ),
   act: {
@@ -172,6 +212,13 @@ export const CONTROL_CALLS = {
 export type CallName = keyof typeof CONTROL_CALLS;
 export type BodyOf<Name extends CallName> = v.InferOutput<(typeof CONTROL_CALLS)[Name]["body"]>;
 export type AnswerOf<Name extends CallName> = v.InferOutput<(typeof CONTROL_CALLS)[Name]["answer"]>;
+
+/** Returns the names in a field that takes one name or a list. */
+export function listOf(names: string | readonly string[]): readonly string[];
+export function listOf(names: string | readonly string[] | undefined): readonly string[] | undefined;
+export function listOf(names: string | readonly string[] | undefined): readonly string[] | undefined {
+  return typeof names === "string" ? [names] : names;
+}
 
 /** The status of an answer with each code. Any other error has 500. */
 export const CONTROL_STATUSES = {

@@ -29,6 +29,8 @@ export interface EarlyEnd {
 export function watchForCertainFailure(run: Run, network: Network, window: Window): EarlyEnd {
   const certain = new AbortController();
   const stopped = new AbortController();
+  // The command after `up --` ends by itself, so that its test runner can print its results.
+  if (run.isControlled) return { signal: certain.signal, stop: () => undefined };
   run.teardown.background("the watch for a certain failure", async (over) => {
     const ended = AbortSignal.any([over, run.signal, stopped.signal]);
     const found = new AbortController();

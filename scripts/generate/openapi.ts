@@ -16,11 +16,13 @@ export function controlOpenApi(): object {
     ([code, status]) => `${status} ${code}: ${ERROR_CODES[code as keyof typeof CONTROL_STATUSES].title}.`,
   );
   const calls = Object.entries(CONTROL_CALLS).filter(([, call]) => !("isForAttach" in call));
-  const paths = calls.map(([name, { method, path, summary, body, answer }]) => {
+  const paths = calls.map(([name, call]) => {
+    const { method, path, summary, body, answer } = call;
     const answerName = answer === CONTROL_CALLS.status.answer ? "status" : `${name}Answer`;
     const operation = {
       operationId: name,
       summary,
+      ...("isFormer" in call && { deprecated: true }),
       ...(path.includes("{name}") && {
         parameters: [{ name: "name", in: "path", required: true, schema: { type: "string" } }],
       }),

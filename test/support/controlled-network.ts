@@ -33,7 +33,10 @@ export async function held(t: TestContext, scenario = network(), ...flags: strin
       body: typeof body === "string" ? body : JSON.stringify(body),
       signal,
     });
-    return { status: answer.status, ...((await answer.json()) as NetworkStatus & { error?: { code: string } }) };
+    return {
+      status: answer.status,
+      ...((await answer.json()) as NetworkStatus & { error?: { code: string; hint?: string } }),
+    };
   };
   const status = async () => JSON.parse((await ctl("status --json")).stdout) as NetworkStatus;
   return { cwd, run, folder: latestRun(cwd), up, url, ctl, post, status };

@@ -5,6 +5,7 @@ import { argumentError, invalidFlag, optionError, unlessRefused } from "../../co
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { SignalInterrupt } from "../../host/processes/signal-interrupt.ts";
 import type { Node } from "../../model/backend/cluster.ts";
+import { isExpectationThat } from "../../model/traits.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { withCustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
 import { createReporter } from "../../report/create.ts";
@@ -81,7 +82,8 @@ export const upCommand: CommandDetail = {
     let place: RunPlace | undefined;
     const describe = (up: readonly Node[]): NetworkDocument =>
       describeNetwork(resolved.plan, kind, must(place, "the run's folder"), up);
-    const command = request && new UserCommand({ ...request, context, describe });
+    const maySplit = plan.expectations.some(isExpectationThat("expectsForks"));
+    const command = request && new UserCommand({ ...request, context, describe, maySplit });
     const resolved = command?.driving(network, whole.plan, kind, parts.registry) ?? network;
     const { errors } = context;
     const again = (words: readonly string[] | undefined) => {
@@ -116,7 +118,7 @@ export const upCommand: CommandDetail = {
     };
     // Nodes on a fast clock can't outlive the runner, which keeps their time.
     const keep = command || plan.clock ? "never" : "on-success";
-    const held = !command && { isHeld: true, act: (run: Run) => hold(run, { onUp, letGo: letGo.signal }) };
+    const held = !command && { isHeld: true, act: (run: Run) => hold(run, { onUp, letGo: letGo.signal, maySplit }) };
     // The command's arguments may have secrets, so no file gets them.
     const recorded = again(request?.words.map((word, i) => (i === 0 ? word : "...")).slice(0, 2));
     const options = { parts, resolved, scenarioDigest: digest, scenario, out, onStart, command: recorded };

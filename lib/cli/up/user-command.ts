@@ -56,6 +56,7 @@ interface Request {
   readonly words: readonly string[];
   readonly timeoutMs: number;
   readonly context: CliContext;
+  readonly maySplit: boolean;
   describe(nodes: readonly Node[]): NetworkDocument;
 }
 
@@ -128,7 +129,10 @@ export class UserCommand {
     const work = async () => {
       const network = this.#request.describe(nodes);
       const pace = await fastTime?.holdRealPace();
-      const control = await serveControl(steps, network.run, network.folder);
+      const control = await serveControl(steps, network.folder, {
+        runId: network.run,
+        maySplit: this.#request.maySplit,
+      });
       const run = () => this.#run(network, control, AbortSignal.any([signal, interrupt]));
       this.#ended = fastTime ? fastTime.apart(run) : run();
       const [ended] = await Promise.allSettled([this.#ended]);

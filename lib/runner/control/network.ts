@@ -17,7 +17,7 @@ import type { Run } from "../run.ts";
 import { stepRunner } from "../steps.ts";
 import { serveControl } from "./server.ts";
 
-/** Gives a network the relays that `cut` and `slow` need, so that a scenario needn't enable them. */
+/** Gives a network the relays that `partition` and `delay` need, so that a scenario needn't enable them. */
 export function withControl(resolved: ResolvedPlan, deployer: Deployer, kind: NodeKind): ResolvedPlan {
   const { allowed = [], chain, services } = resolved.plan;
   // In containers, relays need an engine on this machine. Without relays, a cluster must enforce NetworkPolicies.
@@ -49,10 +49,11 @@ export interface Holding {
   onUp(nodes: readonly Node[]): void;
   /** Aborts when the runner is to end. */
   readonly letGo: AbortSignal;
+  readonly maySplit: boolean;
 }
 
 /** Boots a network, and serves control calls until `letGo` aborts. */
-export async function hold(run: Run, { onUp, letGo }: Holding): Promise<Conducted> {
+export async function hold(run: Run, { onUp, letGo, maySplit }: Holding): Promise<Conducted> {
   const network = await boot(run);
   const { cluster } = network;
   const nodes = cluster.nodes();
@@ -67,7 +68,7 @@ export async function hold(run: Run, { onUp, letGo }: Holding): Promise<Conducte
     network,
     Number.POSITIVE_INFINITY,
     signal,
-  )((steps) => serveControl(steps, run.runId, run.folder.path));
+  )((steps) => serveControl(steps, run.folder.path, { runId: run.runId, maySplit }));
   try {
     await run.reportSoFar(end);
     onUp([...nodes, ...serviceNames(run.plan).map((name) => cluster.node(name))]);

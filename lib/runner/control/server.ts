@@ -13,9 +13,11 @@ import { type CallName, CONTROL_CALLS, CONTROL_STATUSES, MAX_BODY_BYTES } from "
 import { nearest } from "../../plan/nearest.ts";
 import { isPlainObject } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
-import { Controller } from "../../workloads/control/controller.ts";
+import { Controller, type ControlOptions } from "../../workloads/control/controller.ts";
 import { refusal } from "../../workloads/control/members.ts";
-import type { Steps } from "../../workloads/steps/steps.ts";
+import { type Steps, toolsOf } from "../../workloads/steps/steps.ts";
+
+const USUAL_HINT = "nomos-run ctl status shows the nodes and the faults in force.";
 
 export interface ControlServer {
   /** The base of all routes. Its path is the secret. */
@@ -26,8 +28,8 @@ export interface ControlServer {
 }
 
 /** Starts the control API's server. Its calls are recorded as parts of the current step. */
-export async function serveControl(steps: Steps, runId: string, folder: string): Promise<ControlServer> {
-  const controller = new Controller(steps, runId);
+export async function serveControl(steps: Steps, folder: string, options: ControlOptions): Promise<ControlServer> {
+  const controller = new Controller(toolsOf(steps), options);
   const secret = randomBytes(24).toString("hex");
   // A client that reuses a connection just as the server closes it gets an error, so idle ones stay open.
   const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
@@ -57,7 +59,7 @@ async function respond(response: ServerResponse, work: (hungUp: AbortSignal) => 
     value = await work(hungUp.signal);
   } catch (thrown) {
     const error = thrown instanceof CodedError ? thrown : new CodedError("NR-CORE-INTERNAL", errorText(thrown));
-    const { code, message, hint } = error;
+    const { code, message, hint = USUAL_HINT } = error;
     response.statusCode = (CONTROL_STATUSES as Record<string, number>)[code] ?? 500;
     value = { error: { code, message, hint } };
   }
@@ -121,7 +123,7 @@ async function textOf(request: IncomingMessage): Promise<string> {
     if (bytes <= MAX_BODY_BYTES) chunks.push(chunk);
   }
   if (bytes <= MAX_BODY_BYTES) return Buffer.concat(chunks).toString();
-  throw refusal("SIZE", `the body has ${bytes} bytes, and the limit is ${MAX_BODY_BYTES}`);
+  throw refusal("SIZE", `the body has ${bytes} bytes, and the limit is ${MAX_BODY_BYTES}`, "Send a smaller body.");
 }
 
 /** Ignores the content type, because `curl -d` sends that of a form. */
@@ -142,8 +144,15 @@ function bodyOf(call: CallName, text: string): unknown {
   const read = v.safeParse(schema, value);
   if (read.success) return read.output;
   const [issue] = read.issues;
-  const field = `the field ${v.getDotPath(issue)}`;
+  const key = String(issue.path?.[0].key);
+  const field = `the field ${key}`;
   if (issue.input === undefined) throw refusal("REQUEST", `${field} is missing`, hint);
   // Don't mention JSON: users of ctl see this message too, and they wrote none.
-  throw refusal("REQUEST", `${field} is wrong: ${issue.message.slice(0, 200)}`);
+  throw refusal("REQUEST", `${field} is wrong: ${issue.message.slice(0, 200)}`, fieldHint(schema.entries, key) ?? hint);
+}
+
+function fieldHint(entries: v.ObjectEntries, key: string): string | undefined {
+  const entry = entries[key];
+  const text = entry && v.getDescription("wrapped" in entry ? (entry.wrapped as v.GenericSchema) : entry);
+  return text && `${key}: ${text}.`;
 }

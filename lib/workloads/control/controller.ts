@@ -5,13 +5,16 @@ import { CodedError } from "../../core/errors.ts";
 import type { NodeEnd } from "../../model/backend/cluster.ts";
 import type { AnswerOf, BodyOf, CallName, NetworkStatus } from "../../model/control-calls.ts";
 import { countsAsFailure } from "../steps/failure.ts";
-import { type Steps, toolsOf } from "../steps/steps.ts";
 import type { StepTitle, StepTools } from "../steps/tools.ts";
 import { Refused } from "../steps/wallets/transaction.ts";
-import { ChainCalls } from "./chain.ts";
 import { Links } from "./links.ts";
 import { Members, refusal } from "./members.ts";
+import { Payments } from "./payments.ts";
 import { Processes } from "./processes.ts";
+import { Sides } from "./sides.ts";
+import { Skipping } from "./skipping.ts";
+import { Turns } from "./turns.ts";
+import { Waits } from "./waits.ts";
 
 /** A handler that returns nothing answers with the network's status. */
 type Handlers = {
@@ -21,6 +24,12 @@ type Handlers = {
     hungUp: AbortSignal,
   ) => Promise<AnswerOf<Name> | void>;
 };
+
+export interface ControlOptions {
+  readonly runId: string;
+  /** True if the scenario expects its nodes to diverge, so that calls may split the chain for good. */
+  readonly maySplit: boolean;
+}
 
 export class Controller {
   readonly #tools: StepTools;
@@ -32,21 +41,32 @@ export class Controller {
   readonly #inPresentStep = AsyncLocalStorage.snapshot();
   readonly #closed = new AbortController();
   readonly #underWay = new Set<Promise<unknown>>();
-  #lastChange: Promise<unknown> = Promise.resolve();
+  readonly #changes = new Turns();
 
-  constructor(steps: Steps, runId: string) {
-    this.#tools = toolsOf(steps);
+  constructor(tools: StepTools, { runId, maySplit }: ControlOptions) {
+    this.#tools = tools;
     this.#runId = runId;
     const { cluster } = this.#tools.ctx;
     const changing = this.#toolsFor("changes");
     const members = new Members(changing);
     const processes = new Processes(changing, members);
-    const links = new Links(changing, members);
-    const chain = new ChainCalls(this.#toolsFor("asks", this.#closed.signal), members);
+    const sides = new Sides(changing, members, maySplit);
+    const links = new Links(changing, members, sides);
+    const skipping = new Skipping(changing);
+    const waits = new Waits(members, sides, skipping);
+    const parts = { members, sides, skipping, waits, links, processes, changes: this.#changes };
+    const payments = new Payments(this.#toolsFor("asks", this.#closed.signal), parts);
     [this.#members, this.#processes, this.#links] = [members, processes, links];
     const waiting = (hungUp: AbortSignal) => this.#toolsFor("asks", this.#closed.signal, hungUp);
     const change = (verb: Parameters<Processes["change"]>[0]) => (name: string) =>
       this.#inTurn(() => processes.change(verb, name));
+    const heal = async () => {
+      using _skipping = skipping.begin();
+      await links.heal();
+      if (!sides.haveSplit()) return;
+      const message = "the links are healed, but the nodes have finalised different blocks, and can never agree again";
+      throw refusal("FAILED", message, "Heal sooner, pause the nodes of one side, or raise securityParam.");
+    };
     const lastEnds = new Map<string, NodeEnd>();
     cluster.onEnd((end) => lastEnds.set(end.node, end));
     this.#handlers = {
@@ -57,12 +77,16 @@ export class Controller {
       restart: change("restart"),
       pause: (name) => this.#inTurn(() => processes.pause(name)),
       resume: (name) => this.#inTurn(() => processes.resume(name)),
-      cut: (_, body) => this.#inTurn(() => links.cut(body)),
-      slow: (_, body) => this.#inTurn(() => links.slow(body)),
-      heal: () => this.#inTurn(() => links.heal()),
-      pay: (_, body, hungUp) => chain.pay(waiting(hungUp), body),
-      wait: (_, body, hungUp) => chain.wait(waiting(hungUp), body),
-      skip: (_, body, hungUp) => chain.skip(waiting(hungUp), body),
+      partition: (_, { targets }) => this.#inTurn(() => links.partition(targets)),
+      cut: (_, { nodes }) => this.#inTurn(() => links.partition(nodes)),
+      delay: (_, body) => this.#inTurn(() => links.delay(body)),
+      slow: (_, { nodes, ...times }) => this.#inTurn(() => links.delay({ targets: nodes, ...times })),
+      heal: () => this.#inTurn(heal),
+      pay: (_, body, hungUp) => payments.pay(waiting(hungUp), body),
+      reorg: (_, body) => this.#changes.take(() => payments.reorg(body)),
+      wait: (_, body, hungUp) => waits.wait(waiting(hungUp), body, payments.find(body.transaction)),
+      mine: (_, body, hungUp) => waits.mine(waiting(hungUp), body),
+      skip: (_, body, hungUp) => waits.skip(waiting(hungUp), body, payments.find(body.transaction)),
       // These calls aren't queued, because a fault on several nodes must hit them together.
       act: (name, body) => processes.act(name, body),
       setLinks: (_, body) => this.#inTurn(() => links.set(body)),
@@ -108,9 +132,7 @@ export class Controller {
 
   /** Applies changes one at a time in order of arrival, so each one sees the state that the previous one left. */
   #inTurn(change: () => Promise<void>): Promise<NetworkStatus> {
-    const done = this.#lastChange.then(change).then(() => this.#status());
-    this.#lastChange = done.catch(() => undefined); // The caller gets the error from `done`.
-    return done;
+    return this.#changes.take(() => change().then(() => this.#status()));
   }
 
   #toolsFor(call: NonNullable<StepTitle["call"]>, ...ends: readonly AbortSignal[]): StepTools {

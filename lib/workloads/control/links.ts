@@ -1,13 +1,19 @@
-/** The calls that cut, slow and heal links. Each injects a fault as a step would, and holds it until `heal`. */
+/** The calls that cut, delay and heal links. Each injects a fault as a step would, and holds it until `heal`. */
 
 import { type Duration } from "../../core/duration.ts";
-import type { BodyOf } from "../../model/control-calls.ts";
+import { type BodyOf, listOf } from "../../model/control-calls.ts";
 import { foldFaults } from "../../model/evidence/folds/faults.ts";
 import { names } from "../../model/evidence/text.ts";
 import { runsIn } from "../../model/traits.ts";
+import { linkFaultsOf } from "../faults/run/links.ts";
+import { slotsForBlocks } from "../steps/deadline.ts";
 import { type StepFaults, stepFaults } from "../steps/faults.ts";
 import type { StepTools } from "../steps/tools.ts";
 import { type Members, refusal } from "./members.ts";
+import type { Sides } from "./sides.ts";
+
+/** Recovery shows after this many blocks: one tells a node what it missed, and the others end ties. */
+const RECOVERY_BLOCKS = 3;
 
 interface Held {
   readonly title: string;
@@ -23,31 +29,42 @@ export class Links {
   #held: Held[] = [];
   #isSetByAttach = false;
 
-  constructor(tools: StepTools, members: Members) {
+  constructor(tools: StepTools, members: Members, sides: Sides) {
     this.#tools = tools;
     this.#members = members;
-    this.#faults = stepFaults({ ...tools, needs: tools.able });
+    const { nodeKind, plan } = tools.ctx;
+    const recovery = {
+      isPossible: () => sides.canAgree(),
+      // The usual deadline counts on the stake of all nodes.
+      extraMs() {
+        const up = sides.groups().flat();
+        if (up.length === members.nodes.length) return 0;
+        return slotsForBlocks(RECOVERY_BLOCKS, sides.occupancyOf(up)) * plan.consensus.slotMs;
+      },
+    };
+    this.#faults = stepFaults({ ...tools, needs: tools.able, ...(nodeKind.chain && { recovery }) });
   }
 
   get inForce(): string[] {
     return [...this.#held.map(({ title }) => title), ...(this.#isSetByAttach ? ["a fault of an attached run"] : [])];
   }
 
-  async cut({ nodes }: BodyOf<"cut">): Promise<void> {
+  async partition(nodes: BodyOf<"partition">["targets"]): Promise<void> {
     this.#members.requireAble("link.partition");
     const targets = this.#targets("cut off", nodes);
     const title = `cut off ${targets.toSorted().join(", ")}`;
-    if (this.inForce.includes(title)) throw refusal("STATE", `can't ${title}, because that cut is in force`);
+    if (this.inForce.includes(title))
+      throw refusal("STATE", `can't ${title}, because that partition is in force`, "Heal it first.");
     await this.#hold(title, (meanwhile) => this.#faults.partition({ targets }, meanwhile));
   }
 
-  async slow({ nodes, ...times }: BodyOf<"slow">): Promise<void> {
+  async delay({ targets: nodes, ...times }: BodyOf<"delay">): Promise<void> {
     this.#members.requireAble("link.delay");
     const options = { targets: this.#targets("slow", nodes), ...(times as { delay: Duration }) };
     const title = `slow ${names(options.targets)} by ${times.delay}`;
     // Such a delay could never be measured, which would leave the whole run inconclusive.
     if (options.targets.every((name) => this.#isCutOff(name))) {
-      const hint = "Heal the links first, or slow them before the cut.";
+      const hint = "Heal the links first, or delay them before the partition.";
       throw refusal("STATE", `can't ${title}, because all those links are cut`, hint);
     }
     await this.#hold(title, (meanwhile) => this.#faults.delay(options, meanwhile));
@@ -55,7 +72,15 @@ export class Links {
 
   async heal(): Promise<void> {
     if (this.#isSetByAttach) await this.set({ conditions: [] });
-    const held = this.#held.splice(0);
+    await this.#lift(this.#held.splice(0));
+  }
+
+  /** Ends only the newest fault. */
+  async healLast(): Promise<void> {
+    await this.#lift(this.#held.splice(-1));
+  }
+
+  async #lift(held: readonly Held[]): Promise<void> {
     for (const { release } of held) release();
     const failed = (await Promise.allSettled(held.map(({ over }) => over))).find(({ status }) => status === "rejected");
     if (failed?.status === "rejected") throw failed.reason;
@@ -82,11 +107,14 @@ export class Links {
     const members = this.#members;
     const peers = members.nodes.includes(name) ? cluster.node(name).planned.neighbours : members.all;
     const running = peers.filter((peer) => peer !== name && members.stateOf(peer) === "running");
-    const cuts = cluster.links?.().filter(({ from, loss }) => from === name && loss === 1) ?? [];
+    const cuts = linkFaultsOf(cluster)
+      .inForce()
+      .filter(({ from, loss }) => from === name && loss === 1);
     return cuts.length > 0 && running.every((peer) => cuts.some(({ to }) => to === peer));
   }
 
-  #targets(verb: string, nodes: readonly string[]): string[] {
+  #targets(verb: string, named: string | readonly string[]): string[] {
+    const nodes = listOf(named);
     for (const name of nodes) this.#members.require(verb, name, "running");
     const { cluster, plan } = this.#tools.ctx;
     const service = nodes.find((name) => !this.#members.nodes.includes(name));

@@ -48,7 +48,9 @@ export class Members {
   /** @throws CodedError NR-CONTROL-STATE unless the member is in one of these states */
   require(verb: string, name: string, ...states: readonly State[]): void {
     const state = this.stateOf(name);
-    if (!states.includes(state)) throw refusal("STATE", `can't ${verb} ${name}, because it is ${state}`);
+    if (states.includes(state)) return;
+    const hints = { running: "Leave this call out.", paused: "Resume it first.", stopped: "Start it first." };
+    throw refusal("STATE", `can't ${verb} ${name}, because it is ${state}`, hints[state]);
   }
 
   /** @throws CodedError NR-CONTROL-STATE if this network can't take a fault */

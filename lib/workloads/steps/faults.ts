@@ -163,7 +163,7 @@ async function inject(
   meanwhile: Meanwhile | undefined,
   owner?: Owner,
 ): Promise<void> {
-  const { ctx, leftDown } = tools;
+  const { ctx, leftDown, recovery } = tools;
   const planned = drawn.targets.length > 0 ? drawn : { ...drawn, targets: [await leader(tools, drawn)] };
   const { fault, kind, options, targets } = planned;
   const down = ctx.cluster.nodes().filter(({ state }) => state === "stopped");
@@ -183,8 +183,16 @@ async function inject(
   });
   const act = kindOf(planned).act(options, targets, linkFaultsOf(ctx.cluster), planned.program);
   // A node that the steps have stopped can't recover.
-  const affected: typeof act.affected = (now) => act.affected(now).filter((name) => !leftDown.has(name));
-  const run = new FaultRun(planned, { ...act, affected }, () => new Set(), meanwhile);
+  const affected: typeof act.affected = (now) =>
+    recovery?.isPossible() === false ? [] : act.affected(now).filter((name) => !leftDown.has(name));
+  const judged = {
+    ...act,
+    affected,
+    get backlogMs() {
+      return (act.backlogMs ?? 0) + (recovery?.extraMs() ?? 0);
+    },
+  };
+  const run = new FaultRun(planned, judged, () => new Set(), meanwhile);
   owner?.runs.push(run);
   await run.run(ctx);
   const life = foldFaults(tools.recorded).find((one) => one.fault === fault);

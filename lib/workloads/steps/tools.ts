@@ -68,6 +68,13 @@ export interface StepHost {
   readonly recorded: readonly RunEvent[];
   /** The nodes that the steps have stopped or never started. The run doesn't start them when it heals. */
   readonly leftDown: Set<string>;
+  /** Set if the caller knows what its other outages mean for the recovery from a fault. */
+  readonly recovery?: {
+    /** Returns false if they keep the nodes from sharing a chain. */
+    isPossible(): boolean;
+    /** Returns the time that they add to the recovery, in ms. */
+    extraMs(): number;
+  };
   /** The nodes that have exited by themselves. */
   readonly dead: ReadonlySet<string>;
   /** The capabilities that the network was prepared for. */

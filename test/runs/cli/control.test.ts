@@ -49,6 +49,14 @@ test("a network that is up takes calls to its control API only from its owner", 
       ["/links/cut", { nodes: ["validator-0", "nobody"] }, "404 UNKNOWN"],
       ["/links/cut", { nodes: ["validator-0", "validator-1", "validator-2"] }, "400 REQUEST"],
       ["/links/slow", { nodes: ["validator-0"], delay: "soon" }, "400 REQUEST"],
+      ["/links/partition", { targets: "nobody" }, "404 UNKNOWN"],
+      ["/links/partition", { targets: [1] }, "400 REQUEST"],
+      ["/links/delay", { targets: "validator-0" }, "400 REQUEST"],
+      ["/mine", { blocks: 0 }, "400 REQUEST"],
+      ["/mine", { on: "nobody" }, "404 UNKNOWN"],
+      ["/reorg", { transaction: "0".repeat(64) }, "404 UNKNOWN"],
+      ["/wait", { height: 1, on: 2 }, "400 REQUEST"],
+      ["/skip", { duration: "1s", on: "validator-0" }, "400 REQUEST"],
       ["/pay", { ...pay, amount: 1.5 }, "400 REQUEST"],
       ["/pay", { ...pay, from: "mallory" }, "404 UNKNOWN"],
       ["/pay", { ...pay, amount: 100_001 }, "409 STATE"],
@@ -57,6 +65,7 @@ test("a network that is up takes calls to its control API only from its owner", 
       ["/skip", { duration: "1h" }, "409 STATE"],
     ] as const) {
       const { status, error } = await post(path, body);
+      assert.match(error?.hint ?? "", /\w/, path);
       assert.equal(
         `${status} ${error?.code.replace("NR-CONTROL-", "")}`,
         expected,
@@ -273,6 +282,7 @@ test("ctl refuses a wrong command line before it looks for a network", async (t)
   for (const [line, says] of [
     ["stpo validator-0", /no call "stpo".*stop/s],
     ["stop", /NODE is missing/],
+    ["clockOffset validator-0", /Only a scenario injects this fault/],
     ["heal validator-0", /doesn't take "validator-0"/],
     ["stop validator-0 --final", /has no option --final/],
     ["status --run 19700101", /NR-CONTROL-NETWORK/],
@@ -286,7 +296,7 @@ test("ctl refuses a wrong command line before it looks for a network", async (t)
 describe("a network that up starts for a command", { concurrency: 2 }, () => {
   it("faults that up's command leaves active are healed, and don't fail the run", (t) =>
     undisturbed(t, async (cwd) => {
-      const line = "ctl kill validator-2; ctl slow 20ms validator-0; ctl cut validator-1; ctl pause validator-1";
+      const line = "ctl kill validator-2; ctl delay 20ms validator-0; ctl partition validator-1; ctl pause validator-1";
       const { code, stderr } = await withCommand(t, cwd, line, network("", 3)).finished;
       assert.equal(code, 0, stderr);
       const faults = foldFaults(readEvents(latestRun(cwd)));
@@ -338,6 +348,32 @@ describe("a network that up starts for a command", { concurrency: 2 }, () => {
       assert.ok(read("date") * 1_000 <= Date.now());
     }),
   );
+
+  it(
+    "on a fast clock, ctl mines blocks and takes a payment back",
+    { ...MAIN_PATH, skip: process.platform !== "linux" },
+    (t) =>
+      undisturbed(t, async (cwd) => {
+        const line = `bob() { curl -s "$NOMOS_API_VALIDATOR_1/wallet/$NOMOS_WALLET_BOB/balance" | grep -o '"balance":[0-9]*' || echo none; }
+        ctl mine 4 --json > mined; ctl wait $(ctl pay alice bob 5) --on validator-1
+        paid=$(ctl pay alice bob 30 --via validator-1 --reversible); bob
+        ctl sleep 1h 2> refused || true
+        ctl reorg $paid > /dev/null; bob`;
+        const scenario = SLOW_CHAIN.replace("Param(10)", "Param(20)");
+        const { code, stdout, stderr } = await withCommand(t, cwd, line, scenario, "--clock", "fast").finished;
+        assert.deepEqual([code, stdout], [0, '"balance":35\n"balance":5\n'], stderr);
+        const { nodes } = JSON.parse(readFileSync(join(cwd, "mined"), "utf8")) as NetworkStatus;
+        assert.ok(nodes.every(({ height }) => (height ?? 0) >= 5));
+        assert.match(readFileSync(join(cwd, "refused"), "utf8"), /NR-CONTROL-STATE: can't skip 1h.*for good/);
+      }),
+  );
+
+  it("up's command runs to its end after a check has failed", { skip: process.platform !== "linux" }, async (t) => {
+    const line = `kill -9 $(sed -n 's/.*"pid"://p' "$NOMOS_NETWORK_FILE" | head -1); ctl skip 3m; echo summary`;
+    const { code, stdout, stderr } = await withCommand(t, scratch(t), line, SLOW_CHAIN, "--clock", "fast").finished;
+    assert.deepEqual([code, stdout], [1, "summary\n"], stderr);
+    assert.match(stderr, /^FAILED .*no-unexpected-exit/m);
+  });
 
   for (const victim of ["runner", "command"]) {
     it(`nothing is left after SIGKILL of the ${victim} in the middle of a control API call`, async (t) => {

@@ -30,10 +30,10 @@ export type Need = keyof typeof NEEDS;
 export const RUN_ELSEWHERE: ReadonlyMap<string, readonly [file: string, text: string]> = new Map([
   ["scripts/test", [".ci/run", "scripts/test"]],
   [
-    "nomos-run up net.scenario.ts --profile fast -- pytest -q",
+    "nomos-run up net.scenario.ts --clock fast -- pytest -q",
     [
       "test/needs/pytest/long-slots/example.test.ts",
-      '"up", "net.scenario.ts", "--profile", "fast", "--", "pytest", "-q"',
+      '"up", "net.scenario.ts", "--clock", "fast", "--", "pytest", "-q"',
     ],
   ],
 ]);

@@ -9,7 +9,7 @@ const EXAMPLE = resolve(import.meta.dirname, "../../../../examples/indexer");
 const copyTo = (cwd: string) =>
   cpSync(EXAMPLE, cwd, { recursive: true, filter: (path) => !path.endsWith(".nomos-run") });
 const pytest = (t: TestContext, cwd: string, ...words: string[]) =>
-  nomosRun(t, ["up", "net.scenario.ts", "--profile", "fast", "--", "pytest", "-q", ...words], {
+  nomosRun(t, ["up", "net.scenario.ts", "--clock", "fast", "--", "pytest", "-q", ...words], {
     cwd,
     env: { PATH: process.env["PATH"] ?? "" },
   });
@@ -20,7 +20,7 @@ describe("the indexer's example", { concurrency: 2 }, () => {
       copyTo(cwd);
       const { code, stdout, stderr } = await pytest(t, cwd);
       assert.equal(code, 0, stdout + stderr);
-      assert.match(stdout, /^3 passed/m);
+      assert.match(stdout, /^4 passed/m);
     }));
 
   it("the pytest example fails if its indexer doesn't handle chain reorganisations", async (t) => {

@@ -1,0 +1,191 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { agreement } from "../../lib/expectations/agreement.ts";
+import type { NetworkStatus } from "../../lib/model/control-calls.ts";
+import type { RunEvent } from "../../lib/model/events/events.ts";
+import { lotteryOf } from "../../lib/model/node/node-kind.ts";
+import { referenceKind } from "../../lib/nodes/embedded/kind.ts";
+import { type Client, simulateControl } from "../support/simulated-control.ts";
+import { assertPassed } from "../support/steps.ts";
+
+const PAYMENT = { from: "alice", to: "bob", amount: 30 };
+const heightsIn = ({ nodes }: NetworkStatus) => nodes.map(({ height }) => height ?? 0);
+
+async function balancesOn({ steps }: Client, index: 0 | 1 | 2) {
+  const wallets = steps.wallets as Record<"bob" | "carol", { balance(options: object): Promise<number> }>;
+  return await Promise.all([wallets.bob, wallets.carol].map((wallet) => wallet.balance({ on: steps.nodes[index] })));
+}
+
+async function assertRefused(error: Promise<{ code: string; message: string } | undefined>, says: RegExp) {
+  const { code, message } = (await error) ?? assert.fail("the call succeeded");
+  assert.match(`${code} ${message}`, says);
+}
+
+test("a skip or wait that would make a partition final is refused before any time passes", async () => {
+  const run = await simulateControl({}, async ({ call, errorOf }) => {
+    const { slot } = await call("partition", { targets: "validator-2" });
+    const splits = /STATE can't .*validator-2 can't reach validator-0 and validator-1.*splits the chain for good/;
+    await assertRefused(errorOf("skip", { duration: "10m" }), splits);
+    await assertRefused(errorOf("mine", { blocks: 100, on: "validator-0" }), splits);
+    await assertRefused(errorOf("wait", { height: 30, final: true }), splits);
+    assert.equal((await call("status")).slot, slot);
+    const [, safe] = /Up to (\w+) can/.exec((await errorOf("skip", { duration: "10m" }))?.hint ?? "") ?? [];
+    await call("skip", { duration: safe ?? assert.fail() });
+    await call("pause", "validator-2");
+    await call("skip", { duration: "3m" });
+  });
+  assertPassed(run);
+});
+
+test("a skip stops in time if the hub of a star stops meanwhile", async () => {
+  const run = await simulateControl({ layout: "star" }, async ({ call, errorOf }) => {
+    const skipping = errorOf("skip", { duration: "1h" });
+    await call("stop", "validator-0");
+    await assertRefused(skipping, /STATE stopped after .*validator-2 can't reach validator-1/);
+    await call("start", "validator-0");
+    await call("mine", { blocks: 20 });
+  });
+  assertPassed(run);
+});
+
+test("a skip is refused if it would finalise other blocks than a stopped node has", async () => {
+  const run = await simulateControl({ nodes: 2, k: 10 }, async ({ call, errorOf }) => {
+    await call("stop", "validator-1");
+    await call("mine", { blocks: 12 });
+    await call("stop", "validator-0");
+    await call("start", "validator-1");
+    await assertRefused(errorOf("skip", { duration: "10m" }), /STATE .*other blocks than validator-0 did/);
+    await call("start", "validator-0");
+    await call("mine", { blocks: 12 });
+  });
+  assertPassed(run);
+});
+
+test("under a partition, a skip to a payment leaves out the nodes that can't get it, and a wait names them", async () => {
+  const run = await simulateControl({ nodes: 5 }, async ({ call, errorOf }) => {
+    await call("partition", { targets: "validator-4" });
+    const { transaction } = await call("pay", PAYMENT);
+    await assertRefused(errorOf("wait", { transaction }), /STATE validator-4 can't reach a node that has/);
+    const { nodes } = await call("skip", { transaction });
+    assert.deepEqual(
+      nodes.map(({ finalHeight }) => (finalHeight ?? 0) > 0),
+      [true, true, true, true, false],
+    );
+  });
+  assertPassed(run);
+});
+
+test("a split that the user's partition causes is inconclusive, and blames no node", async () => {
+  const { report } = await simulateControl({ k: 10 }, async ({ call, errorOf, steps }) => {
+    await call("partition", { targets: "validator-2" });
+    await steps.sleep("5m");
+    await assertRefused(errorOf("heal"), /FAILED the links are healed, but .* can never agree again/);
+  });
+  assert.equal(report.verdict, "inconclusive");
+  assert.match(report.why, /^agreement: your partition outlasted finality .*validator-2\), so no node is to blame$/);
+});
+
+test("a short partition doesn't excuse a split that grew while the links were healthy", async () => {
+  const { events, plan } = await simulateControl({ k: 10 }, async ({ call, steps }) => {
+    await call("partition", { targets: "validator-2" });
+    await steps.sleep("5m");
+  });
+  const cut = events.find((event) => event.type === "links.set" && event.conditions.length > 0) ?? assert.fail();
+  const later = events.find(({ t, type }) => type === "chain.view" && t > cut.t + 20_000);
+  const healedEarly = events.map(
+    (event): RunEvent =>
+      event === later ? { v: 1, seq: event.seq, t: event.t, type: "links.set", conditions: [] } : event,
+  );
+  const judge = (given: typeof events) =>
+    agreement.judge(
+      { plan, events: given, occupancy: lotteryOf(referenceKind, plan), judgementOf: () => undefined },
+      {},
+    );
+  assert.deepEqual([judge(events).outcome, judge(healedEarly).outcome], ["inconclusive", "failed"]);
+});
+
+test("a scenario that expects divergence may skip until its sides have split", async () => {
+  const { report } = await simulateControl({ k: 10, maySplit: true }, async ({ call }) => {
+    await call("partition", { targets: "validator-2" });
+    await call("skip", { duration: "5m" });
+  });
+  assert.match(report.why, /^agreement: your partition outlasted/);
+});
+
+test("heal doesn't blame nodes that a stopped hub keeps apart", async () => {
+  const run = await simulateControl({ layout: "star", k: 40 }, async ({ call }) => {
+    await call("partition", { targets: "validator-2" });
+    await call("stop", "validator-0");
+    await call("heal");
+  });
+  assertPassed(run);
+});
+
+test("mine makes the next blocks on every node, also with little stake left", async () => {
+  const run = await simulateControl({ nodes: 4 }, async ({ call }) => {
+    const before = Math.max(...heightsIn(await call("mine")));
+    assert.deepEqual(heightsIn(await call("mine", { blocks: 5 })), Array(4).fill(before + 5));
+    for (const node of ["validator-1", "validator-2", "validator-3"]) await call("pause", node);
+    await call("mine", { blocks: 60 });
+  });
+  assertPassed(run);
+});
+
+test("a wait skips time only while time alone can end it", async () => {
+  const run = await simulateControl({}, async ({ call, errorOf, isSkipping, steps }) => {
+    const skipsDuring = async (waiting: Promise<unknown>) => {
+      await steps.sleep("20ms");
+      const skips = isSkipping();
+      await waiting;
+      await steps.sleep("20ms");
+      assert.ok(!isSkipping());
+      return skips;
+    };
+    const { transaction } = await call("pay", PAYMENT);
+    assert.ok(await skipsDuring(call("wait", { transaction, final: true })));
+    assert.ok(await skipsDuring(call("wait", { height: 25 })));
+    assert.ok(!(await skipsDuring(call("wait", { height: 28, realTime: true }))));
+    assert.ok(!(await skipsDuring(errorOf("wait", { transaction: "0".repeat(64), within: "5s" }))));
+  });
+  assertPassed(run);
+});
+
+for (const layout of ["full", "star"] as const) {
+  test(`reorg takes a reversible payment back in a ${layout} network`, async () => {
+    const run = await simulateControl({ layout }, async (client) => {
+      const { call } = client;
+      for (const [via, index] of [
+        ["validator-2", 2],
+        ["validator-0", 0],
+      ] as const) {
+        const [, carol = 0] = await balancesOn(client, index);
+        const { transaction } = await call("pay", { ...PAYMENT, via, reversible: true });
+        assert.deepEqual(await balancesOn(client, index), [30, carol]);
+        await call("reorg", { transaction, ...(index === 2 && { to: "carol" }) });
+        for (const node of [0, 1, 2] as const) assert.deepEqual(await balancesOn(client, node), [0, 30]);
+        const { nodes, links } = await call("status");
+        assert.deepEqual([links, nodes.filter(({ state }) => state !== "running")], [[], []]);
+      }
+    });
+    assertPassed(run);
+  });
+}
+
+test("reorg refuses a payment that can't be taken back, and changes nothing", async () => {
+  const run = await simulateControl({}, async ({ call, errorOf }) => {
+    await assertRefused(errorOf("reorg", { transaction: "0".repeat(64) }), /UNKNOWN no call of pay/);
+    const { transaction } = await call("pay", PAYMENT);
+    await call("wait", { transaction });
+    await assertRefused(errorOf("reorg", { transaction }), /STATE .*all running nodes can get it/);
+    await call("skip", { transaction });
+    await assertRefused(errorOf("reorg", { transaction }), /STATE .*it is final/);
+    const second = { transaction: (await call("pay", { ...PAYMENT, reversible: true })).transaction };
+    await assertRefused(errorOf("reorg", { ...second, to: "mallory" }), /UNKNOWN .*mallory/);
+    await assertRefused(errorOf("reorg", { ...second, to: "bob" }), /REQUEST .*replaces nothing/);
+    await call("stop", "validator-0");
+    await assertRefused(errorOf("reorg", second), /STATE .*validator-0, because it is stopped/);
+    await call("start", "validator-0");
+    await call("reorg", second);
+  });
+  assertPassed(run);
+});
