@@ -59,7 +59,9 @@ export class WrongParts {
 
   /** Returns true if none of these parts, their ancestors or their descendants has a known problem. */
   sound(...parts: readonly string[]): boolean {
-    return parts.every((part) => [...this.#paths].every((wrong) => !isWithin(wrong, part) && !isWithin(part, wrong)));
+    // A patch changes only a node's own file, on which no other check relies.
+    const relied = [...this.#paths].filter((path) => !isWithin(path, "topology.configPatch"));
+    return parts.every((part) => relied.every((wrong) => !isWithin(wrong, part) && !isWithin(part, wrong)));
   }
 }
 

@@ -83,7 +83,13 @@ export function refusedForAll(refused: RefusedPlan, settings: Settings, registry
   const { problems } = examine(written, settings, registry, new WrongParts(wrong));
   // The scenario file's custom tasks aren't loaded yet, so they would be reported as unknown.
   const certain = problems.filter(({ code }) => code !== "NR-TASK-UNKNOWN");
-  const more = certain.filter(({ code, at }) => !refused.problems.some((one) => one.code === code && one.at === at));
+  // A profile changes the durations in a message, so a problem may be found again in other words.
+  const isSame = (a: Problem, b: Problem) => a.code === b.code && a.at === b.at;
+  const isEqual = (a: Problem, b: Problem) => isSame(a, b) && a.message === b.message;
+  const reworded = refused.problems.filter((one) => !certain.some((other) => isEqual(one, other)));
+  const more = certain.filter(
+    (one) => !refused.problems.some((other) => isEqual(one, other)) && !reworded.some((other) => isSame(one, other)),
+  );
   return new RefusedPlan(refused.what, [...refused.problems, ...more], refused.draft);
 }
 

@@ -21,7 +21,7 @@ import { type CommandDetail, QUIET_OPTION, VERBOSE_OPTION, without } from "../co
 import { verdictExit } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { isQuiet, notes } from "../notes.ts";
-import { loadPlan } from "../planning/load-plans.ts";
+import { loadPlanFor } from "../planning/load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
 import { nodeBinaryOf } from "../planning/program-flags.ts";
 import { PROJECT_OPTIONS } from "../project/find.ts";
@@ -61,7 +61,11 @@ export const upCommand: CommandDetail = {
     const settings = planSettings(args, context);
     const out = outFolder(args, context);
     const parts = builtIn(nodeBinaryOf(args));
-    const { scenario, plan: written, digest } = await loadPlan(args.positionals[0] ?? "", context);
+    const {
+      scenario,
+      plan: written,
+      digest,
+    } = await loadPlanFor(args.positionals[0] ?? "", settings, parts.registry, context);
     // The whole plan must be valid, although only its network is deployed: users attach the same scenario to it next.
     const whole = resolve(written, settings, parts.registry);
     const kind = must(

@@ -1,6 +1,7 @@
 import type { ValidationError } from "../../model/validation-error.ts";
 import type { Forecast } from "../../model/workload.ts";
 import { checkClock } from "../clock.ts";
+import { checkOptions } from "../components.ts";
 import { forecast as forecastOf } from "../forecast.ts";
 import {
   type CapabilityRow,
@@ -47,6 +48,8 @@ export function checkAll(
     validationErrors.push(...found);
     for (const { path } of found) wrong.add(path);
   };
+  // Expectations read the options of workloads, which stay usable if they only conflict with the rest of the plan.
+  const hasOptions = wrong.sound("workloads") && checkOptions(plan, "workloads", registry).length === 0;
   find(checkPlan(context));
   find(checkChain(context));
   find(checkNoChain(context));
@@ -62,7 +65,7 @@ export function checkAll(
   if (wrong.sound("deployer", "nodeKind")) find(checkCapabilities(context, capabilities, nodeControl));
   if (!wrong.sound(...FORECAST_READS)) return { validationErrors, suggestions: [], warnings: [] };
   const forecast = forecastOf(plan, nodeKind, registry);
-  find(checkExpectations(context, forecast));
+  if (hasOptions) find(checkExpectations(context, forecast));
   const suggestions = [...(nodeKind.suggestions?.(plan) ?? []), ...tooShortToJudge(context, forecast)];
   if (!wrong.isEmpty) return { validationErrors, suggestions, warnings: [] };
   const warnings = [

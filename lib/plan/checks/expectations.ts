@@ -77,8 +77,8 @@ export function checkExpectations(
   { plan, nodeKind, registry, wrong }: CheckContext,
   forecast: Forecast,
 ): ValidationError[] {
-  // Expectations may depend on the wallets and the whole list of workloads.
-  if (!wrong.sound("wallets", "workloads")) return [];
+  // Expectations may depend on the wallets.
+  if (!wrong.sound("wallets")) return [];
   return knownExpectations(plan, registry)
     .filter(({ path }) => wrong.sound(path))
     .flatMap(({ path, kind, options }) => within(path, kind.planning?.object?.(options, plan, forecast, nodeKind)));

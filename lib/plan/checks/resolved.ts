@@ -43,14 +43,17 @@ export function checkPlan(context: CheckContext): ValidationError[] {
     ...length,
     ...(wrong.sound("wallets") ? checkFunds(plan.wallets) : []),
     ...(hasKind && wrong.sound("wallets") ? checkNamedWallets(context) : []),
-    ...(network && wrong.sound("wallets") ? checkWorkloads(context, hasBlocks) : []),
+    ...(network ? checkWorkloads(context, hasBlocks) : []),
   ];
 }
 
 /** @param hasBlocks false if the chain wouldn't produce blocks; checks that depend on blocks are then skipped */
 function checkWorkloads({ plan, nodeKind, registry, wrong }: CheckContext, hasBlocks: boolean): ValidationError[] {
-  const written = { nodes: plan.topology.nodes, wallets: plan.wallets.count };
-  const valid = knownWorkloads(plan, registry).filter(({ path }) => wrong.sound(path));
+  const written = { nodes: plan.topology.nodes, services: plan.services, wallets: plan.wallets.count };
+  const valid = knownWorkloads(plan, registry).filter(
+    // Faults need no wallets.
+    ({ path, kind }) => wrong.sound(path) && (kind.controlsNodes !== undefined || wrong.sound("wallets")),
+  );
   return valid.flatMap(({ path, kind, options }) => {
     const needsBlocks = kind.usesChain(options).some((use) => use.path === "");
     const complete = hasBlocks && !(nodeKind.service && needsBlocks);

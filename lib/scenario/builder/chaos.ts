@@ -94,6 +94,7 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
     }
     this.optionsPart(at).child("restart").wrote();
     this.component.options["restart"] ??= {};
+    this.#noteEmptiness(at);
     return new ChaosRestartBuilder(this.draft, this.component, this.apply()).setAll(options as RestartOptions, at);
   }
 
@@ -212,6 +213,14 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
   }
 
   /** Adds a fault, unless one of its options is refused. */
+  /** A workload whose faults were all refused isn't checked, because it would be refused again for having none. */
+  #noteEmptiness(at: Site): void {
+    const { faults, restart } = this.component.options;
+    this.optionsPart(at)
+      .child("anyFault")
+      .setRefused(!faults && !restart);
+  }
+
   #add(kind: FaultName, options: object, at: Site): this {
     const call = faultMethod(kind);
     const faults = (this.component.options["faults"] ?? []) as Json[];
@@ -224,7 +233,13 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
       if (given[name] !== undefined) part.set(fault, key, read(name === call ? call : `${call} ${name}`, given[name]));
       else if (schema.type !== "optional") part.refuse(`${call}: ${name} is missing`, `Add the option ${name}.`);
     }
-    if (!part.isRefused) this.component.options["faults"] = [...faults, fault];
+    if (part.isRefused) {
+      part.vacate();
+      // The other faults are still checked, unless they may depend on this one.
+      const { joins, installs } = FAULT_KINDS[kind];
+      if (joins || installs) this.optionsPart(at).child("neededFault").setRefused(true);
+    } else this.component.options["faults"] = [...faults, fault];
+    this.#noteEmptiness(at);
     return this;
   }
 }

@@ -95,8 +95,12 @@ export class Draft {
       },
     });
     if (problems.length === 0) return written;
+    // A workload that conflicts with the rest of the plan still has usable values, so its later checks can run too.
+    const unusable = validationErrors.filter(
+      ({ code, path }) => !path.startsWith("workloads.") || code === "NR-PLAN-DUPLICATE",
+    );
     // The empty path is the scenario(...) call itself, where only the name can be wrong.
-    const wrong = [...[...this.log.refused].map((path) => path || "name"), ...validationErrors.map(({ path }) => path)];
+    const wrong = [...[...this.log.refused].map((path) => path || "name"), ...unusable.map(({ path }) => path)];
     return refusedPlan(written, new RefusedPlan(this.#title, problems, { written, wrong }));
   }
 }

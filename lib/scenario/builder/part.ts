@@ -71,6 +71,19 @@ export class Part {
     this.#log.problems.push({ code, message, hint, ...(this.#at !== undefined && { at: this.#at }) });
   }
 
+  /** Lets the checks that need this part run again, or keeps them from running. Recorded problems stay. */
+  setRefused(isRefused: boolean): void {
+    const { refused } = this.#log;
+    for (const path of refused) if (path === this.#path || path.startsWith(`${this.#path}.`)) refused.delete(path);
+    if (isRefused) refused.add(this.#path);
+  }
+
+  /** Forgets a refused item of a list, so that the next item can take its path. Recorded problems stay. */
+  vacate(): void {
+    this.setRefused(false);
+    for (const path of this.#log.sites.keys()) if (path.startsWith(`${this.#path}.`)) this.#log.sites.delete(path);
+  }
+
   /**
    * Returns a call's options, or `{}` if they aren't an object. Refuses unknown keys, because scenario files also run
    * without a type check.

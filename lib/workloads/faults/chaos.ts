@@ -6,7 +6,7 @@ import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
 import type { WorkloadKind } from "../../model/workload.ts";
 import { durationToWrite } from "../../plan/fit.ts";
-import { within } from "../../plan/problem.ts";
+import { WrongParts, within } from "../../plan/problem.ts";
 import { delaysOverHops } from "./checks/delays.ts";
 import { heldMs, stopsAll } from "./checks/faults.ts";
 import { checkFaultMetrics } from "./checks/metrics.ts";
@@ -47,9 +47,11 @@ export const chaos: WorkloadKind<ChaosOptions> = {
   check(options, plan, nodeKind) {
     const found = checkChaos(options, plan.topology.nodes, plan.services);
     const ofKind = checkStopsAll(options, plan, nodeKind);
-    if (found.length + ofKind.length > 0) return [...found, ...ofKind];
-    const metrics = checkFaultMetrics(chaosIn(plan, options), plan, nodeKind);
-    return metrics.length > 0 ? metrics : checkFirstRestart(options, plan);
+    const usable = usablePart(options, found);
+    // The schedule is cached by plan, so a partial one needs a copy of the plan.
+    const planned = usable === options ? chaosIn(plan, options) : chaosIn({ ...plan }, usable);
+    const metrics = checkFaultMetrics(planned, options, plan, nodeKind);
+    return [...found, ...ofKind, ...metrics, ...checkFirstRestart(usable, plan)];
   },
 
   warn(options, plan, nodeKind) {
@@ -78,6 +80,20 @@ export const chaos: WorkloadKind<ChaosOptions> = {
   expectations: () => [{ kind: "fault-recovery", name: "fault-recovery", options: {} }],
   create: ({ name, options }) => new ChaosWorkload(name, v.parse(ChaosOptionsSchema, options)),
 };
+
+/** Returns the options without the faults that can't be scheduled. One that only takes down too many nodes can be. */
+function usablePart(options: ChaosOptions, found: readonly ValidationError[]): ChaosOptions {
+  const wrong = new WrongParts(found.filter(({ code }) => code !== "NR-PLAN-QUORUM").map(({ path }) => path));
+  if (wrong.isEmpty) return options;
+  const faults = options.faults.filter((_, i) => wrong.sound(`options.faults.${i}`));
+  // The other faults may depend on a join.
+  const lacksJoin = options.faults.some((fault) => kindOf(fault).joins && !faults.includes(fault));
+  return {
+    ...options,
+    restart: wrong.sound("options.restart") ? options.restart : null,
+    faults: lacksJoin ? [] : faults,
+  };
+}
 
 /** Returns the option paths of all `leaders()` targets. */
 function leaderTargets({ faults }: ChaosOptions): readonly string[] {

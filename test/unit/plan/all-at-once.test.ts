@@ -39,6 +39,7 @@ const cases: readonly Case[] = [
       "--set walets.count=4 NR-PLAN-SET-PATH",
       ":9 NR-PLAN-RUN-SHORT",
       ":6 NR-PLAN-BLOB-RATE",
+      ":7 NR-PLAN-IMPOSSIBLE",
     ],
   },
   {

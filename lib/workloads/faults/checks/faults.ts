@@ -131,7 +131,8 @@ function checkQuorum(fault: FaultOptions, nodes: readonly RosterEntry[], limits:
       `but more than half must stay up`;
     const remedy =
       nodes.length < 3 ? "Use at least 3 nodes." : "Choose fewer nodes, such as one(), or spread the stake.";
-    const hint = canBeAllowed ? `${remedy} To test this outage, call allowQuorumLoss().` : remedy;
+    const more = inTurn || gone.length <= maxUnavailable ? "" : ` and maxUnavailable(${gone.length})`;
+    const hint = canBeAllowed ? `${remedy} To test this outage, call allowQuorumLoss()${more}.` : remedy;
     return [{ code: "NR-PLAN-QUORUM", path: "", message, hint }];
   }
   if (inTurn || gone.length <= maxUnavailable) return [];

@@ -5,7 +5,7 @@ import { stakeOf } from "../../../model/stake.ts";
 import { isExpectationThat, isWorkloadThat } from "../../../model/traits.ts";
 import type { ValidationError } from "../../../model/validation-error.ts";
 import { durationToWrite, longerDrive } from "../../../plan/fit.ts";
-import { within } from "../../../plan/problem.ts";
+import { WrongParts, within } from "../../../plan/problem.ts";
 import type { PlannedChaos } from "../foresee.ts";
 import { kindOf } from "../kinds.ts";
 import { hitsServices, writtenNames } from "../members.ts";
@@ -26,17 +26,23 @@ const LISTED_PEERS = 5;
 /**
  * Finds the problems of faults in this plan: cuts that outlast finality, delays of a slot or more, faults that don't
  * fit into the run, and faults that need nodes before they join.
+ * @param planned the schedule of those faults of `written` that can be scheduled
  */
-export function checkFaultMetrics(planned: PlannedChaos, plan: Plan, nodeKind: NodeKind): ValidationError[] {
+export function checkFaultMetrics(
+  planned: PlannedChaos,
+  written: ChaosOptions,
+  plan: Plan,
+  nodeKind: NodeKind,
+): ValidationError[] {
   const { options, schedule, joins } = planned;
   const diverges = plan.expectations.some(isExpectationThat("expectsForks"));
   const cuts = (faults: readonly PlannedFault[]) =>
     diverges ? [] : [...checkSilence(faults, plan, nodeKind), ...checkCuts(faults, plan, nodeKind)];
   const random = schedule.filter((fault) => fault.options === undefined);
-  const validationErrors = options.faults.flatMap((entry, i) => {
+  const validationErrors = options.faults.flatMap((entry) => {
     const occurrences = schedule.filter((fault) => fault.options === entry);
     const isService = hitsServices({ targets: writtenNames(entry) }, plan.topology.nodes);
-    return within(`options.faults.${i}`, [
+    return within(`options.faults.${written.faults.indexOf(entry)}`, [
       ...checkMoment(entry, { isService, joins: kindOf(entry).joins === true }, plan, nodeKind),
       ...checkFits(entry.kind, occurrences, plan),
       ...(kindOf(entry).check?.(entry, plan) ?? []),
@@ -45,8 +51,14 @@ export function checkFaultMetrics(planned: PlannedChaos, plan: Plan, nodeKind: N
       ...checkEarly(occurrences, joins, plan),
     ]);
   });
-  const together =
-    validationErrors.length > 0 ? [] : [...checkOverlappingDelays(planned, plan), ...checkUpgrades(planned, plan)];
+  // Faults are checked against each other only if none of the same kind has a problem of its own.
+  const wrong = new WrongParts(validationErrors.map(({ path }) => path));
+  const areSound = (is: (entry: ChaosOptions["faults"][number]) => unknown) =>
+    options === written && options.faults.every((entry, i) => !is(entry) || wrong.sound(`options.faults.${i}`));
+  const together = [
+    ...(areSound((entry) => "delayMs" in entry) ? checkOverlappingDelays(planned, plan) : []),
+    ...(areSound((entry) => kindOf(entry).installs) ? checkUpgrades(planned, plan) : []),
+  ];
   return [...within("options.restart", cuts(random)), ...validationErrors, ...together, ...checkHolders(plan)];
 }
 
