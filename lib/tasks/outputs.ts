@@ -7,9 +7,10 @@ import { CodedError } from "../core/errors.ts";
 import { linkAtomically, writeFileAtomically } from "../host/files/atomic-files.ts";
 import { attempt, jsonOrNull } from "../host/files/attempt.ts";
 import { writeError } from "../host/files/disk-errors.ts";
+import { isTaken } from "../host/files/own-files.ts";
 import { ifExists, makeFolder } from "../host/files/paths.ts";
 import { contentDigest, linkDigest } from "./digest.ts";
-import { markLives, ownMark } from "./lock.ts";
+import { ownMark } from "./lock.ts";
 import type { PreparedTask } from "./prepare.ts";
 import { relocate } from "./relocation.ts";
 
@@ -36,14 +37,9 @@ const VERSION = /^\.([^/]+)\.\d+-\d+-\d+$/;
 const TASK_FILE = /^\..+\.task\.(json|lock)$/;
 /** Matches a temporary folder and all that lies in it. */
 const IN_PART = /(^|\/)\.[^/]+\.\d+-[1-9]\d{2,}(-\d+)?\.part(\/|$)/;
-/**
- * Matches a user's dated copy, such as `.out.2026-01-15` or `.out.20260115-1430-1`, which looks like an output's hidden
- * folder. No real process has such an early start time or such a long id.
- */
-const DATED = /^(\d+-(0\d*|\d{1,2})|\d{8,})-/;
 
 /**
- * Creates temporary folders for new outputs, and removes those of dead processes. The caller must hold the task's lock.
+ * Creates temporary folders for new outputs, and removes those that killed processes have left. The caller must hold the task's lock.
  * @throws CodedError NR-HOST-WRITE, NR-HOST-DISK-FULL
  */
 export async function stage(task: string, outputs: Outputs): Promise<Staging> {
@@ -54,21 +50,20 @@ export async function stage(task: string, outputs: Outputs): Promise<Staging> {
   }
   const parts = new Map<string, string>();
   const remove = async () => {
-    const kept = await keptParts(task, outputs);
-    for (const part of parts.values())
-      await rm(kept.includes(basename(part)) ? join(part, "scratch") : part, { recursive: true, force: true });
+    for (const part of parts.values()) await rm(join(part, "scratch"), { recursive: true, force: true });
+    await sweep(outputs);
   };
   try {
+    for (const [, path] of paths) await makeFolder(dirname(path));
+    await sweep(outputs);
     for (const [name, path] of paths) {
-      await makeFolder(dirname(path));
-      await sweep(path, await keptParts(task, outputs));
-      const part = await freeName(path, PART);
+      const part = await claimName(task, outputs, path, PART);
       parts.set(name, part);
       await makeFolder(join(part, "out"));
       await makeFolder(join(part, "scratch"));
     }
   } catch (error) {
-    await remove();
+    await remove().catch(() => undefined);
     throw writeError(paths[0]?.[1] ?? "", error, "task");
   }
   const out = paths.map(([name, path]) => [name, join(parts.get(name) as string, "out", basename(path))] as const);
@@ -114,21 +109,15 @@ export async function commit(
   const used = [...places].flatMap(([path, texts]) => (texts.some((text) => found.includes(text)) ? [path] : []));
   const build: Build = { inputs, outputs: digests, aliases: Object.fromEntries(aliases), places: used };
   // From here on, signals are ignored: a partial set of outputs would be useless.
-  await writeRecord(task, outputs, [build, ...before]);
-  for (const { from, to } of moves) await place(from, to);
+  const stored = await storedRecord(outputs);
+  await writeRecord(outputs, { v: 1, task, makings: [build, ...before], hidden: stored?.hidden });
+  for (const { from, to } of moves) await place(task, outputs, from, to);
   for (const { from, to } of mentioned) await symlink(relative(dirname(from), to), from);
-  await writeRecord(task, outputs, [build]);
-  for (const { to } of moves) await sweep(to, await keptParts(task, outputs));
+  await writeRecord(outputs, { v: 1, task, makings: [build], hidden: (await storedRecord(outputs))?.hidden });
 }
 
 function partOf(temporaryOutput: string): string {
   return dirname(dirname(temporaryOutput));
-}
-
-/** Returns the names of the temporary folders that must stay, because the present outputs mention them. */
-async function keptParts(task: string, outputs: Outputs): Promise<readonly string[]> {
-  const builds = await readRecord(task, outputs);
-  return builds.flatMap(({ aliases }) => Object.values(aliases).map((alias) => basename(partOf(alias))));
 }
 
 /** Returns true if the paths that a build's files mention lead to its outputs. They don't once the project has moved. */
@@ -169,57 +158,76 @@ export async function isRealFolder(path: string): Promise<boolean> {
 /** Returns true for a link that no task has made. Those of tasks point at a hidden folder beside them. */
 export async function isForeignLink(path: string): Promise<boolean> {
   if (!(await ifExists(lstat(path)))?.isSymbolicLink()) return false;
-  return !(await readlink(path)).startsWith(`.${basename(path)}.`);
+  return !isVersionOf(path, await readlink(path));
 }
 
-async function place(made: string, path: string): Promise<void> {
+async function place(task: string, outputs: Outputs, made: string, path: string): Promise<void> {
   const entry = await lstat(made);
   try {
     if (!entry.isDirectory()) return await rename(made, path);
-    const version = await freeName(path);
+    const version = await claimName(task, outputs, path);
     await rename(made, version);
-    await linkAtomically(basename(version), path);
+    // The new link is made in the temporary folder, so that a kill leaves nothing that the record doesn't name.
+    await linkAtomically(basename(version), path, dirname(made));
   } catch (error) {
     throw error instanceof CodedError ? error : writeError(path, error, "task");
   }
 }
 
-/** Returns a hidden name beside the final path that this process hasn't used yet. */
-async function freeName(path: string, ending = ""): Promise<string> {
+/** Returns a free hidden name beside an output, and enters it in the record before anything has that name. */
+async function claimName(task: string, outputs: Outputs, path: string, ending = ""): Promise<string> {
+  const stored = (await storedRecord(outputs)) ?? { v: 1, task, makings: [], hidden: [] };
+  const hidden = stored.hidden ?? (await hiddenOfOlder(stored.makings, outputs));
   for (let n = 1; ; n++) {
-    const version = besideOutput(path, `${ownMark()}-${n}${ending}`);
-    if ((await ifExists(lstat(version))) === null) return version;
+    const free = besideOutput(path, `${ownMark()}-${n}${ending}`);
+    if (isTaken(free)) continue;
+    await writeRecord(outputs, { ...stored, hidden: [...hidden, recordedName(outputs, free)] });
+    return free;
   }
+}
+
+function recordedName(outputs: Outputs, path: string): string {
+  return relative(dirname(taskFile(outputs, "json")), path);
+}
+
+/** Earlier versions listed no hidden folders. Their records name them only by an alias, or by an output's digest. */
+async function hiddenOfOlder(builds: readonly Build[], outputs: Outputs): Promise<readonly string[]> {
+  const folders: string[] = [];
+  for (const [name, path] of Object.entries(outputs)) {
+    const parts = builds.flatMap(({ aliases }) => aliases[name] ?? []).map((alias) => basename(partOf(alias)));
+    const target = attempt(() => readlinkSync(path)) ?? "";
+    const digest = isVersionOf(path, target) && (await contentDigest(path, new AbortController().signal));
+    const versions = builds.some((one) => one.outputs[name] === digest) ? [target] : [];
+    folders.push(...[...parts, ...versions].map((one) => recordedName(outputs, join(dirname(path), one))));
+  }
+  return folders;
 }
 
 /**
- * Removes unused hidden folders of an output: those that no link points to and whose processes have ended. Also removes
- * links and records that a killed process was about to move into place; the task's lock keeps others from creating any.
+ * Removes the hidden folders that the record names, unless a link points to them or the outputs mention them. The
+ * task's lock ensures that no other process is using them.
  */
-async function sweep(path: string, kept: readonly string[]): Promise<void> {
-  const prefix = `.${basename(path)}.`;
-  const entries = await readdir(dirname(path), { withFileTypes: true });
-  // A backup that was made with `cp -r` or `mv` is only another link to the hidden folder.
-  const linked = entries
-    .filter((entry) => entry.isSymbolicLink() && !isTemporary(entry.name, prefix))
-    .map(({ name }) => attempt(() => readlinkSync(join(dirname(path), name)), ["ENOENT", "EINVAL"]));
-  for (const { name } of entries) {
-    if ([prefix, `.${prefix}task.json.`].some((start) => isTemporary(name, start))) {
-      await rm(join(dirname(path), name), { force: true });
-      continue;
+async function sweep(outputs: Outputs): Promise<void> {
+  const stored = await storedRecord(outputs);
+  if (!stored?.hidden) return;
+  const mentioned = stored.makings.flatMap(({ aliases }) => Object.values(aliases).map((one) => basename(partOf(one))));
+  const kept = new Set<string>();
+  for (const path of Object.values(outputs)) {
+    const folder = dirname(path);
+    const entries = (await ifExists(readdir(folder, { withFileTypes: true }))) ?? [];
+    // A backup that was made with `cp -r` or `mv` is only another link to the hidden folder.
+    const linked = entries
+      .filter((entry) => entry.isSymbolicLink())
+      .map(({ name }) => attempt(() => readlinkSync(join(folder, name)), ["ENOENT", "EINVAL"]));
+    for (const { name } of entries.filter((entry) => entry.name.startsWith(`.${basename(path)}.`))) {
+      const recorded = recordedName(outputs, join(folder, name));
+      if (!stored.hidden.includes(recorded)) continue;
+      if (linked.includes(name) || mentioned.includes(name)) kept.add(recorded);
+      else await rm(join(folder, name), { recursive: true, force: true });
     }
-    const mark = /^(\d+-\d+)(?:-\d+|(?:-\d+)?\.part)$/.exec(
-      name.startsWith(prefix) ? name.slice(prefix.length) : "",
-    )?.[1];
-    if (mark === undefined || linked.includes(name) || kept.includes(name) || DATED.test(name.slice(prefix.length)))
-      continue;
-    if (mark === ownMark() || !markLives(mark)) await rm(join(dirname(path), name), { recursive: true, force: true });
   }
-}
-
-/** Returns true for the temporary name of a file that is being written atomically. */
-function isTemporary(name: string, start: string): boolean {
-  return name.startsWith(start) && /^\d+\.[0-9a-f]{8}$/.test(name.slice(start.length));
+  if (kept.size === 0 && stored.makings.length === 0) await rm(taskFile(outputs, "json"));
+  else if (kept.size < stored.hidden.length) await writeRecord(outputs, { ...stored, hidden: [...kept] });
 }
 
 const build = v.object({
@@ -243,7 +251,10 @@ const record = v.object({
    * the previous build.
    */
   makings: v.array(build),
+  /** The hidden folders that builds have made, from the record's folder. No others are ever deleted. */
+  hidden: v.optional(v.array(v.string())),
 });
+type TaskRecord = v.InferOutput<typeof record>;
 
 /** Returns the path of a hidden file beside an output, named after it. */
 function besideOutput(output: string, ending: string): string {
@@ -257,11 +268,16 @@ export function taskFile(outputs: Outputs, kind: "json" | "lock"): string {
 
 /** Reads the builds that the outputs come from; empty if this task didn't make them or the record is invalid. */
 export async function readRecord(task: string, outputs: Outputs): Promise<readonly Build[]> {
-  const text = await ifExists(readFile(taskFile(outputs, "json"), "utf8"));
-  const read = v.safeParse(record, jsonOrNull(text ?? ""));
-  return read.success && read.output.task === task ? read.output.makings : [];
+  const stored = await storedRecord(outputs);
+  return stored?.task === task ? stored.makings : [];
 }
 
-async function writeRecord(task: string, outputs: Outputs, makings: readonly Build[]): Promise<void> {
-  await writeFileAtomically(taskFile(outputs, "json"), `${JSON.stringify({ v: 1, task, makings }, null, 2)}\n`);
+async function storedRecord(outputs: Outputs): Promise<TaskRecord | undefined> {
+  const text = await ifExists(readFile(taskFile(outputs, "json"), "utf8"));
+  const read = v.safeParse(record, jsonOrNull(text ?? ""));
+  return read.success ? read.output : undefined;
+}
+
+async function writeRecord(outputs: Outputs, content: TaskRecord): Promise<void> {
+  await writeFileAtomically(taskFile(outputs, "json"), `${JSON.stringify(content, null, 2)}\n`);
 }

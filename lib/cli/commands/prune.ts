@@ -74,7 +74,8 @@ export const pruneCommand: CommandDetail = {
 
 const KEPT_TRIALS = {
   running: "its search is still running",
-  unknown: "it may belong to a search of another machine or version; delete it yourself once that search has ended",
+  unknown:
+    "it may be a copy, or belong to a search of another machine or version; delete it yourself once that search has ended",
 };
 
 /** Deletes the trial folders left by killed searches. Returns the number of folders that can't be deleted. */

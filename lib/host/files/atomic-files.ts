@@ -10,8 +10,12 @@ function temporaryFor(path: string): string {
   return join(dirname(path), `.${basename(path)}.${process.pid}.${crypto.randomUUID().slice(0, 8)}`);
 }
 
-async function moveIntoPlace(path: string, make: (temporary: string) => Promise<void>): Promise<void> {
-  const temporary = temporaryFor(path);
+async function moveIntoPlace(
+  path: string,
+  make: (temporary: string) => Promise<void>,
+  scratch = dirname(path),
+): Promise<void> {
+  const temporary = temporaryFor(join(scratch, basename(path)));
   try {
     await make(temporary);
     await rename(temporary, path);
@@ -44,10 +48,11 @@ export function writeFileAtomicallySync(path: string, content: string): void {
 
 /**
  * Makes `path` a symbolic link to `target`. Replaces an existing link, but never a file or folder.
+ * @param scratch the folder for the temporary link, on the same file system
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
  */
-export async function linkAtomically(target: string, path: string): Promise<void> {
+export async function linkAtomically(target: string, path: string, scratch?: string): Promise<void> {
   const existing = await orWriteError(ifExists(lstat(path)), path);
   if (existing && !existing.isSymbolicLink()) throw writeError(path, new Error("it exists and is not a symbolic link"));
-  await moveIntoPlace(path, (temporary) => symlink(target, temporary));
+  await moveIntoPlace(path, (temporary) => symlink(target, temporary), scratch);
 }

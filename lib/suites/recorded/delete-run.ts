@@ -61,7 +61,7 @@ const OF_A_NODE = [
 const BACKUP = /^user\.yaml\.0\.3\.2\.bak(\.\d+)?$/;
 /** `nomos` nodes store each blob in a folder with its id. */
 const BLOB = /^[\da-f]{64}$/;
-/** The temporary files that a killed run leaves. */
+/** The temporary files that a killed run leaves. A user's dated copy may have such a name too. */
 const TEMPORARY = /^\.[\w.-]+\.\d+\.[\da-f]{8}$|^\.try-[\da-f-]{36}$/;
 /** Matches paths in nomos-run's temporary folders. A user's folder may have such a name too. */
 const IN_TEMPORARY_FOLDER = /(^|\/)\.(restoring|saving|archive)-\w{6}\//;
@@ -84,11 +84,11 @@ export function filesOfRun(folder: string): { readonly own: readonly string[]; r
   const snapshots = new Map<string, readonly string[]>();
   const isOwn = (path: string): boolean => {
     const [top = "", below, inNode = ""] = path.split("/");
-    if (path === FILE_LIST || path === EXPORT_LIST || TEMPORARY.test(path)) return true;
+    if (path === FILE_LIST || path === EXPORT_LIST) return true;
     if (path === "report.html" || path === "comparison.html") return isOwnFile(join(folder, path), isReportPage);
     if (below === undefined && path.endsWith(".csv")) return isOwnFile(join(folder, path), wasExported(folder, path));
     if (recorded && !recorded.has(path)) return false;
-    if (IN_TEMPORARY_FOLDER.test(path)) return isInTime(path);
+    if (TEMPORARY.test(path) || IN_TEMPORARY_FOLDER.test(path)) return isInTime(path);
     const digest = recorded?.get(path);
     if (digest && !hasDigest(join(folder, path), digest)) return false;
     if (!digest && (top === "nodes" || path === "docker-compose.yml") && !isInTime(path)) return false;

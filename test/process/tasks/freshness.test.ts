@@ -269,11 +269,25 @@ test("a task notices changes to an input that is listed by the real path of anot
   assert.equal(sh(folder, "cat made"), "2\n");
 });
 
-test("a build keeps the user's hidden copies of its output, which are named by date and time", async (t) => {
-  const copies = ".made.2026-01-15 .made.20260115-143000-1 .made.20260115-1430-59";
-  const folder = project(t, `mkdir ${copies}`);
-  await run(folder, [script("mkdir $made")]);
-  sh(folder, `rmdir ${copies}`);
+test("a build keeps the user's hidden copies of its output, whatever their names", async (t) => {
+  const copies = ".made.2026-01-15 .made.20260115-143000-1 .made.2026-1015-1 .made.2026-1015-1.part";
+  const files = ".made.1.20261015 ..made.task.json.1.20261015";
+  const folder = project(t, `mkdir ${copies}; touch ${files}`);
+  for (const force of [false, true]) await run(folder, [script("mkdir $made")], force);
+  sh(folder, `rmdir ${copies}; rm ${files}`);
+});
+
+test("a build deletes the hidden folder of an earlier version's build, but no copy of it", async (t) => {
+  const folder = scratch(t);
+  const tasks = [script("mkdir $made; echo built > $made/a")];
+  await run(folder, tasks);
+  const record = join(folder, ".made.task.json");
+  fs.writeFileSync(record, JSON.stringify({ ...JSON.parse(fs.readFileSync(record, "utf8")), hidden: undefined }));
+  const old = fs.readlinkSync(join(folder, "made"));
+  sh(folder, "cp -RL made .made.2026-1015-1");
+  await run(folder, tasks, true);
+  assert.ok(!fs.existsSync(join(folder, old)));
+  assert.equal(sh(folder, "cat made/a .made.2026-1015-1/a"), "built\nbuilt\n");
 });
 
 test("a build keeps an output folder that the user has renamed or copied, until that copy is deleted", async (t) => {

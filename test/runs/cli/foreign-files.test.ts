@@ -270,6 +270,8 @@ test("prune deletes the trial folders of a killed search, but not a user's folde
   await finished;
   assert.match(await prune("--dry-run"), /would delete \.trials-/);
   assert.equal(folders().length, 2);
+  const killed = folders().find((name) => name !== ".trials-mine") ?? "";
+  cpSync(join(cwd, ".nomos-run", killed, ".owner.json"), join(cwd, ".nomos-run/.trials-backup/.owner.json"));
   assert.match(await prune(), /kept \.trials-mine/);
-  assert.deepEqual(folders(), [".trials-mine"]);
+  assert.deepEqual(folders(), [".trials-backup", ".trials-mine"]);
 });

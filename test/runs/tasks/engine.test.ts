@@ -167,9 +167,6 @@ test(
     await ok("tree");
     assert.equal(readFileSync(join(cwd, "made/tree/deep/leaf"), "utf8"), "MORE\n!");
     assert.ok(!existsSync(join(cwd, "made", first)), "the old folder is gone");
-    // A process can also be killed just before it moves a link or a record into place.
-    symlinkSync("nowhere", join(cwd, "made/.tree.1.0123abcd"));
-    writeFileSync(join(cwd, "made/..tree.task.json.1.0123abcd"), "");
     writeFileSync(join(cwd, "text"), "last\n");
     await ok("tree");
     assert.equal(contents(cwd, "made").length, 6, contents(cwd, "made").join(" "));
@@ -279,7 +276,11 @@ test("removes a killed task's temporary files, even if its outputs are up to dat
   const dead = `${process.pid}-1`;
   symlinkSync(`${dead}@${hostname()}`, join(cwd, "made/.loud.task.lock"));
   mkdirSync(join(cwd, `made/.loud.${dead}.part/out`), { recursive: true });
-  writeFileSync(join(cwd, `made/..loud.task.json.${process.pid}.0123abcd`), "half");
+  const record = join(cwd, "made/.loud.task.json");
+  writeFileSync(
+    record,
+    JSON.stringify({ ...JSON.parse(readFileSync(record, "utf8")), hidden: [`.loud.${dead}.part`] }),
+  );
   await ok("shout");
   assert.deepEqual(contents(cwd, "made"), before);
   assert.equal(readFileSync(join(cwd, "ran"), "utf8"), "ran\n", "it didn't run again");
