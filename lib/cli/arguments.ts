@@ -14,6 +14,8 @@ export interface Arguments {
   readonly others: readonly OtherFlag[];
   /** The options set in the project file or in one of its presets. A printed command may have to override them. */
   readonly projectKeys?: readonly string[];
+  /** Returns `file:line` if the project file has set or deleted this variable. */
+  readonly placeOfVariable?: (name: string) => string | undefined;
 }
 
 /** A flag that the command doesn't know, such as an option of a task. */

@@ -32,6 +32,8 @@ export interface CommandDetail {
   readonly options: readonly OptionSpec[];
   /** True if the command also accepts undeclared flags, such as the options of a task. */
   readonly takesOthers?: boolean;
+  /** True if `run` answers `--help` itself when there is an argument, such as the name of a task. */
+  readonly explainsArgument?: true;
   /** True if the words after `--` are another program's command line. */
   readonly takesTrailing?: boolean;
   /** Example command lines, without the program's name, each with a description. */

@@ -124,7 +124,7 @@ async function dispatch(argv: readonly string[], context: CliContext): Promise<n
   requireNode();
   const { command, rest } = await choose(argv, context.folder);
   const args = await argumentsOf(command, rest, context);
-  if (args.has("help")) {
+  if (args.has("help") && !(command.explainsArgument && args.positionals.length > 0)) {
     printCommandHelp(command, context.output);
     return EXIT.passed;
   }

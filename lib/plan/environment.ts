@@ -325,6 +325,21 @@ export function readEnvironment(env: Readonly<Record<string, string | undefined>
   return { values: values as Partial<EnvironmentValues>, from };
 }
 
+/** Returns the names of the settings that differ between two environments. */
+export function changedSettings(
+  before: Readonly<Record<string, string | undefined>>,
+  after: Readonly<Record<string, string | undefined>>,
+): readonly string[] {
+  const refused = ORIGINAL_VARIABLES.filter(({ fate }) => fate === "refused").map(({ name }) => ({
+    names: [name, twinOf(name) ?? name],
+    zeroCounts: false,
+  }));
+  const changed = [...ENVIRONMENT, ...refused].flatMap(({ names, zeroCounts }) =>
+    names.filter((name) => before[name] !== after[name] && [before, after].some((env) => isOn(env[name], zeroCounts))),
+  );
+  return [...new Set(changed)];
+}
+
 /** Reads a variable under any of its names. Returns null if none is set. `from` is the name that was set. */
 export function valueInForce(
   entry: Variable,

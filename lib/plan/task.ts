@@ -52,7 +52,7 @@ type Given<T, Option extends string = string> = T | ((given: TaskGiven<Option>) 
 
 /** The definition that is passed to `task()`. */
 export interface TaskDefinition<Option extends string = string, Output extends string = string> {
-  /** A one-line description, which `task --list` shows. */
+  /** A one-line description, which `nomos-run task` lists. */
   readonly description?: string;
   /** Options that users set with `name=value`. */
   readonly options?: Readonly<Record<Option, TaskOption>>;

@@ -12,6 +12,9 @@ const OWN = insideExecutable() ? null : fileURLToPath(new URL("..", import.meta.
  * them.
  */
 export function ownError(thrown: unknown, intro = ""): { text: string; source?: Place; unplaced?: string } {
+  // A refused `import()` knows its line, which the stack doesn't show.
+  if (thrown instanceof CodedError && thrown.code === "NR-HOST-SCENARIO-IMPORT" && thrown.at !== undefined)
+    return { text: `${intro}${thrown.message} (${thrown.at}). ${thrown.hint ?? ""}`.trimEnd() };
   const unplaced = intro + errorText(thrown);
   const source = thrown instanceof Error && !(thrown instanceof CodedError) && userPlace(String(thrown.stack));
   return source ? { text: unplaced + sourceSuffix(source), source, unplaced } : { text: unplaced };

@@ -7,6 +7,11 @@ import type { StartOptions } from "../runner/start.ts";
 import type { Test } from "../scenario/suite/test.ts";
 import type { OwedRun } from "./last-call.ts";
 
+/** What the code of a scenario file has changed in the environment. A deleted variable has no value. */
+export interface FileVariables {
+  changes: Readonly<Record<string, string | undefined>>;
+}
+
 /** A plan that is ready to run. */
 export interface PreparedRun
   extends Pick<StartOptions, "resolved" | "scenarioDigest" | "scenario" | "secrets" | "sources">,
@@ -15,6 +20,8 @@ export interface PreparedRun
   readonly proofMs?: number | undefined;
   /** Absent if the plan doesn't come from a scenario file. */
   readonly test?: Test;
+  /** Present if the command may have loaded other scenario files too. */
+  readonly variables?: FileVariables;
   /** Set if this run is one of several rounds of its plan. */
   readonly isRound?: true;
   readonly fields?: Fields;

@@ -26,6 +26,7 @@ export const bundleCommand: CommandDetail = {
     ["bundle chaos.scenario.ts --asset data/", "also pack a folder that it reads"],
     ["run chaos.scenario.tgz", "run the archive on any machine"],
   ],
+  fromProject: () => [],
   async run(args, context) {
     const { output, folder, env } = context;
     const [written = ""] = args.positionals;

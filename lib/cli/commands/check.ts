@@ -17,6 +17,7 @@ const UNREADABLE = /\bTS(1127|1490)\b/;
 export const checkCommand: CommandDetail = {
   options: [],
   examples: [["check chaos.scenario.ts", "check its types, and that it exports a plan"]],
+  fromProject: () => [],
   async run(args, context) {
     const { output, env, folder } = context;
     const [written = ""] = args.positionals;

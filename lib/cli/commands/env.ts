@@ -2,13 +2,16 @@ import { withoutUrlPasswords } from "../../core/redaction.ts";
 import { ENVIRONMENT, type Variable, valueInForce } from "../../plan/environment.ts";
 import { ORIGINAL_VARIABLES, type OriginalVariable, twinOf } from "../../plan/original-variables.ts";
 import { printableJson } from "../../report/printable.ts";
+import { shortPath } from "../../report/result-lines.ts";
 import { tableText } from "../../report/screen.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import type { CliContext } from "../context.ts";
+import { PROJECT_OPTIONS } from "../project/find.ts";
 
 export const envCommand: CommandDetail = {
   options: [
     { flags: "--all", summary: "Also show unset variables of the Rust framework that have no effect here" },
+    ...PROJECT_OPTIONS,
     JSON_OPTION,
   ],
   examples: [
@@ -20,11 +23,16 @@ export const envCommand: CommandDetail = {
     const read = [
       ...ENVIRONMENT.map((variable) => readRow(variable, env)),
       ...OTHER_VARIABLES.map((other) => otherRow(other, env)),
-    ];
+    ].map((row) => ({ ...row, at: args.placeOfVariable?.(row.from === "default" ? row.name : row.from) }));
     const unread = ORIGINAL_VARIABLES.flatMap((variable) => unreadRows(variable, env));
     const shown = unread.filter(({ set }) => set || args.has("all"));
     if (args.has("json")) return output.write(`${printableJson({ v: 1, read, notRead: shown }, 2)}\n`);
-    const rows = read.map(({ name, value, from, meaning }) => [name, value ?? "-", from, meaning]);
+    const rows = read.map(({ name, value, from, at, meaning }) => [
+      name,
+      value ?? "-",
+      at === undefined ? from : shortPath(at, context.folder),
+      meaning,
+    ]);
     output.write(tableText([["VARIABLE", "VALUE", "FROM", "MEANING (DEFAULT)"], ...rows]));
     if (shown.length === 0) return;
     const unreadTable = shown.map(({ name, set, fate, advice }) => [name, set ? "yes" : "no", `${fate}: ${advice}`]);

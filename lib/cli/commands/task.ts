@@ -13,8 +13,9 @@ import {
   taskProgressInLines,
   taskProgressOnTerminal,
 } from "../../report/task-progress.ts";
-import { outlookJson, outlookText, taskListJson, writeTaskList } from "../../report/task-text.ts";
+import { outlookJson, outlookText, taskListJson, taskListText, writeTaskHelp } from "../../report/task-text.ts";
 import { uncaughtError } from "../../runner/own-error-text.ts";
+import { TASKS_FILE } from "../../scenario/loader/loader.ts";
 import { knownTasks } from "../../tasks/known-tasks.ts";
 import { findTask, taskConfiguration } from "../../tasks/prepare.ts";
 import { runTasks, taskOutlooks } from "../../tasks/run-tasks.ts";
@@ -26,14 +27,14 @@ import { EXIT, SIGNAL_EXIT } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notes } from "../notes.ts";
 import { passSignalsToCommands } from "../pass-signals.ts";
-import { SCENARIO_API } from "../scenario-api.ts";
-import { cacheFolder } from "../setup/cache-folder.ts";
+import { variablesOf } from "../planning/file-variables.ts";
+import { guarded } from "../planning/load-plans.ts";
 import { taskVariables } from "../setup/task-variables.ts";
 
 /** Runs a task and the tasks that it needs. */
 export const taskCommand: CommandDetail = {
   options: [
-    { flags: "--list", summary: "List every task with its options", isOwn: true },
+    { flags: "--list", summary: "List the tasks, as the command does without a name", isOwn: true },
     { flags: "--dry-run", summary: "Show what the task would do and why, without doing it" },
     { flags: "--force", summary: "Run the task even if its results exist" },
     {
@@ -43,11 +44,14 @@ export const taskCommand: CommandDetail = {
     { flags: "--print-config", summary: "Print the task's settings and where each one comes from, as JSON" },
     { ...QUIET_OPTION, isShared: true },
     { flags: "--verbose", summary: "Show the full output of the task's commands" },
-    { flags: "--json", summary: "Print one JSON object per line, or a single document with --list or --dry-run" },
+    { flags: "--json", summary: "Print one JSON object per line, or a single document for the list or --dry-run" },
   ],
   takesOthers: true,
+  explainsArgument: true,
+  fromProject: () => [],
   examples: [
-    ["task --list", "list all tasks with their options and files"],
+    ["task", "list all tasks, your own first"],
+    ["task setup-node --help", "show the options of a task"],
     ["task setup-circuits", "fetch circuits and KZG parameters unless they exist"],
     ["task setup-circuits version=v0.3.1 dir=circuits", "give options as name=value"],
     ["task build-bundle path=../nomos-node --dry-run", "show what it would do"],
@@ -55,21 +59,22 @@ export const taskCommand: CommandDetail = {
     ["task fixtures --file chaos.scenario.ts", "run a task from the scenario file or from nomos.tasks.ts beside it"],
   ],
   async run(args, context) {
-    const loading = { api: SCENARIO_API, cacheFolder: cacheFolder(context.env), clock: systemClock };
-    const known = await knownTasks(args.value("file"), context.folder, loading);
+    const known = await tasksOf(args.value("file"), context);
     const [name, ...written] = args.positionals;
     const [other] = args.others;
-    if (other && (args.has("list") || name === undefined)) throw other.unknown([]);
-    if (args.has("list") && args.has("json")) return context.output.write(`${printableJson(taskListJson(known), 2)}\n`);
-    if (args.has("list")) return writeTaskList(known, context.folder, context.output);
-    if (name === undefined) {
-      throw argumentError(
-        "the name of the task is missing",
-        "Usage: nomos-run task NAME [option=value ...]. nomos-run task --list shows all tasks.",
-      );
+    if (args.has("list") || name === undefined) {
+      if (other) throw other.unknown([]);
+      // A script that passes an empty variable must not conclude that its task has run.
+      const flag = args.has("list") ? undefined : ["dry-run", "force", "print-config"].find(args.has);
+      if (flag) throw argumentError(`--${flag} needs the name of a task`, "nomos-run task lists all tasks.");
+      const { output } = context;
+      if (args.has("json")) return output.write(`${printableJson(taskListJson(known), 2)}\n`);
+      return output.write(taskListText(known, output.isTerminal ? output.columns() : undefined));
     }
     const tasks = new Map([...known].map(([key, { task }]) => [key, task]));
     const task = findTask(name, tasks);
+    if (args.has("help"))
+      return writeTaskHelp({ task, file: known.get(name)?.file ?? null }, context.folder, context.output);
     const request = { task, options: withoutSecrets(task, readAssignments(written, optionsFromFlags(task, args))) };
     const place = { folder: context.folder, env: context.env, variables: taskVariables(readEnvironment(context.env)) };
     if (args.has("print-config")) {
@@ -113,6 +118,12 @@ export const taskCommand: CommandDetail = {
     }
   },
 };
+
+/** This command reads its settings after it has loaded the tasks, so their files may change them. */
+async function tasksOf(file: string | undefined, context: CliContext) {
+  const load = () => guarded(file ?? TASKS_FILE, context, (loading) => knownTasks(file, context.folder, loading));
+  return (await variablesOf(context).load(load, undefined)).loaded;
+}
 
 function progressFor({ prints }: Task, args: Arguments, { output, errors }: CliContext): TaskProgress | null {
   const verbose = args.has("verbose");

@@ -2,13 +2,16 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { CodedError, errorText } from "../../core/errors.ts";
+import { pause } from "../../core/wait.ts";
 import { attempt } from "../../host/files/attempt.ts";
-import { systemClock } from "../../host/machine/system-clock.ts";
+import { backgroundClock, systemClock } from "../../host/machine/system-clock.ts";
+import { noticeAfter } from "../../host/runtime/slow-notice.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { Settings } from "../../plan/inputs.ts";
 import { refusedForAll } from "../../plan/resolve.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import type { LeftOut } from "../../report/command-result.ts";
+import { printable } from "../../report/printable.ts";
 import { folderContent } from "../../scenario/loader/folder.ts";
 import { formatOf } from "../../scenario/loader/formats.ts";
 import {
@@ -21,34 +24,57 @@ import {
   readTarget,
   whyForeign,
 } from "../../scenario/loader/loader.ts";
+import type { FileVariables } from "../../suites/prepared-run.ts";
 import type { CliContext } from "../context.ts";
 import { forgetOwnSecrets } from "../own-secrets.ts";
 import { SCENARIO_API } from "../scenario-api.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
+import { variablesOf } from "./file-variables.ts";
 import { adoptScenarioSecrets } from "./node-env-flag.ts";
+
+/** A file that loads for longer than this is named. */
+const SLOW_LOAD_SECONDS = 5;
+/** A loading file may wait this long for timers that don't keep the process alive, as with `AbortSignal.timeout`. */
+const IDLE_GRACE_MS = 3_000;
 
 export interface LoadedPlan extends LoadedScenario {
   /** `/absolute/path.scenario.ts#name`, or without `#name` for the default export. */
   readonly scenario: string;
+  readonly variables: FileVariables;
 }
 
 /** Loads the plan that `FILE` or `FILE#name` names. @throws CodedError NR-HOST-SCENARIO-*, or the plan's own errors */
 export async function loadPlan(written: string, context: CliContext): Promise<LoadedPlan> {
-  return adopted(await guarded(written, context, loadScenario), context);
+  const { loaded, file } = await asScenario(written, context, loadScenario);
+  return adopted(loaded, file, context);
 }
 
-/** Returns the exports of the file at an absolute path. @throws as `loadPlan` */
-export async function loadExports(path: string, context: CliContext): Promise<Readonly<Record<string, unknown>>> {
-  return await guarded(path, context, loadModule);
+/** Like `loadPlan`, but the file may change settings, because earlier versions recorded runs of such files. */
+export async function loadRecordedPlan(written: string, context: CliContext): Promise<LoadedPlan> {
+  const { loaded, file } = await variablesOf(context).load(() => guarded(written, context, loadScenario), undefined);
+  return adopted(loaded, file, context);
 }
 
-function adopted(loaded: LoadedScenario, context: CliContext): LoadedPlan {
+/** Returns the exports of the project file at an absolute path. @throws as `loadPlan` */
+export async function loadProjectExports(
+  path: string,
+  context: CliContext,
+): Promise<Readonly<Record<string, unknown>>> {
+  return await variablesOf(context).loadProject(() => guarded(path, context, loadModule));
+}
+
+function adopted(loaded: LoadedScenario, variables: FileVariables, context: CliContext): LoadedPlan {
   const { path, name, plan } = loaded;
   adoptScenarioSecrets(plan.document.nodeEnv ?? {}, context);
-  return Object.assign(loaded, { scenario: name === "default" ? path : `${path}#${name}` });
+  return Object.assign(loaded, { variables, scenario: name === "default" ? path : `${path}#${name}` });
 }
 
-async function guarded<T>(
+function asScenario<T>(written: string, context: CliContext, loadWith: (options: LoadOptions) => Promise<T>) {
+  return variablesOf(context).load(() => guarded(written, context, loadWith), written);
+}
+
+/** Runs a load of the user's files, and names the file if its code ends the program, fails later or takes long. */
+export async function guarded<T>(
   written: string,
   context: CliContext,
   loadWith: (options: LoadOptions) => Promise<T>,
@@ -57,6 +83,10 @@ async function guarded<T>(
   const removeExitHandler = context.onExit(() => endedBy(written));
   const uncaught = Promise.withResolvers<never>();
   const removeUncaughtHandler = context.onUncaught((error) => uncaught.reject(uncaughtIn(written, error)));
+  const slow = `warning: ${printable(written)} is still loading after ${SLOW_LOAD_SECONDS}s: its top-level code, or that of an import, hasn't ended\n`;
+  using _notice = noticeAfter(SLOW_LOAD_SECONDS, slow);
+  const over = new AbortController();
+  void pause(systemClock, IDLE_GRACE_MS, over.signal);
   try {
     const options = {
       written: await unpacked(written, context),
@@ -64,7 +94,7 @@ async function guarded<T>(
       namedProject: context.namedProject,
       api: SCENARIO_API,
       cacheFolder: cacheFolder(context.env),
-      clock: systemClock,
+      clock: backgroundClock,
     };
     // Node reports uncaught errors one turn later.
     const load = async () => {
@@ -74,6 +104,7 @@ async function guarded<T>(
     };
     return await Promise.race([load(), uncaught.promise]);
   } finally {
+    over.abort("the file has loaded");
     forgetOwnSecrets();
     removeExitHandler();
     removeUncaughtHandler();
@@ -150,12 +181,13 @@ export async function phrasesAt(
   written: string,
   context: CliContext,
 ): Promise<Readonly<Record<string, readonly string[]>>> {
-  return await guarded(written, context, loadPhrases);
+  return (await asScenario(written, context, loadPhrases)).loaded;
 }
 
 /** Returns true if a file of a folder belongs to another tool, and tells `leave` why. */
 export async function isLeftOut({ written, isInFolder }: Target, context: CliContext, leave: Leave): Promise<boolean> {
-  const why = isInFolder && formatOf(written)?.whyForeign ? await guarded(written, context, whyForeign) : null;
+  const why =
+    isInFolder && formatOf(written)?.whyForeign ? (await asScenario(written, context, whyForeign)).loaded : null;
   if (why !== null) leave({ path: written, why });
   return why !== null;
 }
@@ -167,7 +199,8 @@ export async function loadTarget(
   context: CliContext,
   leave: Leave,
 ): Promise<readonly LoadedPlan[]> {
-  const { loaded, leftOut } = await guarded(written, context, (options) => loadScenarios(options, takesAll));
+  const { loaded: all, file } = await asScenario(written, context, (options) => loadScenarios(options, takesAll));
+  const { loaded, leftOut } = all;
   for (const { name, why } of leftOut) leave({ path: `${written}#${name}`, why });
-  return loaded.map((one) => adopted(one, context));
+  return loaded.map((one) => adopted(one, file, context));
 }

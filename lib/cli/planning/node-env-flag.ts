@@ -5,7 +5,7 @@ import { readNodeEnv } from "../../plan/topology/node-env.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
 import type { CliContext } from "../context.ts";
-import { forgetOwnSecrets } from "../own-secrets.ts";
+import { forgetOwnSecrets, freeName } from "../own-secrets.ts";
 
 export const NODE_ENV_OPTION: OptionSpec = {
   flags: "--node-env <NAME=value>",
@@ -40,11 +40,8 @@ export function adoptNodeSecrets(args: Arguments, { env }: Pick<CliContext, "env
  * as a suffix, because scenarios may use different secrets.
  */
 export function adoptScenarioSecrets(nodeEnv: NodeEnv, { env }: Pick<CliContext, "env">): void {
-  for (const [name, value] of Object.entries(secretVariables(nodeEnv))) {
-    let free = name;
-    for (let number = 2; env[free] && env[free] !== value; number++) free = `${name}_${number}`;
-    Object.assign(env, { [free]: value });
-  }
+  for (const [name, value] of Object.entries(secretVariables(nodeEnv)))
+    Object.assign(env, { [freeName(name, value, env)]: value });
   forgetOwnSecrets();
 }
 

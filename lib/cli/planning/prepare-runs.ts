@@ -21,6 +21,7 @@ import { loadingContext, PROJECT_OPTIONS } from "../project/find.ts";
 import { projectFolder } from "../project/place.ts";
 import { decidingWords, flagWords } from "../running/again.ts";
 import type { Batch } from "../running/batch.ts";
+import { variablesOf } from "./file-variables.ts";
 import { IS_CHILD } from "./idle-variables.ts";
 import { PLAN_OPTIONS, planSettings } from "./plan-flags.ts";
 import { ProofPace, withSlotsListed } from "./proof-pace.ts";
@@ -73,6 +74,7 @@ async function prepareCall(call: Invocation, circumstances: Circumstances): Prom
   const byFileAndTitle = Map.groupBy(selected, fileAndTitle);
   const byTest = await allOrRefused(selected, async (one) => {
     const { test, isNamed, name } = one;
+    variablesOf(context).enter(one.loaded.variables);
     const obstacle = await skips.of(one);
     const twins = byFileAndTitle.get(fileAndTitle(one))?.length ?? 1;
     const own = twins > 1 ? { ...call, twins } : call;
@@ -143,6 +145,7 @@ async function runsOf(
       withSeed,
       withDrawnSeed,
       proofMs,
+      variables: loaded.variables,
       test,
       origin,
       title,

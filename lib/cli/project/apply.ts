@@ -16,6 +16,7 @@ import type { ProjectKey } from "../command.ts";
 import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
 import { forgetOwnSecrets } from "../own-secrets.ts";
+import { variablesOf } from "../planning/file-variables.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 import { readReporters } from "../running/run-flags.ts";
 import type { Project } from "./load.ts";
@@ -154,11 +155,13 @@ export function applyProject(
   const takesTests = isWhole && !taken && args.positionals.length === 0;
   const positionals = takesTests ? [tests?.values.tests ?? "."].flat().map(near) : args.positionals;
   const testsAt = takesTests && tests ? project.placeOf([...tests.keys, "tests"]) : undefined;
+  const placeOf = (setting: string) => places.get(setting) ?? variablesOf(context).placeOf(setting);
   const projectKeys = [project.config, ...Object.values(project.config.presets ?? {})].flatMap(Object.keys);
   return {
     args: {
       ...args,
       projectKeys,
+      placeOfVariable: placeOf,
       positionals,
       values,
       value: (flag) => values(flag)[0],
@@ -167,7 +170,7 @@ export function applyProject(
     placed(thrown) {
       if (thrown instanceof RefusedPlan) {
         const problems = thrown.problems.map((one) => {
-          const at = places.get(one.at ?? "");
+          const at = placeOf(one.at ?? "");
           return at === undefined ? one : { ...one, at };
         });
         return new RefusedPlan(thrown.what, problems, thrown.draft);

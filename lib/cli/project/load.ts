@@ -4,7 +4,7 @@ import { mistakesIn } from "../../scenario/loader/project/check.ts";
 import { FORMER_KEYS, type ProjectConfig, withCurrentKeys } from "../../scenario/loader/project/config.ts";
 import { keysIn, lineOf, repeatedKeys } from "../../scenario/loader/project/key-lines.ts";
 import type { CliContext } from "../context.ts";
-import { loadExports } from "../planning/load-plans.ts";
+import { loadProjectExports } from "../planning/load-plans.ts";
 
 export interface Project {
   /** The absolute path of its file. */
@@ -16,7 +16,7 @@ export interface Project {
 
 /** @throws RefusedPlan with all mistakes and their lines; CodedError NR-HOST-SCENARIO-* */
 export async function loadProject(path: string, context: CliContext): Promise<Project> {
-  const config = (await loadExports(path, context))["default"];
+  const config = (await loadProjectExports(path, context))["default"];
   const keys = keysIn(readText(path).replace(/\r\n?/g, "\n"));
   const at = (line: number | undefined) => (line === undefined ? path : `${path}:${line}`);
   const current = (inner: readonly string[]) => inner.map((key) => FORMER_KEYS.get(key) ?? key);

@@ -13,7 +13,7 @@ import { pointerOf } from "../../scenario/loader/project/pointer.ts";
 import type { OptionSpec } from "../command.ts";
 import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
-import { type LoadedPlan, loadPlan } from "../planning/load-plans.ts";
+import { type LoadedPlan, loadRecordedPlan } from "../planning/load-plans.ts";
 
 /** The flag for commands that reload a run's custom workloads, expectations and tasks. */
 export const SCENARIO_OPTION: OptionSpec = {
@@ -63,7 +63,7 @@ export async function recordedScenario(wanted: Wanted, context: CliContext): Pro
         ? "the feature took its phrases from --config"
         : "the scenario file is missing or has changed";
       notesTo(context.errors).info(printable(`${why}, so its saved copy is used: ${copy}`));
-      return await loadPlan(copy, context);
+      return await loadRecordedPlan(copy, context);
     })
     .catch((thrown: unknown) => {
       // A file that reads a secret may fail without it, and the missing variable is then the better message.
@@ -99,7 +99,7 @@ async function loadOriginal(
   if (file === undefined || (scenarioDigest === null && !mayDiffer)) {
     throw refused("the run doesn't name that file", "Name the file with --scenario FILE.");
   }
-  const loaded = await loadPlan(file, context).catch((cause: unknown) => {
+  const loaded = await loadRecordedPlan(file, context).catch((cause: unknown) => {
     if (!(cause instanceof CodedError) || cause.code !== "NR-HOST-SCENARIO-FILE") throw cause;
     throw refused(cause.message, "Name the original file with --scenario FILE.", cause);
   });

@@ -7,6 +7,7 @@ import { selfCommand } from "../../host/runtime/self.ts";
 import type { RunReport } from "../../runner/record/run-report.ts";
 import { importedBy, ROOTS } from "../../scenario/loader/loaded-files.ts";
 import type { Outcome } from "../../suites/prepared-run.ts";
+import { variablesOf } from "../planning/file-variables.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 import type { Call } from "./call.ts";
 
@@ -36,7 +37,7 @@ export async function runAsJob(
   // The child gets a separate session, so it receives only the signals that this process forwards.
   const job = spawn(command, args, {
     cwd: context.folder,
-    env: { ...context.env, [IS_CHILD]: "1" },
+    env: { ...variablesOf(context).inherited(), [IS_CHILD]: "1" },
     detached: true,
     stdio: ["ignore", "pipe", "inherit"],
   });

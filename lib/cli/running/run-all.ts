@@ -36,6 +36,7 @@ import { notes, notesTo } from "../notes.ts";
 import { logToErrors } from "../output.ts";
 import { hideOwnSecrets, ownSecrets } from "../own-secrets.ts";
 import { passSignalsToCommands } from "../pass-signals.ts";
+import { variablesOf } from "../planning/file-variables.ts";
 import { IS_CHILD, warnOfIdleVariables } from "../planning/idle-variables.ts";
 import { untilSignal } from "../until-signal.ts";
 import { commandLine } from "./again.ts";
@@ -314,7 +315,7 @@ async function runHere(run: PreparedRun, call: Call, marking: Marking): Promise<
   };
   const there = async () => (await import("./in-cluster.ts")).runInCluster(run, call, onStart);
   try {
-    const { folder, ...outcome } = await (settings.inCluster ? there() : here());
+    const { folder, ...outcome } = await withVariables(run, context, settings.inCluster ? there : here);
     tellParent(folder, context);
     const report = marking(outcome.report);
     must(call.watched, "the reporter of a run").end(report);
@@ -325,6 +326,21 @@ async function runHere(run: PreparedRun, call: Call, marking: Marking): Promise<
   } finally {
     call.watched = null;
     context.round?.ran(run);
+  }
+}
+
+/** Makes a run with the variables of its file. What it changes reaches neither other files nor the line `again`. */
+async function withVariables<T>(run: PreparedRun, context: CliContext, work: () => Promise<T>): Promise<T> {
+  const variables = variablesOf(context);
+  if (!run.variables) variables.share();
+  variables.enter(run.variables);
+  try {
+    return await work();
+  } finally {
+    for (const name of variables.leave()) {
+      const who = printable(run.test?.file ?? run.resolved.plan.name);
+      notes.warn(`${who} changed ${name} during its run, which is too late for a setting; set it in the project file`);
+    }
   }
 }
 

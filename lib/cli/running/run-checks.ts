@@ -9,6 +9,7 @@ import type { PreparedRun } from "../../suites/prepared-run.ts";
 import { isCi } from "../ci.ts";
 import type { CliContext } from "../context.ts";
 import { notes } from "../notes.ts";
+import { variablesOf } from "../planning/file-variables.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 import type { Batch } from "./batch.ts";
 import type { RunSettings } from "./run-flags.ts";
@@ -19,11 +20,16 @@ export async function askPrometheus(
   { inCluster }: RunSettings,
   { env }: CliContext,
 ): Promise<void> {
-  const plans = prepared.map(({ resolved }) => resolved).filter(({ plan }) => plan.observability?.metricsQueryUrl);
+  const asking = prepared.filter(({ resolved }) => resolved.plan.observability?.metricsQueryUrl);
   // A runner in the cluster checks the queries itself. For a child of `--jobs`, the parent has checked them.
-  if (plans.length === 0 || inCluster || env[IS_CHILD] !== undefined) return;
+  if (asking.length === 0 || inCluster || env[IS_CHILD] !== undefined) return;
   const { checkQueries } = await import("../../runner/telemetry/check-queries.ts");
-  for (const warning of await checkQueries(plans, env)) notes.warn(printable(warning));
+  // A scenario file may have loaded its own login.
+  for (const runs of Map.groupBy(asking, ({ variables }) => JSON.stringify(variables?.changes)).values()) {
+    if (runs[0]?.variables) variablesOf({ env }).enter(runs[0].variables);
+    const plans = runs.map(({ resolved }) => resolved);
+    for (const warning of await checkQueries(plans, env)) notes.warn(printable(warning));
+  }
 }
 
 /** @throws CodedError NR-CLI-OPTION */

@@ -13,6 +13,7 @@ import type { Planner } from "../../search/generate/planner.ts";
 import type { Setting } from "../../search/workers/protocol.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CliContext } from "../context.ts";
+import { variablesOf } from "../planning/file-variables.ts";
 import { loadPlan, loadTarget } from "../planning/load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
 import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf } from "../planning/program-flags.ts";
@@ -53,7 +54,11 @@ export async function openSetting(setting: Setting, context: CliContext) {
     const tests = await loadTarget(file, true, loadingContext(args, context), () => undefined);
     return tests.map(({ name }) => name).filter((name) => name !== "default");
   };
+  // The variables of the searched scenario count for all its trials, also in workers that don't load it.
+  const variables = variablesOf(context);
+  variables.share();
   const original = setting.original === null ? null : await load(setting.original);
+  variables.share();
   const parts = builtIn(nodeBinaryOf(args));
   const settings = planSettings(args, context);
   const customs = original?.plan.customs ?? NO_CUSTOMS;

@@ -54,6 +54,7 @@ import {
 } from "../../search/workers/remains.ts";
 import { type CliContext, processContext } from "../context.ts";
 import { listenForSignals } from "../interrupts.ts";
+import { variablesOf } from "../planning/file-variables.ts";
 import { type LoadedPlan } from "../planning/load-plans.ts";
 import { commandLine, flagWords } from "../running/again.ts";
 import { checkExpectation, isIncurable } from "./bisect-mistakes.ts";
@@ -127,6 +128,8 @@ interface Prepared {
 
 async function prepare(job: Job, setting: OpenSetting, context: CliContext, clock: SearchClock): Promise<Prepared> {
   const { flags, original, parts, planner, settings } = setting;
+  // The previous job may have loaded another file, or changed variables while it ran.
+  variablesOf(context).enter();
   const planOf = (document: WrittenDocument) =>
     (job.both ? withPrograms(setting, programsFor(document, job.both)) : setting).planner.resolve(document);
   if (job.type === "document") return { resolved: planOf(job.document), loaded: original, ...job.asTrial };

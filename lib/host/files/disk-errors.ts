@@ -3,7 +3,7 @@ import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 /** Advice on writing to another location, for each part of the program that writes files. */
 const ELSEWHERE = {
   run: "choose another folder with --out DIR",
-  task: "choose another path if the task has an option for it (see nomos-run task --list)",
+  task: "choose another path if the task has an option for it (see nomos-run task NAME --help)",
   findings: "choose another folder with --to DIR",
   file: "choose another path",
 } as const;

@@ -8,6 +8,8 @@ import { notPlainUtf8, readText } from "../../host/files/text-file.ts";
 import { openFilesError } from "../../host/machine/open-files.ts";
 import { didYouMean, nearestOrAll } from "../../plan/nearest.ts";
 import { methodHint } from "../builder/method-names.ts";
+import { refuseCapitals } from "./formats.ts";
+import { placeOfImport } from "./loaded-files.ts";
 import { isUnresolved, type ScenarioModules } from "./modules.ts";
 
 /** Turns an error from loading a scenario into a coded error, with the location in the user's files if known. */
@@ -16,6 +18,9 @@ export function scenarioError(thrown: unknown, modules: ScenarioModules, api: re
   const files = openFilesError(thrown);
   if (files) return files;
   if (isUnresolved(thrown)) return importError(thrown as Error, modules);
+  const misnamed = systemCode(thrown) === "ERR_UNKNOWN_FILE_EXTENSION" && / for (.+)$/.exec(errorText(thrown))?.[1];
+  const capitals = misnamed && codedErrorOf(() => refuseCapitals(misnamed));
+  if (capitals) return capitals;
   if (systemCode(thrown) === "ERR_INVALID_PACKAGE_CONFIG") return manifestError(thrown);
   if (systemCode(thrown) === "ERR_IMPORT_ATTRIBUTE_MISSING")
     return jsonError(jsonFile(thrown as Error), thrown, modules);
@@ -39,17 +44,10 @@ function importError(error: Error, modules: ScenarioModules): CodedError {
   const badSettings = isPath ? undefined : codedErrorOf(() => modules.settings.settingsFor(path));
   if (badSettings) return badSettings;
   return new CodedError("NR-HOST-SCENARIO-IMPORT", `there is no module ${JSON.stringify(specifier)}`, {
-    at: placeOf(specifier, path, modules),
+    at: placeOfImport(specifier, path),
     hint: isPath ? nearestFile(specifier, path) : packageHint(specifier, path, modules),
     cause: error,
   });
-}
-
-/** Returns the location of an import in a file. */
-function placeOf(specifier: string, path: string, modules: ScenarioModules): string {
-  const lines = modules.sources.get(path)?.split("\n") ?? [];
-  const index = lines.findIndex((line) => line.includes(`"${specifier}"`) || line.includes(`'${specifier}'`));
-  return index < 0 ? path : `${path}:${index + 1}`;
 }
 
 function nearestFile(specifier: string, path: string): string {

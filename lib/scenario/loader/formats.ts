@@ -1,4 +1,5 @@
 import { extname } from "node:path";
+import { CodedError } from "../../core/errors.ts";
 import type { Exports } from "./exported-plans.ts";
 import type { Opening } from "./opening.ts";
 
@@ -43,4 +44,13 @@ export function isScenarioFile(path: string): boolean {
 /** Returns true if esbuild can follow the imports of this file. */
 export function isScript(path: string): boolean {
   return formatOf(path) === SCRIPT;
+}
+
+/** @throws CodedError NR-HOST-SCENARIO-FILE if a file has a known extension, but in capitals */
+export function refuseCapitals(file: string): void {
+  const extension = extname(file);
+  const lower = file.slice(0, file.length - extension.length) + extension.toLowerCase();
+  if (formatOf(file) || !formatOf(lower)) return;
+  const message = `the name of ${file} ends in ${extension}, but an extension must be in lower case`;
+  throw new CodedError("NR-HOST-SCENARIO-FILE", message, { hint: `Rename it to ${lower}.` });
 }

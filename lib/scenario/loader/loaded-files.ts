@@ -66,3 +66,15 @@ export function digestOfSources(texts: ReadonlyMap<string, string>, folder: stri
   for (const file of files.sort()) hash.update(file);
   return `sha256:${hash.digest("hex")}`;
 }
+
+/** Returns the location of an import in a file. Comments and other strings may name the same module. */
+export function placeOfImport(specifier: string, path: string): string {
+  const lines = loadedText(path)?.split("\n") ?? [];
+  const quoted = ['"', "'", "`"].map((quote) => quote + specifier + quote);
+  const naming = lines.flatMap((text, i) => (quoted.some((one) => text.includes(one)) ? [{ text, line: i + 1 }] : []));
+  const literal = naming.find(({ text }) => /^(?!\s*(\/[/*]|\*|import type\b)).*\b(from|import|require)\b/.test(text));
+  // A specifier that the code computes is in no line.
+  const line =
+    (literal ?? naming[0])?.line ?? lines.findIndex((text) => /\bimport\((?!\s*["'][^"']*["']\s*[,)])/.test(text)) + 1;
+  return line === 0 ? path : `${path}:${line}`;
+}

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { accessSync, constants, existsSync, readdirSync, readFileSync, type Stats, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import type { Clock } from "../../core/clock.ts";
@@ -14,9 +15,11 @@ import type { RefusedPlan } from "../../plan/written.ts";
 import { isWrittenPlan, refusalOf, type WrittenPlan } from "../../plan/written.ts";
 import { scenarioError } from "./errors.ts";
 import { type ExportedPlans, type Exports, exportedPlans, isBuilder } from "./exported-plans.ts";
-import { formatOf } from "./formats.ts";
+import { formatOf, refuseCapitals } from "./formats.ts";
+import { moduleUrl } from "./imports.ts";
 import { type ScenarioModules, scenarioModules } from "./modules.ts";
 import type { Opening } from "./opening.ts";
+import { waitingPlace } from "./progress.ts";
 import { pointersFor } from "./project/pointer.ts";
 
 /** Time limit for a scenario file's top-level code, including what it awaits. */
@@ -35,6 +38,7 @@ export interface LoadOptions {
   readonly api: Readonly<Record<string, unknown>>;
   /** Folder for compiled files; null for no cache. */
   readonly cacheFolder: string | null;
+  /** Measures the time limit. A file that waits for nothing is refused at once if this clock lets the process end. */
   readonly clock: Clock;
 }
 
@@ -191,6 +195,7 @@ function scenarioPath({ file, path }: ScenarioTarget): string {
   }
   if (found.isFile()) {
     if (formatOf(path)) return path;
+    refuseCapitals(file);
     throw fileError(
       `${file} doesn't have a TypeScript or JavaScript extension`,
       `Name a scenario NAME${ENDING}, or a feature NAME.feature.`,
@@ -312,12 +317,25 @@ async function exportsOf(
   modules: ScenarioModules,
   { api, clock }: Pick<LoadOptions, "api" | "clock">,
 ): Promise<Exports> {
-  return await withDeadline(
-    { clock, what: `loading ${shown}`, timeoutMs: LOAD_TIMEOUT_MS, code: "NR-HOST-SCENARIO-STUCK" },
-    () => modules.import(path),
-  ).catch((error: unknown) => {
-    throw scenarioError(error, modules, Object.keys(api));
-  });
+  refuseCapitals(shown);
+  const over = new AbortController();
+  const idle = async () => {
+    await once(process, "beforeExit", { signal: over.signal });
+    throw new CodedError("NR-HOST-SCENARIO-STUCK", `loading ${shown} waits for something that can no longer happen`);
+  };
+  try {
+    return await withDeadline(
+      { clock, what: `loading ${shown}`, timeoutMs: LOAD_TIMEOUT_MS, code: "NR-HOST-SCENARIO-STUCK" },
+      () => Promise.race([modules.import(path), idle()]),
+    );
+  } catch (error) {
+    if (!(error instanceof CodedError) || error.code !== "NR-HOST-SCENARIO-STUCK" || error.at !== undefined)
+      throw scenarioError(error, modules, Object.keys(api));
+    const hint = "Look at what the file awaits at its top level. Slow work belongs in a task or a workload.";
+    throw new CodedError(error.code, error.message, { at: waitingPlace(moduleUrl(path)), hint });
+  } finally {
+    over.abort();
+  }
 }
 
 /** The file and export that `FILE` or `FILE#NAME` names. */

@@ -10,8 +10,10 @@ import { wholeZx } from "../../host/programs/whole-zx.ts";
 import { RUNTIME } from "../../host/runtime/runtime.ts";
 import { insideExecutable } from "../../host/runtime/self.ts";
 import { type ScenarioCompiler, scenarioCompiler } from "./compiler.ts";
+import { importMapError, refuseDenoScheme } from "./deno-imports.ts";
 import { importedFile, isInPackage, moduleUrl } from "./imports.ts";
 import { digestOfSources, IMPORTS, LOADED, MISSING, ROOTS, type Source, withImports } from "./loaded-files.ts";
+import { noteImport, withEndMark } from "./progress.ts";
 import { SettingsReader } from "./typescript-settings.ts";
 
 /** Module name under which scenarios import this program's API. */
@@ -65,6 +67,10 @@ export function scenarioModules(options: {
   /** URLs of the scenario's modules. The hooks must leave all others alone. */
   const ours = new Set<string>();
 
+  /** URLs of the modules that the user's own files import. The inner modules of packages are too many to follow. */
+  const followed = new Set<string>();
+  const marked = (url: string, code: string) => (followed.has(url) ? withEndMark(url, code) : code);
+
   const keep = (url: string, source: Source) => {
     const path = fileURLToPath(url);
     LOADED.set(url, source);
@@ -83,9 +89,14 @@ export function scenarioModules(options: {
       const imported = parent === undefined ? undefined : { specifier, path: parent };
       const adopt = (url: string) => {
         ours.add(url);
-        if (parent !== undefined) getOrMake(IMPORTS, context.parentURL ?? "", () => new Set()).add(url);
+        if (parent === undefined) return;
+        getOrMake(IMPORTS, context.parentURL ?? "", () => new Set()).add(url);
+        if (isInPackage(parent)) return;
+        followed.add(url);
+        noteImport(url, context.parentURL);
       };
       return errors.during(imported, () => {
+        if (parent !== undefined) refuseDenoScheme(specifier, parent);
         const isUrl = ours.has(specifier) || parent === undefined;
         const file = isUrl ? specifier : importedFile(specifier, parent, settings);
         if (file === undefined && parent !== undefined && specifier.startsWith(".")) {
@@ -98,7 +109,9 @@ export function scenarioModules(options: {
         }
         // `require` doesn't accept URLs.
         const isRequired = file !== undefined && context.conditions.includes("require");
-        const resolved = next(isRequired ? fileURLToPath(file) : (file ?? specifier), context);
+        const resolved = explaining(imported, () =>
+          next(isRequired ? fileURLToPath(file) : (file ?? specifier), context),
+        );
         assertExists(resolved.url);
         // Other code imports Node's built-in modules too, so only files count as part of the scenario.
         if (resolved.url.startsWith("file:")) adopt(resolved.url);
@@ -131,12 +144,13 @@ export function scenarioModules(options: {
         if (isTypeScript(url)) {
           const source = readSource(readFileSync(path), path);
           keep(url, source);
-          return { format: "module", source: compiler.compile(path, source.text), shortCircuit: true };
+          return { format: "module", source: marked(url, compiler.compile(path, source.text)), shortCircuit: true };
         }
         const loaded = next(url, context);
         if (!loaded.source) return loaded;
         const source = readSource(Buffer.from(loaded.source as string), path);
         keep(url, source);
+        if (followed.has(url) && /\.[cm]?js$/.test(path)) return { ...loaded, source: marked(url, source.text) };
         return source.isPlain ? loaded : { ...loaded, source: source.text };
       });
     },
@@ -155,7 +169,9 @@ export function scenarioModules(options: {
     async import(path) {
       const url = moduleUrl(path);
       ours.add(url);
+      followed.add(url);
       ROOTS.push(url);
+      noteImport(url);
       try {
         const exports = await importModule(url);
         for (const reached of withImports(url)) {
@@ -169,6 +185,17 @@ export function scenarioModules(options: {
     },
     digest: (folder) => digestOfSources(digested, folder),
   };
+}
+
+/** Resolves an import. If that fails and an import map has the module, the error says so. */
+function explaining<T>(imported: FailedImport | undefined, resolve: () => T): T {
+  try {
+    return resolve();
+  } catch (error) {
+    throw (
+      (imported && !isInPackage(imported.path) && importMapError(imported.specifier, imported.path, error)) || error
+    );
+  }
 }
 
 /** Returns a module whose default export is the result of `open`. */

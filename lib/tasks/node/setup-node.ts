@@ -11,13 +11,15 @@ const RELEASES = "https://github.com/logos-blockchain/logos-blockchain/releases/
 const PROGRAM = "logos-blockchain-node";
 /** The platforms for which the node is released. */
 const PLATFORMS = ["linux-x86_64", "linux-aarch64", "macos-aarch64"];
+/** The releases that nomos-run has been tested with. The others are known only from their sources, or not at all. */
+const TESTED = ["0.2.0", "0.2.1", "0.2.2"];
 
 /** Installs the binary that real nodes run. */
 export const setupNode = task("setup-node", {
   description: "Download logos-blockchain-node, the binary that real nodes run",
   options: {
     version: {
-      summary: "release of the node",
+      summary: `release of the node; only ${TESTED.join(", ")} are tested, the default is untested`,
       // The newest release whose archive is known to exist.
       default: "0.3.4",
       check: matching(/^\d+\.\d+\.\d+(-[\w.]+)?$/, "is not a version such as 0.3.4"),
@@ -36,7 +38,13 @@ export const setupNode = task("setup-node", {
   timeout: "30m",
   recipe: "1",
   async run(ctx) {
-    const { archive, sha256 } = ctx.options;
+    const { archive, sha256, version = "" } = ctx.options;
+    // A local archive may hold any version.
+    if (archive === undefined && !TESTED.includes(version)) {
+      ctx.note(
+        `version ${version} is untested: nomos-run was tested with ${TESTED.join(", ")}; check this one with nomos-run doctor --node-bin FILE`,
+      );
+    }
     const folder = ctx.out["folder"] as string;
     const { path } =
       archive === undefined

@@ -35,6 +35,7 @@ test("setup-node downloads a release, verifies its checksum, and says how to use
   assert.equal(existsSync(join(cwd, "node")), false);
   const { code, stdout, stderr } = await run(url, `sha256=${sha256}`);
   assert.equal(code, 0, stderr);
+  assert.match(stdout, /version 0\.3\.1 is untested: nomos-run was tested with 0\.2\.0, /);
   assert.match(stdout, /to run scenarios on this node, set LOGOS_BLOCKCHAIN_NODE_BIN=.*\/node\/logos-blockchain-node/);
   assert.equal(execFileSync(join(cwd, "node/logos-blockchain-node"), { encoding: "utf8" }), "a real node\n");
 });

@@ -503,10 +503,10 @@ const REFUSALS: readonly Refusal[] = [
   The run that deployed the network determines this setting. Omit the flag.`,
   },
   {
-    what: "the task command without a task name",
-    line: "task",
-    says: `error NR-CLI-ARGUMENT: the name of the task is missing
-  Usage: nomos-run task NAME [option=value ...]. nomos-run task --list shows all tasks.`,
+    what: "a flag for running a task without the task's name",
+    line: "task --force",
+    says: `error NR-CLI-ARGUMENT: --force needs the name of a task
+  nomos-run task lists all tasks.`,
   },
   {
     what: "an unknown task",

@@ -13,6 +13,7 @@ import type { Arguments } from "../../arguments.ts";
 import type { CliContext } from "../../context.ts";
 import { EXIT, SIGNAL_EXIT } from "../../exit-codes.ts";
 import { listenForInterrupts } from "../../interrupts.ts";
+import { variablesOf } from "../../planning/file-variables.ts";
 import { Board, type RoundEnd } from "./board.ts";
 import { KEYS_HELP, type Key, listenForKeys } from "./keys.ts";
 import { RoundProcess } from "./round-process.ts";
@@ -75,7 +76,9 @@ class Watch {
   /** Resolves with undefined if nothing has failed, but some file has no verdict. */
   async run(): Promise<number | undefined> {
     const board = this.#board;
-    const start = () => new RoundProcess(this.#context, (news) => board.hear(news));
+    // Each round runs the project file again, so that an edit of a variable counts.
+    const env = variablesOf(this.#context).inherited();
+    const start = () => new RoundProcess({ ...this.#context, env }, (news) => board.hear(news));
     let child = start();
     try {
       for (let wanted: Wanted | undefined = null; wanted !== undefined; ) {

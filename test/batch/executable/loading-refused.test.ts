@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { HEAD, projectFolder } from "../../support/project-folder.ts";
+
+const PLAIN = `${HEAD}export default stepped("plain", async (s) => s.expect(1).toBe(1));`;
+
+test("an import that only Deno can load gets its file, its line and a way out", async (t) => {
+  const { say, write } = projectFolder(t, {
+    "a.scenario.ts": `import "./helper.ts";\n${PLAIN}`,
+    "deno.jsonc":
+      '{ // Comments are allowed.\n "imports": { "sums": "npm:amounts@1", "@/": "./src/", "#std": "jsr:@std/path" } }',
+  });
+  for (const [line, advice] of [
+    ['export * from "npm:@a/b@1/c";', 'npm install @a/b@1, and import "@a/b/c"'],
+    ["await import(`jsr:@std/path`);", 'npx jsr add @std/path, and import "@std/path"'],
+    ['await import("npm:" + "amounts");', 'npm install amounts, and import "amounts"'],
+    ['import "https://127.0.0.1:1/a.ts";', "Save the module in your project"],
+    ['import "sums";', 'npm install amounts@1, and import "amounts"'],
+    ['import "#std";', "npx jsr add @std/path"],
+    ['await import("@/a.ts");', 'Add "@/*": ["./src/*"] to compilerOptions.paths'],
+  ] as const) {
+    write("helper.ts", `// Not from "sums".\n${line}`);
+    const said = await say("plan a.scenario.ts");
+    assert.match(said, /^exit 64\n.*NR-HOST-SCENARIO-IMPORT.*only Deno[^]*helper\.ts:2\b/);
+    assert.ok(said.includes(advice), said);
+  }
+});
+
+test("such an import gets its place during a run too", async (t) => {
+  const { say } = projectFolder(t, {
+    "a.scenario.ts": `${HEAD}export default stepped("a", async () => {\n  await import("npm:amounts@1");\n});`,
+  });
+  const said = (await say("run a.scenario.ts")).replaceAll(/\s+/g, " ");
+  assert.match(said, /only Deno can import "npm:amounts@1".*a\.scenario\.ts:4.*npm install amounts@1/);
+});
+
+test("a file whose extension is in capitals gets a message about its name", async (t) => {
+  const { say } = projectFolder(t, {
+    "a.scenario.TS": PLAIN,
+    "helper.TS": "export const a: number = 1;",
+    "b.scenario.ts": `import "./helper.TS";\n${PLAIN}`,
+  });
+  for (const line of ["plan a.scenario.TS", "task --file a.scenario.TS", "plan b.scenario.ts"])
+    assert.match(await say(line), /^exit 64\n.*the name of \S+\.TS ends in \.TS[^]*Rename it to \S+\.ts\./);
+});
