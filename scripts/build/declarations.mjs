@@ -9,6 +9,8 @@ import { filesBelow } from "./files.mjs";
 /** Declarations of everything that scenarios import. */
 const ENTRY = "lib/index.d.ts";
 const ALWAYS = ["@types/node", "undici-types", "zx"];
+const STATEMENT = /^(?:import|export)\b(?:[^"';]*?\bfrom)?\s*["']([^"']+)["']/gm;
+const IMPORT_TYPE = /(?<!["'`\w.])import\(["']([^"']+)["']\)/g;
 
 /**
  * Builds the type declarations that scenario files are checked with, including doc comments.
@@ -46,7 +48,7 @@ export async function declarations({ root, folder, version }) {
     const key = `nomos-run/${relative(out, path)}`;
     if (files.has(key)) return;
     const text = readFileSync(path, "utf8");
-    files.set(key, text.replaceAll(/(["'])(\.{1,2}\/[^"']+)\.ts\1/g, "$1$2.js$1"));
+    files.set(key, text);
     for (const specifier of importedBy(text)) {
       if (specifier.startsWith(".")) add(join(dirname(path), specifier.replace(/\.ts$/, ".d.ts")));
       else if (!specifier.startsWith("node:")) packages.add(packageOf(specifier));
@@ -55,7 +57,32 @@ export async function declarations({ root, folder, version }) {
   add(join(out, ENTRY));
   files.set("nomos-run/package.json", JSON.stringify({ name: "nomos-run", version, type: "module", types: ENTRY }));
   for (const name of packages) for (const [path, text] of packageDeclarations(root, name)) files.set(path, text);
-  return new Map([...files].toSorted(([a], [b]) => (a < b ? -1 : 1)));
+  const exact = [...files].map(([path, text]) => /** @type {const} */ ([path, withExactImports(path, text, files)]));
+  return new Map(exact.toSorted(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+/**
+ * Lets the imports of a declaration file name the very file that they mean. Deno guesses no extensions, and looks for
+ * packages only in the project's own `node_modules`. It has its own types for Node.
+ * @param {string} path
+ * @param {string} text
+ * @param {Map<string, string>} files
+ */
+function withExactImports(path, text, files) {
+  if (!/^(nomos-run|zx)\/.*\.d\.ts$/.test(path)) return text;
+  const exact = (/** @type {string} */ specifier) => {
+    if (specifier.startsWith(".")) return specifier.replace(/(\.d)?\.[jt]s$/, ".d.ts");
+    const manifest = JSON.parse(files.get(`${specifier}/package.json`) ?? "{}");
+    return manifest.types ? relative(dirname(path), join(specifier, manifest.types)) : specifier;
+  };
+  return (
+    text
+      .replaceAll(/^\/\/\/ <reference types=.*$/gm, "")
+      // zx leaves the types of this package to its users, so they are missing for every compiler.
+      .replaceAll('typeof import("fs-extra")', "any")
+      .replaceAll(STATEMENT, (whole, specifier) => whole.replace(/["'][^"']+["']$/, `"${exact(specifier)}"`))
+      .replaceAll(IMPORT_TYPE, (_, specifier) => `import("${exact(specifier)}")`)
+  );
 }
 
 /**
@@ -64,8 +91,8 @@ export async function declarations({ root, folder, version }) {
  * @param {string} text
  */
 export function importedBy(text) {
-  const statements = text.matchAll(/^(?:import|export)\b(?:[^"';]*?\bfrom)?\s*["']([^"']+)["']/gm);
-  const types = text.matchAll(/(?<!["'`\w.])import\(["']([^"']+)["']\)/g);
+  const statements = text.matchAll(STATEMENT);
+  const types = text.matchAll(IMPORT_TYPE);
   return [...statements, ...types].map(([, specifier = ""]) => specifier);
 }
 

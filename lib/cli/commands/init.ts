@@ -9,10 +9,18 @@ import { foldersAbove, makeFolder } from "../../host/files/paths.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import { INPUTS } from "../../nodes/logos/unknown/checkout.ts";
 import { DECLARATIONS_FOLDER, writeDeclarations } from "../../scenario/loader/declarations.ts";
+import { denoFilesAbove } from "../../scenario/loader/deno-imports.ts";
 import { folderContent } from "../../scenario/loader/folder.ts";
 import { PROJECT_FILE } from "../../scenario/loader/project/config.ts";
 import { PIPELINES, type Pipeline, pipelineText } from "../../scenario/loader/project/pipelines.ts";
-import { PROJECT, STARTER, STARTER_NAME, TSCONFIG } from "../../scenario/loader/project/starter.ts";
+import {
+  COMPILER_OPTIONS,
+  DENO_JSON,
+  PROJECT,
+  STARTER,
+  STARTER_NAME,
+  TSCONFIG,
+} from "../../scenario/loader/project/starter.ts";
 import { missingEntries } from "../../scenario/loader/project/tsconfig.ts";
 import type { CommandDetail } from "../command.ts";
 
@@ -40,23 +48,39 @@ export const initCommand: CommandDetail = {
       throw valueError(`${written} is a file`, "Name a new or existing folder.");
     });
     const shown = (name: string) => relative(folder, join(target, name));
+    // A new file would hide the settings of a Deno project above this folder.
+    const [denoFile] = denoFilesAbove(join(target, PROJECT_FILE));
     // Skip the example if there are scenarios already, because the pipeline would run it with them.
     const starter = pipeline && folderContent(target).files.length > 0 ? [] : [[STARTER_NAME, STARTER] as const];
     for (const [name, content] of [
       ...starter,
       [PROJECT_FILE, PROJECT] as const,
       ["tsconfig.json", TSCONFIG] as const,
+      ...(denoFile ? [] : [["deno.json", DENO_JSON] as const]),
     ]) {
       const made = await writeNew(join(target, name), content);
       output.write(made ? `wrote ${shown(name)}\n` : `kept  ${shown(name)}, which already existed\n`);
       if (!made && name === "tsconfig.json") output.write(tsconfigAdvice(join(target, name)));
     }
+    if (denoFile) output.write(denoAdvice(denoFile, target, folder));
     const count = await writeDeclarations(target);
     output.write(`wrote ${shown(DECLARATIONS_FOLDER)}: ${count} files of type declarations\n`);
     if (pipeline) return output.write(await writePipeline(pipeline, target, folder));
     output.write(nextSteps(quoteWord(shown(STARTER_NAME))));
   },
 };
+
+/** Names the entry that Deno's existing settings lack. */
+function denoAdvice(denoFile: string, target: string, folder: string): string {
+  if (attempt(() => readFileSync(denoFile, "utf8"))?.includes(DECLARATIONS_FOLDER)) return "";
+  const paths = Object.entries(COMPILER_OPTIONS.paths).map(
+    ([name, [path = ""]]) => `"${name}": [${JSON.stringify(`./${relative(dirname(denoFile), join(target, path))}`)}]`,
+  );
+  return `kept  ${relative(folder, denoFile)}, which already existed
+      for deno check to find nomos-run, add to its compilerOptions:
+        "paths": { ${paths.join(", ")} }
+`;
+}
 
 function nextSteps(file: string): string {
   return `

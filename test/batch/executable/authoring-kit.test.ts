@@ -39,14 +39,20 @@ function initialised(t: TestContext): string {
   assert.deepEqual([status, stderr], [0, ""]);
   assert.match(
     stdout,
-    /^wrote first\.scenario\.ts\nwrote nomos\.config\.ts\nwrote tsconfig\.json\nwrote \.nomos\/node_modules: \d+ files/,
+    /^wrote first\.scenario\.ts\nwrote nomos\.config\.ts\nwrote tsconfig\.json\nwrote deno\.json\nwrote \.nomos\/node_modules: \d+ files/,
   );
   return folder;
 }
 
 test("init writes a scenario that plan accepts", MAIN_PATH, (t) => {
   const folder = initialised(t);
-  assert.deepEqual(readdirSync(folder).toSorted(), [".nomos", "first.scenario.ts", "nomos.config.ts", "tsconfig.json"]);
+  assert.deepEqual(readdirSync(folder).toSorted(), [
+    ".nomos",
+    "deno.json",
+    "first.scenario.ts",
+    "nomos.config.ts",
+    "tsconfig.json",
+  ]);
   const { status, stdout } = nomosRun(folder, ["plan", "first.scenario.ts"]);
   assert.equal(status, 0);
   assert.match(stdout, /^first/);

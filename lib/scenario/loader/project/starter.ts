@@ -63,3 +63,6 @@ export const COMPILER_OPTIONS = {
 };
 
 export const TSCONFIG = `${JSON.stringify({ compilerOptions: COMPILER_OPTIONS, include: ["**/*.ts"] }, null, 2)}\n`;
+
+/** Deno has its own types for Node and for itself, so `deno check` needs only the paths. */
+export const DENO_JSON = `${JSON.stringify({ compilerOptions: { paths: COMPILER_OPTIONS.paths } }, null, 2)}\n`;
