@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../lib/core/errors.ts";
+import type { Material } from "../../lib/model/peer.ts";
 import type { Plan } from "../../lib/model/plan.ts";
 import { referenceKind } from "../../lib/nodes/embedded/kind.ts";
 import { calmNetwork } from "../../lib/search/explore/subject.ts";
@@ -66,6 +67,25 @@ test("blocks of an unknown format are neither a pass nor a finding, and the sear
   assert.deepEqual(leftOutAfter(lacking), [], "one such trial may be the machine's fault");
   assert.deepEqual(leftOutAfter(lacking, lacking), ["invalid-blocks"]);
   assert.deepEqual([leftOutAfter(testing, lacking, lacking), leftOutAfter(lacking, lacking, testing)], [[], []]);
+});
+
+test("an invalid-blocks trial reaches its last case even if the node's log has none of the known words", async () => {
+  const chain = must(referenceKind.chain, "a chain");
+  const peer = (plan: Plan) => {
+    const rules = must(chain.peer?.(plan), "the peer's rules");
+    const forges = Object.entries(rules.forges).map(([flaw, { make }]) => [
+      flaw,
+      { make: (material: Material) => ({ ...make(material), reason: /no node logs this/ }) },
+    ]);
+    return { ...rules, forges: Object.fromEntries(forges) };
+  };
+  const nodeKind = { ...referenceKind, chain: { ...chain, peer } };
+  const run = await simulate({ ...written, document: first }, { seed: "1", nodeKind });
+  const forgeries = run.events.filter((event) => event.type === "peer.tried" && event.isFromLog);
+  const { themes, undecided } = coverageIn(run);
+  assert.deepEqual([themes, undecided, forgeries.length > 10], [["invalid-blocks"], [], true]);
+  const waits = forgeries.filter((event) => event.type === "peer.tried" && event.t - event.since >= 3_000);
+  assert.ok(waits.length < forgeries.length / 2, `${waits.length} cases waited for the log`);
 });
 
 test("a search leaves the theme out if the nodes can't read what the test peer sends", async () => {

@@ -128,6 +128,7 @@ export class Session {
       rules,
       target,
       random,
+      unexplained: 0,
       bridge: new Bridge(ctx, target, source),
       join: () => joinPeer(ctx, this.#node),
     };

@@ -16,6 +16,8 @@ export interface Bench {
   readonly target: PeerEnd;
   readonly bridge: Bridge;
   readonly random: Random;
+  /** The number of cases in a row for which the target has logged no known reason. */
+  unexplained: number;
   /** Opens one more link to the target, which takes it for another peer. */
   join(): Promise<PeerLink>;
 }
@@ -25,6 +27,8 @@ export type Trial = (bench: Bench, by: Way) => Promise<Result>;
 
 /** A line appears in a node's log within this time. */
 const LOGGED_MS = 3_000;
+/** After this many cases without a known line, the build probably has other words. More waits would use up the run. */
+const MAX_UNEXPLAINED = 3;
 /** The honest peer answers later than the faulty one, so that a node which takes the first answer meets the fault. */
 const HONEST_DELAY_MS = 200;
 const ANNOUNCES = 4;
@@ -69,7 +73,11 @@ export const forged =
     // A node asks all its peers at once. It logs an error in a download's first block only if our answer is the last.
     await target.send(by, by === "download" ? [rules.offerOf(material.block), offer] : [offer], material.block);
     const isLogged = (pattern: RegExp | undefined) => lines().some((line) => pattern?.test(line));
-    if (reason) await within(ctx, LOGGED_MS, async () => isLogged(reason) || isLogged(rules.proofReason));
+    if (reason) {
+      const ms = bench.unexplained < MAX_UNEXPLAINED ? LOGGED_MS : 0;
+      const isExplained = await within(ctx, ms, async () => isLogged(reason) || isLogged(rules.proofReason));
+      bench.unexplained = isExplained ? 0 : bench.unexplained + 1;
+    }
     if (await target.has(block)) return { outcome: "invalid-block-taken", said: "took it", block };
     if (!reason && (await target.isFinal(material.block.slot))) {
       const said = `${target.name} refuses any rival of a final block, so the test needs a larger securityParam`;
