@@ -1,4 +1,5 @@
 import { CodedError } from "../core/errors.ts";
+import { SignalInterrupt } from "../host/processes/signal-interrupt.ts";
 import type { Verdict } from "../model/verdict.ts";
 
 export const EXIT = {
@@ -24,6 +25,7 @@ export function verdictExit(verdict: Verdict, signal: EndSignal | null): number 
 
 /** Returns the exit code of an error that ended the program. */
 export function errorExit(thrown: unknown): number {
+  if (thrown instanceof SignalInterrupt && thrown.signal in SIGNAL_EXIT) return SIGNAL_EXIT[thrown.signal as EndSignal];
   return thrown instanceof CodedError ? EXIT[thrown.class] : EXIT.error;
 }
 

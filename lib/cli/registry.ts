@@ -16,6 +16,7 @@ import { readEnvironment } from "../plan/environment.ts";
 import type { Parts } from "../runner/start.ts";
 import { BUILT_IN_WORKLOADS } from "../scenario/builder/workloads.ts";
 import { BUILT_IN_TASKS } from "../tasks/built-in.ts";
+import { copyTools } from "./node-doctor/copy-tools.ts";
 import { taskVariables } from "./setup/task-variables.ts";
 
 /**
@@ -36,7 +37,7 @@ export function builtIn(nodeBinary?: string, env: Variables = process.env): Part
     createKubernetesDeployer({ env: process.env, openTransport }),
     createSimulationDeployer(),
   ];
-  const realKinds = [createLogosKind(env, nodeBinary), createNomosKind(env, nodeBinary)];
+  const realKinds = [createLogosKind(env, nodeBinary, copyTools(env)), createNomosKind(env, nodeBinary)];
   const deployers = new Map(backends.map((deployer) => [deployer.name, deployer]));
   const parts: Parts = {
     deployers,

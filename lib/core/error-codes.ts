@@ -171,6 +171,7 @@ export const ERROR_CODES = {
   "NR-NODE-KIND": { class: "refused", title: "Nodes of this kind don't support a request" },
   "NR-NODE-MISSING": { class: "error", title: "The node binary was not found on this machine" },
   "NR-NODE-PORT": { class: "error", title: "A node can't listen at its address" },
+  "NR-NODE-PROOFS": { class: "refused", title: "The node binary can't have the proofs that were asked for" },
   "NR-NODE-PROGRAM": { class: "error", title: "The node binary can't run on this machine" },
   "NR-NODE-STATUS": { class: "error", title: "A node answered with an HTTP error" },
   "NR-NODE-STORE": { class: "error", title: "A node's state on disk can't be used" },

@@ -99,6 +99,9 @@ export const TIE_BREAKS = ["smaller-id", "first-seen"] as const;
 export const PROFILES = ["default", "fast"] as const;
 export const CLOCKS = ["real", "fast"] as const;
 export type ClockName = (typeof CLOCKS)[number];
+/** The kinds of proofs that real nodes can make. */
+export const PROOFS = ["real", "dev"] as const;
+export type Proofs = (typeof PROOFS)[number];
 export const LAYOUTS = ["star", "chain", "full"] as const;
 
 const consensus = v.object({
@@ -172,6 +175,8 @@ export const PlanSchema = v.object({
   deployer: v.string(),
   /** Set if the run skips the time in which all its processes sleep. */
   clock: v.optional(v.literal("fast")),
+  /** The proofs that are asked for. If absent, each executable runs as it is. The report says which ones a run had. */
+  proofs: v.optional(v.picklist([...PROOFS, "dev if possible"])),
   nodeKind: v.string(),
   /**
    * Set when the scenario file defines the node kind. Such a kind can only be loaded from that file, and its nodes have
@@ -237,6 +242,7 @@ export const PlanSchema = v.object({
       path: v.string(),
       digest: v.string(),
       version: v.string(),
+      proofs: v.optional(v.literal("dev")),
       /** True if slot 0 moves when the snapshot is an epoch old. Absent if the nodes cope with any gap. */
       skipsGap: v.optional(v.boolean()),
     }),

@@ -33,6 +33,8 @@ export const ManifestSchema = v.object({
   nodeKind: v.string(),
   /** The version of the nodes' program. */
   version: v.string(),
+  /** Set if the chain has dev proofs, which only test copies accept. */
+  proofs: v.optional(v.literal("dev")),
   /** All keys derive from the seed. The genesis derives from them, the other parts of `network`, and `chain`. */
   network: v.object({
     seed: v.pipe(v.string(), v.nonEmpty()),

@@ -25,7 +25,7 @@ const WORKLOADS = {
 
 const NODE_KINDS = {
   reference: ["isEmbedded"],
-  logos: ["isReal", "lacksIPv6", "nestsChainInfo"],
+  logos: ["isReal", "lacksIPv6", "nestsChainInfo", "hasDevProofs"],
   nomos: ["isReal", "lacksIPv6", "needsProver", "samplesBlobs"],
 } as const;
 

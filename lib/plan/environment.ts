@@ -159,6 +159,10 @@ const VARIABLES = {
     "a release such as 0.3.1",
     "release whose configuration format a logos-blockchain-node gets (default: the version it reports)",
   ),
+  devProofs: toggle(
+    "POL_PROOF_DEV_MODE",
+    "like --proofs dev, but a build that can't have dev proofs only gets a warning (default: off)",
+  ),
   validatorBinary: path("NOMOS_NODE_BIN", "nomos-node to run instead of the embedded node (default: none)"),
   executorBinary: path(
     "NOMOS_EXECUTOR_BIN",

@@ -7,7 +7,7 @@ import { ORIGINAL_VARIABLES, twinOf } from "./original-variables.ts";
  * The variables that the Rust framework's documentation tells its users to set. Others get no warning: names such as
  * VERSION and TAG are often set for other programs.
  */
-const ADVERTISED = ["RUST_LOG", "NOMOS_LOG_DIR", "NOMOS_TESTS_TRACING", "POL_PROOF_DEV_MODE"];
+const ADVERTISED = ["RUST_LOG", "NOMOS_LOG_DIR", "NOMOS_TESTS_TRACING"];
 
 type Used = Pick<Plan, "nodeKind" | "setup">;
 
@@ -28,6 +28,11 @@ const CONDITIONAL: readonly Conditional[] = [
     key: "metricsUrl",
     usedBy: hasRealNodes,
     advice: "Only real nodes push metrics; let Prometheus scrape embedded ones at /metrics.",
+  },
+  {
+    key: "devProofs",
+    usedBy: ({ nodeKind }) => nodeKindHas(nodeKind, "hasDevProofs"),
+    advice: "Only logos nodes have a choice: it is always on for nomos nodes, and embedded ones make no proofs.",
   },
   {
     key: "kzgFile",

@@ -1,4 +1,4 @@
-import type { ClockName, NodeEnv } from "../model/plan.ts";
+import type { ClockName, NodeEnv, Proofs } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import type { Environment } from "./environment.ts";
 import type { Sources } from "./sources.ts";
@@ -32,6 +32,10 @@ export interface Settings {
   readonly profile?: string | undefined;
   /** `--clock`; `real` by default. */
   readonly clock?: ClockName | undefined;
+  /** `--proofs`. */
+  readonly proofs?: Proofs | undefined;
+  /** Overrides `POL_PROOF_DEV_MODE`. A search decides this once for all its runs. */
+  readonly wantsDevProofs?: boolean | undefined;
   /** `--backend`: the backend; `local` by default. */
   readonly deployer?: string | undefined;
   /** `--node-kind`; by default the kind of the program that is named, else `embedded`. */

@@ -41,7 +41,6 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
     "Timeouts are generous and only catch hangs, so they need no tuning.",
     "SLOW_TEST_ENV COMPOSE_RUNNER_HTTP_TIMEOUT_SECS",
   ),
-  ...all("dropped", "It is always on for nomos nodes; others don't read it.", "POL_PROOF_DEV_MODE"),
   ...all("refused", "Nodes reach each other at fixed addresses, without address translation.", "NOMOS_USE_AUTONAT"),
   ...all(
     "refused",

@@ -22,6 +22,7 @@ import type { Inputs, Settings } from "./inputs.ts";
 import { kubernetesSettings } from "./kubernetes.ts";
 import type { Marks } from "./marks.ts";
 import { type Problem, WrongParts } from "./problem.ts";
+import { withAskedProofs } from "./proofs.ts";
 import { withPublicValues } from "./public-network.ts";
 import { withRetiredFaults } from "./retired-faults.ts";
 import { shown } from "./shown.ts";
@@ -139,7 +140,7 @@ function examine(
   const draft = draftPlan(inputs, choice, consensus);
   find(draft.validationErrors);
   const drafted = snapshot ? { ...draft.plan, snapshot: plannedSnapshot(snapshot, nodeKind) } : draft.plan;
-  const retired = withRetiredFaults(drafted, settings.retiredFaults ?? [], registry);
+  const retired = withRetiredFaults(withAskedProofs(drafted, inputs), settings.retiredFaults ?? [], registry);
   const set = applySets(retired.plan, resized.sets, sources);
   problems.push(...retired.problems, ...set.problems);
   const writtenMs = new Map([...draft.writtenMs].filter(([path]) => sources.overrideOf(path) === undefined));

@@ -73,7 +73,8 @@ export function plannedSnapshot(
   { program }: NodeKind,
 ): NonNullable<Plan["snapshot"]> {
   const skipsGap = program.snapshots?.infersStake;
-  return { path, digest: digestOf(manifest), version: manifest.version, ...(skipsGap && { skipsGap }) };
+  const { version, proofs } = manifest;
+  return { path, digest: digestOf(manifest), version, ...(proofs && { proofs }), ...(skipsGap && { skipsGap }) };
 }
 
 /** Explains why this backend or node kind can't use a snapshot in any scenario. Returns null if both can. */
@@ -170,5 +171,13 @@ export function checkSnapshotVersion({ snapshot }: Plan, found: FoundProgram | u
   if (!snapshot || !found || readsStateOf(found, snapshot.version)) return [];
   const message = `version ${snapshot.version} saved the snapshot, but the nodes have version ${found.version}`;
   const hint = `Use that version. To test whether this one reads its state, add --set snapshot.version=${found.version}.`;
+  return [{ code: FIT, path: "snapshot", message, hint }];
+}
+
+/** Refuses a snapshot whose blocks the nodes would reject for their proofs. */
+export function checkSnapshotProofs({ snapshot }: Plan, found: FoundProgram | undefined): ValidationError[] {
+  if (!snapshot || !found || found.proofs === snapshot.proofs) return [];
+  const message = `the snapshot has ${snapshot.proofs ?? "real"} proofs, but the nodes have ${found.proofs ?? "real"} proofs`;
+  const hint = "Leave out --proofs, and name the unchanged executable. The snapshot then supplies the kind of proofs.";
   return [{ code: FIT, path: "snapshot", message, hint }];
 }

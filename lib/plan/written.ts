@@ -118,6 +118,8 @@ export interface WrittenDocument {
   readonly without: readonly string[];
   readonly knownFaults?: Plan["knownFaults"];
   readonly failOnKnownFaults?: true;
+  /** Set if the scenario can't do with dev proofs. */
+  readonly proofs?: "real";
   readonly explore?: SearchBounds;
 }
 

@@ -7,9 +7,8 @@ import type { RunEvent } from "../model/events/events.ts";
 import { failedStep, stepName } from "../model/evidence/folds/steps.ts";
 import { counted, longDuration, names, seconds } from "../model/evidence/text.ts";
 import { isSteps } from "../model/steps.ts";
-import { kindName } from "../model/traits.ts";
 import { fieldLabel, fittedTexts } from "../plan/fit.ts";
-import { nodesText } from "../plan/topology/check-program.ts";
+import { kindText, nodesText } from "../plan/topology/check-program.ts";
 import type { RunReport } from "../runner/record/run-report.ts";
 import { countsAs, markedEnd, markedText } from "../scenario/suite/outcome.ts";
 import { keptAddresses } from "./kept-addresses.ts";
@@ -185,7 +184,7 @@ function factLines(
   const changes = left > 0 ? [...fitted.slice(0, 1), `… ${left + 1} more: nomos-run report ${view.run}`] : fitted;
   const tested =
     versions.length > 0
-      ? `${kindName(report.nodeKind)} nodes: ${versions.join("; ")}`
+      ? `${kindText(report.nodeKind, report.nodeProgram)}: ${versions.join("; ")}`
       : nodesText(report.nodeKind, report.nodeProgram);
   const page = join(folder, PAGE_FILE);
   const hasPage = existsSync(page);

@@ -32,6 +32,7 @@ export interface Observed {
     readonly name?: string;
     readonly version: string;
     readonly sha256?: string | undefined;
+    readonly copySha256?: string | undefined;
     readonly genesisDigest?: string | undefined;
     readonly scriptPath?: string | undefined;
   } | null;

@@ -33,6 +33,7 @@ export interface Trial {
     /** The scenario that ran, with its schedule fixed. */
     readonly document: WrittenDocument;
     readonly clock?: "fast" | undefined;
+    readonly proofs?: "dev" | undefined;
     readonly coverage: Coverage;
     /** The probability that healthy nodes of this plan disagree about a final block. */
     readonly naturalConflict: number;

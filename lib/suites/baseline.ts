@@ -4,6 +4,7 @@ import { valueError } from "../core/refusals.ts";
 import { few } from "../expectations/diagnosis/words.ts";
 import { readEventsSoFar } from "../host/run-folder/event-file.ts";
 import { counted } from "../model/evidence/text.ts";
+import { withProofs } from "../plan/proofs.ts";
 import { type Comparison, compareRuns, outcomeOf, type Sample, type Tolerances } from "../report/comparison.ts";
 import { keyMetrics, stepsTime } from "../report/metrics.ts";
 import { printable } from "../report/printable.ts";
@@ -46,9 +47,9 @@ export function samplesOf({ folders, isRun }: Side, warn: Warn): StoredSample[] 
     // A committed baseline may omit the large event file. It then has fewer metrics.
     const stream = join(folder, "events.ndjson");
     const events = existsSync(stream) ? readEventsSoFar(stream).events : [];
-    return [
-      { folder, runId, verdict, test, plan: lock.plan, figures: [...keyMetrics(report, events), ...stepsTime(report)] },
-    ];
+    // Runs are compared by the proofs that they had, and not by those that they asked for.
+    const plan = withProofs(lock.plan, report.nodeProgram?.proofs);
+    return [{ folder, runId, verdict, test, plan, figures: [...keyMetrics(report, events), ...stepsTime(report)] }];
   });
   if (left.length > 0 && !isRun) {
     warn(printable(`the comparison leaves out ${counted(left.length, "run")} that broke off: ${few(left)}`));

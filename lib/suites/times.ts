@@ -13,6 +13,7 @@ import { readText } from "../host/files/text-file.ts";
 import { documentIn } from "../host/run-folder/regular-file.ts";
 import type { Plan } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
+import { wantsDevProofs } from "../plan/proofs.ts";
 import { labelled } from "../report/command-result.ts";
 import { printable } from "../report/printable.ts";
 import type { PreparedRun } from "./prepared-run.ts";
@@ -46,7 +47,7 @@ export interface Times {
 function nameOf({ resolved: { plan }, fields = [] }: PreparedRun, hide: Hide): Pick<Entry, "setup" | "title"> {
   const varied = fields.filter(([name]) => name !== "seed");
   return {
-    setup: `${plan.deployer} ${plan.nodeKind} ${plan.profile}${plan.clock ? " fast-clock" : ""}`,
+    setup: `${plan.deployer} ${plan.nodeKind} ${plan.profile}${plan.clock ? " fast-clock" : ""}${wantsDevProofs(plan) ? " dev-proofs" : ""}`,
     title: hide(labelled(plan.name, varied)),
   };
 }

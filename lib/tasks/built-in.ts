@@ -11,6 +11,7 @@ import { loadImageTask } from "./image/load-image.ts";
 import { pushImageTask } from "./image/push-image.ts";
 import { k8sRbac } from "./kubernetes/k8s-rbac.ts";
 import { setupNode } from "./node/setup-node.ts";
+import { testCopy } from "./node/test-copy.ts";
 import { setupObservability } from "./observability/setup-observability.ts";
 import { writeDashboards } from "./observability/write-dashboards.ts";
 import { oneOf, yesOrNo } from "./option-checks.ts";
@@ -80,6 +81,7 @@ const clean = task("clean", {
 export const BUILT_IN_TASKS: ReadonlyMap<string, Task> = new Map(
   [
     setupNode,
+    testCopy,
     setupCircuits,
     buildBundle,
     buildImageTask,

@@ -53,6 +53,7 @@ export const attachCommand: CommandDetail = {
       PLAN_OPTIONS,
       "backend",
       "clock",
+      "proofs",
       "node-bin",
       "node-image",
       "node-release",

@@ -10,7 +10,7 @@ import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notesTo } from "../notes.ts";
 import type { Output } from "../output.ts";
-import { CLOCK_OPTION, readClock } from "../planning/plan-flags.ts";
+import { CLOCK_OPTION, PROOFS_OPTION, readClock, readProofs } from "../planning/plan-flags.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 
 /** Checks what each backend needs on this machine, and how to fix what is missing. */
@@ -21,6 +21,7 @@ export const doctorCommand: CommandDetail = {
       summary: "Check that this logos-blockchain-node is compatible with nomos-run, instead of checking the backends",
     },
     { ...CLOCK_OPTION, summary: "With --node-bin, the clock that the nodes run on: real or fast; fast by default" },
+    { ...PROOFS_OPTION, summary: "With --node-bin, the nodes' proofs: real or dev; real by default" },
     OUT_OPTION,
     JSON_OPTION,
   ],
@@ -38,7 +39,14 @@ export const doctorCommand: CommandDetail = {
       if (args.positionals.length > 0) throw argumentError("--node-bin checks no backend", "Leave out one of the two.");
       // Imported on demand, because the code for real nodes is slow to load.
       const { examineNode } = await import("../node-doctor/node-doctor.ts");
-      return await examineNode(node, outFolder(args, context), args.has("json"), context, readClock(args));
+      return await examineNode(
+        node,
+        outFolder(args, context),
+        args.has("json"),
+        context,
+        readClock(args),
+        readProofs(args),
+      );
     }
     const asked = doctorName(args.positionals[0]);
     if (!(BACKENDS as readonly string[]).includes(asked)) {

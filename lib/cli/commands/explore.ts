@@ -60,11 +60,14 @@ import { searchClock } from "../search/clock.ts";
 import { panelOf, serveSearch } from "../search/live.ts";
 import { searchOutput } from "../search/output.ts";
 import { followHistory, GrowingPage } from "../search/page.ts";
+import { searchProofs } from "../search/proofs.ts";
 import { JOBS_OPTION, readBudget, readPace, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, needsOriginal, openSetting } from "../search/setting.ts";
 import { untilSignal } from "../until-signal.ts";
 
 const FINDINGS = "nomos-findings";
+/** From this budget on, a search with dev proofs gives real ones to some trials. Slow proofs have their own bugs. */
+const REAL_PROOFS_FROM_MS = 3_600_000;
 
 /** Runs random scenarios, or variations of a given one, and saves the smallest form of each failure. */
 export const exploreCommand: CommandDetail = {
@@ -154,15 +157,24 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
   const { registry } = parts;
   const loaded = file === undefined ? null : await loadPlanFor(file, given, registry, context);
   const { written, settings } = loaded ? { written: loaded.plan, settings: given } : calmNetwork(given, registry);
-  const resolveWith = (more: readonly SetField[]) =>
-    simulatedIfPossible(written, { ...settings, sets: [...(settings.sets ?? []), ...more] }, registry);
-  const proofs = new ProofPace(given.nodeBinary, registry, context);
-  const resolved = resolveWith(client ? [] : await proofs.slots(resolveWith));
+  const asked = simulatedIfPossible(written, settings, registry).plan;
+  // With --in-cluster, the Job chooses the proofs.
+  const proofs = client
+    ? "real"
+    : await searchProofs({ plan: asked, nodeBinary: given.nodeBinary }, old, parts, context);
+  const proofPace = new ProofPace(given.nodeBinary, registry, context);
+  const pacedWith = async (chosen: Partial<Settings>) => {
+    const resolveWith = (more: readonly SetField[]) =>
+      simulatedIfPossible(written, { ...settings, ...chosen, sets: [...(settings.sets ?? []), ...more] }, registry);
+    return resolveWith(client ? [] : await proofPace.slots(resolveWith));
+  };
+  const resolved = await pacedWith({ wantsDevProofs: proofs !== "real" });
   const { plan } = resolved;
   // With --in-cluster, the Job chooses the clock.
   const clock = client ? "real" : await searchClock(given.clock, resolved, parts, context);
   const common = {
     clock,
+    proofs,
     flags: flagsFor(plan, args, context),
     original: loaded && needsOriginal(plan) ? loaded.scenario : null,
     judgesStart: !loaded,
@@ -170,14 +182,16 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
   };
   const setting = await openSetting(common, context);
   const isSimulated = setting.isSimulated(plan);
-  const document = documentOf(plan, setting.original?.plan.document, registry);
+  const documentFor = (one: ResolvedPlan) => documentOf(one.plan, setting.original?.plan.document, registry);
+  const document = documentFor(resolved);
   const canLook = !client && context.env[JOB_WORKERS] === undefined && canLookAt(plan, registry);
   const refusedSettings = canLook && !loaded ? await settingsRefusedBy(setting.planner.kindOf(resolved), plan) : [];
-  const space = {
-    ...spaceOf(document, resolved, written.document.explore ?? {}, isSimulated),
+  const spaceFor = (one: ResolvedPlan) => ({
+    ...spaceOf(documentFor(one), one, written.document.explore ?? {}, isSimulated),
     refusedSettings,
     isOnFastClock: clock !== "real",
-  };
+  });
+  const space = spaceFor(resolved);
   const out = outFolder(args, context);
   if (old) checkOldBuild(old, { plan, document, setting, isInCluster: client !== null }, context);
   if (old) forgetComparison(out);
@@ -187,7 +201,7 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
     return await client.exploreInCluster({ args: all, options, plan, loaded, registry, saved, out, budgetMs }, context);
   }
   const job = context.env[JOB_WORKERS] === undefined ? null : await import("../search/cluster/runner.ts");
-  const pace = job ? await job.paceInJob(context) : readPace(args, plan, await proofs.proofMs(plan), clock);
+  const pace = job ? await job.paceInJob(context) : readPace(args, plan, await proofPace.proofMs(plan), clock);
   const { jobs } = pace;
   const carried = loaded ? undefined : carriedThemes(space, setting.planner);
   const subject = `${plan.nodeKind} on ${plan.deployer}`;
@@ -198,6 +212,8 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
   const earlierRuns = forgetShardResult(out, plan.name, shard);
   const look = canLook ? await import("../node-doctor/first-look.ts") : null;
   const differences = (await look?.differencesOf({ plan, nodeBinary: given.nodeBinary }, context, clock)) ?? {};
+  const hasTimeForRealProofs = proofs === "dev" && budgetMs >= REAL_PROOFS_FROM_MS && budgetMs < Infinity;
+  const withRealProofs = hasTimeForRealProofs ? spaceFor(await pacedWith({ proofs: "real" })) : undefined;
 
   await using session = new Session(common, args, context, pace);
   // The workers of a Kubernetes Job write line counts to their own disks, where this process can't read them.
@@ -206,11 +222,13 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
     session.workers.lines = new SearchLines(session, { name: plan.name, saved, out, shard: readShard(args) }, tools);
   const what = carried ? counted(carried.themes.length, "theme") : plan.name;
   const atOnce = `${pace.admit && jobs > 1 ? "up to " : ""}${jobs} at a time${clock === "real" ? "" : " on the fast clock"}`;
-  session.note(`exploring ${what}: ${kindName(plan.nodeKind)} nodes on ${plan.deployer}, ${atOnce}, seed ${plan.seed}`);
+  const nodes = `${kindName(plan.nodeKind)} nodes${proofs === "real" ? "" : " with dev proofs"}`;
+  session.note(`exploring ${what}: ${nodes} on ${plan.deployer}, ${atOnce}, seed ${plan.seed}`);
   const search = new Exploration({
     session,
     setting,
     space,
+    withRealProofs,
     jobs,
     trials,
     shard,

@@ -1,8 +1,11 @@
 import { rmSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { parseDuration, parseQuantity } from "../../core/duration.ts";
 import { errorText } from "../../core/errors.ts";
 import { invalidFlag, optionError } from "../../core/refusals.ts";
+import { cachedTestCopies } from "../../host/dev-proofs/test-copy.ts";
+import { orWriteError } from "../../host/files/disk-errors.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
 import { listRuns } from "../../host/processes/runs.ts";
 import { dropLatest } from "../../host/run-folder/latest.ts";
@@ -13,10 +16,12 @@ import { madeOrWritten, reasonToKeep, reportOf, runFolders } from "../../suites/
 import { trialFoldersIn } from "../../suites/recorded/trial-folders.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
+import type { CliContext } from "../context.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notes } from "../notes.ts";
 import type { Output } from "../output.ts";
 import { folderToPrune, OUT_OPTION } from "../recorded/run-places.ts";
+import { cacheFolder } from "../setup/cache-folder.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -26,6 +31,7 @@ export const pruneCommand: CommandDetail = {
     { flags: "--keep <n>", summary: "Keep the newest n runs", isOwn: true },
     { flags: "--older-than <time>", summary: "Delete only runs that are older than this: 12h, 7d, 2w" },
     { flags: "--passed", summary: "Delete only runs that passed" },
+    { flags: "--test-copies", summary: "Delete the nodes' test copies from the cache, instead of runs" },
     { flags: "--dry-run", summary: "List the runs, but delete nothing" },
     OUT_OPTION,
   ],
@@ -36,6 +42,7 @@ export const pruneCommand: CommandDetail = {
   ],
   async run(args, context) {
     const { output } = context;
+    if (args.has("test-copies")) return await pruneCopies(args, context);
     const { keep, olderThanMs } = readRule(args);
     const out = folderToPrune(args, context);
     const isDry = args.has("dry-run");
@@ -71,6 +78,20 @@ export const pruneCommand: CommandDetail = {
     return failed === 0 ? EXIT.passed : EXIT.error;
   },
 };
+
+/** The next run with dev proofs makes its copy again. */
+async function pruneCopies(args: Arguments, { env, output }: CliContext): Promise<number> {
+  const other = ["keep", "older-than", "passed"].find(args.has);
+  if (other) throw optionError(`--${other} and --test-copies can't be used together`, "Leave out one of the two.");
+  const isDry = args.has("dry-run");
+  const copies = await cachedTestCopies(cacheFolder(env));
+  for (const path of copies) {
+    if (!isDry) await orWriteError(rm(path, { force: true }), path);
+    output.write(`${isDry ? "would delete" : "deleted"} ${printable(path)}\n`);
+  }
+  if (copies.length === 0) output.write("the cache has no test copies\n");
+  return EXIT.passed;
+}
 
 const KEPT_TRIALS = {
   running: "its search is still running",

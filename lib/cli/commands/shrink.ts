@@ -5,6 +5,7 @@ import { invalidFlag } from "../../core/refusals.ts";
 import { counted, duration } from "../../model/evidence/text.ts";
 import { nodeKindHas } from "../../model/traits.ts";
 import { withLaterOptions } from "../../plan/later-options.ts";
+import { withProofs } from "../../plan/proofs.ts";
 import { withCustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
 import { withNodeEnv } from "../../plan/topology/node-env.ts";
 import { printable, printableJson } from "../../report/printable.ts";
@@ -24,7 +25,7 @@ import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import type { CliContext } from "../context.ts";
 import { EXIT, verdictExit } from "../exit-codes.ts";
 import { NODE_ENV_OPTION, nodeEnvOf } from "../planning/node-env-flag.ts";
-import { CLOCK_OPTION, readClock } from "../planning/plan-flags.ts";
+import { CLOCK_OPTION, PROOFS_OPTION, readClock, readProofs } from "../planning/plan-flags.ts";
 import { nodeBinaryOf, PROGRAM_OPTIONS } from "../planning/program-flags.ts";
 import { ProofPace } from "../planning/proof-pace.ts";
 import { recordedScenario, SCENARIO_OPTION } from "../recorded/recorded-scenario.ts";
@@ -32,6 +33,7 @@ import { revealedPlan } from "../recorded/revealed-plan.ts";
 import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
 import { searchClock } from "../search/clock.ts";
+import { searchProofs } from "../search/proofs.ts";
 import { JOBS_OPTION, readBudget, readPace, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, isUnnamed, NO_CUSTOMS, needsOriginal, openSetting } from "../search/setting.ts";
 
@@ -43,6 +45,7 @@ export const shrinkCommand: CommandDetail = {
     { flags: "--expectation <name>", summary: "Keep the failure of this expectation, if several have failed" },
     JOBS_OPTION,
     CLOCK_OPTION,
+    PROOFS_OPTION,
     ...PROGRAM_OPTIONS,
     NODE_ENV_OPTION,
     SCENARIO_OPTION,
@@ -69,7 +72,9 @@ export const shrinkCommand: CommandDetail = {
         { hint },
       );
     }
-    const plan = withNodeEnv(withLaterOptions(revealedPlan(lock, context), registry), nodeEnvOf(args));
+    const stored = withNodeEnv(withLaterOptions(revealedPlan(lock, context), registry), nodeEnvOf(args));
+    // A run that demanded real proofs keeps them, because its failure may need them.
+    const plan = withProofs(stored, readProofs(args) ?? (stored.proofs === "real" ? "real" : undefined));
     const path = savedPath(args, plan.name, context);
     const wanted = { folder, lock, subject: "parts of the plan are", place: args.value("scenario") };
     // A run of `demo` has settings for its pods, but no file.
@@ -77,7 +82,8 @@ export const shrinkCommand: CommandDetail = {
       lock.environment.scenario !== undefined || [...plan.workloads, ...plan.expectations].some(({ custom }) => custom);
     const original = hasFile && needsOriginal(plan) ? (await recordedScenario(wanted, context)).scenario : null;
     const nodeBinary = nodeBinaryOf(args) ?? recordedProgram(recorded);
-    const common = { flags: flagsFor(plan, args, context, nodeBinary), original };
+    const proofs = await searchProofs({ plan, nodeBinary }, null, builtIn(nodeBinary), context);
+    const common = { flags: flagsFor(plan, args, context, nodeBinary), original, proofs };
     const setting = await openSetting(common, context);
     const nodeKind = withCustomNodeKind(registry, setting.original?.plan.customs ?? NO_CUSTOMS).nodeKinds.get(
       plan.nodeKind,
@@ -86,8 +92,14 @@ export const shrinkCommand: CommandDetail = {
     const failure = chosenAmong(withTraces.length > 0 ? withTraces : failures, args.value("expectation"));
     const listed = withRecordedActions(documentOf(plan, setting.original?.plan.document, registry), events);
     const document = withPlannedRestart(withFaults(listed, fixedSchedule(plan, events)), failure, setting.planner);
-    const clock = await searchClock(readClock(args), setting.planner.resolve(document), setting.parts, context);
-    const pace = readPace(args, plan, await new ProofPace(nodeBinary, registry, context).proofMs(plan), clock);
+    const resolved = setting.planner.resolve(document);
+    const clock = await searchClock(readClock(args), resolved, setting.parts, context);
+    const pace = readPace(
+      args,
+      plan,
+      await new ProofPace(nodeBinary, registry, context).proofMs(withProofs(plan, resolved.plan.proofs)),
+      clock,
+    );
     const isSimulated = setting.isSimulated(plan);
     const budgetMs = askedMs ?? usualBudgetMs(isSimulated);
 

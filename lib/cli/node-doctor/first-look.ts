@@ -17,7 +17,8 @@ import { timeOfProof } from "../../nodes/logos/assumptions/proof.ts";
 import { ESSENTIAL, type Tried, tryAll } from "../../nodes/logos/assumptions/try-all.ts";
 import { findBuilds, labelOf } from "../../nodes/logos/builds.ts";
 import type { LogosProgram } from "../../nodes/logos/program.ts";
-import { usualPlace } from "../../nodes/logos/source.ts";
+import { type ChosenBuilds, chooseProofs, withoutDevProofs } from "../../nodes/logos/proofs.ts";
+import { logosSource, usualPlace } from "../../nodes/logos/source.ts";
 import { printable } from "../../report/printable.ts";
 import { every } from "../../report/screen.ts";
 import { onSite } from "../../runner/doctor-site.ts";
@@ -27,6 +28,7 @@ import { listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
 import { onSomeClock } from "../search/clock.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
+import { copyTools } from "./copy-tools.ts";
 
 const PROGRESS_MS = 2_000;
 
@@ -36,14 +38,24 @@ export interface Subject {
   readonly nodeBinary: string | undefined;
 }
 
-async function firstBuild({ plan, nodeBinary }: Subject, { env }: CliContext) {
-  try {
-    return (await findBuilds({ plan, runId: "" }, env, usualPlace(plan, env, nodeBinary)))[0];
-  } catch (thrown) {
-    // Ignore the error here. The run will report why the program can't be used.
-    if (thrown instanceof CodedError) return undefined;
-    throw thrown;
-  }
+/** Returns the builds of a plan as they will run. Returns undefined if one is missing or can't run. */
+export async function buildsOf({ plan, nodeBinary }: Subject, { env }: CliContext): Promise<ChosenBuilds | undefined> {
+  const source = logosSource(plan, env, nodeBinary);
+  // Only a run can ask an image.
+  if (source.type === "image") return { builds: [], ...withoutDevProofs(plan.proofs, `${source.name} is an image`) };
+  const found = await findBuilds({ plan, runId: "" }, env, usualPlace(plan, env, nodeBinary)).catch(
+    (thrown: unknown) => {
+      // Ignore the error here. The run will report why the program can't be used.
+      if (thrown instanceof CodedError) return undefined;
+      throw thrown;
+    },
+  );
+  return found && (await chooseProofs(found, plan.proofs, copyTools(env)));
+}
+
+async function firstBuild(subject: Subject, context: CliContext) {
+  const chosen = await buildsOf(subject, context);
+  return chosen?.validationErrors ? undefined : chosen?.builds[0];
 }
 
 async function look<T>(

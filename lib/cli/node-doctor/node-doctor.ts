@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { errorText } from "../../core/errors.ts";
+import { CodedError, errorText, must } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
@@ -8,9 +8,11 @@ import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { newRunId } from "../../host/run-folder/run-folder.ts";
 import { BUILD } from "../../host/runtime/build-stamp.ts";
 import { counted } from "../../model/evidence/text.ts";
+import type { Proofs } from "../../model/plan.ts";
 import type { Site } from "../../nodes/logos/assumptions/bench.ts";
 import { refusedTrial, type Tried, tryAll } from "../../nodes/logos/assumptions/try-all.ts";
-import { findProgram, PROGRAM } from "../../nodes/logos/program.ts";
+import { findProgram, type LogosProgram, PROGRAM } from "../../nodes/logos/program.ts";
+import { chooseProofs } from "../../nodes/logos/proofs.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { printable } from "../../report/printable.ts";
 import { paintFor, wrap } from "../../report/screen.ts";
@@ -23,6 +25,7 @@ import { listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
 import type { Output } from "../output.ts";
 import { onSomeClock } from "../search/clock.ts";
+import { copyTools } from "./copy-tools.ts";
 
 const PROGRESS_MS = 2_000;
 
@@ -33,19 +36,22 @@ export async function examineNode(
   asJson: boolean,
   context: CliContext,
   clock: SearchClock = "fast if possible",
+  asked?: Proofs,
 ): Promise<number> {
   const { nodeVersion } = readEnvironment(context.env).values;
-  const program = await findProgram({ path, image: undefined, version: nodeVersion }, context.env).catch(
-    (thrown: unknown) => {
+  const program = await findProgram({ path, image: undefined, version: nodeVersion }, context.env)
+    .then((found) => withProofs(found, asked, context))
+    .catch((thrown: unknown) => {
       // A refused version is a finding too, and the user should be able to report it.
       if (nodeVersion === undefined && hasCode(thrown, "NR-NODE-VERSION")) return { refusal: errorText(thrown) };
       throw thrown;
-    },
-  );
+    });
   await orWriteError(makeFolder(out), out);
   const notes = notesTo(context.errors);
-  const { fullVersion = null, treatedAs } = "refusal" in program ? {} : program;
-  const version = printable(fullVersion === null ? PROGRAM : `${PROGRAM} ${fullVersion}`);
+  const { fullVersion = null, treatedAs, proofs } = "refusal" in program ? {} : program;
+  const version = printable(
+    fullVersion === null ? PROGRAM : `${PROGRAM} ${fullVersion}${proofs ? " with dev proofs" : ""}`,
+  );
   let progress = `starting nodes of ${version}`;
   const over = new AbortController();
   const report = async () => {
@@ -67,7 +73,7 @@ export async function examineNode(
             async (name) => ({ ...(await onSite(program, runId, interrupts.first, check, name)), used: name }),
             notes.info,
           );
-    const result = { v: 1, build: BUILD, version: fullVersion, treatedAs, clock: used, assumptions };
+    const result = { v: 1, build: BUILD, version: fullVersion, treatedAs, clock: used, proofs, assumptions };
     const file = join(out, `doctor-${runId}.json`);
     await writeFileAtomically(file, `${JSON.stringify({ ...result, exchanges }, null, 2)}\n`);
     const build = treatedAs ? `${version}, an untried version that takes the files of ${treatedAs}` : version;
@@ -83,6 +89,14 @@ export async function examineNode(
     over.abort("the trial is over");
     interrupts.release();
   }
+}
+
+/** Returns the program as it runs with these proofs. @throws CodedError NR-NODE-PROOFS */
+async function withProofs(program: LogosProgram, asked: Proofs | undefined, { env }: CliContext) {
+  const given = { ...program, executable: { path: program.path } };
+  const { builds, proofs, validationErrors: [refusal] = [] } = await chooseProofs([given], asked, copyTools(env));
+  if (refusal) throw new CodedError(refusal.code, refusal.message, { hint: refusal.hint });
+  return { ...must(builds[0], "the build"), proofs };
 }
 
 /** Assumptions that hold share rows. Those that differ come last, so that they are still on the screen. */

@@ -1,7 +1,7 @@
 import { durationMs } from "../../core/duration.ts";
 import { invalidFlag, valueError } from "../../core/refusals.ts";
 import { kindOfFile } from "../../host/programs/kind-of-file.ts";
-import { CLOCKS, type ClockName } from "../../model/plan.ts";
+import { CLOCKS, type ClockName, PROOFS, type Proofs } from "../../model/plan.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import type { SetField, Settings } from "../../plan/inputs.ts";
 import type { Arguments } from "../arguments.ts";
@@ -29,6 +29,11 @@ export const CLOCK_OPTION: OptionSpec = {
   summary: "Either real or fast; the fast clock skips idle time, and is the default in searches of real nodes",
 };
 
+export const PROOFS_OPTION: OptionSpec = {
+  flags: "--proofs <kind>",
+  summary: "Either real or dev; dev runs a test copy of a real node with quick proofs, and is the default in searches",
+};
+
 /** Flags that change the plan. */
 export const PLAN_OPTIONS: readonly OptionSpec[] = [
   {
@@ -41,6 +46,7 @@ export const PLAN_OPTIONS: readonly OptionSpec[] = [
     summary: "Either default or fast; fast runs a quicker chain, and shortens the scenario's durations to match",
   },
   CLOCK_OPTION,
+  PROOFS_OPTION,
   { flags: "--backend <name>", formerName: "deployer", summary: "Backend that the nodes run on; local by default" },
   { flags: "--node-kind <name>", summary: "Kind of node; by default embedded, which is part of this program" },
   ...PROGRAM_OPTIONS,
@@ -63,6 +69,7 @@ export function planSettings(args: Arguments, { env }: Pick<CliContext, "env">):
     drawnSeed: drawSeed(),
     profile: args.value("profile"),
     clock: readClock(args),
+    proofs: readProofs(args),
     deployer: args.value("backend"),
     nodeKind: args.value("node-kind"),
     nodeBinary,
@@ -87,6 +94,14 @@ export function readClock(args: Arguments): ClockName | undefined {
   const clock = CLOCKS.find((name) => name === written);
   if (written !== undefined && !clock) throw invalidFlag("--clock", written, "It must be real or fast.");
   return clock;
+}
+
+/** @throws CodedError NR-CLI-VALUE */
+export function readProofs(args: Arguments): Proofs | undefined {
+  const written = args.value("proofs");
+  const proofs = PROOFS.find((name) => name === written);
+  if (written !== undefined && !proofs) throw invalidFlag("--proofs", written, "It must be real or dev.");
+  return proofs;
 }
 
 /** Returns 12 random hex digits. Seeds aren't secret, and `node:crypto` is slow to load. */

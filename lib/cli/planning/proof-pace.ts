@@ -51,7 +51,7 @@ export class ProofPace {
     // Imported on demand, because the code for real nodes is slow to load.
     const { proofTimeOf } = await import("../node-doctor/first-look.ts");
     const time = () => proofTimeOf({ plan, nodeBinary: this.#nodeBinary }, this.#context);
-    return await getOrMake(this.#times, JSON.stringify([plan.programs, plan.nodeSource]), time);
+    return await getOrMake(this.#times, JSON.stringify([plan.programs, plan.nodeSource, plan.proofs]), time);
   }
 
   /** Returns the slot length that lets a block's proof finish within a slot, if the profile `fast` needs it. */
@@ -70,7 +70,7 @@ export class ProofPace {
       if (thrown instanceof RefusedPlan) return [];
       throw thrown;
     }
-    const text = `a proof takes ${duration(proofMs)} here, so the profile "fast" has slots of ${duration(slotMs)}`;
+    const text = `a ${plan.proofs === "real" ? "real " : ""}proof takes ${duration(proofMs)} here, so the profile "fast" has slots of ${duration(slotMs)}`;
     if (!this.#hasTold) notesTo(this.#context.errors).info(text);
     this.#hasTold = true;
     return sets;

@@ -51,6 +51,7 @@ const ENTRIES: Readonly<Record<Key, Entry>> = {
   nodeImage: { about: "plan" },
   nodeRelease: { about: "plan" },
   nodeEnv: { about: "plan" },
+  proofs: { about: "plan", variables: ["devProofs"] },
   set: { about: "plan" },
   strict: { about: "plan" },
   failOnKnownBugs: { about: "plan" },

@@ -19,7 +19,7 @@ export const PROJECT_OPTIONS: readonly OptionSpec[] = [
 ];
 
 /** The options of the project file that choose the nodes. */
-export const NODE_KEYS = ["nodeKind", "nodeBin", "nodeSource", "nodeTemplate", "nodeEnv"] as const;
+export const NODE_KEYS = ["nodeKind", "nodeBin", "nodeSource", "nodeTemplate", "nodeEnv", "proofs"] as const;
 /** The options that refer to parts of a scenario file. */
 export const SCENARIO_KEYS = ["programs", "set"] as const;
 

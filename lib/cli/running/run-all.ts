@@ -1,3 +1,5 @@
+import { mentionDevProofs } from "./slow-proofs.ts";
+import type { RunEvent } from "../../model/events/events.ts";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -301,7 +303,11 @@ async function runHere(run: PreparedRun, call: Call, marking: Marking): Promise<
     call.record?.save();
     notes.debug(printable(`running ${commandOf(run, call)} in ${place.folder}`));
     call.watched = reporterOf(run, place, begunAt, call);
-    return call.watched.event;
+    const [{ event: report }, mention] = [call.watched, mentionDevProofs(run.resolved.plan, place.program, context)];
+    return (event) => {
+      report(event);
+      mention(event);
+    };
   };
   const here = async () => {
     const keep =
@@ -357,8 +363,13 @@ async function runConcurrently(run: PreparedRun, call: Call, marking: Marking): 
   context.round?.ran(run, imported);
   const report = marking(outcome.report);
   const reporter = reporterOf(run, { runId: report.runId, folder, program: report.nodeProgram }, begunAt, call);
-  for (const line of eventLines(join(folder, "events.ndjson")))
-    if (line.endsWith("}")) reporter.event(JSON.parse(line));
+  const mention = mentionDevProofs(run.resolved.plan, report.nodeProgram, context);
+  for (const line of eventLines(join(folder, "events.ndjson"))) {
+    if (!line.endsWith("}")) continue;
+    const event = JSON.parse(line) as RunEvent;
+    reporter.event(event);
+    mention(event);
+  }
   reporter.end(report);
   return finished(run, report, folder, begunAt, call);
 }

@@ -60,7 +60,10 @@ export async function openSetting(setting: Setting, context: CliContext) {
   const original = setting.original === null ? null : await load(setting.original);
   variables.share();
   const parts = builtIn(nodeBinaryOf(args));
-  const settings = planSettings(args, context);
+  const settings: Settings = {
+    ...planSettings(args, context),
+    wantsDevProofs: setting.proofs && setting.proofs !== "real",
+  };
   const customs = original?.plan.customs ?? NO_CUSTOMS;
   const planner = plannerOf(customs, settings, parts.registry);
   const isSimulated = ({ deployer }: Plan) => parts.deployers.get(deployer)?.simulate !== undefined;
@@ -129,6 +132,7 @@ export function flagsFor(
     ...(isKindClear ? [] : ["--node-kind", kindName(plan.nodeKind)]),
     ...paths.flatMap(([flag, path]) => (path === undefined ? [] : flagWords(flag, path))),
     ...programFlags(plan, args),
+    ...(args.value("proofs") === "real" ? ["--proofs", "real"] : []),
     // Repeat these flags, because a scenario saved by an earlier search may lack their values.
     ...args.values("node-env").flatMap((variable) => flagWords("node-env", variable)),
     ...(plan.retiredFaults ?? []).flatMap((name) => flagWords("retire-bug", name)),

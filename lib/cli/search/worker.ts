@@ -9,6 +9,7 @@ import { wasCutOff } from "../../expectations/judging/cut-short.ts";
 import { dieAfterParent } from "../../host/runtime/parent-watch.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import { clockObstacle, noFastClock, withClock } from "../../plan/clock.ts";
+import { wantsDevProofs, withProofs } from "../../plan/proofs.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
 import { withCustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
@@ -117,6 +118,15 @@ function onClock(prepared: Prepared, clock: SearchClock): Prepared {
   return { ...prepared, resolved: { ...resolved, plan, digest: digestOf(plan) }, ...again };
 }
 
+/** Gives a run the proofs that its job asks for, and names them in its command. A snapshot's proofs can't change. */
+function withProofsOf({ hasRealProofs }: Job, { settings }: OpenSetting, prepared: Prepared): Prepared {
+  const { resolved, command } = prepared;
+  if (!wantsDevProofs(resolved.plan) || resolved.plan.snapshot) return prepared;
+  const plan = hasRealProofs ? withProofs(resolved.plan, "real") : resolved.plan;
+  const again = command && settings.wantsDevProofs && { command: `${command} --proofs ${hasRealProofs ? "real" : "dev"}` };
+  return { ...prepared, resolved: { ...resolved, plan, digest: digestOf(plan) }, ...again };
+}
+
 interface Prepared {
   readonly resolved: ResolvedPlan;
   readonly loaded: LoadedPlan | null;
@@ -179,7 +189,13 @@ async function runJob(
     const mistake = renderError(thrown, { debug: false });
     return { trial: { verdict: "error", why: errorText(thrown), failures: [], mistake }, isSpent: true };
   }
-  const { resolved, loaded, command, themes, refused = [] } = onClock(prepared, job.isInRealTime ? "real" : clock);
+  const {
+    resolved,
+    loaded,
+    command,
+    themes,
+    refused = [],
+  } = onClock(withProofsOf(job, setting, prepared), job.isInRealTime ? "real" : clock);
   const { plan, customs, forecast } = resolved;
   const isTrial = job.type === "draw" || (job.type === "document" && job.asTrial !== undefined);
   const unrun = skipped(job, resolved);
@@ -227,6 +243,7 @@ async function runJob(
   const run = {
     document: withRecordedActions(withFaults(job.both ? forEitherBuild(ran) : ran, faults), events),
     clock: plan.clock,
+    proofs: report.nodeProgram?.proofs,
     coverage: {
       ...coverageOf(report.expectations, { plan, events }, customs, wasCutOff(events) ? [] : themes),
       refused,

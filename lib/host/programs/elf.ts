@@ -30,6 +30,11 @@ export async function linuxProgram(path: string): Promise<LinuxProgram | null> {
   return { processor: MACHINES[header.readUInt16LE(18)] ?? "other", dynamic: types.includes(PT_INTERP) };
 }
 
+/** Returns true if the content of an ELF file ends before its table of sections does, which linkers write last. */
+export function isCutOff(content: Buffer): boolean {
+  return Number(content.readBigUInt64LE(40)) + content.readUInt16LE(60) * SECTION_HEADER > content.length;
+}
+
 /** Returns true if an ELF file has the section with Go's table of functions. Stripping keeps that section. */
 export async function isGoProgram(path: string): Promise<boolean> {
   await using file = await open(path);

@@ -42,7 +42,7 @@ export async function runningProgram(
     const executed = (await linuxProgram(started)) && readProc(pid, "exe", (link) => readlinkSync(link));
     const sha256 = await programDigest(executed ? `/proc/${pid}/exe` : started);
     const seen = `${executed ?? started} [${sha256.slice(0, 8)}]`;
-    return { executable: { seen, isRendered: sha256 === build.sha256 } };
+    return { executable: { seen, isRendered: sha256 === (build.copySha256 ?? build.sha256) } };
   } catch (thrown) {
     const code = systemCode(thrown);
     if (code === undefined) throw thrown;

@@ -19,6 +19,8 @@ const programBuild = v.object({
   name: v.string(),
   version: v.string(),
   sha256: v.optional(v.string()),
+  /** Set if a test copy with dev proofs runs in place of the file. */
+  copySha256: v.optional(v.string()),
   /** The digest of the genesis tool and its inputs. Set if the tool of a node's checkout makes the genesis. */
   genesisDigest: v.optional(v.string()),
   /** Set for a script. Two copies can start different programs, although they have one checksum. */

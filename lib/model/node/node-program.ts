@@ -116,6 +116,8 @@ export interface FoundProgram {
   readonly version: string;
   /** Set if nomos-run doesn't know this version, and has only probed it. */
   readonly isUntried?: boolean | undefined;
+  /** Set if the nodes run a test copy, whose light keys give dev proofs. */
+  readonly proofs?: "dev" | undefined;
 }
 
 /** One of the plan's named programs, as it was found. */

@@ -10,6 +10,7 @@ import { logosTasks, prepareLogos } from "./files/prepare.ts";
 import { LOGOS_SETTINGS, logosRanges, settingsValidationErrors } from "./files/settings.ts";
 import { LOGOS_KNOWN_FAULTS } from "./known-faults.ts";
 import { plannedKeyValidationErrors } from "./planned-keys.ts";
+import { type CopyTools, imageValidationErrors } from "./proofs.ts";
 import { logosSuggestions, logosValidationErrors } from "./restrictions.ts";
 import { logosSource } from "./source.ts";
 import { LOGOS_GRAVE_ERRORS, LOGOS_SERVICE_ENDED, LOGOS_USUAL_ERRORS } from "./usual-errors.ts";
@@ -20,8 +21,9 @@ const ATTACHED = { label: "an attached logos-blockchain-node, whose version is u
  * Creates the node kind for `logos-blockchain-node`, the real node since 2026.
  * @param env only read by `prepare`
  * @param path the path of the program; by default it is taken from the environment
+ * @param tools absent if the nodes can't have dev proofs
  */
-export function createLogosKind(env: Variables, path?: string): ChainKind {
+export function createLogosKind(env: Variables, path?: string, tools?: CopyTools): ChainKind {
   // The wallets' public keys depend on the build, which only `prepare` sees.
   const keyRules = new WeakMap<Plan, KeyRule>();
   return {
@@ -34,6 +36,7 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
     validationErrors: (plan) => [
       ...logosValidationErrors(plan),
       ...plannedKeyValidationErrors(plan),
+      ...imageValidationErrors(plan, () => logosSource(plan, env, path)),
       ...settingsValidationErrors(plan),
     ],
     suggestions: logosSuggestions,
@@ -59,7 +62,7 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
       source: (plan) => logosSource(plan, env, path),
       tasksFor: (plan) => logosTasks(plan, env, path),
       async prepare(request) {
-        const prepared = await prepareLogos(request, env, path);
+        const prepared = await prepareLogos(request, env, path, tools);
         keyRules.set(request.plan, prepared.keyRule);
         return prepared;
       },

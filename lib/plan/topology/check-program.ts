@@ -7,7 +7,7 @@ import { checkBuilds } from "../checks/programs.ts";
 import type { Problem } from "../problem.ts";
 import type { ResolvedPlan } from "../resolve.ts";
 import { shown } from "../shown.ts";
-import { checkSnapshotVersion } from "../snapshot.ts";
+import { checkSnapshotProofs, checkSnapshotVersion } from "../snapshot.ts";
 import { RefusedPlan } from "../written.ts";
 
 type Located = Pick<ResolvedPlan, "plan" | "sources">;
@@ -21,7 +21,12 @@ export function checkPrepared(
   { plan, sources }: Located,
   { found, programs, validationErrors: own = [], warnings = [] }: PreparedNodes,
 ): Problem[] {
-  const validationErrors = [...own, ...checkBuilds(plan, programs), ...checkSnapshotVersion(plan, found)];
+  const validationErrors = [
+    ...own,
+    ...checkBuilds(plan, programs),
+    ...checkSnapshotVersion(plan, found),
+    ...checkSnapshotProofs(plan, found),
+  ];
   if (validationErrors.length > 0)
     throw refusal(
       plan,
@@ -57,5 +62,11 @@ function refusal({ name }: Plan, problems: readonly Problem[]): RefusedPlan {
 /** Names the nodes of a run, such as `logos nodes, /usr/bin/logos-blockchain-node 0.3.6`. */
 export function nodesText(kind: string, found: FoundProgram | undefined): string {
   if (!found) return `${kindName(kind)} nodes`;
-  return `${kindName(kind)} nodes, ${found.program} ${found.version}${found.isUntried ? " (an untried version)" : ""}`;
+  const untried = found.isUntried ? " (an untried version)" : "";
+  return `${kindText(kind, found)}, ${found.program} ${found.version}${untried}`;
+}
+
+/** Names the kind of a run's nodes, such as `logos nodes with dev proofs`. */
+export function kindText(kind: string, found: FoundProgram | undefined): string {
+  return `${kindName(kind)} nodes${found?.proofs ? " with dev proofs" : ""}`;
 }

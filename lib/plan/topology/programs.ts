@@ -70,15 +70,20 @@ export function releaseFolder(version: string): string {
   return `.logos-blockchain-node-${version}`;
 }
 
+/** Returns the task that installs a release. */
+export function installOf(version: string): PlannedTask {
+  return { task: "setup-node", options: { version, dir: `~/${releaseFolder(version)}` }, custom: false };
+}
+
 /** Returns the scenario's tasks, followed by those that install the programs' releases. */
 export function withInstalls(own: readonly PlannedTask[], programs: readonly PlannedProgram[], { sources }: Inputs) {
   const tasks = [...own];
   for (const { name, source } of programs) {
     if (source?.type !== "release") continue;
-    const options = { version: source.name, dir: `~/${releaseFolder(source.name)}` };
-    if (tasks.some((task) => task.options["dir"] === options.dir)) continue;
+    const install = installOf(source.name);
+    if (tasks.some((task) => task.options["dir"] === install.options["dir"])) continue;
     sources.override(`setup.${tasks.length}`, sources.at(`programs.${name}`) ?? `the program ${name}`);
-    tasks.push({ task: "setup-node", options, custom: false });
+    tasks.push(install);
   }
   return tasks;
 }

@@ -18,6 +18,7 @@ const FIXED: readonly (readonly [pattern: string, instead: string])[] = [
   ["timeScale", "The profile determines it: use --profile."],
   ["deployer", "Use --backend."],
   ["clock", "Use --clock."],
+  ["proofs", "Use --proofs."],
   ["nodeKind", "Use --node-kind."],
   ["nodeEnv", "Use --node-env."],
   ["topology.nodes.*.name", "The role and position of a node determine its name."],

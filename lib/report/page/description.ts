@@ -2,7 +2,8 @@ import type { History } from "../../expectations/diagnosis/history.ts";
 import { counted, names, seconds } from "../../model/evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
 import { hasSteps, isSteps } from "../../model/steps.ts";
-import { isWorkloadThat, kindName } from "../../model/traits.ts";
+import { isWorkloadThat } from "../../model/traits.ts";
+import { kindText } from "../../plan/topology/check-program.ts";
 import type { RunRecord } from "../../runner/start.ts";
 import { loadStages } from "../../workloads/traffic/transactions/load.ts";
 import { transactionsIn } from "../../workloads/traffic/transactions/options.ts";
@@ -36,10 +37,11 @@ function softwareOf({ plan, report, program }: RunRecord & Pick<RunHeader, "prog
   const named = new Set(
     nodes.flatMap(({ programs = [] }) => programs.map(({ name, version }) => `${name} ${version}`)),
   );
-  if (named.size > 0) return { text: `${kindName(plan.nodeKind)} nodes`, detail: [...named].join(", ") };
   const found = (report && "nodeProgram" in report ? report.nodeProgram : undefined) ?? program;
+  const text = kindText(plan.nodeKind, found);
+  if (named.size > 0) return { text, detail: [...named].join(", ") };
   const detail = found ? `${found.program.split("/").at(-1)} ${found.version}` : "version not recorded";
-  return { text: `${kindName(plan.nodeKind)} nodes`, detail };
+  return { text, detail };
 }
 
 function loadOf(plan: Plan, { transactions, blobs }: History): Words {

@@ -131,7 +131,14 @@ export const RunReportSchema = v.object({
   seed: text,
   deployer: text,
   nodeKind: text,
-  nodeProgram: v.optional(v.object({ program: text, version: text, isUntried: v.optional(v.boolean()) })),
+  nodeProgram: v.optional(
+    v.object({
+      program: text,
+      version: text,
+      isUntried: v.optional(v.boolean()),
+      proofs: v.optional(v.literal("dev")),
+    }),
+  ),
   fitted: v.optional(v.array(FittedSchema)),
   profile: text,
   planDigest: text,

@@ -32,7 +32,7 @@ function plainStore(run: Run, network: Network): SnapshotStore {
   const { binding, genesisId } = network.access;
   const states = must(network.cluster.states, "the nodes' states");
   const genesis = genesisId ?? genesisOf(nodeKind, plan).id;
-  const version = must(run.program(), "the nodes' program").version;
+  const { version, proofs } = must(run.program(), "the nodes' program");
 
   const storedBy = (node: string) => {
     const storesWithinMs = nodeKind.chain?.protocol?.storesWithinMs;
@@ -70,7 +70,15 @@ function plainStore(run: Run, network: Network): SnapshotStore {
       };
       const saved = await writeSnapshot(
         to === undefined ? join(folder.path, "snapshots", name) : resolve(to),
-        { v: SNAPSHOT_FORMAT, name, nodeKind: nodeKind.name, version, network: networkOfPlan(plan), chain },
+        {
+          v: SNAPSHOT_FORMAT,
+          name,
+          nodeKind: nodeKind.name,
+          version,
+          ...(proofs && { proofs }),
+          network: networkOfPlan(plan),
+          chain,
+        },
         nodes.map(sourceOf),
       );
       // Record a relative path, because the run folder's path would make identical simulations differ.

@@ -22,6 +22,7 @@ const OWN: readonly string[] = [
   "consensus",
   "chain",
   "nodeEnv",
+  "proofs",
   "wallets",
   "snapshot",
   "nodeControl",

@@ -89,6 +89,16 @@ export class SettingCalls extends ExpectationCalls {
     return this;
   }
 
+  /**
+   * Keeps the real proofs of real nodes, even in a search. A scenario needs them if an app makes its own proofs. Only
+   * `--proofs dev` overrides this.
+   */
+  realProofs(): this {
+    this.draft.part("proofs", callSite(this.realProofs)).wrote();
+    this.draft.document.proofs = "real";
+    return this;
+  }
+
   /** Sets the base URL of a Prometheus-compatible query API, for `expectPromql` and `ctx.telemetry.prometheus`. */
   withMetricsQueryUrl(url: string): this {
     return this.#observe("metricsQueryUrl", "withMetricsQueryUrl", url, callSite(this.withMetricsQueryUrl));

@@ -21,7 +21,7 @@ export async function changedCode(
   counting: readonly Lcov[],
   place: ToolPlace,
 ): Promise<ChangedCode | undefined> {
-  const lcov = counting.find(({ build }) => build === identities.new?.sha256);
+  const lcov = counting.find(({ build }) => build === countingBuild(identities));
   return lcov && (await changedLines(lcov, oldSources({ builds, identities }), place));
 }
 
@@ -29,11 +29,16 @@ export async function changedCode(
 export async function beginWithChanges(compared: Comparison, search: Exploration, place: ToolPlace): Promise<void> {
   const { session } = search.options;
   const { lines } = session.workers;
-  const build = compared.identities.new?.sha256;
+  const build = countingBuild(compared.identities);
   if (!lines || build === undefined || search.guide.corpus.trials.length === 0) return;
   session.status = () => "looking for the kept trials that reach the changed lines";
   const trials = search.guide.beginWith(await lines.counts.changedFunctions(build, oldSources(compared), place));
   if (trials > 0) session.note(`the search begins with ${counted(trials, "kept trial")} for the changed lines`);
+}
+
+/** Returns the checksum of the new build's file that runs, under which its line counts are stored. */
+function countingBuild({ new: build }: Comparison["identities"]): string | undefined {
+  return build?.copySha256 ?? build?.sha256;
 }
 
 function oldSources({ builds, identities }: Pick<Comparison, "builds" | "identities">): OldSources {

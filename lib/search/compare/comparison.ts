@@ -199,8 +199,9 @@ export class Comparison {
 
   #compareSaved({ path, trial, bugs, seconds = 0 }: SavedRun): void {
     const clock = trial.run && !trial.run.clock && ({ isInRealTime: true } as const);
+    const proofs = trial.run?.document.proofs && ({ hasRealProofs: true } as const);
     const scenario = {
-      ...this.#scenarios.of({ type: "file", file: this.#options.session.shown(path), round: 1, ...clock }),
+      ...this.#scenarios.of({ type: "file", file: this.#options.session.shown(path), round: 1, ...clock, ...proofs }),
       renamed: (ran: Trial) => savedRun(path, ran, this.#options).trial,
     };
     this.#observe({ scenario, first: trial, seconds }, "new");

@@ -385,7 +385,8 @@ export class Exploration {
     const { verdict, why, run } = trial;
     const themes = run?.coverage.themes ?? [];
     const detail = isDecided(trial) ? this.findings.mainFailures(trial).map(bugOf).join("; ") : why;
-    return `${themes.length > 0 ? ` (${themes.join(", ")})` : ""}: ${verdict}${detail && `, ${detail}`}`;
+    const proofs = this.options.session.workers.proofs === "dev" && run && !run.proofs ? " with real proofs" : "";
+    return `${themes.length > 0 ? ` (${themes.join(", ")})` : ""}${proofs}: ${verdict}${detail && `, ${detail}`}`;
   }
 }
 

@@ -23,6 +23,8 @@ import { FirstRound } from "./first-round.ts";
 
 export interface GuideOptions extends Means {
   readonly space: Space;
+  /** Set if a search with dev proofs gives real ones to some trials, which it draws from this space. */
+  readonly withRealProofs?: Space | undefined;
   readonly seed: string;
   readonly shard: Shard;
   /** The themes that the nodes support. Set only for a search without a scenario file. */
@@ -40,6 +42,8 @@ const FIRST_DRAWS = 32;
 const MAX_UNKNOWN = 512;
 /** At most this many corpus trials run first. A large change matches most of them, and the themes need time too. */
 const MAX_FIRST = 6;
+/** One in this many trials after the first round has real proofs. It takes about ten times as long as it would without. */
+const REAL_PROOFS_EVERY = 20;
 
 export class Guide {
   readonly mixes: Mixes | undefined;
@@ -52,6 +56,7 @@ export class Guide {
   readonly #options: GuideOptions;
   readonly #table: Table;
   readonly #smallest: Space | undefined;
+  readonly #withRealProofs: Space | undefined;
   readonly #triggers = new Triggers();
   /** The simulated trials that have ended, but whose results must not guide the search yet. */
   readonly #ended = new Map<number, Trial>();
@@ -61,6 +66,7 @@ export class Guide {
   #known = 0;
   #chosen = 0;
   #mixed = 0;
+  #afterFirstRound = 0;
   #isClosed = false;
 
   constructor(options: GuideOptions, table: Table, isCompared = false) {
@@ -72,8 +78,11 @@ export class Guide {
     const earlier = (shard.count === 1 && !isCompared && memory?.earlier) || NOTHING_COVERED;
     this.mixes = carried && new Mixes(carried.themes, seed, earlier);
     this.firstRound = new FirstRound(this.mixes?.firstRound ?? [], shard);
+    const calmOf = ({ base, lengthens }: Space) => setting.planner.resolve(withFaults(base, []), { lengthens });
+    const real = options.withRealProofs;
+    this.#withRealProofs = real && carried ? smallestSpace(real, calmOf(real)) : real;
     if (carried) {
-      const calm = setting.planner.resolve(withFaults(space.base, []), { lengthens: space.lengthens });
+      const calm = calmOf(space);
       const features = setting.planner.kindOf(calm).chain?.operations?.(calm.plan).features;
       this.operations = features ? carriedBy(KINDS, features) : [];
       this.#smallest = smallestSpace(space, calm);
@@ -89,7 +98,8 @@ export class Guide {
       const document = this.#table.documentOf(scenario);
       // Such a trial lasts for hours in real time.
       const isTooLong = !isOnFastClock && document?.chain?.publicNetwork && !base.chain?.publicNetwork;
-      return document && signals && !isTooLong ? { document, themes, signals } : [];
+      const isTooSlow = document?.proofs && !base.proofs;
+      return document && signals && !isTooLong && !isTooSlow ? { document, themes, signals } : [];
     });
   }
 
@@ -161,6 +171,10 @@ export class Guide {
     const small = this.firstRound.begin(number);
     const space = (small && this.#smallest) ?? this.#options.space;
     const draw = { type: "draw", space, seeds: { family: `${seed}-${first}`, trial: `${seed}-${number}` } } as const;
+    if (!small && this.#withRealProofs && this.#afterFirstRound++ % REAL_PROOFS_EVERY === 0) {
+      const mix = this.mixes && randomStream(draw.seeds.trial, "explore", "proofs").pick(this.mixes.firstRound);
+      return { ...draw, space: this.#withRealProofs, mix };
+    }
     if (!this.#isGuiding) return { ...draw, mix: small ?? this.mixes?.of(number - this.mixes.firstRound.length) };
     const again = !small && this.#first.shift();
     const document = again && session.reveal(again.document);

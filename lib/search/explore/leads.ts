@@ -7,7 +7,7 @@ import type { WrittenDocument } from "../../plan/written.ts";
 import type { LeadEntry } from "../runs/entries.ts";
 import type { Queue } from "../runs/queue.ts";
 import { idOf } from "../runs/table.ts";
-import { FailureFile, runCommand } from "../store/failure-file.ts";
+import { FailureFile, proofsOf, runCommand } from "../store/failure-file.ts";
 import { bugOf } from "../triage/failure.ts";
 import { belongsTo, type Conclusion } from "../triage/follow-ups.ts";
 import { isFrequentError, isHarm, LEAD_STATES, type Lead, type LeadResult, showHarm } from "../triage/lead.ts";
@@ -78,7 +78,7 @@ export class Leads {
       const counts = this.#counts.get(id);
       if (state !== "open" && !counts) return [];
       const file = session.shown(join(saved, LEADS_FOLDER, kept.file));
-      const command = runCommand(file, setting, session);
+      const command = runCommand(file, setting, session, { proofs: proofsOf(undefined, session) });
       const trials = counts?.trials ?? 0;
       return [{ id, title, kind, text, state, why, trials, file, command, folder: this.#folderOf(kept) }];
     });

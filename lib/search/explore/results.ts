@@ -12,7 +12,7 @@ import { neverReached, pairsOf } from "../generate/coverage.ts";
 import { FINISHING } from "../runs/queue.ts";
 import { sizeOf, sizeText } from "../store/failure-file.ts";
 import { bugOf, identityOf } from "../triage/failure.ts";
-import { IN_REAL_TIME } from "../triage/finding-page.ts";
+import { IN_REAL_TIME, WITH_REAL_PROOFS } from "../triage/finding-page.ts";
 import { HARMS, isPrivate, WORST_FIRST } from "../triage/harm.ts";
 import { type LeadResult, openLeadsText } from "../triage/lead.ts";
 import { stepsInWords } from "../triage/steps-in-words.ts";
@@ -53,7 +53,7 @@ const ENDS = {
   lost: "; not shrunk, because the failure didn't repeat",
 } as const;
 
-export function shrunkRows({ from, to, end, rate, rateBefore, rateOverSeeds, undecided, inRealTime }: Shrunk): Row[] {
+export function shrunkRows({ from, to, end, rate, rateBefore, rateOverSeeds, undecided, ...repeat }: Shrunk): Row[] {
   const text = ({ failed, runs }: Rate) => `in ${failed} of ${counted(runs, "run")}`;
   const before = rateBefore.runs > 1 && end !== "lost" ? `; before shrinking ${text(rateBefore)}` : "";
   return [
@@ -61,7 +61,8 @@ export function shrunkRows({ from, to, end, rate, rateBefore, rateOverSeeds, und
     [end === "lost" ? "size" : "to", sizeText(to) + ENDS[end]],
     ["fails", (rate.runs === 0 ? "not measured" : `${text(rate)} with its seed`) + before],
     ["other seeds", rate.failed === 0 ? null : seedsText(rateOverSeeds)],
-    ["clock", inRealTime && `fast; ${IN_REAL_TIME[inRealTime]}`],
+    ["clock", repeat.inRealTime && `fast; ${IN_REAL_TIME[repeat.inRealTime]}`],
+    ["proofs", repeat.withRealProofs && `dev; ${WITH_REAL_PROOFS[repeat.withRealProofs]}`],
     ["undecided", rate.failed === 0 ? undecided : null],
   ];
 }
@@ -122,6 +123,7 @@ export function exploreResult(search: Exploration) {
     seed,
     shard,
     ...(session.workers.clock === "fast" && { clock: "fast" }),
+    ...(session.workers.proofs !== "real" && { proofs: "dev" }),
     seconds: session.seconds,
     trials: search.trials,
     verdicts: Object.fromEntries(search.verdicts),

@@ -31,6 +31,8 @@ import type { Means } from "./context.ts";
 export type SavedState = "failed as expected" | "passed unexpectedly" | "skipped" | "undecided";
 
 const PROBE_MS = 1_000;
+const TIMES = { had: "on the fast clock", gets: "in real time" };
+const PROOFS = { had: "with dev proofs", gets: "with real proofs" };
 
 /** The run of a saved scenario. */
 export interface SavedRun {
@@ -83,13 +85,23 @@ async function runSaved(path: string, options: FindingsOptions, queue: Queue, he
   if (!words || trial.failures.some((one) => bugs.includes(bugOf(one)))) return run;
   if (isDecided(trial) && hasOtherNodes(words, setting.flags))
     return { ...run, state: "undecided", doubt: "didn't show its bug, but that was found in another node program" };
-  if (foundOn === "fast" || !trial.run?.clock || session.interrupted.aborted) return run;
-  session.log(`${job.file} didn't show its bug on the fast clock, so it runs again in real time`);
-  const again = await make({ ...job, isInRealTime: true });
+  // The file runs once more as it was found, because the fast clock or dev proofs may hide its bug.
+  const needsTime = foundOn !== "fast" && trial.run?.clock !== undefined;
+  const needsProofs =
+    valueOf("--proofs", words) !== "dev" && session.workers.proofs === "dev" && trial.run?.proofs === "dev";
+  if (!(needsTime || needsProofs) || session.interrupted.aborted) return run;
+  const ways = [...(needsTime ? [TIMES] : []), ...(needsProofs ? [PROOFS] : [])];
+  const [had, gets] = [ways.map((way) => way.had).join(" and "), ways.map((way) => way.gets).join(" and ")];
+  session.log(`${job.file} didn't show its bug ${had}, so it runs again ${gets}`);
+  const again = await make({
+    ...job,
+    ...(needsTime && { isInRealTime: true }),
+    ...(needsProofs && { hasRealProofs: true }),
+  });
   const shownAgain = again.trial.failures.map(bugOf);
   if (mainFailures(trial.failures).every((one) => shownAgain.includes(bugOf(one)))) return again;
   // Another failure of the first run still counts.
-  return shownAgain.some((bug) => bugs.includes(bug)) ? { ...run, doubt: "showed its bug only in real time" } : run;
+  return shownAgain.some((bug) => bugs.includes(bug)) ? { ...run, doubt: `showed its bug only ${gets}` } : run;
 }
 
 function valueOf(flag: string, words: readonly string[]): string | undefined {

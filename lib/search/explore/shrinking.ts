@@ -33,6 +33,8 @@ export interface Shrunk {
   readonly undecided: string | null;
   /** The outcome of a repeat in real time. Set if the other runs used the fast clock. */
   readonly inRealTime?: RealTimeOutcome;
+  /** The outcome of that repeat, which had the unchanged executable. Set if the other runs had dev proofs. */
+  readonly withRealProofs?: RealTimeOutcome;
 }
 
 export interface ShrinkMeans extends Means {
@@ -65,7 +67,7 @@ const UNMEASURED: Rate = { failed: 0, runs: 0 };
 
 /**
  * Shrinks a failing scenario. The file always holds the smallest form so far, so nothing is lost if the command dies.
- * On the fast clock, `withRealTime` has the result together with that of one run in real time.
+ * On the fast clock or with dev proofs, `withRealTime` has the result together with that of one run without either.
  */
 export async function shrinkInto(
   file: FailureFile,
@@ -76,7 +78,7 @@ export async function shrinkInto(
   const shrinking = new Shrinking(file, document, means, onWritten);
   const { end, rateBefore } = await shrinking.shrink();
   if (end === "budget" || end === "small") await shrinking.giveUpLuckyForm();
-  const repeat = () => file.clock === "fast" && shrinking.repeatInRealTime();
+  const repeat = () => (file.clock === "fast" || file.mayGetRealProofs) && shrinking.repeatInRealTime();
   const [smallest, ofSmallest] = [file.written?.document, repeat()];
   const hasRepeated = rateBefore.failed > 0 || (end !== "lost" && end !== "undecided");
   // The rate of an edited file says nothing about the scenario on the page.
@@ -86,10 +88,11 @@ export async function shrinkInto(
   const inRealTime = file.written?.document === smallest ? ofSmallest : repeat();
   const sizes = { from: sizeOf(document), to: sizeOf(shrinking.best) };
   const shrunk = { end, ...sizes, rateBefore, ...result, undecided: shrinking.undecided };
-  const withOutcome = (outcome: RealTimeOutcome): Shrunk => ({
-    ...shrunk,
-    inRealTime: outcome === "not shown" && result.rate.failed < result.rate.runs ? "missed" : outcome,
-  });
+  const withOutcome = (seen: RealTimeOutcome): Shrunk => {
+    const outcome = seen === "not shown" && result.rate.failed < result.rate.runs ? "missed" : seen;
+    const ofClock = file.clock === "fast" && { inRealTime: outcome };
+    return { ...shrunk, ...ofClock, ...(file.mayGetRealProofs && { withRealProofs: outcome }) };
+  };
   return { shrunk, withRealTime: inRealTime ? inRealTime.then(withOutcome) : undefined };
 }
 
@@ -277,14 +280,15 @@ class Shrinking {
     return tally;
   }
 
-  /** Repeats a finding of the fast clock in real time, to show that the clock didn't cause it. */
+  /** Repeats a finding in real time and with real proofs, to show that neither the clock nor dev proofs caused it. */
   async repeatInRealTime(): Promise<RealTimeOutcome> {
     const { session, setting, queue, rank } = this.#means;
     const { written, failure } = this.#file;
     const { rate: signal, atSeconds } = this.#deadlines;
     const leftMs = 1_000 * (atSeconds - session.seconds);
     if (!written || setting.planner.resolve(written.document).plan.durationMs > leftMs) return "no time";
-    const scenario = scenarioOf({ type: "document", document: written.document, isInRealTime: true });
+    const proofs = this.#file.mayGetRealProofs && ({ hasRealProofs: true } as const);
+    const scenario = scenarioOf({ type: "document", document: written.document, isInRealTime: true, ...proofs });
     const symptom = symptomOf(failure);
     const [trial] = await resultsOf(queue, { purpose: "real time", scenario, symptom, until: times(1), signal, rank });
     if (!trial) return "no time";

@@ -42,6 +42,7 @@ export function documentOf(plan: Plan, original: WrittenDocument | undefined, re
     ...(plan.nodeEnv && { nodeEnv: plan.nodeEnv }),
     ...(plan.snapshot && { snapshot: plan.snapshot.path }),
     ...(plan.failOnKnownFaults && { failOnKnownFaults: true }),
+    ...(plan.proofs === "real" && { proofs: plan.proofs }),
     wallets: plan.wallets,
     nodeControl: original?.nodeControl || plan.workloads.some(isChaos),
     workloads: customLast(plan.workloads),

@@ -29,6 +29,7 @@ export function scenarioSource(document: WrittenDocument, heading: readonly stri
     closureCall("topologyWith", "t", topologyCalls(document)),
     ...(chain ? [call("chainWith", withDurations(chainOptions(chain)))] : []),
     ...(document.nodeEnv ? [call("nodeEnv", document.nodeEnv)] : []),
+    ...(document.proofs ? [call("realProofs")] : []),
     ...(snapshot === undefined ? [] : [call("fromSnapshot", snapshot)]),
     ...walletCalls(document),
     ...(nodeControl ? [call("enableNodeControl")] : []),

@@ -104,7 +104,7 @@ function sentenceOf({ why, comparison }: JoinedSearch, [worst]: readonly Finding
 }
 
 function descriptionOf(search: JoinedSearch): Dashboard["description"] {
-  const { history, comparison, verdicts, shards, seconds, seeds, name, clock } = search;
+  const { history, comparison, verdicts, shards, seconds, seeds, name, clock, proofs } = search;
   const themes = Object.keys(search.themes).length;
   const outcomes = Object.entries(verdicts).map(([verdict, trials]) => `${trials} ${verdict}`);
   const nodes = history?.nodes ?? "";
@@ -124,7 +124,7 @@ function descriptionOf(search: JoinedSearch): Dashboard["description"] {
       detail: `seed ${seeds.join(", ")}${shards && `, ${shards}`}`,
     },
     { name: "Trials", text: String(search.trials), detail: outcomes.join(", ") },
-    { name: "Time", text: longDuration(1_000 * seconds) + (clock ? ", fast clock" : ""), detail: began ?? "" },
+    { name: "Time", text: longDuration(1_000 * seconds) + (clock ? ", fast clock" : "") + (proofs ? ", dev proofs" : ""), detail: began ?? "" },
   ].filter((fact) => fact !== undefined);
 }
 

@@ -138,7 +138,12 @@ export class Table {
     const { verdict, run, failures } = trial;
     // Another version of nomos-run may name the same bug differently.
     const patches = job.programs?.map(({ embeddedPatch = {} }) => embeddedPatch) ?? [];
-    const program = idOf([BUILD, run?.programs?.map(({ digest }) => digest) ?? [], patches]);
+    const program = idOf([
+      BUILD,
+      run?.programs?.map(({ digest }) => digest) ?? [],
+      patches,
+      ...(run?.proofs ? [run.proofs] : []),
+    ]);
     const reached = getOrMake(this.#reached, program, () => new Set<string>());
     const isKept = purpose === "trial" && verdict === "passed";
     const signals = isKept ? (trial.signals ?? []).filter((signal) => !reached.has(signal)) : [];

@@ -7,7 +7,7 @@ import { attempt } from "../../host/files/attempt.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { isOwnFile, isTaken } from "../../host/files/own-files.ts";
 import { counted, duration } from "../../model/evidence/text.ts";
-import type { ClockName } from "../../model/plan.ts";
+import type { ClockName, Proofs } from "../../model/plan.ts";
 import { hasSteps } from "../../model/steps.ts";
 import { knownExpectations } from "../../plan/components.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
@@ -51,6 +51,7 @@ export interface PageFacts extends Pick<FindingFacts, "build" | "elsewhere" | "j
         readonly rate: Rate;
         readonly rateOverSeeds: Rate;
         readonly inRealTime?: RealTimeOutcome;
+        readonly withRealProofs?: RealTimeOutcome;
       }
     | undefined;
 }
@@ -87,9 +88,15 @@ export function runCommand(
   file: string,
   { flags }: SearchSetting,
   session: SearchSession,
-  clock = session.workers.clock,
+  { clock = session.workers.clock, proofs }: { readonly clock?: ClockName; readonly proofs: Proofs | undefined },
 ): string {
-  return session.commandLine(["run", file, ...flags, ...(clock === "fast" ? ["--clock", clock] : [])]);
+  const ofClock = clock === "fast" ? ["--clock", clock] : [];
+  return session.commandLine(["run", file, ...flags, ...(proofs ? ["--proofs", proofs] : []), ...ofClock]);
+}
+
+/** Returns `dev` if a search runs this scenario with dev proofs. */
+export function proofsOf(document: WrittenDocument | undefined, { workers }: SearchSession): "dev" | undefined {
+  return workers.proofs === "real" || document?.proofs ? undefined : "dev";
 }
 
 /** The list of findings, which lies beside their pages. */
@@ -180,7 +187,18 @@ export class FailureFile {
   }
 
   get command(): string {
-    return runCommand(this.shown, this.#setting, this.#session, this.clock);
+    return this.#commandFor(this.#written?.document);
+  }
+
+  #commandFor(document: WrittenDocument | undefined): string {
+    const proofs = proofsOf(document, this.#session);
+    return runCommand(this.shown, this.#setting, this.#session, { clock: this.clock, proofs });
+  }
+
+  /** True if the written scenario runs with dev proofs, and can also run with real ones. A snapshot rules that out. */
+  get mayGetRealProofs(): boolean {
+    const { proofs, snapshot } = this.#written?.document ?? {};
+    return this.#session.workers.proofs === "dev" && !proofs && !snapshot;
   }
 
   #text(): string | undefined {
@@ -206,7 +224,7 @@ export class FailureFile {
       throw writeError(folder, thrown, "file");
     }
     const [{ hide }, { original }] = [this.#session, this.#setting];
-    const heading = [headingsOf(this.failure)[0], this.command];
+    const heading = [headingsOf(this.failure)[0], this.#commandFor(document)];
     const lender = original && lenderOf(original, realpathSync(folder));
     const source = scenarioSource(hide(document), hide(heading), hide(lender));
     writeFileAtomicallySync(this.path, source);
@@ -253,6 +271,9 @@ export class FailureFile {
     const { document, source } = must(this.#written, "the written scenario");
     const { needs, ...described } = this.describe(document, given);
     const resolved = resolvedIfValid(document, this.#setting.planner);
+    const proofs = proofsOf(document, this.#session);
+    const asReleased = { clock: "real", proofs: this.mayGetRealProofs ? "real" : proofs } as const;
+    const repeat = runCommand(this.shown, this.#setting, this.#session, asReleased);
     const facts = {
       ...described,
       failure,
@@ -269,11 +290,11 @@ export class FailureFile {
       source,
       file: this.shown,
       command: this.command,
-      ...(this.clock === "fast" && {
-        inRealTime: {
-          outcome: shrunk?.inRealTime,
-          command: runCommand(this.shown, this.#setting, this.#session, "real"),
-        },
+      ...(this.clock === "fast" && { inRealTime: { outcome: shrunk?.inRealTime, command: repeat } }),
+      ...(proofs && {
+        withRealProofs: this.mayGetRealProofs
+          ? { outcome: shrunk?.withRealProofs, command: repeat }
+          : ("impossible" as const),
       }),
       folder,
       otherRuns: otherRuns.filter((other) => other !== folder),

@@ -97,6 +97,7 @@ const schema = v.object({
   /** The scenario file, relative to the working folder; empty for a search without one. Older versions stored none. */
   target: v.optional(v.string()),
   clock: v.optional(v.string()),
+  proofs: v.optional(v.string()),
   trials: v.number(),
   falseAlarm: v.number(),
   seed: v.optional(v.string(), "unknown"),
@@ -233,7 +234,8 @@ export function weighedRuns(path: string): readonly string[] {
 
 function titleOf(name: string, shards: readonly ShardResult[]): string {
   const fast = shards.filter(({ clock }) => clock).length;
-  return `Explored ${printable(name)} in ${counted(shards.length, "shard")}${fast > 0 ? `, ${fast} on the fast clock` : ""}`;
+  const dev = shards.filter(({ proofs }) => proofs).length;
+  return `Explored ${printable(name)} in ${counted(shards.length, "shard")}${fast > 0 ? `, ${fast} on the fast clock` : ""}${dev > 0 ? `, ${dev} with dev proofs` : ""}`;
 }
 
 function joinedComparison(
@@ -274,6 +276,7 @@ function totalsOf(shards: readonly ShardResult[]) {
     seeds: [...new Set(shards.map(({ seed }) => seed))],
     seconds: largest(shards.map(({ seconds }) => seconds)),
     clock: shards.find(({ clock }) => clock)?.clock,
+    proofs: shards.find(({ proofs }) => proofs)?.proofs,
     failures: shards.flatMap(({ failures }) => failures),
     firstError: shards.find(({ firstError }) => firstError)?.firstError,
     // Charts of only some shards would look like those of the whole search.

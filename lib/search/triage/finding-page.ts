@@ -18,6 +18,20 @@ export const IN_REAL_TIME = {
 } as const;
 export type RealTimeOutcome = keyof typeof IN_REAL_TIME;
 
+/** The outcome of the same repeat, if it also had the unchanged executable in place of the test copy. */
+export const WITH_REAL_PROOFS: Readonly<Record<RealTimeOutcome, string>> = {
+  shown: "it also fails with the unchanged executable",
+  "not shown": "one run of the unchanged executable didn't show it, so dev proofs may be its cause",
+  missed: "one run of the unchanged executable didn't show it, but neither does every run with dev proofs",
+  undecided: "one run of the unchanged executable couldn't be judged",
+  "no time": "the budget had no time for a run of the unchanged executable",
+};
+
+interface Repeat {
+  readonly outcome: RealTimeOutcome | undefined;
+  readonly command: string;
+}
+
 export interface FindingFacts {
   readonly title: string;
   readonly harm: Harm;
@@ -41,7 +55,9 @@ export interface FindingFacts {
     readonly needs: readonly Need[];
   } | null;
   /** Set if the search had the fast clock. The outcome comes after the shrinking. */
-  readonly inRealTime?: { readonly outcome: RealTimeOutcome | undefined; readonly command: string };
+  readonly inRealTime?: Repeat;
+  /** Set if the scenario ran with dev proofs. */
+  readonly withRealProofs?: Repeat | "impossible";
   /** The nodes' kind, program and version. */
   readonly build: string;
   readonly source: string;
@@ -69,6 +85,7 @@ export function findingPage(facts: FindingFacts): string {
     [
       `- Rate: ${rateText(shrunk)}`,
       ...clockLines(facts),
+      ...proofLines(facts),
       ...needLines(shrunk),
       `- Check that failed: ${code(identityOf(failure))}`,
       `- Build: ${code(build)}`,
@@ -112,11 +129,22 @@ function rateText(shrunk: FindingFacts["shrunk"]): string {
   return `fails in ${text(own)} with its seed${overSeeds.runs === 0 ? "" : `, and in ${text(overSeeds)} with other seeds`}`;
 }
 
-function clockLines({ inRealTime }: FindingFacts): string[] {
+function clockLines({ inRealTime, withRealProofs }: FindingFacts): string[] {
   if (!inRealTime) return [];
   const { outcome, command } = inRealTime;
   const text = outcome ? IN_REAL_TIME[outcome] : "it hasn't run in real time yet";
-  return [`- Clock: fast; ${text}${outcome === "shown" ? "" : `. To try that: ${code(command)}`}`];
+  // The next line has the same command.
+  const advice = outcome === "shown" || typeof withRealProofs === "object" ? "" : `. To try that: ${code(command)}`;
+  return [`- Clock: fast; ${text}${advice}`];
+}
+
+function proofLines({ withRealProofs }: FindingFacts): string[] {
+  if (!withRealProofs) return [];
+  if (withRealProofs === "impossible")
+    return ["- Proofs: dev; it hasn't run with real proofs, because it starts from a test copy or from its snapshot"];
+  const { outcome, command } = withRealProofs;
+  const text = outcome ? WITH_REAL_PROOFS[outcome] : "it hasn't run with the unchanged executable yet";
+  return [`- Proofs: dev; ${text}${outcome === "shown" ? "" : `. To try that: ${code(command)}`}`];
 }
 
 function needLines(shrunk: FindingFacts["shrunk"]): string[] {

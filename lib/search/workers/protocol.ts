@@ -11,6 +11,9 @@ import type { Trial } from "../trial.ts";
 
 export type SearchClock = ClockName | "fast if possible";
 
+/** With `dev`, single runs can still have real proofs. A given test copy or a snapshot rules that out. */
+export type SearchProofs = "real" | "dev" | "only dev";
+
 /** The values that all runs of a search share. */
 export interface Setting {
   /** The flags of `run` that choose the backend and the nodes. */
@@ -19,6 +22,8 @@ export interface Setting {
   readonly original: string | null;
   /** `real` by default. */
   readonly clock?: SearchClock;
+  /** If absent, the flags and variables decide, as in `run`. */
+  readonly proofs?: SearchProofs;
   /** True if a network that doesn't form fails its run. Otherwise that is an error, as the scenario may be wrong. */
   readonly judgesStart?: boolean;
   /** True if each run also collects the data for a comparison of builds. */
@@ -28,6 +33,8 @@ export interface Setting {
 export type Job = Work & {
   /** Set for a run that keeps real time, whatever the clock of the search. */
   readonly isInRealTime?: true;
+  /** Set for a run of the unchanged executables, in a search with dev proofs. */
+  readonly hasRealProofs?: true;
   /** Replaces the builds that the flags and the scenario name. */
   readonly programs?: readonly WrittenProgram[];
   /** Set to divide the scenario's nodes between two builds. */

@@ -109,7 +109,7 @@ export function testedBuild({ nodeKind, nodeProgram, build }: RunReport, events:
     return `${kindName(nodeKind)} nodes, run by nomos-run ${build}`;
   // Prefer the version from the running node, because only that includes the commit of a build from source.
   const { version } = events.find((event) => event.type === "build.found") ?? nodeProgram;
-  return `${nodeKind} node ${version}, ${nodeProgram.program}`;
+  return `${nodeKind} node ${version}${nodeProgram.proofs ? " with dev proofs" : ""}, ${nodeProgram.program}`;
 }
 
 /** Identifies the programs of a run, so that a search notices if a compiler replaces one. */
@@ -119,10 +119,12 @@ export async function testedPrograms(
   events: readonly RunEvent[],
 ): Promise<TestedProgram[]> {
   const started = events.flatMap((event) => (event.type === "node.started" && event.program) || []);
-  const named = [...new Map(started.map((build) => [build.name, build])).values()].map(({ name, ...build }) => {
-    const source = programs?.find((one) => one.name === name)?.source?.name;
-    return { name: source ? `the ${name} build, ${source},` : `the ${name} build`, digest: canonicalJson(build) };
-  });
+  const named = [...new Map(started.map((build) => [build.name, build])).values()].map(
+    ({ name, copySha256: _, ...build }) => {
+      const source = programs?.find((one) => one.name === name)?.source?.name;
+      return { name: source ? `the ${name} build, ${source},` : `the ${name} build`, digest: canonicalJson(build) };
+    },
+  );
   if (named.length > 0 || !nodeProgram || nodeKindHas(nodeKind, "isEmbedded")) return named;
   const { program, version } = nodeProgram;
   // The run has started the program, so a file that is gone has been replaced. An image has only its version.

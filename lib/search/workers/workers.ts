@@ -23,6 +23,7 @@ import {
   REPLY_MARK,
   type Reply,
   type Request,
+  type SearchProofs,
   type Setting,
 } from "./protocol.ts";
 
@@ -83,6 +84,10 @@ export class Workers implements AsyncDisposable {
 
   get clock(): ClockName {
     return (this.#setting.clock ?? "real") === "real" ? "real" : "fast";
+  }
+
+  get proofs(): SearchProofs {
+    return this.#setting.proofs ?? "real";
   }
 
   /** A folder that is removed when the search ends. */

@@ -112,7 +112,7 @@ const [forger, witness] = [newWallet(), newWallet()];
 const proofsSchema = v.looseObject({ ops_proofs: v.array(v.unknown()) });
 
 /** Detects a build with a mock verifier, which would accept all of a search's invalid transactions. */
-const changedProof = assume("a changed proof is refused", "wrong transactions", [transfer], async (bench) => {
+export const changedProof = assume("a changed proof is refused", "wrong transactions", [transfer], async (bench) => {
   const [forged, other] = [await signed(bench, forger()), await signed(bench, forger(), messageTo("66"))];
   const ops_proofs = v.parse(proofsSchema, other.sealed.body).ops_proofs.slice(-1);
   const body = { ...v.parse(proofsSchema, forged.sealed.body), ops_proofs };

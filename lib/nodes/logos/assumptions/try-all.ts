@@ -11,7 +11,7 @@ import { OF_OPERATIONS } from "./operations.ts";
 import { testPeer } from "./peer.ts";
 import { OF_PROCESS } from "./process.ts";
 import { OF_SERVICES } from "./services.ts";
-import { noteIds, OF_TRANSACTIONS } from "./transactions.ts";
+import { changedProof, noteIds, OF_TRANSACTIONS } from "./transactions.ts";
 
 /** Each assumption is listed after those that it needs. The tests' stand-in node must meet them all too. */
 const ASSUMPTIONS = [
@@ -52,11 +52,25 @@ export function refusedTrial(how: string): Trial {
 }
 
 /**
+ * Checks that the nodes make a block, take a payment and refuse a changed proof. Returns how they fail, or null.
+ */
+export async function flawOfProofs(site: Site): Promise<string | null> {
+  const withNeeds = (one: Assumption): Assumption[] => [one, ...one.needs.flatMap(withNeeds)];
+  const { assumptions } = await tryAll(site, () => undefined, withNeeds(changedProof));
+  const differing = assumptions.find((one) => one.outcome === "differs");
+  return differing ? `it breaks the assumption "${differing.name}": ${differing.how}` : null;
+}
+
+/**
  * Tries all assumptions, concurrently where possible. An answer in an unknown format counts against its route,
  * whichever check received it, so that each difference is reported once. Rejects only if the signal aborts.
  */
-export async function tryAll(site: Site, onTried: (total: number, tried: Tried) => void): Promise<Trial> {
-  const assumptions = ASSUMPTIONS.filter(({ appliesTo }) => appliesTo?.(site) ?? true);
+export async function tryAll(
+  site: Site,
+  onTried: (total: number, tried: Tried) => void,
+  wanted: readonly Assumption[] = ASSUMPTIONS,
+): Promise<Trial> {
+  const assumptions = ASSUMPTIONS.filter((one) => wanted.includes(one) && (one.appliesTo?.(site) ?? true));
   const absent = new Set(ASSUMPTIONS.filter((one) => !assumptions.includes(one)).map(({ name }) => name));
   const exchanges = new Map<string, Exchange>();
   const ofRoutes = new Map<string, string>();

@@ -9,6 +9,7 @@ import { type Tracing, tracingOf } from "../../real/tracing.ts";
 import { type Build, findBuilds, labelOf } from "../builds.ts";
 import type { KeyRule } from "../dialect.ts";
 import { findProgram } from "../program.ts";
+import { type CopyTools, chooseProofs } from "../proofs.ts";
 import { type ReleaseLimits, releaseLimits } from "../release-limits.ts";
 import { logosSource, usualPlace } from "../source.ts";
 import { finishedLimits, unknownBuildValidationErrors } from "../unknown/limits.ts";
@@ -24,28 +25,33 @@ export async function prepareLogos(
   request: PrepareRequest,
   env: Variables,
   path: string | undefined,
+  tools?: CopyTools,
 ): Promise<PreparedNodes & { readonly keyRule: KeyRule }> {
   const { plan } = request;
   const tracing = tracingOf(readEnvironment(env), plan, env["OTEL_EXPORTER_OTLP_PROTOCOL"]);
-  const builds = await findBuilds(request, env, usualPlace(plan, env, path));
+  const given = await findBuilds(request, env, usualPlace(plan, env, path));
+  const { builds, proofs, ...ofProofs } = await chooseProofs(given, plan.proofs, tools);
   const first = must(builds[0], "the first program");
+  // Results name the user's own file, also if its test copy runs.
+  const program = first.executable.image ?? must(given[0], "the first program").path;
   const limits = plan.nodeFiles === undefined ? [] : [finishedLimits(plan, first.sample, wallNow())];
   for (const build of builds) limits.push(await limitsOf(plan, build, tracing));
   const programs = builds.flatMap(({ named, executable }) => (named ? { build: named, executable } : []));
   // Snapshots compare the plain version, but no run with an unknown genesis starts from one.
   const version = first.sample.genesisId === null ? first.fullVersion : first.version;
   return {
-    found: { program: first.executable.image ?? first.path, version, ...(first.treatedAs && { isUntried: true }) },
+    found: { program, version, ...(first.treatedAs && { isUntried: true }), ...(proofs && { proofs }) },
     build: first.fullVersion,
     ...(plan.programs && { programs }),
     // A digest in the genesis binds the chain's start time. 0.3.1 has a digest too, but only for the names of topics.
     keepsChainStart: builds.some(({ sample }) => sample.deployment.includes("fork_digest")),
     keyRule: first.dialect.keyRule,
     validationErrors: distinct([
+      ...(ofProofs.validationErrors ?? []),
       ...chainValidationErrors(builds),
       ...limits.flatMap(({ validationErrors }) => validationErrors),
     ]),
-    warnings: distinct(limits.flatMap(({ warnings }) => warnings)),
+    warnings: distinct([ofProofs, ...limits].flatMap(({ warnings = [] }) => warnings)),
     executableOf: ({ program }) => (builds.find(({ named }) => named?.name === program) ?? first).executable,
     bind: (binding, context) => bindLogos({ plan, builds, tracing }, binding, context),
   };

@@ -2,7 +2,7 @@
 
 import { DURATION_HINT, parseDuration } from "../../../core/duration.ts";
 import { errorText } from "../../../core/errors.ts";
-import { PROFILES } from "../../../model/plan.ts";
+import { PROFILES, PROOFS } from "../../../model/plan.ts";
 import { BACKEND_NAMES, NODE_KIND_NAMES } from "../../../model/traits.ts";
 import { available, meant } from "../../../plan/nearest.ts";
 import { isPlainObject } from "../../../plan/read.ts";
@@ -142,6 +142,7 @@ const DEFAULTS: Readonly<Record<Exclude<keyof ProjectDefaults, keyof FormerDefau
   nodeImage: byProgram,
   nodeRelease: byProgram,
   nodeEnv: variables('{ RUST_BACKTRACE: "full" }'),
+  proofs: oneOf(PROOFS),
   set: named(
     /^[^=]+$/,
     that(

@@ -60,6 +60,8 @@ export interface ProjectDefaults extends FormerDefaults {
   readonly nodeRelease?: ByName | undefined;
   /** Like `--node-env`: `{ RUST_BACKTRACE: "full" }`. A flag replaces only the variable that it names. */
   readonly nodeEnv?: Readonly<Record<string, string | undefined>> | undefined;
+  /** Like `--proofs`. */
+  readonly proofs?: "real" | "dev" | undefined;
   /** Like `--set`: `{ "wallets.count": 80 }`. A flag replaces only the value of its own path. */
   readonly set?: Readonly<Record<string, string | number | boolean>> | undefined;
   /** Like `--strict`. */

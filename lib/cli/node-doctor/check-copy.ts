@@ -1,0 +1,32 @@
+import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
+import { SignalInterrupt } from "../../host/processes/signal-interrupt.ts";
+import { newRunId } from "../../host/run-folder/run-folder.ts";
+import { flawOfProofs } from "../../nodes/logos/assumptions/try-all.ts";
+import { type LogosProgram, PROGRAM } from "../../nodes/logos/program.ts";
+import { printable } from "../../report/printable.ts";
+import { every } from "../../report/screen.ts";
+import { onSite } from "../../runner/doctor-site.ts";
+import { notes } from "../notes.ts";
+import { onSomeClock } from "../search/clock.ts";
+
+const PROGRESS_MS = 2_000;
+
+/** Starts nodes of a new test copy. Returns how they fail, or null if they work. */
+export async function flawOfCopy(copy: LogosProgram): Promise<string | null> {
+  const tell = () =>
+    notes.info(printable(`checking a new test copy of ${PROGRAM} ${copy.fullVersion}, with dev proofs`));
+  tell();
+  const stop = every(systemClock, PROGRESS_MS, tell);
+  // A signal must remove the nodes and the unchecked copy, whichever command has asked for it.
+  const interrupt = new AbortController();
+  const onSignal = (name: "SIGINT" | "SIGTERM") => interrupt.abort(new SignalInterrupt(name));
+  process.once("SIGINT", onSignal).once("SIGTERM", onSignal);
+  try {
+    return await onSomeClock("fast if possible", (clock) =>
+      onSite(copy, newRunId(wallNow()), interrupt.signal, flawOfProofs, clock),
+    );
+  } finally {
+    stop();
+    process.off("SIGINT", onSignal).off("SIGTERM", onSignal);
+  }
+}

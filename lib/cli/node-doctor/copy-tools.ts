@@ -1,0 +1,12 @@
+import type { CopyTools } from "../../nodes/logos/proofs.ts";
+import type { CliContext } from "../context.ts";
+import { cacheFolder } from "../setup/cache-folder.ts";
+
+/** Returns what it takes to make test copies in the user's cache. */
+export function copyTools(env: CliContext["env"]): CopyTools {
+  return {
+    cacheFolder: cacheFolder(env),
+    // Imported on demand, because the code for real nodes is slow to load.
+    flawOf: async (copy) => await (await import("./check-copy.ts")).flawOfCopy(copy),
+  };
+}

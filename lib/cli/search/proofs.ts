@@ -1,0 +1,77 @@
+/** Chooses the proofs of a search. Real nodes get dev proofs, unless one of their builds can't have them. */
+
+import { CodedError } from "../../core/errors.ts";
+import { wallNow } from "../../host/machine/system-clock.ts";
+import { newRunId } from "../../host/run-folder/run-folder.ts";
+import type { Plan } from "../../model/plan.ts";
+import { choosesProofs, withProofs } from "../../plan/proofs.ts";
+import { installOf } from "../../plan/topology/programs.ts";
+import type { WrittenProgram } from "../../plan/written.ts";
+import { printable } from "../../report/printable.ts";
+import type { Parts } from "../../runner/start.ts";
+import type { SearchProofs } from "../../search/workers/protocol.ts";
+import type { CliContext } from "../context.ts";
+import type { Subject } from "../node-doctor/first-look.ts";
+import { notesTo } from "../notes.ts";
+
+/**
+ * Makes the test copies that a search needs, and returns its kind of proofs.
+ * @param old the old build of a comparison
+ * @throws CodedError NR-NODE-PROOFS if the builds can't have the proofs that the user demands
+ */
+export async function searchProofs(
+  { plan, nodeBinary }: Subject,
+  old: WrittenProgram | null,
+  parts: Parts,
+  context: CliContext,
+): Promise<SearchProofs> {
+  if (!choosesProofs(plan)) return "real";
+  // A run refuses nodes whose proofs differ from those of its snapshot.
+  if (plan.snapshot) return plan.snapshot.proofs ? "only dev" : "real";
+  const own = withProofs(plan, plan.proofs ?? "dev if possible");
+  // Imported on demand, because the code for real nodes is slow to load.
+  const { buildsOf } = await import("../node-doctor/first-look.ts");
+  let chosen: SearchProofs = own.proofs === "real" ? "real" : "dev";
+  for (const one of old ? [own, planOfOld(own, old)] : [own]) {
+    const find = () => buildsOf({ plan: one, nodeBinary }, context);
+    const builds = (await find()) ?? ((await installReleases(one, parts, context)) ? await find() : undefined);
+    const [refusal] = builds?.validationErrors ?? [];
+    if (refusal) throw new CodedError(refusal.code, refusal.message, { hint: refusal.hint });
+    if (chosen === "real") continue;
+    const [warning] = builds?.warnings ?? [];
+    if (warning) {
+      notesTo(context.errors)[plan.proofs ? "warn" : "info"](printable(`${warning.message}. ${warning.hint}`));
+      return "real";
+    }
+    // Each run decides for itself about a program that a task has yet to make.
+    if (builds?.isGiven) chosen = "only dev";
+  }
+  return chosen;
+}
+
+function planOfOld(ofNew: Plan, { name, source }: WrittenProgram): Plan {
+  const { nodeSource: _, ...plan } = ofNew;
+  const setup = source?.type === "release" ? [installOf(source.name)] : [];
+  return { ...plan, programs: [{ name, ...(source && { source }) }], setup };
+}
+
+/** Installs the releases that a plan needs. Returns false if there are none, or if that fails, which the run reports. */
+async function installReleases({ setup = [] }: Plan, parts: Parts, { errors }: CliContext): Promise<boolean> {
+  const installs = setup.filter(({ task, custom }) => task === "setup-node" && !custom);
+  if (installs.length === 0) return false;
+  const { runSetup } = await import("../../runner/setup.ts");
+  const runner = {
+    ...parts.place(),
+    known: parts.registry.tasks,
+    runId: newRunId(wallNow()),
+    signal: new AbortController().signal,
+  };
+  notesTo(errors).info("installing the node's release, to make its test copy");
+  try {
+    await runSetup(installs, runner, null);
+    return true;
+  } catch (thrown) {
+    if (thrown instanceof CodedError) return false;
+    throw thrown;
+  }
+}

@@ -1,0 +1,97 @@
+/** Makes, recognises and keeps test copies: executables whose light keys give dev proofs. */
+
+import { createReadStream } from "node:fs";
+import { readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { getOrMake } from "../../core/get-or-make.ts";
+import { orWriteError } from "../files/disk-errors.ts";
+import { ifExists } from "../files/paths.ts";
+import { isPrivateFolder } from "../files/private-folder.ts";
+import { isCutOff, linuxProgram } from "../programs/elf.ts";
+import { interpreterLine } from "../programs/interpreter.ts";
+import { programDigest } from "../programs/running-program.ts";
+import { NotCopyable } from "./embedded-keys.ts";
+import { COPY_MARK, lightenKeys } from "./light-keys.ts";
+
+export const COPY_NAME = "logos-blockchain-node-test-copy";
+const FOLDER = "test-copies";
+/** The names of copies in the cache, and of those that still wait for their check. */
+const CACHED = new RegExp(`^${COPY_NAME}-[\\da-f]{32}(\\.[\\da-f-]{36})?$`);
+const OWNER_ONLY = 0o700;
+const CHUNK_BYTES = 2 ** 20;
+/** Node reads no larger file at once. */
+const MOST_BYTES = 2 ** 31 - 1;
+
+const recognised = new Map<string, Promise<boolean>>();
+
+/** Returns true if a file is a test copy. It reads the file again only if that has changed. */
+export async function isTestCopy(path: string): Promise<boolean> {
+  const { dev, ino, size, ctimeMs } = await stat(path);
+  return await getOrMake(recognised, `${dev}:${ino}:${size}:${ctimeMs}`, () => hasMark(path));
+}
+
+async function hasMark(path: string): Promise<boolean> {
+  // A program may be executable, but not readable.
+  if (!(await linuxProgram(path).catch(() => null))) return false;
+  let tail: Buffer = Buffer.alloc(0);
+  for await (const chunk of createReadStream(path, { highWaterMark: CHUNK_BYTES }) as AsyncIterable<Buffer>) {
+    const seam = Buffer.concat([tail, chunk.subarray(0, COPY_MARK.length)]);
+    if (chunk.includes(COPY_MARK) || seam.includes(COPY_MARK)) return true;
+    tail = chunk.subarray(-COPY_MARK.length);
+  }
+  return false;
+}
+
+/**
+ * Writes a test copy to a new file, which only its owner can read or run.
+ * @throws NotCopyable, CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
+ */
+export async function writeTestCopy(original: string, path: string): Promise<void> {
+  await checkExecutable(original);
+  const content = await readFile(original);
+  if (isCutOff(content)) throw new NotCopyable("is cut off");
+  if (content.includes(COPY_MARK)) throw new NotCopyable("is a test copy already");
+  lightenKeys(content);
+  await orWriteError(writeFile(path, content, { flag: "wx", mode: OWNER_ONLY }), path);
+}
+
+async function checkExecutable(path: string): Promise<void> {
+  if (interpreterLine(path) !== undefined) throw new NotCopyable("is a script");
+  if (!(await linuxProgram(path))) throw new NotCopyable("is no Linux executable");
+  if ((await stat(path)).size > MOST_BYTES) throw new NotCopyable("is larger than 2 GiB");
+}
+
+/**
+ * Returns the path of an executable's test copy in the cache, and makes the copy on first use.
+ * @param check rejects if a new copy doesn't work. The cache keeps only copies that have passed
+ * @throws NotCopyable, CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
+ */
+export async function cachedTestCopy(
+  original: string,
+  cache: string | null,
+  check: (copy: string) => Promise<void>,
+): Promise<string> {
+  await checkExecutable(original);
+  const folder = cache && join(cache, FOLDER);
+  if (!folder || !isPrivateFolder(folder)) throw new NotCopyable("needs a cache folder that only you can write to");
+  const digest = await programDigest(original);
+  const path = join(folder, `${COPY_NAME}-${digest.slice(0, 32)}`);
+  if ((await ifExists(stat(path)))?.size === (await stat(original)).size) return path;
+  const unchecked = `${path}.${crypto.randomUUID()}`;
+  try {
+    await writeTestCopy(original, unchecked);
+    if ((await programDigest(original)) !== digest) throw new NotCopyable("changed while it was copied");
+    await check(unchecked);
+    await orWriteError(rename(unchecked, path), path);
+    return path;
+  } finally {
+    await rm(unchecked, { force: true });
+  }
+}
+
+/** Returns the paths of the test copies in the cache. */
+export async function cachedTestCopies(cache: string | null): Promise<string[]> {
+  if (cache === null) return [];
+  const names = (await ifExists(readdir(join(cache, FOLDER)))) ?? [];
+  return names.filter((name) => CACHED.test(name)).map((name) => join(cache, FOLDER, name));
+}

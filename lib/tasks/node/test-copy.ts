@@ -1,0 +1,32 @@
+import { resolve } from "node:path";
+import { CodedError } from "../../core/errors.ts";
+import { NotCopyable } from "../../host/dev-proofs/embedded-keys.ts";
+import { COPY_NAME, writeTestCopy } from "../../host/dev-proofs/test-copy.ts";
+import { task } from "../../plan/task.ts";
+
+/** Writes a test copy for a wrapper script or an image, whose executable a run can't copy by itself. */
+export const testCopy = task("test-copy", {
+  description: "Write a test copy of logos-blockchain-node with dev proofs, for your own script or image",
+  options: {
+    from: {
+      summary: "the node's executable",
+      default: "~/.logos-blockchain-node/logos-blockchain-node",
+      variable: "LOGOS_BLOCKCHAIN_NODE_BIN",
+    },
+    to: { summary: "file to create", default: COPY_NAME },
+  },
+  inputs: ({ options }) => [options["from"] as string],
+  outputs: ({ options }) => ({ copy: options["to"] as string }),
+  steps: ({ options }) => [`copy ${options["from"]}, and replace its keys with light ones`],
+  recipe: "1",
+  async run(ctx) {
+    const from = resolve(ctx.folder, ctx.options["from"] as string);
+    await writeTestCopy(from, ctx.out["copy"] as string).catch((thrown: unknown) => {
+      if (!(thrown instanceof NotCopyable)) throw thrown;
+      throw new CodedError("NR-NODE-PROOFS", `no test copy can be made, because ${from} ${thrown.message}`, {
+        hint: "Name the node's own executable with from=FILE.",
+      });
+    });
+    ctx.note(`anyone can forge the proofs of ${ctx.options["to"]}, so never let it join a real network`);
+  },
+});
