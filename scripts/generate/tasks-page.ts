@@ -4,6 +4,7 @@ import { pageWithTables } from "./marked-tables.ts";
 
 const SHOWN = [
   "setup-node",
+  "test-copy",
   "setup-circuits",
   "build-bundle",
   "build-image",

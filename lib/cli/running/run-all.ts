@@ -1,5 +1,3 @@
-import { mentionDevProofs } from "./slow-proofs.ts";
-import type { RunEvent } from "../../model/events/events.ts";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -9,6 +7,7 @@ import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { cleanRun } from "../../host/processes/runs.ts";
 import { eventLines } from "../../host/run-folder/log-lines.ts";
 import { JOB_RUN_ID } from "../../host/run-folder/run-id.ts";
+import type { RunEvent } from "../../model/events/events.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import type { LeftOut } from "../../report/command-result.ts";
 import { commandResult, type Ended, labelled, type Work } from "../../report/command-result.ts";
@@ -50,6 +49,7 @@ import { openReporting, together } from "./reporting.ts";
 import { mayBeRepeated } from "./retries.ts";
 import { askPrometheus, checkKeeping, checkPause, jobsFor } from "./run-checks.ts";
 import type { RunSettings } from "./run-flags.ts";
+import { mentionDevProofs } from "./slow-proofs.ts";
 
 /** How often to run the plans, and how many to run concurrently. */
 interface Rounds extends Omit<Batch, "cells"> {

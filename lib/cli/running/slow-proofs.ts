@@ -22,6 +22,8 @@ export function mentionDevProofs(plan: Plan, found: FoundProgram | undefined, co
     if (!isOpen || !found || found.proofs || !isAbsolute(found.program)) return;
     if (interpreterLine(found.program) !== undefined) return;
     told.add(context);
-    notesTo(context.errors).info(`a real proof takes ${duration(event.ms)} here; --proofs dev makes proofs far quicker`);
+    notesTo(context.errors).info(
+      `a real proof takes ${duration(event.ms)} here; --proofs dev makes proofs far quicker`,
+    );
   };
 }

@@ -123,7 +123,8 @@ function withProofsOf({ hasRealProofs }: Job, { settings }: OpenSetting, prepare
   const { resolved, command } = prepared;
   if (!wantsDevProofs(resolved.plan) || resolved.plan.snapshot) return prepared;
   const plan = hasRealProofs ? withProofs(resolved.plan, "real") : resolved.plan;
-  const again = command && settings.wantsDevProofs && { command: `${command} --proofs ${hasRealProofs ? "real" : "dev"}` };
+  const again = command &&
+    settings.wantsDevProofs && { command: `${command} --proofs ${hasRealProofs ? "real" : "dev"}` };
   return { ...prepared, resolved: { ...resolved, plan, digest: digestOf(plan) }, ...again };
 }
 

@@ -43,7 +43,9 @@ export function describePlan(
   const lines = [
     `${plan.name} on ${plan.deployer}${by("deployer")}, node kind ${kindName(plan.nodeKind)}${by("nodeKind")}`,
     `seed ${plan.seed}${by("seed")}, digest ${digest}`,
-    ...(found && !plan.programs ? [`program ${found.program}, version ${found.version}`] : []),
+    ...(found && !plan.programs
+      ? [`program ${found.program}, version ${found.version}${found.proofs ? ", with dev proofs" : ""}`]
+      : []),
     ...(plan.snapshot ? [`starts from the snapshot ${plan.snapshot.path}${by("snapshot")}`] : []),
     ...section(`fitted to ${kindName(plan.nodeKind)} nodes (--strict refuses instead)`, fittedEntries(plan)),
     ...section("network", [

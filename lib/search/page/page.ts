@@ -124,7 +124,11 @@ function descriptionOf(search: JoinedSearch): Dashboard["description"] {
       detail: `seed ${seeds.join(", ")}${shards && `, ${shards}`}`,
     },
     { name: "Trials", text: String(search.trials), detail: outcomes.join(", ") },
-    { name: "Time", text: longDuration(1_000 * seconds) + (clock ? ", fast clock" : "") + (proofs ? ", dev proofs" : ""), detail: began ?? "" },
+    {
+      name: "Time",
+      text: longDuration(1_000 * seconds) + (clock ? ", fast clock" : "") + (proofs ? ", dev proofs" : ""),
+      detail: began ?? "",
+    },
   ].filter((fact) => fact !== undefined);
 }
 

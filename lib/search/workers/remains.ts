@@ -119,12 +119,12 @@ export async function testedPrograms(
   events: readonly RunEvent[],
 ): Promise<TestedProgram[]> {
   const started = events.flatMap((event) => (event.type === "node.started" && event.program) || []);
-  const named = [...new Map(started.map((build) => [build.name, build])).values()].map(
-    ({ name, copySha256: _, ...build }) => {
-      const source = programs?.find((one) => one.name === name)?.source?.name;
-      return { name: source ? `the ${name} build, ${source},` : `the ${name} build`, digest: canonicalJson(build) };
-    },
-  );
+  const named = [...new Map(started.map((build) => [build.name, build])).values()].map((one) => {
+    // A build stays the same whether it runs itself or its test copy does.
+    const { name, copySha256: _, ...build } = one;
+    const source = programs?.find((other) => other.name === name)?.source?.name;
+    return { name: source ? `the ${name} build, ${source},` : `the ${name} build`, digest: canonicalJson(build) };
+  });
   if (named.length > 0 || !nodeProgram || nodeKindHas(nodeKind, "isEmbedded")) return named;
   const { program, version } = nodeProgram;
   // The run has started the program, so a file that is gone has been replaced. An image has only its version.

@@ -15,11 +15,16 @@ test("a variable of the Rust framework without effect gets one warning that name
     NOMOS_LOG_DIR: "logs",
     LOGOS_BLOCKCHAIN_LOG_DIR: "logs",
     NOMOS_TESTS_TRACING: "true",
-    POL_PROOF_DEV_MODE: "true",
   };
   const warnings = on(env, "logos", "nomos");
-  assert.deepEqual(namesOf(warnings), ["NOMOS_LOG_DIR", "RUST_LOG", "NOMOS_TESTS_TRACING", "POL_PROOF_DEV_MODE"]);
+  assert.deepEqual(namesOf(warnings), ["NOMOS_LOG_DIR", "RUST_LOG", "NOMOS_TESTS_TRACING"]);
   assert.match(warnings[1] ?? "", /^RUST_LOG has no effect\. Use NOMOS_LOG_LEVEL for real nodes/);
+});
+
+test("POL_PROOF_DEV_MODE gets a warning unless a plan has logos nodes", () => {
+  const env = { POL_PROOF_DEV_MODE: "true" };
+  assert.deepEqual(namesOf(on(env, "reference", "nomos")), ["POL_PROOF_DEV_MODE"]);
+  assert.deepEqual(on(env, "reference", "logos"), []);
 });
 
 test("environment variables that are off, or that other programs use too, get no warning", () => {

@@ -1,0 +1,108 @@
+import assert from "node:assert/strict";
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import test, { type TestContext } from "node:test";
+import { keyedNode, lacksCompiler as skip } from "../../support/dev-proofs/keyed-node.ts";
+import { STAND_IN } from "../../support/logos-node.ts";
+import { MAIN_PATH, THOROUGH } from "../../support/marks.ts";
+import { latestRun, nomosRun, readReport, scratch } from "../../support/program.ts";
+
+const scenarioWith = (calls: string, steps = "await expect(nodes).toReachHeight(2);") => `
+import { scenario } from "nomos-run";
+export default scenario("short")
+  .topologyWith((t) => t.networkFull().validators(1).activeSlotCoeff(0.9).securityParam(3))${calls}
+  .steps(async ({ nodes, expect, snapshots }) => { ${steps} })
+  .build();
+`;
+
+function project(t: TestContext, scenario = scenarioWith("")) {
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, "a.scenario.ts"), scenario);
+  const copies = join(cwd, "cache/nomos-run/test-copies");
+  return {
+    cwd,
+    node: keyedNode(cwd),
+    copies: () => (existsSync(copies) ? readdirSync(copies) : []),
+    run: (args: readonly string[], env = {}) =>
+      nomosRun(t, args, { cwd, env: { XDG_CACHE_HOME: join(cwd, "cache"), ...env } }),
+    /** Returns the names of the files that nodes were started from since the last call. */
+    started() {
+      const paths = readFileSync(join(cwd, "starts.txt"), "utf8").trim().split("\n");
+      rmSync(join(cwd, "starts.txt"));
+      return [...new Set(paths.map((path) => basename(path)))];
+    },
+  };
+}
+
+test("dev proofs run a checked copy, which the verdict, the snapshot and prune know", {
+  ...MAIN_PATH,
+  skip,
+}, async (t) => {
+  const saving = 'await expect(nodes).toReachHeight(2); await snapshots.save("chain", { to: "saved" });';
+  const { cwd, node, run, copies, started } = project(t, scenarioWith("", saving));
+  const original = readFileSync(node);
+  const first = await run(["a.scenario.ts", "--node-bin", node, "--proofs", "dev", "--clock", "fast"]);
+  assert.equal(first.code, 0, first.stdout + first.stderr);
+  assert.match(first.stderr, /checking a new test copy/);
+  assert.match(first.stdout, /tested +logos nodes with dev proofs/);
+  const { program, proofs } = readReport(latestRun(cwd)).nodeProgram ?? {};
+  assert.deepEqual([program, proofs], [node, "dev"]);
+  assert.match(readFileSync(join(latestRun(cwd), "report.html"), "utf8"), /with dev proofs/);
+  assert.deepEqual(readFileSync(node), original);
+  assert.deepEqual(started().slice(1), copies());
+
+  writeFileSync(join(cwd, "a.scenario.ts"), scenarioWith(""));
+  const fromSnapshot = ["plan", "a.scenario.ts", "--node-bin", node, "--snapshot", "saved"];
+  const second = await run(fromSnapshot);
+  assert.match(second.stdout, /, with dev proofs/, second.stderr);
+  assert.doesNotMatch(second.stderr, /checking/);
+  assert.match(
+    (await run([...fromSnapshot, "--proofs", "real"])).stderr,
+    /snapshot has dev proofs, but the nodes have real/,
+  );
+
+  assert.match((await run(["prune", "--test-copies", "--dry-run"])).stdout, /^would delete /);
+  assert.equal(copies().length, 1);
+  await run(["prune", "--test-copies"]);
+  assert.deepEqual(copies(), []);
+});
+
+test("a script is refused with --proofs dev, and only gets a warning with the variable", { skip }, async (t) => {
+  const { cwd, run } = project(t);
+  const refused = await run(["a.scenario.ts", "--node-bin", STAND_IN, "--proofs", "dev"]);
+  assert.equal(refused.code, 64);
+  assert.match(refused.stderr, /NR-NODE-PROOFS[^]*is\s+a\s+script/);
+  assert.equal(existsSync(join(cwd, ".nomos-run/latest")), false);
+  const warned = await run(["plan", "a.scenario.ts", "--node-bin", STAND_IN], { POL_PROOF_DEV_MODE: "true" });
+  assert.equal(warned.code, 0);
+  assert.match(warned.stdout, /dev proofs can't be used/);
+  assert.doesNotMatch(warned.stdout, /with dev proofs/);
+});
+
+test("the task's copy is recognised, and shares no network with real proofs", { skip }, async (t) => {
+  const { cwd, node, run } = project(t);
+  assert.equal((await run(["task", "test-copy", `from=${node}`, "to=mine"])).code, 0);
+  const given = ["plan", "a.scenario.ts", "--node-bin", "./mine"];
+  assert.match((await run(given)).stdout, /, with dev proofs/);
+  assert.match((await run([...given, "--proofs", "real"])).stderr, /is a test copy/);
+  writeFileSync(join(cwd, "a.scenario.ts"), scenarioWith('.program("new").program("old")'));
+  const mixed = await run(["plan", "a.scenario.ts", "--node-bin", "new=./mine", "--node-bin", `old=${STAND_IN}`]);
+  assert.match(mixed.stderr, /a network has one kind of proofs/);
+  assert.match((await run(["task", "test-copy", `from=${STAND_IN}`, "to=other"])).stderr, /is a script/);
+});
+
+test("a search uses dev proofs by itself, and repeats its finding with the unchanged executable", {
+  skip,
+  ...THOROUGH,
+}, async (t) => {
+  const failing = "await expect(nodes).toReachHeight(1); expect(1).toBe(2);";
+  const { cwd, node, run, copies, started } = project(t, scenarioWith('.withRunDuration("40s")', failing));
+  const search = ["explore", "a.scenario.ts", "--node-bin", node, "--trials", "1", "--jobs", "1", "--json"];
+  const { stdout, stderr } = await run([...search, "--shrink-budget", "4m"]);
+  const { proofs, failures } = JSON.parse(stdout);
+  assert.equal(proofs, "dev", stderr);
+  assert.match(failures[0].command, / --proofs dev/);
+  const page = readFileSync(join(cwd, failures[0].page), "utf8");
+  assert.match(page, /- Proofs: dev; it also fails with the unchanged executable/);
+  assert.deepEqual(started().slice(1), [...copies(), basename(node)]);
+});
