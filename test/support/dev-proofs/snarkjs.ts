@@ -29,5 +29,6 @@ interface Snarkjs {
   };
 }
 
+const require = createRequire(import.meta.url);
 // The package has no types.
-export const snarkjs = createRequire(import.meta.url)("snarkjs") as Snarkjs;
+export const snarkjs = require("snarkjs") as Snarkjs;
