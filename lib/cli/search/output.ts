@@ -49,10 +49,10 @@ export function searchOutput(result: SearchResult, isJson: boolean, screen: Scre
   return `\n${blocks.filter(Boolean).join("\n")}`;
 }
 
-function heading({ name, seconds, seed, clock, comparison }: SearchResult): string {
+function heading({ name, seconds, seed, clock, proofs, comparison }: SearchResult): string {
   const what = comparison ? `Compared with ${comparison.against}` : `Explored ${name}`;
   return printable(
-    `${what} for ${duration(1_000 * seconds)} with the seed ${seed}${clock ? ", on the fast clock" : ""}`,
+    `${what} for ${duration(1_000 * seconds)} with the seed ${seed}${clock ? ", on the fast clock" : ""}${proofs ? ", with dev proofs" : ""}`,
   );
 }
 
@@ -61,7 +61,12 @@ function listed(failure: ExploreResult["failures"][number]): ListedBug {
   const { failed = 0, runs: repeats = 0 } = shrunk?.rate ?? {};
   const others = new Set(symptoms.filter((name) => name !== identityOf(failure)));
   const rate = repeats > 0 ? `${failed} of ${counted(repeats, "run")}` : `seen in ${counted(runs, "run")}`;
-  return { title, facts: [rate, otherWays(others.size), isPrivate(harm) && "keep it private"], place: page ?? file };
+  const doubt = shrunk?.withRealProofs === "not shown" && "only seen with dev proofs";
+  return {
+    title,
+    facts: [rate, doubt, otherWays(others.size), isPrivate(harm) && "keep it private"],
+    place: page ?? file,
+  };
 }
 
 /** Leaves out the findings that the old build has too, and all that the comparison lists in its own way. */
