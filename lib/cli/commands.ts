@@ -126,8 +126,8 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" |
     summary: "Show every environment variable, its current value and where that comes from",
     load: async () => (await import("./commands/env.ts")).envCommand,
   },
-  "docs [page]": {
-    summary: "Print or copy the manual and the example scenarios",
+  "docs [words...]": {
+    summary: "Print, search or copy the manual and its examples",
     load: async () => (await import("./commands/docs.ts")).docsCommand,
   },
   "explain [name]": {

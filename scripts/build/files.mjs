@@ -6,12 +6,14 @@ import { join } from "node:path";
  * the package with Node 20.0, which has neither globSync nor a recursive readdirSync.
  * @param {string} folder
  * @param {RegExp} name
+ * @param {RegExp} [skipped] the names of folders to leave out
  * @returns {string[]}
  */
-export function filesBelow(folder, name) {
+export function filesBelow(folder, name, skipped) {
   return readdirSync(folder, { withFileTypes: true })
     .flatMap((entry) => {
-      if (entry.isDirectory()) return filesBelow(join(folder, entry.name), name).map((path) => join(entry.name, path));
+      if (entry.isDirectory() && !skipped?.test(entry.name))
+        return filesBelow(join(folder, entry.name), name, skipped).map((path) => join(entry.name, path));
       return entry.isFile() && name.test(entry.name) ? [entry.name] : [];
     })
     .toSorted();

@@ -104,5 +104,5 @@ export const LAYERS: readonly Layer[] = [
     pure: [],
     except: ["compare", "explore", "page", "runs", "store", "workers"],
   },
-  { name: "cli", content: "the commands", packages: ["cac", "consola", "valibot"] },
+  { name: "cli", content: "the commands", packages: ["cac", "consola", "minisearch", "stemmer", "valibot"] },
 ];

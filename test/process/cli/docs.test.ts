@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, globSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import test from "node:test";
 import { ask } from "../../support/ask.ts";
 import { scratch } from "../../support/program.ts";
@@ -32,6 +32,30 @@ test("docs refuses an unknown page, and writes nothing if one of the files exist
   assert.equal(code, 64);
   assert.match(stderr, /README\.md already exists/);
   assert.deepEqual(readdirSync(cwd), ["README.md"]);
+});
+
+test("the copy of the manual has every file that its pages link to, and no pages for contributors", async (t) => {
+  const cwd = scratch(t);
+  assert.equal((await ask(["docs", "--to", "."], { cwd })).code, 0);
+  const dead = globSync("**/*.md", { cwd }).flatMap((page) =>
+    [...readFileSync(join(cwd, page), "utf8").matchAll(/\]\((?!https?:)([^)#\s]+)/g)]
+      .filter(([, path = ""]) => !existsSync(join(cwd, dirname(page), path)))
+      .map(([link]) => `${page}: ${link}`),
+  );
+  assert.deepEqual(dead, []);
+  for (const path of ["docs/pictures/report.png", "examples/indexer/indexer.py", "assets/schemas/run.schema.json"])
+    assert.ok(readFileSync(join(cwd, path)).equals(readFileSync(join(import.meta.dirname, "../../..", path))), path);
+  assert.deepEqual(globSync(["docs/contributing", "**/node_modules"], { cwd }), []);
+});
+
+test("docs searches for words that name no page, and each hit's command prints its section", async (t) => {
+  const cwd = scratch(t);
+  const { code, stdout } = await ask(["docs", ..."how do I accept an intended change".split(" ")], { cwd });
+  const hits = [...stdout.matchAll(/^ {2}nomos-run docs (\S+)$/gm)].map(([, name = ""]) => name);
+  assert.deepEqual([code, hits[0]], [0, "compare-builds#accept-a-change"], stdout);
+  const section = (await ask(["docs", hits[0] ?? ""], { cwd })).stdout;
+  assert.deepEqual(section.match(/^## .*/gm), ["## Accept a change"]);
+  assert.equal((await ask(["docs", "reference/accept.md"], { cwd })).code, 64, "a path is no question");
 });
 
 test("explain describes a check, a rule and a kind of violation, and suggests the nearest name", async (t) => {

@@ -13,6 +13,7 @@ const SOURCES = [
   "scripts",
   "scenarios",
   "docs",
+  "examples",
   "CHANGELOG.md",
   "SECURITY.md",
 ];
@@ -21,7 +22,10 @@ const SOURCES = [
 export function copyCheckout(checkout: string): void {
   mkdirSync(join(checkout, "dist"), { recursive: true });
   for (const name of [...SOURCES, "README.md", "LICENSE-APACHE", "LICENSE-MIT", "tsconfig.json"]) {
-    cpSync(join(REPOSITORY, name), join(checkout, name), { recursive: true });
+    cpSync(join(REPOSITORY, name), join(checkout, name), {
+      recursive: true,
+      filter: (path) => !path.endsWith("/node_modules"),
+    });
   }
   execFileSync("cp", ["-al", realpathSync(join(REPOSITORY, "node_modules")), join(checkout, "node_modules")]);
 }
