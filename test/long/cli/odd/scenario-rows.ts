@@ -130,12 +130,15 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
   A plan is what scenario(...)...build() returns.`,
   },
   {
-    what: "a fault without targets",
+    what: "a fault without targets, together with a mistake in the next fault",
     line: "fault.scenario.ts",
-    says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
+    says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 2 problems
   DIR/fault.scenario.ts:5  NR-PLAN-VALUE
     kill targets: an array is not a valid set of targets
-    Write a node's name, a list of names, or one(), minority(), majority(), share(1 / 3), all() or leaders() from "nomos-run".`,
+    Write a node's name, a list of names, or one(), minority(), majority(), share(1 / 3), all() or leaders() from "nomos-run".
+  DIR/fault.scenario.ts:5  NR-PLAN-NO-TARGET
+    pause names "validator-9", but the network has no such node
+    Did you mean validator-0? Available: validator-0, validator-1.`,
   },
   {
     what: "a function instead of a plan",
