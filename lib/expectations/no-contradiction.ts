@@ -101,8 +101,8 @@ function signedBlocks(events: readonly RunEvent[]): readonly SeenEvent[] {
 }
 
 function equivocationsAmong(signed: readonly SeenEvent[], events: readonly RunEvent[]): readonly Equivocation[] {
-  // Nodes that log their proposals don't store the slot of their last one, so a restart makes them forget it.
-  const ends = events.some(({ type }) => type === "block.proposed")
+  // Real nodes don't store the slot of their last block, so a restart makes them forget it.
+  const ends = events.some(({ type }) => type === "build.found" || type === "block.proposed")
     ? events.filter((event) => event.type === "node.ended")
     : [];
   const wipes = [...foldWipes(events), ...ends.map(({ node, t }) => ({ node, from: t, to: t }))];

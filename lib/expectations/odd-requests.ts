@@ -87,7 +87,8 @@ const EXIT = "exit-on-request";
 function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined, isAllowed: boolean): Violation | null {
   const { node, route, field, oddity, status, said, sentAt, t, request } = asked;
   const what = `${route} (${field === "" ? oddity : `${field}: ${oddity}`})`;
-  const fields = { route, field, oddity, status, said, ...(asked.n !== undefined && { action: asked.n }) };
+  const { isMalformed = false, n } = asked;
+  const fields = { route, field, oddity, isMalformed, status, said, ...(n !== undefined && { action: n }) };
   const finding = (kind: string, does: string, more: Partial<Violation> = {}): Violation => ({
     kind,
     text: `${node} ${does}; the request ${atTime(sentAt)} was ${request}`,

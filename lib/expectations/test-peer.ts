@@ -3,6 +3,7 @@ import { foldLeaders } from "../model/evidence/folds/leaders.ts";
 import { counted } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { TEST_PEER } from "../model/peer.ts";
+import { nodeKindHas } from "../model/traits.ts";
 import type { Judgement, Violation } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { CASE_KINDS, type PeerCase } from "../workloads/peer/cases.ts";
@@ -130,23 +131,14 @@ function takenLater(events: readonly RunEvent[], all: readonly Tried[]): Violati
   });
 }
 
-/** Finds other blocks that no node made. Needs complete logs: a node that ends may not have logged its last block. */
+/** Finds other blocks that no node made. Only a header can prove that, because a log may lack a line for many reasons. */
 function foreignBlocks({ events, plan }: Evidence, all: readonly Tried[]): Violation[] {
   const made = foldLeaders(events);
-  const judged = events.find((event) => event.type === "stage.started" && event.stage === "judge")?.seq ?? Infinity;
-  const hasGaps = events.some(
-    (event) =>
-      (event.type === "node.ended" && event.seq < judged) || (event.type === "log.read" && event.cut.length > 0),
-  );
-  // A node's level of logging may hide its proposals.
-  const isPatched = plan.topology.nodes.some(({ configPatch }) =>
-    JSON.stringify(configPatch ?? {}).includes('"tracing"'),
-  );
-  if (made.size === 0 || hasGaps || isPatched || plan.snapshot || plan.topology.sharedStake) return [];
+  const namesEveryLeader = nodeKindHas(plan.nodeKind, "isEmbedded") && !plan.topology.sharedStake && made.size > 0;
   const offered = new Set(all.map(({ block }) => block));
   return events
     .filter((event) => event.type === "block.seen")
-    .filter(({ block }) => !made.has(block) && !offered.has(block))
+    .filter(({ block, isForeign }) => (isForeign || namesEveryLeader) && !made.has(block) && !offered.has(block))
     .map(({ block, node, t }) => ({
       kind: "foreign-block",
       text: `${node} has block ${block}, which no node of the run made`,

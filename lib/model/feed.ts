@@ -1,4 +1,5 @@
-import type { BlobId, ChannelId, HeaderId, MessageId, TxHash } from "./chain/types.ts";
+import type { Transfer } from "./chain/encoding.ts";
+import type { BlobId, ChannelId, HeaderId, Hex32, MessageId, TxHash } from "./chain/types.ts";
 
 /** A block without the bodies of its transactions, as the feed keeps it for workloads and judgements. */
 export interface SeenBlock {
@@ -20,6 +21,12 @@ export interface SeenBlock {
 export interface BlockOutline extends Omit<SeenBlock, "height"> {
   /** The key that signed the header. */
   readonly leaderKey: string;
+  /** Set if that key is new in each block. The node kind then finds the leader from these values. */
+  readonly election?: {
+    readonly entropy: Hex32;
+    /** The block's transfers, whose notes may win later slots. */
+    readonly transfers: readonly Transfer[];
+  };
   /** Number of transactions that `txs` lacks, because this program can't read them. */
   readonly unreadable?: number;
 }

@@ -164,7 +164,8 @@ export function beginRun(options: RunOptions): Omit<Run, "reportSoFar"> {
   const prepare = async (request: PrepareRequest) => {
     const prepared = await (options.prepared ?? program.prepare(request));
     found = prepared.found;
-    if (prepared.build !== undefined) recorder.emit("build.found", { version: prepared.build });
+    const { build: version, treatedAs } = prepared;
+    if (version !== undefined) recorder.emit("build.found", { version, ...(treatedAs && { treatedAs }) });
     for (const warning of checkPrepared(options, prepared)) recorder.emit("warning", { text: problemLine(warning) });
     return prepared;
   };

@@ -26,6 +26,15 @@ export interface Disagreement {
   readonly request?: string | undefined;
 }
 
+export interface LoggedError {
+  readonly isNew: boolean;
+  readonly module: string;
+  /** The start of the message, without numbers and ids. */
+  readonly stem: string;
+  /** Set if these words are known to prove a bug. */
+  readonly isGrave?: true | undefined;
+}
+
 export interface Observed {
   /** The version and the checksum of the first named program. */
   readonly build: {
@@ -44,6 +53,10 @@ export interface Observed {
   readonly newNodes: readonly string[];
   readonly facts: readonly Fact[];
   readonly disagreements: readonly Disagreement[];
+  /** The errors in the nodes' logs. */
+  readonly errors?: readonly LoggedError[];
+  /** The requests that got a status of 500 or more, as `answerName` names them. */
+  readonly serverErrors?: readonly { readonly isNew: boolean; readonly answer: string }[];
   /** The number of requests that both builds have answered at the same tip. */
   readonly compared: number;
   /** The metrics that vary from run to run, by name. */

@@ -1,6 +1,7 @@
 /** Checks from a node's own blocks that it returns the transactions of an abandoned branch to its mempool. */
 import type { HeaderId } from "../../model/chain/types.ts";
 import type { SeenEvent } from "../../model/evidence/folds/chain.ts";
+import { foldProposals } from "../../model/evidence/folds/leaders.ts";
 import { atTime, counted } from "../../model/evidence/text.ts";
 import type { Violation } from "../../model/verdict.ts";
 import { ROOMY } from "../judging/resends.ts";
@@ -14,9 +15,9 @@ const STALE_MS = 2_000;
 /** A leader's next block must contain the transactions of its abandoned blocks, minus as many as it logs as removed. */
 export function* abandonedTransactionsReturn(facts: Facts): Iterable<Violation> {
   if (!facts.protocol.isPlanned) return;
-  const proposals = Map.groupBy(facts.all("block.proposed"), ({ node }) => node);
+  const proposals = foldProposals(facts.events);
   for (const life of facts.lives.filter(({ isAltered }) => !isAltered)) {
-    const own = proposals.get(life.node)?.map(({ t, at = t, ...rest }) => ({ ...rest, at }));
+    const own = proposals.get(life.node);
     // A mempool can't store anything on a full disk.
     if (!own || facts.all("node.disk").some(({ node }) => node === life.node)) continue;
     for (const [before, after] of moves(life)) {

@@ -81,7 +81,8 @@ export function* restartsKeepBlocks(facts: Facts): Iterable<Violation> {
     if (to >= stored.height) continue;
     const did = `lost blocks over a restart ${atTime(first.t)}: its height fell from ${stored.height} to ${to}`;
     const why = refusedFor === null ? "" : `; it refused a stored block with ${refusedFor}`;
-    yield breach("height-fell-over-restart", first, did + why, { from: stored.height, to, refusedFor });
+    const fields = { from: stored.height, to, refusedFor, ...uncleAbove(facts, stored.tip, to) };
+    yield breach("height-fell-over-restart", first, did + why, fields);
   }
 }
 
@@ -170,6 +171,13 @@ function* steadyMoves(facts: Facts, life: Life): Iterable<readonly [View, View]>
   for (const [before, after] of moves(life)) {
     if (!silences.some(({ seq }) => before.seq < seq && seq < after.seq)) yield [before, after];
   }
+}
+
+/** Tells whether the first block that a node has lost names an uncle. */
+function uncleAbove(facts: Facts, tip: string, height: number): { readonly lostAtUncle?: true } {
+  const lost = ancestorAt(facts, tip, height + 1);
+  const hasUncle = facts.all("block.used").some(({ block, uncleSlots }) => block === lost && uncleSlots.length > 0);
+  return hasUncle ? { lostAtUncle: true } : {};
 }
 
 /** Returns the last view before this start that the node had time to write to its disk. */

@@ -2,6 +2,8 @@
  * A wallet sends a lost transaction again, which would hide a leader that drops it once. The rule in this file sees the
  * first loss.
  */
+import type { SeenEvent } from "../../model/evidence/folds/chain.ts";
+import { foldProposals } from "../../model/evidence/folds/leaders.ts";
 import { slotStart } from "../../model/evidence/folds/window.ts";
 import { atTime } from "../../model/evidence/text.ts";
 import type { Violation } from "../../model/verdict.ts";
@@ -12,6 +14,8 @@ import { ancestorAt, breach, type Facts, short } from "./facts.ts";
 const SLACK_MS = 100;
 /** A node sets its clock by a time server, so a late answer can make the node begin a slot this early, in ms. */
 const EARLY_MS = 500;
+/** A leader may still be making its block this long after the run has seen a rival, in ms. */
+const TIE_MS = 3_000;
 
 /**
  * A node that has accepted a valid transaction includes it in its next block, if its chain has the transaction's
@@ -20,7 +24,7 @@ const EARLY_MS = 500;
 export function* leadersTakeWhatTheyHold(facts: Facts): Iterable<Violation> {
   const { all, blocks, protocol, slots, timeline } = facts;
   if (!protocol.isPlanned) return;
-  const proposals = Map.groupBy(all("block.proposed"), ({ node }) => node);
+  const proposals = foldProposals(facts.events);
   const offers = Map.groupBy(all("operation.offered"), ({ tx }) => tx);
   const places = Map.groupBy(
     [...blocks.values()].flatMap((block) => block.txs.map((tx) => ({ tx, block }))),
@@ -32,10 +36,13 @@ export function* leadersTakeWhatTheyHold(facts: Facts): Iterable<Violation> {
     // The valid counterpart of an invalid transaction can have the same id, which the node has already removed once.
     if (role !== "valid" || twinOf || after === undefined || offer?.answer !== "accepted") continue;
     const { node } = offer;
-    const next = proposals.get(node)?.find(({ t, at = t }) => at >= madeAt - SLACK_MS);
+    const next = proposals.get(node)?.find(({ at }) => at >= madeAt - SLACK_MS);
     const made = next && blocks.get(next.block);
     if (!next || !made || !hadRoom(facts, made)) continue;
-    const atMs = next.at ?? next.t;
+    const atMs = next.at;
+    // The node may have had the transaction in an earlier block, which lost a tie at once and which only a log shows.
+    const mayHaveRival = ({ slot, t }: SeenEvent) => slot < made.slot && t >= madeAt - TIE_MS;
+    if (!next.isLogged && [...blocks.values()].some(mayHaveRival)) continue;
     // A leader reads its mempool after its slot has begun, and before it logs its block.
     if (Math.min(slotStart(slots, made.slot), atMs) < offer.t + EARLY_MS) continue;
     if (timeline.explains("stale-state", { from: madeAt, to: atMs }, node)) continue;

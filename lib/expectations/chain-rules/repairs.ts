@@ -32,7 +32,7 @@ export function* walletsAnswerAtOnce(facts: Facts): Iterable<Violation> {
     const asTipMoved = own.some(
       ([before, after]) => before.tip !== after.tip && before.t - SEEN_MS <= late.t && late.t <= after.t + SEEN_MS,
     );
-    const did = `couldn't tell a balance ${atTime(late.t)}, because its wallet didn't know its tip`;
+    const did = `couldn't tell a balance ${atTime(late.t)}, probably because its wallet didn't know its tip`;
     yield breach("wallet-behind", late, did, { asTipMoved });
   }
 }

@@ -1,5 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import { isCutOff } from "../../model/cut-off.ts";
+import { foldProposals, type Proposal } from "../../model/evidence/folds/leaders.ts";
+import { slotStart } from "../../model/evidence/folds/window.ts";
 import { joined } from "../../model/evidence/span.ts";
 import { atTime, seconds } from "../../model/evidence/text.ts";
 import { bootstrapMs } from "../../model/node/chain-definition.ts";
@@ -33,7 +35,8 @@ export function* bootstrapsLast({ all, lives, plan, tally }: Facts): Iterable<Vi
 }
 
 /** A node with an initial download doesn't go online while none of its peers can answer. */
-export function* downloadsComeFirst({ all, lives, plan, tally, timeline }: Facts): Iterable<Violation> {
+export function* downloadsComeFirst(facts: Facts): Iterable<Violation> {
+  const { all, blocks, events, lives, plan, slots, tally, timeline } = facts;
   // A step or a patch may give a node other peers.
   if (!plan.chain?.settings?.initialDownload || hasSteps(plan) || plan.programs) return;
   const links = timeline.of("links");
@@ -46,7 +49,10 @@ export function* downloadsComeFirst({ all, lives, plan, tally, timeline }: Facts
     const healedAt = joined(cuts).find(({ to }) => to >= t)?.to ?? Infinity;
     const life = lives.find((one) => one.node === node && one.start === start);
     const until = Math.min(healedAt - RECORDED_WITHIN_MS, life?.ended?.t ?? Infinity);
-    const led = all("block.proposed").find((one) => one.node === node && (one.at ?? 0) > t);
+    // The run may see a block of the last start only after this one has begun.
+    const isOfThisStart = ({ block, at, isLogged }: Proposal) =>
+      at > t && (isLogged || slotStart(slots, blocks.get(block)?.slot ?? 0) > t);
+    const led = foldProposals(events).get(node)?.find(isOfThisStart);
     // A node that has final blocks reports itself online even while it downloads. Only a block that it makes proves
     // that it is online.
     const online = life?.views[0]?.libHeight === 0 ? life.online : undefined;

@@ -1,4 +1,5 @@
 import { getOrMake } from "../../core/get-or-make.ts";
+import type { EventData } from "../../model/events/events.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import { type KnownFault, recognises } from "../../model/node/known-fault.ts";
 import type { Judgement, KnownOccurrence, Violation } from "../../model/verdict.ts";
@@ -66,27 +67,29 @@ interface Build {
   /** Such as `0.3.5`. Builds from source all report `0.0.0`. */
   readonly release: string;
   readonly commit: string | undefined;
+  /** The release whose files it takes, if that isn't its own. */
+  readonly treatedAs: string | undefined;
 }
 
 /** Returns the builds that a node ran, or that any node ran. */
 function buildsOf({ events }: Recorded, node: string | undefined): readonly Build[] {
   const named = events.flatMap((event) =>
     event.type === "node.started" && event.program && (node === undefined || event.node === node)
-      ? [buildOf(event.program.version, event.t)]
+      ? [buildOf(event.program, event.t)]
       : [],
   );
   if (named.length > 0) return named;
-  return events.flatMap((event) => (event.type === "build.found" ? [buildOf(event.version, event.t)] : []));
+  return events.flatMap((event) => (event.type === "build.found" ? [buildOf(event, event.t)] : []));
 }
 
-function buildOf(version: string, since: number): Build {
+function buildOf({ version, treatedAs }: EventData<"build.found">, since: number): Build {
   const [release = "", commit] = version.split("+");
-  return { since, release, commit };
+  return { since, release, commit, treatedAs };
 }
 
 /** Returns true if the table of known bugs lists this fault as confirmed in this version. */
 export function isConfirmedIn({ confirmedIn = [] }: KnownFault, version: string): boolean {
-  return isOneOf(confirmedIn, buildOf(version, 0));
+  return isOneOf(confirmedIn, buildOf({ version }, 0));
 }
 
 function isOneOf(builds: readonly string[], { release, commit }: Build): boolean {
@@ -94,9 +97,11 @@ function isOneOf(builds: readonly string[], { release, commit }: Build): boolean
   return builds.some((name) => name === release || isCommit(name));
 }
 
-/** A release candidate may lack the fix, and a build from source has no place in the order of releases. */
-function isFixed({ fixedIn, onlyInReleases }: KnownFault, { release }: Build): boolean {
-  if (onlyInReleases && release === "0.0.0") return true;
+/** A release candidate may lack the fix, and only its files place a build from source in the order of releases. */
+function isFixed({ fixedIn, onlyInReleases }: KnownFault, { release: named, treatedAs = "" }: Build): boolean {
+  const isFromSource = named === "0.0.0";
+  if (onlyInReleases && isFromSource) return true;
+  const release = isFromSource && /^\d+\.\d/.test(treatedAs) ? treatedAs : named;
   if (fixedIn === undefined || release.startsWith(`${fixedIn}-`)) return false;
   return fixedIn.startsWith(`${release}-`) || release.localeCompare(fixedIn, "en", { numeric: true }) >= 0;
 }

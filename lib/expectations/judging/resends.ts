@@ -2,6 +2,7 @@
 
 import { largest } from "../../core/statistics/extremes.ts";
 import { foldChain, type SeenEvent } from "../../model/evidence/folds/chain.ts";
+import { foldProposals } from "../../model/evidence/folds/leaders.ts";
 import { foldUnconnected } from "../../model/evidence/folds/peering.ts";
 import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import { Forgetting } from "../../model/evidence/folds/traces.ts";
@@ -37,7 +38,7 @@ export function missedBlocksFinder(evidence: Evidence, window: Window): (wait: W
   // A real node can stay mute for minutes after a restart, which other rules report.
   const restarts = isEmbedded ? [] : timeline.of("stopped").filter(({ from }) => from > -Infinity);
   const forgetting = new Forgetting(events, chain, { evictsWhenLeading: !isEmbedded, reportsIncluded: isEmbedded });
-  const leaders = new Set(events.flatMap((event) => (event.type === "block.proposed" ? event.node : [])));
+  const leaders = new Set(foldProposals(events).keys());
   const hasRoom = roomFinder(evidence, chain.canonical);
   const heights = new Map(chain.canonical.flatMap(({ txs, height }) => txs.map((tx) => [tx, height] as const)));
   const abandoned = [...chain.blocks.values()].filter(({ block }) => !chain.isCanonical(block));

@@ -1,8 +1,8 @@
 import { errorText } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import type { EventData } from "../../model/events/events.ts";
+import type { EventData, EventOf } from "../../model/events/events.ts";
 import { faultsAt } from "../../model/evidence/folds/faults.ts";
-import { addToGroup, type Complaint, complaintIn, type LineGroup } from "../../model/evidence/log-groups.ts";
+import { addToGroup, type Complaint, complaintIn, type LineGroup, stemOf } from "../../model/evidence/log-groups.ts";
 import { fingerprint } from "../../model/evidence/text.ts";
 import { asTextLine } from "../../model/logs/log-json.ts";
 import { isCutNote } from "../../model/logs/log-limit.ts";
@@ -20,6 +20,7 @@ import { provokedErrors } from "./provoked.ts";
  * to new findings and to those of known bugs.
  */
 const MOST_GROUPS = 100;
+const MOST_WORDINGS = 500;
 const MOST_PANICS = { all: 100, ofOnePlace: 5 };
 /** Most lines are no errors, and this test is much cheaper than reading them. */
 const MAY_MATTER = /ERROR|FATAL|panic|^\{/;
@@ -30,6 +31,7 @@ export const FAILED_WRITE =
 const LOGGED_WITHIN_MS = 2_000;
 
 type Panicked = EventData<"log.panicked">;
+type Wording = NonNullable<EventData<"log.read">["wordings"]>[number];
 type Allowed = NonNullable<EventData<"node.ended">["panics"]>[number];
 
 /** Reads the log of every node, and records its panics and the groups of its errors. */
@@ -64,6 +66,8 @@ class Errors {
   readonly #otherGroups = new Map<string, Map<string, LineGroup>>();
   readonly #panics = new Map<string, Map<string, Panicked>>();
   readonly #cut: string[] = [];
+  readonly #wordings = new Map<string, Wording>();
+  readonly #starts: readonly EventOf<"node.started">[];
   /** The log lines in which a node reports a missing transaction that its own chain contains. */
   readonly #ofOwnTx = new WeakSet<Complaint>();
   /** The log lines that report the end of a service while its node kept running. */
@@ -85,6 +89,7 @@ class Errors {
     const knownFaults = knownFaultsFor({ plan, events, knownFaults: nodeKind.knownFaults }, "log-errors");
     this.#ctx = ctx;
     this.#active = faultsAt(events);
+    this.#starts = events.filter((event) => event.type === "node.started");
     this.#known = new KnownFaults({ plan, events, knownFaults });
     this.#ofLines = knownFaults.map(
       ({ where: { count: _count, nodes: _nodes, ...where }, ...fault }) =>
@@ -144,13 +149,15 @@ class Errors {
         ...this.#calmCounts(usual),
       })),
     ];
-    return { logs: this.#logs, lines: this.#lines, errors: this.#errors, groups, cut: this.#cut };
+    const wordings = this.#wordings.size > 0 && { wordings: [...this.#wordings.values()] };
+    return { logs: this.#logs, lines: this.#lines, errors: this.#errors, groups, ...wordings, cut: this.#cut };
   }
 
   #noteError(line: string, node: string, t: number): void {
     const first = complaintIn(line);
     if (!first?.isError) return;
     this.#errors++;
+    this.#noteWording(first, node, t);
     const { nodeKind, plan, recorded: events = [] } = this.#ctx;
     const lacked = this.#lackedTx(line, node, t);
     const listed = nodeKind.usualErrors?.find(({ pattern }) => pattern.test(first.message));
@@ -168,6 +175,20 @@ class Errors {
     const fits = this.#fits(() => errorViolation(alone(), this.#active));
     const groups = getOrMake(this.#otherGroups, fits, () => new Map<string, LineGroup>());
     addToGroup(groups, first, { node, t }, `${endsService} ${lacksOwnTx} ${first.module} ${first.template}`);
+  }
+
+  #noteWording({ module, template, message }: Complaint, node: string, t: number): void {
+    const own = this.#starts.filter((start) => start.node === node);
+    const program = (own.findLast((start) => start.t <= t) ?? own[0])?.program?.name;
+    if (program === undefined || this.#wordings.size >= MOST_WORDINGS) return;
+    const stem = stemOf(shortened(template));
+    const isGrave = this.#isGrave(message) || this.#ctx.nodeKind.serviceEnded?.test(message);
+    this.#wordings.set(`${program} ${module} ${stem}`, { program, module, stem, ...(isGrave && { isGrave }) });
+  }
+
+  #isGrave(message: string): boolean {
+    const { graveErrors = [] } = this.#ctx.nodeKind;
+    return graveErrors.some((pattern) => pattern.test(message));
   }
 
   /** Names an error with which a node refuses what the test peer has sent. */
@@ -201,7 +222,7 @@ class Errors {
       at: firstAt,
       ...(lastAt !== undefined && { lastAt }),
       counts: Object.fromEntries(counts),
-      ...(this.#ctx.nodeKind.graveErrors?.some((pattern) => pattern.test(message)) && { isGrave: true }),
+      ...(this.#isGrave(message) && { isGrave: true }),
       ...(this.#ofEndedService.has(first) && { isGrave: true, endsService: true }),
       ...(this.#ofOwnTx.has(first) && { lacksOwnTx: true }),
     };

@@ -15,6 +15,9 @@ const nodeProcess = v.object({ kind: v.picklist(["pid", "container"]), id });
 /** The process or container in which a node runs. */
 export type NodeProcess = v.InferOutput<typeof nodeProcess>;
 
+/** The release whose files an untried build takes. */
+const treatedAs = v.optional(v.string());
+
 const programBuild = v.object({
   name: v.string(),
   version: v.string(),
@@ -26,6 +29,7 @@ const programBuild = v.object({
   /** Set for a script. Two copies can start different programs, although they have one checksum. */
   scriptPath: v.optional(v.string()),
   isUntried: v.optional(v.boolean()),
+  treatedAs,
 });
 /** A named program, its version, and the checksum of its file or image. A simulation has no checksum. */
 export type ProgramBuild = v.InferOutput<typeof programBuild>;
@@ -69,7 +73,7 @@ export const EVENT_SCHEMAS = {
     ms,
   }),
   /** The version of real nodes, with `+` and the commit if they name one. Known bugs are looked up by it. */
-  "build.found": v.object({ version: v.string() }),
+  "build.found": v.object({ version: v.string(), treatedAs }),
   /** The time at which slot 0 starts, on the run's clock. */
   "chain.scheduled": v.object({ chainStart: ms, slotMs: ms }),
   /** A node's process started. `by` shows whether the deployment, a fault or something outside the run started it. */
@@ -204,10 +208,12 @@ export const EVENT_SCHEMAS = {
     messages: v.array(channelMessage),
     /** The node that made the block; absent when the header doesn't show it. */
     leader: v.optional(id),
+    /** Set if the header proves that no note of this network has won the block. */
+    isForeign: v.optional(v.literal(true)),
   }),
   /**
-   * A node's log says that it made this block. Recorded for nodes whose headers don't show the leader, some time after
-   * the proposal. `at` is the time of the log's line, on the run's clock.
+   * A node's log says that it made this block. Recorded for real nodes, some time after the proposal. `at` is the time
+   * of the log's line, on the run's clock.
    */
   "block.proposed": v.object({ node: id, block: id, at: v.optional(ms), evicted: v.optional(int) }),
   /** A node's view of the chain changed. `libHeight` is null until the feed has seen that block. */

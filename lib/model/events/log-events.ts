@@ -44,6 +44,10 @@ export const LOG_EVENTS = {
         lacksOwnTx: v.optional(v.literal(true)),
       }),
     ),
+    /** The starts of the errors' messages, by the program that logged them. Set if the plan names programs. */
+    wordings: v.optional(
+      v.array(v.object({ program: id, module: v.string(), stem: v.string(), isGrave: v.optional(v.literal(true)) })),
+    ),
     /** The nodes whose logs had already lost their oldest lines. */
     cut: v.array(id),
     /** The logs that could not be read to their end. */

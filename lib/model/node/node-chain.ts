@@ -109,11 +109,11 @@ export interface NodeChain {
   routes?(): readonly RouteSample[];
   /** Returns the calls of steps to a node's own wallet and services. Absent if nodes have none. */
   readonly services?: (node: string, transport: Transport, signal: AbortSignal) => ServiceClient;
-  /** Maps the leader key in block headers to the node's name. Absent if headers don't identify the leader. */
+  /** Maps the leader key in block headers to the node's name. Absent if that key doesn't identify the leader. */
   leaders?(plan: Plan): ReadonlyMap<string, string>;
   /**
    * Returns the block that a node announces as its own in this line of its log; null for all other lines. Absent if
-   * headers identify the leader.
+   * logs add nothing to the headers.
    */
   readonly proposalIn?: (line: string) => HeaderId | null;
   /** Returns how many transactions the leader removed from its mempool, if the line of a proposal tells. */

@@ -10,6 +10,7 @@ import type { RunningNode } from "../backend/cluster.ts";
 import type { Genesis, HeaderId } from "../chain/types.ts";
 import type { NodeConditions } from "../conditions.ts";
 import type { EventSink, ProgramBuild } from "../events/events.ts";
+import type { BlockOutline } from "../feed.ts";
 import type { Json } from "../json.ts";
 import type { Plan, PlannedNode, PlannedProgram } from "../plan.ts";
 import type { SnapshotSupport } from "../snapshot.ts";
@@ -212,6 +213,8 @@ export interface PreparedNodes {
   readonly found?: FoundProgram;
   /** The version by which known bugs are looked up, with `+` and the commit if the program names one. */
   readonly build?: string;
+  /** The release whose files that build takes, if it is untried. */
+  readonly treatedAs?: string;
   /** The plan's named programs, in the plan's order. Any node may switch to any of them. */
   readonly programs?: readonly PreparedProgram[];
   /** Set if a node refuses its state once the time of slot 0 has changed. */
@@ -261,6 +264,11 @@ export interface BoundNodes extends NodeAccess {
   revision?(): number;
   /** Returns how a node finds a neighbour. Set if the nodes don't connect again by themselves, so that the run must. */
   contactOf?(node: string, neighbour: string): { readonly id: string; readonly address: string };
+  /**
+   * Returns the nodes that can have made a block, by its header: none if it is foreign, and null if that is unknown.
+   * It must get each block once, and after its parent. Absent if the chain's `leaders` tell, or only the logs do.
+   */
+  leadersOf?(block: BlockOutline): readonly string[] | null;
   /** Absent if the nodes are of a custom kind. */
   identityOf?(node: string): NodeIdentity;
   /** The settings that `render` takes. Absent if it takes none. */

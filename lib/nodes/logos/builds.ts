@@ -42,7 +42,7 @@ export async function findBuilds(request: PrepareRequest, env: Variables, usual:
       const source = await sourceFor(place);
       const program = await findProgram({ ...settings, source }, env);
       const executable = { path: program.path, ...(image && { image: image.name }) };
-      const untried = program.treatedAs === undefined ? {} : { isUntried: true };
+      const untried = program.treatedAs === undefined ? {} : { isUntried: true, treatedAs: program.treatedAs };
       const named = name && {
         name,
         version: program.fullVersion,

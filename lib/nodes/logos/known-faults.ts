@@ -7,45 +7,34 @@ const AUGUST_2026 = ["3ae4ba9f4"];
 const AFTER_OCTOBER_2026 = "0.4.0-rc.2";
 const ISSUES = "logos-blockchain/logos-blockchain";
 
-/** The routes whose handlers ask the node's wallet. */
-const OF_WALLET = { pattern: " /(?:wallet|leader|pow|sdp)/| /channel/deposit$| /blend/join$" };
-const CHANGED = { pattern: "^(?!as it is$)" };
-const said = (...reasons: readonly string[]) => ({ pattern: reasons.join("|") });
+const oneOf = (...values: readonly string[]) => ({ pattern: `^(?:${values.join("|").replace(/[{}.]/g, "\\$&")})$` });
 
-/** The reasons with which the node refuses a client's mistake. Its handlers turn every error into status 500. */
+/** The requests in which the node finds a client's mistake. Its handlers turn every error into status 500. */
 const MISTAKES: readonly BuildFault["where"][] = [
-  // These refusals depend on the node's state, or occur because the sample request names something unknown.
+  // Even the sample request can fail: it names something unknown, or needs money or a reward that the node may lack.
   {
-    route: OF_WALLET,
-    said: said(
-      "does not have enough funds",
-      "No claimable voucher found",
-      "Ledger state corresponding to block \\w+ not found",
-      "wallet state for unknown block",
-      "is missing in ledger",
-      "Declaration .* not found in ledger",
-      "KMS API error: Failed to get signature\\.",
+    route: oneOf(
+      "POST /wallet/transactions/transfer-funds",
+      "POST /wallet/fund",
+      "POST /wallet/sign/ed25519",
+      "POST /channel/deposit",
+      "POST /leader/claim",
+      "POST /sdp/withdrawal",
     ),
   },
-  {
-    route: OF_WALLET,
-    oddity: CHANGED,
-    said: said(
-      "exceeds max_tx_fee",
-      "Transaction builder error: Invalid ledger input bounds",
-      "KMS API error: Failed to get multiple signature: (?:NotRegisteredKeyId|KeyError\\((?:UnsupportedKey|ZkSignError\\(TooManyKeys))",
-    ),
-  },
-  {
-    route: { pattern: " /cryptarchia/(?:headers|blocks|blocks_range)$" },
-    oddity: CHANGED,
-    said: said("Parent header ID not found", "to_slot must be greater or equal"),
-  },
+  { route: "POST /wallet/sign/zk", field: { pattern: "^pks\\b" } },
+  { route: oneOf("GET /wallet/{pk}/balance", "GET /leader/claim/vouchers"), field: "tip" },
+  // The sample's block can be pruned while the request is on its way.
+  { route: oneOf("GET /wallet/{pk}/balance", "GET /leader/claim/vouchers"), said: { pattern: "for unknown block" } },
+  { route: "GET /cryptarchia/headers", field: oneOf("from", "to") },
+  { route: "GET /cryptarchia/blocks", field: oneOf("slot_from", "slot_to") },
+  { route: oneOf("POST /mempool/add/tx", "POST /blend/transactions/disperse"), field: "mantle_tx.fork_digest" },
 ];
 
 /**
- * The faults of the unchanged node. A row needs the node's own evidence, and conditions that only this fault meets. Rows
- * stay when the fault is fixed, with `fixedIn`, so that stored runs keep their verdicts.
+ * The faults of the unchanged node. A row needs the node's own evidence, and conditions that only this fault meets. They
+ * name the request, the status and the circumstances, because any commit may reword a message. Rows stay when the fault
+ * is fixed, with `fixedIn`, so that stored runs keep their verdicts.
  */
 export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
   {
@@ -75,7 +64,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "a restarted node refuses a stored block whose uncle branches off below its last final block",
     expectation: "chain-rules",
     kind: "height-fell-over-restart",
-    where: { refusedFor: "ParentNotOnChain" },
+    where: {},
+    anyOf: [{ refusedFor: "ParentNotOnChain" }, { refusedFor: null, lostAtUncle: true }],
     upstream: `${ISSUES}#3627`,
     confirmedIn: AUGUST_2026,
   },
@@ -95,7 +85,9 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "after a quick restart, a node can publish nothing for minutes, so its blocks are lost",
     expectation: "propagation",
     kind: "unheard",
-    where: { downMs: { atMost: 10_000 }, heardBefore: { atMost: 3 }, usualError: "no peers" },
+    where: { downMs: { atMost: 10_000 }, heardBefore: { atMost: 3 } },
+    // Only another of the usual errors would point to another cause.
+    anyOf: [{ usualError: "no peers" }, { usualError: null }],
     upstream: "libp2p/rust-libp2p#5097",
     confirmedIn: AUGUST_2026,
   },
@@ -150,13 +142,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "a transfer of 0 makes the node panic and exit",
     expectation: "odd-requests",
     kind: "exit-on-request",
-    where: {
-      route: "POST /wallet/transactions/transfer-funds",
-      field: "amount",
-      oddity: "0",
-      // The node's hook for panics exits without waiting for the thread that writes the log.
-      said: said("Preverification should not fail.*ZeroValueNote", "^exit code 1, not by us$"),
-    },
+    where: { route: "POST /wallet/transactions/transfer-funds", field: "amount", oddity: "0" },
     confirmedIn: AUGUST_2026,
   },
   {
@@ -165,25 +151,28 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
       "a request for a reversed range of slots, or for all slots, crashes a build with overflow checks, such as a debug build",
     expectation: "odd-requests",
     kind: "exit-on-request",
+    // These are the words of the compiler, and not of the node.
     where: { route: "GET /cryptarchia/blocks", said: { pattern: "attempt to (?:add|subtract) with overflow" } },
     confirmedIn: AUGUST_2026,
+    fixedIn: AFTER_OCTOBER_2026,
   },
   {
     id: "refusals-are-500",
-    title: "too little money, an unknown block, key, note or declaration, and a claim without a reward get status 500",
+    title:
+      "too little money, an unknown block, key, note, declaration or fork, and a claim without a reward get status 500",
     expectation: "odd-requests",
     kind: "status-5xx",
-    where: { status: 500 },
+    where: { status: 500, isMalformed: false },
     anyOf: MISTAKES,
     upstream: `${ISSUES}#3336`,
     confirmedIn: AUGUST_2026,
   },
   {
     id: "too-large-is-500",
-    title: "a transaction that is larger than a block gets status 500",
+    title: "a transaction or a message that is too large gets status 500",
     expectation: "operations",
     kind: "status-5xx",
-    where: { flaw: "larger-than-block", said: { pattern: "Item is too large" } },
+    where: { flaw: oneOf("larger-than-block", "message-too-long"), status: 500 },
     confirmedIn: AUGUST_2026,
   },
   {
@@ -191,12 +180,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "the node can't return an included transaction, because it stores it in binary and reads it as JSON",
     expectation: "odd-requests",
     kind: "status-5xx",
-    where: {
-      route: "GET /cryptarchia/transaction/{id}",
-      oddity: "as it is",
-      status: 500,
-      said: { pattern: '"message":"Internal server error"|^Internal server error$' },
-    },
+    where: { route: "GET /cryptarchia/transaction/{id}", oddity: "as it is", status: 500 },
     confirmedIn: AUGUST_2026,
   },
   {
@@ -204,13 +188,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "a dial that can't succeed gets no answer until the request times out",
     expectation: "odd-requests",
     kind: "no-answer",
-    // Only these two requests name an address that the node tries to dial. The node gives no error message, not even
-    // with its status 408.
-    where: {
-      route: "POST /network/dial_peer",
-      oddity: { pattern: "^(?:as it is|empty)$" },
-      said: { pattern: "^$| took longer than " },
-    },
+    // Only these two requests name an address that the node tries to dial.
+    where: { route: "POST /network/dial_peer", oddity: oneOf("as it is", "empty") },
     confirmedIn: AUGUST_2026,
   },
   ...RELEASE_FAULTS,

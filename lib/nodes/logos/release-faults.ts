@@ -43,7 +43,7 @@ export const RELEASE_FAULTS: readonly BuildFault[] = [
     title: "a request for a channel without messages gets status 500",
     expectation: "odd-requests",
     kind: "status-5xx",
-    where: { route: "GET /channel/{id}", said: { pattern: "channel not found" } },
+    where: { route: "GET /channel/{id}", status: 500, isMalformed: false },
     confirmedIn: ["0.2.0", "0.2.1", "0.2.2"],
     ...UNTIL_0_3,
   },

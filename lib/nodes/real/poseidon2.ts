@@ -133,7 +133,12 @@ export function poseidon2(elements: readonly bigint[]): bigint {
 
 /** Like {@link poseidon2}, but without appending the 1 that marks the end of the input. */
 export function absorb(elements: readonly bigint[]): bigint {
-  let state: State = [0n, 0n, 0n];
-  for (const element of elements) state = permute([state[0] + element, state[1], state[2]]);
-  return state[0];
+  return absorbed(elements, EMPTY)[0];
+}
+
+export const EMPTY: Readonly<State> = [0n, 0n, 0n];
+
+/** Returns the state after these elements, so that hashes with the same start can share that work. */
+export function absorbed(elements: readonly bigint[], from: Readonly<State>): Readonly<State> {
+  return elements.reduce((state, element) => permute([state[0] + element, state[1], state[2]]), from);
 }

@@ -4,6 +4,7 @@ import type { RunningNode } from "../../model/backend/cluster.ts";
 import type { ChainInfo, HeaderId, MessageId, TxHash } from "../../model/chain/types.ts";
 import type { BlockFeed, BlockOutline, HeadChange, NodeView, SeenBlock } from "../../model/feed.ts";
 import { ChainWalk, EndlessChain } from "../../model/node/chain-walk.ts";
+import type { BoundNodes } from "../../model/node/node-program.ts";
 import { BlockTree, contradictions } from "./block-tree.ts";
 import { findGenesis } from "./find-genesis.ts";
 import { NodePoller, type PollerOptions } from "./poller.ts";
@@ -17,8 +18,9 @@ export interface FeedOptions extends Omit<PollerOptions, "request" | "onStopped"
   readonly learnsRoot?: boolean;
   /** Blocks that needn't be fetched again. */
   readonly recent?: ReadonlyMap<HeaderId, BlockOutline> | undefined;
-  /** Names of nodes by the leader key in their headers; empty if headers don't show the leader. */
+  /** Names of nodes by the leader key in their headers; empty if that key doesn't show the leader. */
   readonly leaders: ReadonlyMap<string, string>;
+  readonly leadersOf?: BoundNodes["leadersOf"];
 }
 
 /** Requests need a timeout, because a paused process accepts connections but never answers. */
@@ -279,11 +281,12 @@ export class ClusterFeed implements BlockFeed {
       if (!parent) throw new CodedError("NR-RUN-FEED", `block ${block.id} has no known parent`);
       this.#detached.delete(block.id);
       if (this.#tree.has(block.id)) continue;
-      const { leaderKey, unreadable, ...shown } = block;
+      const { leaderKey, election: _, unreadable, ...shown } = block;
       if (unreadable !== undefined) this.#warnOfUnreadable(block.id);
       const seen = { ...shown, height: parent.height + 1 };
       this.#tree.add(seen);
-      const leader = this.#options.leaders.get(leaderKey);
+      const candidates = this.#options.leadersOf?.(block);
+      const leader = candidates?.length === 1 ? candidates[0] : this.#options.leaders.get(leaderKey);
       if (leader !== undefined) this.#proposals.signed(block.id, leader);
       const { id, parent: parentId, height, slot, txs, messages } = seen;
       this.#options.events.emit("block.seen", {
@@ -295,6 +298,7 @@ export class ClusterFeed implements BlockFeed {
         txs: [...txs],
         messages: [...messages],
         ...(leader === undefined ? {} : { leader }),
+        ...(candidates?.length === 0 && { isForeign: true }),
       });
     }
   }

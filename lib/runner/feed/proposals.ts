@@ -12,7 +12,7 @@ export interface ProposalOptions {
   readonly cluster: Cluster;
   readonly clock: Clock;
   readonly events: EventSink;
-  /** Absent if the nodes' blocks name their leader, so that no log has to be read. */
+  /** Absent if the nodes' logs add nothing to the headers. */
   readonly logged?: Logged | undefined;
 }
 
@@ -30,6 +30,7 @@ const PAUSE_MS_PER_LINE = 0.5;
 /** Knows who proposed each block: from its header, or else from the nodes' logs, whose proposals it records. */
 export class Proposals {
   readonly #options: ProposalOptions;
+  readonly #signers = new Map<HeaderId, string>();
   readonly #proposers = new Map<HeaderId, Set<string>>();
   readonly #unreadable = new Set<string>();
 
@@ -50,11 +51,13 @@ export class Proposals {
 
   /** Notes the leader that a block's header names. */
   signed(block: HeaderId, node: string): void {
-    this.#proposers.set(block, new Set([node]));
+    this.#signers.set(block, node);
   }
 
   /** Returns the node that proposed a block, or the first of several; null if that is unknown so far. */
   leaderOf(block: HeaderId): string | null {
+    const signer = this.#signers.get(block);
+    if (signer !== undefined) return signer;
     if (!this.#proposers.has(block)) this.read();
     const [first = null] = this.#proposers.get(block) ?? [];
     return first;

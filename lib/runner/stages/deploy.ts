@@ -86,6 +86,7 @@ function follow(
     altering: nodeKind.chain?.protocol && { keys: nodeKind.chain.protocol.alteringKeys, programs: plan.programs },
     bootstrapMs: bootstrapMs(plan),
     leaders: nodeKind.chain?.leaders?.(plan) ?? new Map<string, string>(),
+    leadersOf: reserved.nodes.leadersOf,
     logged: nodeKind.chain?.proposalIn && {
       proposalIn: nodeKind.chain.proposalIn,
       evictedIn: nodeKind.chain.evictedIn,

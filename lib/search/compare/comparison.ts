@@ -129,6 +129,7 @@ export class Comparison {
       sample: this.#sample,
       hasShown: (side, observation) => this.seen.has(side, observation),
       isPresumedOld: (observation) => this.seen.isPresumedOld(observation, this.identities.old?.version ?? ""),
+      wording: this.seen.wording,
       isExplained: (sighting, observation) => this.#isExplained(sighting, observation),
     };
     queue.listeners.push((ended) => this.#take(ended));

@@ -1,6 +1,7 @@
 /** Turns what a comparison has learnt into its outcome. */
 
-import { counted, names, wholeWords } from "../../model/evidence/text.ts";
+import { counted, few, names, wholeWords } from "../../model/evidence/text.ts";
+import { LOG_LINES } from "../../nodes/logos/log-lines.ts";
 import { untriedText } from "../explore/first-round.ts";
 import type { ExploreResult } from "../explore/results.ts";
 import { gapsOf } from "../explore/verdict.ts";
@@ -27,6 +28,7 @@ import { partsOfSplit, SPLIT } from "./split.ts";
 import type { Suspect } from "./suspect.ts";
 import { BROKEN_WAYS, observationTitle } from "./titles.ts";
 import { WAYS, type Way } from "./together.ts";
+import { stemIn } from "./wording.ts";
 
 /** The reason for an inconclusive run is cut to this length, because it can name many checks. */
 const REASON_CHARACTERS = 200;
@@ -61,6 +63,11 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     );
   const parts = partsOfSplit(suspects, accept);
   const split = splitOf(parts, comparison, given);
+  const reworded = suspects.filter(({ isReworded }) => isReworded);
+  const isOfLog = ({ topic, subject }: Observation) =>
+    topic === "error" ||
+    comparison.seen.knownFaults.some(({ id, kind }) => topic === "known bug" && id === subject && kind === "log-error");
+  const broken = Object.entries(assumptions).filter(([name]) => !Object.hasOwn(LOG_LINES, name));
   const entries = [
     // These come first, because they stop an operator from using the build at all.
     ...(split ? [split] : []),
@@ -76,6 +83,9 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     ...suspects.flatMap((suspect) => {
       const { state } = suspect;
       if (parts.includes(suspect)) return [];
+      if (reworded.includes(suspect)) return [];
+      // An error that only the old build logs in known words isn't fixed, if the new one has other words.
+      if (reworded.length > 0 && suspect.side === "old" && isOfLog(suspect.observation)) return [];
       if (state === "in both" && isDecidedAlone(suspect, suspects)) return [];
       // Some routes have nothing to say, so an empty answer of both builds is no bug.
       if (state === "in both" && suspect.observation.topic === "answer") return [];
@@ -84,13 +94,12 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     }),
     ...untriedCrashes(comparison, search),
     ...disputes.entries,
-    ...Object.entries(assumptions).map(
-      ([name, what]): Entry => ({ state: "differs", name: `assumption ${name}`, what }),
-    ),
+    ...broken.map(([name, what]): Entry => ({ state: "differs", name: `assumption ${name}`, what })),
+    ...wordingEntry(reworded, assumptions),
   ];
-  const blinding = Object.keys(assumptions).filter(
-    (name) => blinds({ name: `assumption ${name}` }) && !isAccepted(`assumption ${name}`, accept),
-  );
+  const blinding = broken
+    .map(([name]) => name)
+    .filter((name) => blinds({ name: `assumption ${name}` }) && !isAccepted(`assumption ${name}`, accept));
   const decided = (search.verdicts["passed"] ?? 0) + (search.verdicts["failed"] ?? 0);
   const error = queue.table.replaced ?? (search.firstError && "not every run could be completed");
   const label = (side: "old" | "new") => {
@@ -174,6 +183,19 @@ function splitOf(parts: readonly Suspect[], comparison: Comparison, { shown }: S
     evidence: `${main.observation.failure?.summary}; ${evidenceOf(main, comparison)}; seen as ${names([...symptoms])}`,
     path: run.folder ? shown(run.folder) : undefined,
   };
+}
+
+/** Returns one entry for everything that the new build logs in other words. It names what a run then can't test. */
+function wordingEntry(reworded: readonly Suspect[], assumptions: Surroundings["assumptions"]): Entry[] {
+  const stems = new Set(reworded.flatMap(({ observation }) => stemIn(observation) ?? []));
+  const lines = Object.entries(LOG_LINES).filter(([name]) => Object.hasOwn(assumptions, name));
+  const parts = [
+    ...(stems.size > 0
+      ? [`the builds log errors in different words: ${few([...stems].map((stem) => `"${stem}"`))}`]
+      : []),
+    ...lines.map(([name, needs]) => `${name} is unknown, which leaves untested: ${needs}`),
+  ];
+  return parts.length > 0 ? [{ state: "differs", name: "wording", what: parts.join("; ") }] : [];
 }
 
 /** Lists the crashes that only shrinking found. The old build won't run their files until the next comparison. */

@@ -14,6 +14,7 @@ import type { MetricName } from "./metrics.ts";
 import { buildsIn, compareRequests, flawAnswers, newNodesIn, oddRequestName, Pairing } from "./pairing.ts";
 import { costlierIn } from "./resources.ts";
 import { askOnce, Sampler, visitStreams } from "./sampler.ts";
+import { wordsIn } from "./wording.ts";
 
 /** The cost per block is measured only over at least this many blocks. */
 const MIN_BLOCKS = 5;
@@ -68,6 +69,7 @@ export class ComparisonObserver {
       newNodes: newNodesIn(events),
       facts: joinFacts(facts),
       disagreements: this.#pairing.disagreements,
+      ...wordsIn(events),
       compared: this.#pairing.compared,
       figures: Object.fromEntries(
         Object.entries(metrics).filter((entry): entry is [string, number] => Number.isFinite(entry[1])),

@@ -94,13 +94,14 @@ function lacksRoute({ status, text }: Reply): boolean {
 }
 
 /**
- * The comparison fails if one build accepts a request that the other refuses. A different status code or a missing
- * route is only reported as a difference.
+ * The comparison fails if one build accepts a request that the other refuses, or if only the second has a server error.
+ * Any other change of the status, or a missing route, is only reported as a difference.
  */
 export function statusMismatch(subject: string, first: Reply, second: Reply): Mismatch[] {
   if (first.status === second.status || !isDecision(first) || !isDecision(second)) return [];
   const said = (reply: Reply) => `${reply.status} ${isSuccess(reply) ? "" : reply.text.slice(0, QUOTED)}`.trim();
-  const fails = isSuccess(first) !== isSuccess(second) && ![first, second].some(lacksRoute);
+  const isWorse = Number(first.status) < 500 && Number(second.status) >= 500;
+  const fails = (isSuccess(first) !== isSuccess(second) || isWorse) && ![first, second].some(lacksRoute);
   return [{ topic: "status", subject, fails, values: [said(first), said(second)] }];
 }
 

@@ -17,6 +17,7 @@ import {
 } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
 import { type FirstRun, isSaved } from "./suspect.ts";
+import { Wording } from "./wording.ts";
 
 export class Seen {
   readonly knownFaults: readonly KnownFault[];
@@ -24,6 +25,7 @@ export class Seen {
   readonly by: Readonly<Record<Side, Shown>> = { new: new Shown(), old: new Shown(), mixed: new Shown() };
   /** The names of the bugs with a single cause that the old build has shown. Other shards treat them as old too. */
   readonly oldFaults = new Set<string>();
+  readonly wording = new Wording();
   /** The old build's observations in the saved files that have the variables of this search. */
   readonly #inSaved = new Shown();
   readonly #variables: NonNullable<WrittenDocument["nodeEnv"]>;
@@ -48,6 +50,7 @@ export class Seen {
   }
 
   add({ scenario, first: trial }: FirstRun, side: Side): void {
+    this.wording.add(trial, side);
     if (side === "old" && isSaved(scenario)) {
       if (this.#hasOwnVariables(trial)) this.#inSaved.add(trial);
       return;
@@ -60,6 +63,7 @@ export class Seen {
     const { failure, lead } = observation;
     // The machine may have caused an earlier search's delays and undecided checks.
     const lasts = isFault(observation) && failure?.trace?.role !== "symptom" && (lead?.kind ?? "error") === "error";
+    if (this.wording.hasAnswered(side, observation)) return true;
     return this.by[side].has(observation) || (side === "old" && lasts && this.#recalled.has(nameOf(observation)));
   }
 

@@ -16,6 +16,7 @@ import {
 import { type Trial, tallyOf } from "../trial.ts";
 import { type Counts, isBeyondChance, MAX_CHANCE } from "./chance.ts";
 import { ROUNDS } from "./rounds.ts";
+import { isAlikeButForWords, type Wording } from "./wording.ts";
 
 /** The states of an entry. If shards disagree, the one listed first wins. `unconfirmed` means too few runs showed it. */
 export const STATES = [
@@ -46,6 +47,7 @@ export interface Background {
   hasShown(side: Side, observation: Observation): boolean;
   /** Returns true if the table of known bugs, or a saved file, suggests that the old build has it. */
   isPresumedOld(observation: Observation): boolean;
+  readonly wording?: Pick<Wording, "isReworded">;
   /** Returns true if a run of both builds is reported in another way. */
   isExplained(sighting: FirstRun, observation: Observation): boolean;
 }
@@ -155,8 +157,17 @@ export class Suspect {
     return this.#background.hasShown(this.otherSide, this.observation);
   }
 
+  /** True if the observation is a logged error that the other build has in other words. */
+  get isReworded(): boolean {
+    const { table, wording } = this.#background;
+    const runs = () =>
+      this.#sightings.flatMap(({ scenario, first }) => [first, ...table.resultsOf(scenario, this.otherSide)]);
+    return wording?.isReworded(this.observation, runs) === true;
+  }
+
   /** True if the other build has shown the observation too. */
   get isShared(): boolean {
+    if (this.isReworded) return true;
     if (!this.#isPerScenario) return this.#isSharedAnywhere || this.#sharedTests === this.#sightings.length;
     // If the observation repeats only on this side in one scenario, results of other scenarios don't make it shared.
     const isUneven = ({ isShared, hits, controls }: Test) => !isShared && hits > 0 && controls > 0;
@@ -175,6 +186,7 @@ export class Suspect {
       const onOtherSide = (trial: Trial) =>
         breaksNodeAlike(observation, first, trial) ||
         trial.failures.some((one) => keyOf(side, findingOf(one)) === keyOf(side, observation)) ||
+        trial.failures.some((one) => isAlikeButForWords(one, observation.failure)) ||
         symptom(trial);
       const [own, other] = [tallyOf(repeats, symptom), tallyOf(table.resultsOf(scenario, otherSide), onOtherSide)];
       const counts = { repeats: own.runs, hits: own.failed, controls: other.runs - other.failed };

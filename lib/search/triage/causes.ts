@@ -8,7 +8,7 @@ import { type Named, nameFailure, nameViolation, panicTitle, quoted, refusalIn }
 import type { EventOf, RunEvent } from "../../model/events/events.ts";
 import { findWindow } from "../../model/evidence/folds/window.ts";
 import { GRACES } from "../../model/evidence/graces.ts";
-import { complaintIn } from "../../model/evidence/log-groups.ts";
+import { complaintIn, stemOf } from "../../model/evidence/log-groups.ts";
 import { fingerprint, wholeWords } from "../../model/evidence/text.ts";
 import type { UsualError } from "../../model/node/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
@@ -16,7 +16,7 @@ import type { Violation } from "../../model/verdict.ts";
 import { brokenEnd, labelOf } from "../../report/metrics.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { busyBefore, cluesOf } from "../generate/actions.ts";
-import { type Failure, GOES_ASTRAY, identityOf, type Trace, violationsOf } from "./failure.ts";
+import { answerName, type Failure, GOES_ASTRAY, identityOf, type Trace, violationsOf } from "./failure.ts";
 import { storyOf } from "./story.ts";
 
 /** The evidence from a failed run. */
@@ -101,6 +101,9 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
           ...(way !== undefined &&
             trace.variant !== undefined &&
             isOneRule(violation, failure) && { key: identityOf(failure) }),
+          ...(trace.role === "proof" &&
+            Number(violation?.fields["status"]) >= 400 && { answers: alike.map(answerName) }),
+          ...(violation?.kind === "log-error" && { stem: stemOf(String(violation.fields["template"])) }),
           ...(typeof flaw === "string" && { flaw }),
           ...(violation?.fields["endsService"] === true && { endsService: true as const }),
           title: trace.title ?? title,

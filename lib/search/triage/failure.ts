@@ -55,6 +55,10 @@ export interface Trace {
   readonly signs?: readonly string[];
   /** Distinguishes bugs with the same identity: the node's error message, the way of a breach, or a custom check's rule. */
   readonly variant?: string | undefined;
+  /** The requests and statuses behind a failure that is a node's answer. */
+  readonly answers?: readonly string[];
+  /** The start of the logged error that is the failure. */
+  readonly stem?: string;
   /** The way in which the rule was broken, if that is what `variant` holds. */
   readonly way?: string | undefined;
   /** The flaw of the invalid transaction that caused the failure. */
@@ -180,6 +184,12 @@ export function leadingFolders(location: string): string {
     .split("/")
     .slice(0, -PORTABLE_PARTS)
     .join("/");
+}
+
+/** Names a wrong answer by its request and its status, which stay the same if a build rewords the message. */
+export function answerName({ kind, fields }: Pick<Violation, "kind" | "fields">): string {
+  const request = fields["flaw"] ? ["flaw", "in"] : ["route", "field", "oddity", "operation"];
+  return [kind, ...[...request, "status"].map((name) => fields[name])].filter(Boolean).join(" ");
 }
 
 /** Returns the identity of a failure, in words. */

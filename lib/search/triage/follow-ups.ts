@@ -69,6 +69,7 @@ async function failOnError(
   { lead, repeat, judgeAgain }: Inquiry,
   document: WrittenDocument,
 ): Promise<Conclusion | undefined> {
+  if (lead.mayBeUsual) return open("it keeps coming, but this build words its log differently, so it may be usual");
   const strict = withExpectation(document, logErrors.kind, { failOn: [lead.stem ?? ""] });
   const judged = judgeAgain(document, strict);
   if (judged !== undefined) return belongsTo(judged);

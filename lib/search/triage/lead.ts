@@ -5,6 +5,7 @@ import { hasTrait } from "../../expectations/built-in.ts";
 import { CLOCK_SLACK_MS } from "../../expectations/log-errors/moments.ts";
 import { FAILED_WRITE } from "../../expectations/log-errors/read.ts";
 import { nameViolation } from "../../expectations/titles.ts";
+import { foldProposals, logsNoBlock } from "../../model/evidence/folds/leaders.ts";
 import { foldMachineTrouble } from "../../model/evidence/folds/machine-trouble.ts";
 import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import { findWindow } from "../../model/evidence/folds/window.ts";
@@ -41,6 +42,8 @@ export interface Lead {
   readonly stem?: string | undefined;
   /** Set if an error first came while a fault was in force, and ended soon after a fault. */
   readonly isDuringFault?: true | undefined;
+  /** Set for an error of a build that words its log differently. It may be one that healthy nodes log. */
+  readonly mayBeUsual?: true | undefined;
   /** Set if the machine had trouble in this run. */
   readonly wasBusy?: true | undefined;
 }
@@ -55,6 +58,7 @@ export const LeadSchema: v.GenericSchema<unknown, Lead> = v.object({
   atMs: v.optional(v.number()),
   stem: v.optional(v.string()),
   isDuringFault: v.optional(v.literal(true)),
+  mayBeUsual: v.optional(v.literal(true)),
   wasBusy: v.optional(v.literal(true)),
 });
 
@@ -177,16 +181,23 @@ function isOfFullDisk({ node, atMs = 0, fields }: Violation, events: Recorded["e
 function ofWarning(expectation: string, finding: Violation, recorded: Recorded): Lead[] {
   const { kind: warning, text, atMs, count = 1, fields } = finding;
   const kind = OF_WARNING[warning];
-  if (kind === null) return [];
+  // A case that only a line of the log could decide says nothing about the node.
+  if (kind === null || fields["isFromLog"]) return [];
   const title = nameViolation(finding)?.title;
   if (kind === "error") {
     const stem = stemOf(String(fields["template"]));
-    return [
-      { id: `${expectation}: ${stem}`, title, kind, expectation, text, atMs, stem, ...courseOf(finding, recorded) },
-    ];
+    const course = { ...courseOf(finding, recorded), ...(hasOtherWords(recorded) && { mayBeUsual: true as const }) };
+    return [{ id: `${expectation}: ${stem}`, title, kind, expectation, text, atMs, stem, ...course }];
   }
   const id = [`${expectation}:`, warning, ...TELLING.flatMap((field) => fields[field] ?? [])].join(" ");
   return [{ id, title, kind: kind ?? "warning", expectation, text, count, atMs }];
+}
+
+/** Returns true if headers name the leaders of real nodes' blocks, but no log does so in the words that we know. */
+function hasOtherWords({ events }: Recorded): boolean {
+  const leaders = [...foldProposals(events).keys()];
+  const isReal = events.some(({ type }) => type === "build.found");
+  return isReal && leaders.length > 0 && leaders.every((node) => logsNoBlock(events, node));
 }
 
 /** Turns an undecided check into a lead. Its id omits the summary, whose metrics differ from run to run. */

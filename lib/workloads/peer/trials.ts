@@ -5,6 +5,7 @@ import { must } from "../../core/errors.ts";
 import type { Random } from "../../core/random.ts";
 import type { HeaderId } from "../../model/chain/types.ts";
 import type { EventData } from "../../model/events/events.ts";
+import { timeOfLine } from "../../model/logs/log-text.ts";
 import type { Damage, DownloadAnswer, ForgedFlaw, Material, PeerLink, PeerRules, Way } from "../../model/peer.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { type Bridge, type PeerEnd, TAKES_MS, untested, within } from "./bridge.ts";
@@ -29,6 +30,8 @@ export type Trial = (bench: Bench, by: Way) => Promise<Result>;
 const LOGGED_MS = 3_000;
 /** After this many cases without a known line, the build probably has other words. More waits would use up the run. */
 const MAX_UNEXPLAINED = 3;
+/** The time in a node's log can differ from the run's by this much. */
+const LOG_CLOCK_MS = 250;
 /** The honest peer answers later than the faulty one, so that a node which takes the first answer meets the fault. */
 const HONEST_DELAY_MS = 200;
 const ANNOUNCES = 4;
@@ -70,12 +73,16 @@ export const forged =
     const offer = must(rules.forges[flaw], `the flaw ${flaw}`).make(material);
     const { id: block, reason } = offer;
     const lines = reason ? newLines(bench) : () => [];
+    const since = ctx.wallAtStart + ctx.clock.now() - LOG_CLOCK_MS;
     // A node asks all its peers at once. It logs an error in a download's first block only if our answer is the last.
     await target.send(by, by === "download" ? [rules.offerOf(material.block), offer] : [offer], material.block);
-    const isLogged = (pattern: RegExp | undefined) => lines().some((line) => pattern?.test(line));
+    const isLogged = (pattern: RegExp) => lines().some((line) => pattern.test(line));
+    // A line about an earlier case may arrive late, and must not count against the node.
+    const blamesProof = () =>
+      lines().some((line) => rules.proofReason?.test(line) && (timeOfLine(line) ?? since) >= since);
     if (reason) {
       const ms = bench.unexplained < MAX_UNEXPLAINED ? LOGGED_MS : 0;
-      const isExplained = await within(ctx, ms, async () => isLogged(reason) || isLogged(rules.proofReason));
+      const isExplained = await within(ctx, ms, async () => isLogged(reason) || blamesProof());
       bench.unexplained = isExplained ? 0 : bench.unexplained + 1;
     }
     if (await target.has(block)) return { outcome: "invalid-block-taken", said: "took it", block };
@@ -86,7 +93,7 @@ export const forged =
     if (!reason) return { outcome: "passed", said: "refused it", block };
     const isFromLog = true;
     if (isLogged(reason)) return { outcome: "passed", said: "refused it for that flaw", block, isFromLog };
-    if (!isLogged(rules.proofReason)) {
+    if (!blamesProof()) {
       return {
         outcome: "untested",
         said: `the log of ${target.name} doesn't say why it refused the block`,

@@ -1,6 +1,7 @@
 import { BLOCK_FORMAT } from "../command/formats.ts";
-import { fromHex, hash, text, u64 } from "../crypto/bytes.ts";
-import { ed25519PublicKey } from "../crypto/keys.ts";
+import { fromHex, hash, text, u64, ZERO } from "../crypto/bytes.ts";
+import { ed25519PublicKey, fromLittleEndian, toLittleEndianHex } from "../crypto/keys.ts";
+import { sponge } from "../crypto/poseidon2.ts";
 import type { Entry } from "./entry.ts";
 import { bodyRoot, headerId } from "./hashes.ts";
 import type { Block, Header, Transaction } from "./types.ts";
@@ -15,10 +16,18 @@ export function hasTrueProof({ proof_of_leadership: { proof, entropy_contributio
 /**
  * Builds the block for a note that won the slot. The proof is all zeros by default; the other leadership fields
  * depend on the note.
+ * @param secret the secret key of the note's owner
  */
-export function buildBlock(parent: Entry, slot: number, note: string, transactions: Transaction[]): Block {
+export function buildBlock(
+  parent: Entry,
+  slot: number,
+  note: string,
+  transactions: Transaction[],
+  secret = ZERO,
+): Block {
+  const elements = [text("NONCE_CONTRIB_V1"), u64(slot), fromHex(note), fromHex(secret)].map(fromLittleEndian);
+  const entropy = toLittleEndianHex(sponge(elements));
   const part = (name: string) => hash(text(name), fromHex(note), u64(slot));
-  const entropy = part("entropy");
   const header = {
     parent_block: parent.id,
     slot,

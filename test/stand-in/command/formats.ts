@@ -19,3 +19,8 @@ export function renamedIn(path: string, body: string): string {
   const [kind, route, field] = CHANGE.split(" ");
   return kind === "field" && route === path ? body.replaceAll(`"${field}":`, `"new_${field}":`) : body;
 }
+
+/** With the change `words`, returns a message with the same facts, in which no two words stay together. */
+export function worded(message: string): string {
+  return isChanged("words") ? `So: ${message.replace(/\b[A-Za-z]{3,}(?= )/g, (word) => `${word}ish`)}` : message;
+}

@@ -47,9 +47,14 @@ function refusal(error: unknown, status: number, words: (error: DecodeError) => 
   return error instanceof DecodeError ? new Refusal(text(status, words(error))) : error;
 }
 
+/** The real parser reads an integer beyond 64 bits as a floating-point number, which no field takes. */
+function withoutHugeIntegers(_key: string, value: unknown, { source = "" }: { source?: string } = {}): unknown {
+  return /^\d{20,}$/.test(source) && BigInt(source) >= 2n ** 64n ? Number.POSITIVE_INFINITY : value;
+}
+
 function parseJson(body: string): unknown {
   try {
-    return JSON.parse(body);
+    return JSON.parse(body, withoutHugeIntegers);
   } catch {
     const key = /"(\w+)":\s*$/.exec(body)?.[1];
     const reason = `EOF while parsing a value at line 1 column ${body.length}`;

@@ -44,6 +44,8 @@ const TABLE = Object.entries(ROUTES)
   })
   .filter(({ path }) => isSince(ADDED[path] ?? "0"));
 
+const FAILED = "response failed classification=Status code: 500 Internal Server Error latency=0 ms";
+
 const COMMON_HEADERS = {
   vary: "origin, access-control-request-method, access-control-request-headers",
   "access-control-allow-origin": "*",
@@ -75,7 +77,10 @@ async function respond(node: Node, incoming: IncomingMessage, response: ServerRe
     if (answer) write(answer, response);
     else socket.destroy();
   } catch (error) {
-    if (error instanceof Refusal) return write(error.answer, response);
+    if (error instanceof Refusal) {
+      if (error.answer.status === 500) node.log.error("tower_http::trace::on_failure", FAILED);
+      return write(error.answer, response);
+    }
     node.log.error("logos_blockchain::api", String((error as Error).stack));
     write(empty(500), response);
   }

@@ -41,7 +41,9 @@ function propose(node: Node, slot: number, note: string): void {
   const { chosen, removed } = chain.choose(chain.tip, slot, mempool.waiting.values());
   mempool.remove(removed);
   for (const { hash } of removed) log.debug("chain::service", `removed transaction ${hash}`);
-  const block = buildBlock(chain.tip, slot, note, chosen);
+  const owner = chain.tip.ledger.notes.get(note)?.pk;
+  const [keyId = ""] = Object.entries(node.user.wallet.known_keys).find(([, key]) => key === owner) ?? [];
+  const block = buildBlock(chain.tip, slot, note, chosen, node.user.kms.backend.keys[keyId]?.secret);
   const counts = `${chosen.length} transactions (${removed.length} removed)`;
   log.info(
     TARGET,

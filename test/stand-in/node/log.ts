@@ -1,7 +1,10 @@
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
+import { isChanged, worded } from "../command/formats.ts";
 import { LEVELS, type UserConfig } from "../config/user.ts";
 
+/** With the change `late-log`, a line is written this late, and lost if the node ends first. */
+const LATE_MS = 5_000;
 const DIM = 2;
 const COLOURS = [31, 33, 32, 34, 35];
 
@@ -25,12 +28,17 @@ export class Log {
     }
   }
 
-  private write(level: number, target: string, message: string): void {
+  private write(level: number, target: string, message: string, isPanic = false): void {
     if (level > this.level) return;
     const time = new Date().toISOString().replace("Z", "000Z");
     const name = (LEVELS[level] as string).toUpperCase().padStart(5);
     const head = `${paint(DIM, time)} ${paint(COLOURS[level] as number, name)} ${paint(DIM, target)}${paint(DIM, ":")}`;
-    for (const output of this.outputs) output(`${head} ${message}\n`);
+    const line = `${head} ${isPanic ? message : worded(message)}\n`;
+    const print = () => {
+      for (const output of this.outputs) output(line);
+    };
+    if (isChanged("late-log") && !isPanic) setTimeout(print, LATE_MS);
+    else print();
   }
 
   error(target: string, message: string): void {
@@ -54,7 +62,7 @@ export class Log {
     const note = "run with RUST_BACKTRACE=1 environment variable to display a backtrace";
     const rest = `panic_backtrace="disabled backtrace" panic_note="${note}"`;
     const quoted = `panic_payload=${JSON.stringify(payload)} panic_location="${location}"`;
-    this.error("logos_blockchain::node", `A panic occurred ${quoted} ${rest}`);
+    this.write(0, "logos_blockchain::node", `A panic occurred ${quoted} ${rest}`, true);
     process.exit(1);
   }
 }

@@ -12,6 +12,8 @@ function isLeftOut({
   inThird = ["parent"],
   ledBetween = false,
   at = 10_100,
+  isLogged = true,
+  hasSecond = true,
 }) {
   const run = new Recording(planOf({ validators: 2, executors: 0 }))
     .boot()
@@ -21,11 +23,12 @@ function isLeftOut({
     .at(7_000, "operation.made", { n: 0, tx: "child", role: "valid", what: "a payment", after: "parent" })
     .at(acceptedAt, "operation.offered", { tx: "child", node, answer: "accepted" });
   if (ledBetween) run.at(8_100, "block.proposed", { node, block: "b2" });
+  if (hasSecond) run.block(2, { slot: 4, txs: inSecond });
+  const height = hasSecond ? 3 : 2;
+  if (isLogged) run.at(10_100, "block.proposed", { node, block: `b${height}`, at });
   run
-    .block(2, { slot: 4, txs: inSecond })
-    .at(10_100, "block.proposed", { node, block: "b3", at })
-    .block(3, { slot: 5, txs: inThird })
-    .at(10_500, "block.used", { block: "b3", gas: 0, bytes: 100 * inThird.length, uncleSlots: [] });
+    .block(height, { slot: 5, txs: inThird, ...(!isLogged && { leader: node }) })
+    .at(10_500, "block.used", { block: `b${height}`, gas: 0, bytes: 100 * inThird.length, uncleSlots: [] });
   const { violations = [] } = chainRules.judge(run.evidence(), {});
   return violations.some(({ kind }) => kind === "held-transaction-left-out");
 }
@@ -46,4 +49,9 @@ test("a leader may omit a transaction that came late, lacked a parent or room, o
 
 test("a leader isn't blamed for omitting a transaction if its clock started the slot early", () => {
   assert.deepEqual([{ acceptedAt: 9_700 }, { acceptedAt: 9_400, at: 9_350 }].map(isLeftOut), [false, false]);
+});
+
+test("without its log, a leader is blamed only if it can't have lost an earlier block in a tie", () => {
+  const cases = [false, true].map((hasSecond) => ({ isLogged: false, hasSecond }));
+  assert.deepEqual(cases.map(isLeftOut), [true, false]);
 });

@@ -4,9 +4,10 @@ import { builtIn } from "../../../lib/cli/registry.ts";
 import { notJudged } from "../../../lib/expectations/judging/judgements.ts";
 import { knownFaultsFor, withAbsentFaults } from "../../../lib/expectations/judging/known-faults.ts";
 import { judgeViolations } from "../../../lib/expectations/judging/violations.ts";
-import type { KnownFault } from "../../../lib/model/node/known-fault.ts";
+import { type KnownFault, recognises } from "../../../lib/model/node/known-fault.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
 import type { Violation } from "../../../lib/model/verdict.ts";
+import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import type { KnownBugOptions } from "../../../lib/scenario/builder/known-faults.ts";
 import { planOf, Recording } from "../../support/recording.ts";
@@ -154,8 +155,9 @@ test("each known bug of a node kind has a condition, a build and an expectation 
   const { nodeKinds, expectations } = builtIn().registry;
   const rows = [...nodeKinds.values()].flatMap(({ knownFaults = [] }) => knownFaults);
   assert.ok(rows.length > 0);
-  for (const { id, where, confirmedIn, expectation } of rows) {
-    assert.ok(Object.keys(where).length > 0 && confirmedIn.length > 0 && expectations.has(expectation), id);
+  for (const { id, where, anyOf = [{}], confirmedIn, expectation } of rows) {
+    const hasCondition = anyOf.every((more) => Object.keys({ ...where, ...more }).length > 0);
+    assert.ok(hasCondition && confirmedIn.length > 0 && expectations.has(expectation), id);
   }
 });
 
@@ -185,4 +187,27 @@ test("a known bug of old releases counts as new in a build from source", () => {
   const fault = { ...FAULT, fixedIn: "0.3.0-rc.1", onlyInReleases: true } as const;
   const on = (version: string) => judged([fall()], fault, recorded().at(0, "build.found", { version })).outcome;
   assert.deepEqual(["0.2.2+abcdef0", "0.0.0+abcdef0", "0.3.0"].map(on), ["passed", "failed", "failed"]);
+});
+
+test("a fixed bug counts as new in a build from source that takes the files of a release with the fix", () => {
+  const on = (treatedAs: string) => {
+    const recording = recorded().at(0, "build.found", { version: "0.0.0+1234567", treatedAs });
+    return judged([fall()], { ...FAULT, fixedIn: "0.4.0-rc.2" }, recording).outcome;
+  };
+  assert.deepEqual(["August 2026", "0.3.6", "0.4.0-rc.2"].map(on), ["passed", "passed", "failed"]);
+});
+
+test("a known bug of real nodes is recognised without the node's words, unless known words name another cause", () => {
+  const known = (kind: string, fields: Violation["fields"]) =>
+    LOGOS_KNOWN_FAULTS.find((one) => recognises(one, { kind, text: "", fields }))?.id;
+  const fell = (fields: Violation["fields"]) => known("height-fell-over-restart", fields);
+  assert.equal(fell({ refusedFor: null, lostAtUncle: true }), "uncle-after-restart");
+  assert.equal(fell({ refusedFor: null }), undefined);
+  assert.equal(fell({ refusedFor: "InvalidProof", lostAtUncle: true }), undefined);
+  const unheard = (usualError: string | null) => known("unheard", { downMs: 500, heardBefore: 0, usualError });
+  assert.deepEqual([null, "failed dial"].map(unheard), ["unheard-after-restart", undefined]);
+  const refused = (flaw: string, status = 500) => known("status-5xx", { flaw, status, said: "other words" });
+  assert.equal(refused("larger-than-block"), "too-large-is-500");
+  assert.equal(refused("message-too-long"), "too-large-is-500");
+  assert.deepEqual([refused("no-inputs"), refused("larger-than-block", 503)], [undefined, undefined]);
 });

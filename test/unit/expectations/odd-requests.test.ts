@@ -46,12 +46,11 @@ test("the odd-requests check counts a response that is too long to read, and jud
   assert.deepEqual(judge({ isTooLong: true, isMalformed: true }).found, ["malformed-accepted"]);
 });
 
-test("the known bug of looking up a transaction doesn't cover another error of that route", () => {
-  const found = (message: string) =>
-    judge({ route: "GET /cryptarchia/transaction/{id}", status: 500, said: JSON.stringify({ code: 500, message }) })
-      .found;
-  assert.deepEqual(found("Internal server error"), ["transaction-lookup"]);
-  assert.deepEqual(found("Multiple transactions found (2)"), ["status-5xx"]);
+test("the known bug of looking up a transaction is known by its request and status, in any words", () => {
+  const lookup = { route: "GET /cryptarchia/transaction/{id}", status: 500, said: "The request could not be served" };
+  assert.deepEqual(judge(lookup).found, ["transaction-lookup"]);
+  assert.deepEqual(judge({ ...lookup, field: "id", oddity: "unknown" }).found, ["status-5xx"]);
+  assert.deepEqual(judge({ ...lookup, status: 503 }).found, ["status-5xx"]);
 });
 
 test("the known bug of dialling doesn't cover a request that names no address", () => {
@@ -72,10 +71,26 @@ test("a process or disk fault excuses a failed request, but a link or clock faul
 });
 
 test("status 500 counts as the known bug only for the routes and requests that can cause that bug", () => {
-  const found = (route: string, oddity: string, said: string) => judge({ route, oddity, said, status: 500 }).found[0];
-  const [noParent, noFunds] = ["Parent header ID not found for child=00", "Wallet does not have enough funds"];
-  assert.equal(found("GET /cryptarchia/headers", "unknown", noParent), "refusals-are-500");
-  assert.equal(found("GET /cryptarchia/headers", "as it is", noParent), "status-5xx");
-  assert.equal(found("POST /wallet/fund", "as it is", noFunds), "refusals-are-500");
-  assert.equal(found("GET /cryptarchia/info", "unknown", noFunds), "status-5xx");
+  const found = (route: string, field = "", more = {}) =>
+    judge({ route, field, oddity: field ? "unknown" : "as it is", said: "other words", status: 500, ...more }).found[0];
+  for (const [route, field] of [
+    ["GET /cryptarchia/headers", "from"],
+    ["GET /wallet/{pk}/balance", "tip"],
+    ["POST /wallet/fund", ""],
+    ["POST /wallet/sign/zk", "pks.0"],
+    ["POST /sdp/withdrawal", ""],
+    ["POST /mempool/add/tx", "mantle_tx.fork_digest"],
+  ] as const) {
+    assert.equal(found(route, field), "refusals-are-500", route);
+    assert.equal(found(route, field, { isMalformed: true }), "status-5xx", route);
+  }
+  for (const [route, field] of [
+    ["GET /cryptarchia/headers", ""],
+    ["GET /cryptarchia/info", ""],
+    ["GET /wallet/{pk}/balance", "pk"],
+    ["POST /wallet/sign/zk", "tx_hash"],
+    ["POST /mempool/add/tx", "mantle_tx.ops"],
+  ] as const) {
+    assert.equal(found(route, field), "status-5xx", route);
+  }
 });

@@ -107,7 +107,10 @@ test("a problem on the host excuses only the blocks that were lost while it last
 test("if the logs show no block proposals, no check fails, and the summaries say what went unchecked", () => {
   const hidden = record({ earlier: 3, logs: [] });
   assert.equal(judge(hidden).outcome, "passed");
-  assert.match(judge(hidden).summary, /^no node's blocks were checked, because no block's leader is known \(.* info\)/);
+  assert.match(
+    judge(hidden).summary,
+    /^no node's blocks were checked, because no block's leader is known \(neither their headers/,
+  );
   assert.match(
     EXPECTATIONS["no-contradiction"].judge(hidden.evidence(), {}).summary,
     /; no block was checked, because none has a known leader$/,

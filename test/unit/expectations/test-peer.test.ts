@@ -23,9 +23,11 @@ const tried = (more: Partial<EventData<"peer.tried">>) =>
   }) as const;
 const seen = (block: string, leader?: string) => ({ type: "block.seen", node, block, leader });
 
-function judge(...data: readonly object[]) {
+const judge = (...data: readonly object[]) => judgeIn(PLAN, data);
+
+function judgeIn(plan: typeof PLAN, data: readonly object[]) {
   const events = data.map((event, seq) => ({ v: 1, seq, t: seq, ...event }) as RunEvent);
-  const judgement = testPeer.judge({ plan: PLAN, events, occupancy: () => 0.5, judgementOf: () => undefined }, {});
+  const judgement = testPeer.judge({ plan, events, occupancy: () => 0.5, judgementOf: () => undefined }, {});
   return [judgement.outcome, ...(judgement.violations ?? []).map(({ kind }) => kind)].join(" ");
 }
 
@@ -50,9 +52,16 @@ test("the test peer's visit passes only once the peer has left and no node has t
   );
 });
 
-test("a block that no node proposed fails the run, unless a node that ended may have proposed it", () => {
+test("a block of an embedded node fails the run if its header names no node", () => {
   assert.equal(judge(tried({}), seen("a", node), seen("b")), "failed foreign-block");
-  assert.equal(judge(tried({}), seen("a", node), seen("b"), { type: "node.ended", node }), "passed");
+});
+
+test("only its header can show that a block of a real node is foreign, and a missing log line can't", () => {
+  const onReal = (...data: readonly object[]) => judgeIn({ ...PLAN, nodeKind: "logos" }, [tried({}), ...data]);
+  const logged = (block: string) => ({ type: "block.proposed", node, block });
+  assert.equal(onReal(seen("a", node), logged("a"), seen("b")), "passed");
+  assert.equal(onReal(seen("a", node), { ...seen("b"), isForeign: true }), "failed foreign-block");
+  assert.equal(onReal(seen("a", node), { ...seen("b"), isForeign: true }, logged("b")), "passed");
 });
 
 test("a node fails if it accepts no valid block after the invalid ones, or its memory grows by over 256 MiB", () => {

@@ -138,10 +138,11 @@ test("neighbours that lead often don't hide a node that forwards nothing, which 
 });
 
 /** Judges a run in which `A` makes two empty blocks before its transaction is sent again. */
-function leftOut(rules: typeof REAL, meanwhile?: (it: Recording) => unknown, leader = A) {
+function leftOut(rules: typeof REAL, meanwhile?: (it: Recording) => unknown, leader = A, logged = ["b2", "b3"]) {
   const between = (it: Recording) => {
     meanwhile?.(it);
     it.block(2, { slot: 53, leader }).block(3, { slot: 54, leader });
+    for (const block of logged) it.at(108_000, "block.proposed", { node: leader, block, evicted: 0 });
   };
   const { violations = [] } = judge({ rules, between, pending: [HUB, A, B], height: 4 });
   return violations.map(({ kind }) => kind);
@@ -151,6 +152,7 @@ test("having to resend a transaction is a violation if leaders had the transacti
   assert.deepEqual(leftOut(EMBEDDED), ["unexplained-resend"]);
   assert.deepEqual(leftOut(REAL, removes(0)), ["unexplained-resend"]);
   assert.deepEqual(leftOut(REAL, removes(1)), [], "a leader removed one");
+  assert.deepEqual(leftOut(REAL, removes(0), A, ["b2"]), [], "the log doesn't tell what one block removed");
   assert.deepEqual(leftOut(EMBEDDED, restart(B, 101_000)), [], "a node restarted");
   assert.deepEqual(leftOut(EMBEDDED, includes), [], "its block was abandoned");
   assert.deepEqual(leftOut(EMBEDDED, undefined, B), [], "nobody saw that the leader had it");

@@ -12,7 +12,7 @@ export interface Made {
 }
 
 /** The usual reasons why the leader of a block is unknown. */
-export const NO_LEADER = "real nodes show it only in their logs, at the level info";
+export const NO_LEADER = "neither their headers nor the nodes' logs name one";
 
 /** Returns who made each block, as its header or the nodes' logs say. Includes blocks that no observer saw. */
 export const foldLeaders: (events: readonly RunEvent[]) => ReadonlyMap<HeaderId, Made> = shared((events) => {
@@ -32,3 +32,42 @@ export const foldLeaders: (events: readonly RunEvent[]) => ReadonlyMap<HeaderId,
   }
   return made;
 });
+
+/** One of a node's own blocks. */
+export interface Proposal {
+  readonly block: HeaderId;
+  /** The time of its line in the log. Without that line, it is the later time at which the run saw the block. */
+  readonly at: number;
+  readonly isLogged: boolean;
+  /** How many transactions the leader removed from its mempool, if its log tells. */
+  readonly evicted?: number | undefined;
+}
+
+/**
+ * Returns each node's blocks in the order of time. Only a log shows a block that was never a tip, so a list may have
+ * gaps before a block that isn't logged.
+ */
+export const foldProposals: (events: readonly RunEvent[]) => ReadonlyMap<string, readonly Proposal[]> = shared(
+  (events) => {
+    const made = foldLeaders(events);
+    const byNode = new Map<string, Map<HeaderId, Proposal>>();
+    const of = (node: string) => getOrMake(byNode, node, () => new Map<HeaderId, Proposal>());
+    for (const event of events) {
+      if (event.type === "block.proposed") {
+        const { node, block, t, at = t, evicted } = event;
+        of(node).set(block, { block, at, isLogged: true, evicted });
+      } else if (event.type === "block.seen" && event.leader !== undefined && made.has(event.block)) {
+        const { leader, block, t } = event;
+        getOrMake(of(leader), block, () => ({ block, at: t, isLogged: false }));
+      }
+    }
+    return new Map([...byNode].map(([node, own]) => [node, [...own.values()].sort((a, b) => a.at - b.at)]));
+  },
+);
+
+/** Returns true if a node's log has shown none of its blocks. The run then misses some that it lost in ties. */
+export function logsNoBlock(events: readonly RunEvent[], node: string): boolean {
+  return !foldProposals(events)
+    .get(node)
+    ?.some(({ isLogged }) => isLogged);
+}

@@ -4,7 +4,7 @@ import type { EventOf, RunEvent } from "../../events/events.ts";
 import type { Evidence } from "../../expectation.ts";
 import { blendDelaySlots } from "../../node/chain-definition.ts";
 import { stakeOf } from "../../stake.ts";
-import { foldLeaders } from "./leaders.ts";
+import { foldLeaders, logsNoBlock } from "./leaders.ts";
 import { foldProving } from "./proving.ts";
 import { foldStakeAlive } from "./reach.ts";
 import { foldStakeless } from "./restores.ts";
@@ -87,7 +87,7 @@ export function foldLeading(evidence: Omit<Evidence, "judgementOf">, window: Win
   // Count the chances for a gap: one can begin at the start of the run, and after each of a node's blocks.
   const tries = plan.topology.nodes.length + [...led.values()].reduce((sum, count) => sum + count, 0);
   const chanceOf = (share: number, slots: number) => Math.min(1, tries * (1 - share) ** slots);
-  // Logs are read a little after the blocks are seen, so the newest blocks have no known leader yet.
+  // If only logs name the leaders, the newest blocks have no known leader yet.
   const all = [...winners].sort(([a], [b]) => a - b);
   const slots = all.slice(0, all.findLastIndex(([, nodes]) => !nodes.has(null)) + 1);
   const shares = sharesOf(evidence);
@@ -167,7 +167,14 @@ function sharesOf({ events, plan, occupancy }: Omit<Evidence, "judgementOf">): R
   const won = (stakes: readonly number[]) => 1 / (1 / occupancy(stakes, total) - blendDelaySlots(plan));
   const byAny = won(nodes.map(({ stake }) => stake));
   const known = new Map<number, number>();
-  return new Map(nodes.map(({ name, stake }) => [name, getOrMake(known, stake, () => won([stake]) / byAny || 0)]));
+  const missesTies = (name: string) => events.some(({ type }) => type === "build.found") && logsNoBlock(events, name);
+  const shareOf = ({ name, stake }: (typeof nodes)[number]) => {
+    if (!missesTies(name)) return getOrMake(known, stake, () => won([stake]) / byAny || 0);
+    // The run may never see the block of a real node that has lost a tie, so only the slots that it wins alone count.
+    const others = nodes.flatMap((other) => (other.name === name ? [] : other.stake));
+    return 1 - won(others) / byAny || 0;
+  };
+  return new Map(nodes.map((node) => [node.name, shareOf(node)]));
 }
 
 /** Returns a function that says whether a node should have entered a slot's lottery. */

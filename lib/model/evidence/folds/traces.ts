@@ -2,6 +2,7 @@ import { getOrMake } from "../../../core/get-or-make.ts";
 import type { TxHash } from "../../chain/types.ts";
 import type { EventOf, RunEvent } from "../../events/events.ts";
 import { branchOf, type ChainEvidence, type SeenEvent } from "./chain.ts";
+import { foldProposals, logsNoBlock } from "./leaders.ts";
 import type { Acceptance } from "./transactions.ts";
 
 /** Returns the age from which a waiting transaction is traced, in ms. A younger one may still be on its way. */
@@ -53,7 +54,7 @@ export class Forgetting {
   readonly #rules: MempoolRules;
   readonly #chain: ChainEvidence;
   readonly #views: ReadonlyMap<string, readonly EventOf<"chain.view">[]>;
-  readonly #proposals: ReadonlyMap<string, readonly EventOf<"block.proposed">[]>;
+  readonly #events: readonly RunEvent[];
   readonly #branches = new Map<string, ReadonlySet<string>>();
 
   constructor(events: readonly RunEvent[], chain: ChainEvidence, rules: MempoolRules) {
@@ -63,18 +64,15 @@ export class Forgetting {
       events.filter((event) => event.type === "chain.view"),
       ({ node }) => node,
     );
-    this.#proposals = Map.groupBy(
-      events.filter((event) => event.type === "block.proposed"),
-      ({ node }) => node,
-    );
+    this.#events = events;
   }
 
   /** Returns true if the node may have removed a transaction in this period, because it didn't apply to its block. */
   mayHaveEvicted(node: string, from: number, to: number): boolean {
     if (!this.#rules.evictsWhenLeading) return false;
-    // The node's log may not show its blocks.
-    const own = this.#proposals.get(node);
-    return !own || own.some(({ t, at = t, evicted }) => evicted !== 0 && at >= from - SLACK_MS && at <= to + SLACK_MS);
+    if (logsNoBlock(this.#events, node)) return true;
+    const own = foldProposals(this.#events).get(node) ?? [];
+    return own.some(({ at, evicted }) => evicted !== 0 && at >= from - SLACK_MS && at <= to + SLACK_MS);
   }
 
   /** Returns true if the node's own chain may have had the transaction at this time, without the node saying so. */

@@ -27,10 +27,11 @@ export function shortfallOf(
   alive: StakeAlive,
   window: Window,
 ): Shortfall | null {
-  if (!events.some(({ type }) => type === "block.proposed")) return null;
+  const logged = new Set(events.flatMap((event) => (event.type === "block.proposed" ? event.block : [])));
+  if (logged.size === 0) return null;
   const fates = foldBlockFates(events, chain, window);
   const blocks = chain.canonical.filter(({ slot }) => slot >= window.fromSlot && slot <= window.toSlot).length;
-  if (fates.filter(({ loss }) => loss === null).length < blocks) return null;
+  if (fates.filter(({ id, loss }) => loss === null && logged.has(id)).length < blocks) return null;
 
   const total = stakeOf(plan.topology.nodes);
   const stakes = slotsOf(window).map((slot) => alive.stakes(slot));

@@ -38,7 +38,11 @@ const networkSchema = v.object({
   n_pending_connections: v.optional(count),
 });
 
-/** Inscriptions are the only operations that nomos-run reads. */
+/** An outline has only two kinds of operation: transfers and inscriptions. */
+const transferSchema = v.object({
+  inputs: v.array(hex32Schema),
+  outputs: v.array(v.object({ value: u64Schema, pk: hex32Schema })),
+});
 const inscribeSchema = v.object({
   opcode: v.literal(17),
   payload: v.object({ channel_id: hex32Schema, inscription: v.string(), parent: hex32Schema, signer: hex32Schema }),
@@ -50,7 +54,11 @@ const blockSchema: v.GenericSchema<unknown, BlockOutline> = v.pipe(
       id: hex32Schema,
       parent_block: hex32Schema,
       slot: u64Schema,
-      proof_of_leadership: v.object({ leader_key: hex32Schema }),
+      proof_of_leadership: v.object({
+        leader_key: hex32Schema,
+        // Without this field, only the nodes' logs name the leaders.
+        entropy_contribution: v.fallback(v.optional(hex32Schema), undefined),
+      }),
     }),
     transactions: v.array(
       v.object({
@@ -66,6 +74,14 @@ const blockSchema: v.GenericSchema<unknown, BlockOutline> = v.pipe(
     parent: header.parent_block,
     slot: header.slot,
     leaderKey: header.proof_of_leadership.leader_key,
+    ...(header.proof_of_leadership.entropy_contribution !== undefined && {
+      election: {
+        entropy: header.proof_of_leadership.entropy_contribution,
+        transfers: transactions
+          .flatMap(({ mantle_tx }) => mantle_tx.ops)
+          .flatMap(({ opcode, payload }) => (opcode === 0 && v.is(transferSchema, payload) ? [payload] : [])),
+      },
+    }),
     txs: transactions.map(({ mantle_tx }) => mantle_tx.hash),
     messages: transactions.flatMap(({ mantle_tx }) =>
       mantle_tx.ops

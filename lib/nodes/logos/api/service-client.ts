@@ -20,6 +20,8 @@ import { fundedSchema, LOGOS_ROUTES } from "./routes.ts";
 const PROVING_MS = 30_000;
 /** The node has no error codes. These texts mean that its wallet lacks a voucher, a free note or the latest block. */
 const EARLY = /No claimable voucher|does not have enough funds|wallet state for unknown block/;
+/** The reasons that waiting doesn't change. */
+const LASTING = /exceeds max_tx_fee|KMS API error|Transaction builder error|(?:missing|not found) in ledger/;
 
 const OPERATIONS: Readonly<Record<number, string>> = {
   0: "transfer",
@@ -222,5 +224,7 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
 
 function refusal(path: string, response: NodeResponse): Reply<never> {
   const reason = reasonOf(response);
-  return { refusal: reason || `status ${response.status} for ${path}`, isEarly: EARLY.test(reason) };
+  // The node gives every refusal status 500. If its words are unknown, only asking again can tell which kind it is.
+  const isEarly = EARLY.test(reason) || (response.status === 500 && !LASTING.test(reason));
+  return { refusal: reason || `status ${response.status} for ${path}`, isEarly };
 }

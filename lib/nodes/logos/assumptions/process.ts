@@ -3,6 +3,7 @@
 import { complaintIn } from "../../../model/evidence/log-groups.ts";
 import type { ChainLine } from "../../../model/node/chain-rules.ts";
 import { proposalIn } from "../../real/proposals.ts";
+import { LOG_LINES } from "../log-lines.ts";
 import { logosProtocol } from "../protocol.ts";
 import { keepsRunning } from "./alive.ts";
 import { type Assumption, assume, type Bench, differs, layoutOf, PLAN, type Start, until } from "./bench.ts";
@@ -32,6 +33,9 @@ async function goesOn(bench: Bench, start: Start = {}): Promise<void> {
   if (now.height < height) throw differs(`it has height ${now.height}, but had ${height} with the block ${tip}`);
 }
 
+const inLog = (name: keyof typeof LOG_LINES, after: Assumption, check: (bench: Bench) => Promise<void>) =>
+  assume(name, LOG_LINES[name], [after], check);
+
 function logs(node: "leader" | "solo", type: ChainLine["type"], words: string) {
   return async (bench: Bench) => {
     const lines = await bench[node].log();
@@ -50,23 +54,17 @@ const copy = disturbing("a copy of the state works elsewhere", "snapshots", [res
 );
 
 export const OF_PROCESS: readonly Assumption[] = [
-  assume("the level in each log line", "log-errors, why", [grows], async ({ leader }) => {
+  inLog("the level in each log line", grows, async ({ leader }) => {
     const asError = (line: string) => complaintIn(line.replace(/\bINFO\b/, "ERROR"));
     if (!(await leader.log()).some((line) => asError(line)?.module)) throw differs("no line has `INFO MODULE: TEXT`");
   }),
-  assume("the log line for a node's own block", "fair-share, propagation, leadership", [grows], async ({ leader }) => {
+  inLog("the log line for a node's own block", grows, async ({ leader }) => {
     if (!(await leader.log()).some(proposalIn)) throw differs("no line has `proposed block HeaderId(HEX)`");
   }),
-  assume(
-    "the log line for a loaded chain",
-    "chain-rules after restarts",
-    [grows],
-    logs("leader", "loaded", "Chain recovery finished tip_height=N"),
-  ),
-  assume(
+  inLog("the log line for a loaded chain", grows, logs("leader", "loaded", "Chain recovery finished tip_height=N")),
+  inLog(
     "the log line for skipped epochs",
-    "chain-rules over epochs",
-    [soloGrows],
+    soloGrows,
     logs(
       "solo",
       "estimate",

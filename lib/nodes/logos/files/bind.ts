@@ -20,6 +20,7 @@ import { givingUp } from "../api/request-forms.ts";
 import { type Build, labelOf } from "../builds.ts";
 import { logosLedger } from "../chain-ledger.ts";
 import { type NodeKeys, nodeKeys } from "../keys.ts";
+import { Leaders } from "../leaders.ts";
 import { addressOf, blendAddressOf, dialConfig, downloadConfig, isConfined, peeringConfig } from "../peering.ts";
 import { patchesGas, patchesGenesis } from "../protocol.ts";
 import { withFundings } from "../transactions/fundings.ts";
@@ -67,6 +68,11 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   const timed = startMs === undefined ? binding : { ...binding, chainStartMs: startMs };
   const chainLedgerOf = () =>
     (chainLedger ??= logosLedger({ plan, dialect: first.build.dialect, chain: first.chain, onFunded }));
+  let leaders: Leaders | undefined;
+  const leadersOf = () => {
+    const minted = () => chainLedgerOf().genesis.flatMap((one) => (one.type === "mint" ? one.outputs : []));
+    return (leaders ??= new Leaders(plan, first.build.dialect.keyRule, minted()));
+  };
 
   const readBack: BoundNodes["readBack"] = async (node, isAtGenesis, call) => {
     // If the time can't be read, check the ledger first, so that this error doesn't hide a mismatch there.
@@ -103,6 +109,8 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
     ...(plan.nodeFiles === undefined && !patchesGenesis(plan) && { readBack }),
     genesisId,
     revision: () => declarationIds.size,
+    // Finished files have keys of their own.
+    ...(plan.nodeFiles === undefined && { leadersOf: (block) => leadersOf().of(block) }),
 
     startSettings: ["peers", "downloadFrom", "args", "patch", "program"],
 
@@ -124,6 +132,8 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       const program = programOf(plan, node, settings);
       const { build, chain } = defined.find((one) => one.build.named?.name === program?.name) ?? first;
       running.set(name, build);
+      const patches = JSON.stringify([configPatch, program?.configPatch, patch]);
+      if (patches.includes('"kms"')) leadersOf().notePatch(name, patches);
       const bound = boundNode(binding, name);
       const pushed = tracingOfNode(tracing, name, binding.runId, receiver);
       const server = bound.timeServer ?? timeServer;

@@ -42,6 +42,7 @@ export async function prepareLogos(
   return {
     found: { program, version, ...(first.treatedAs && { isUntried: true }), ...(proofs && { proofs }) },
     build: first.fullVersion,
+    ...(first.treatedAs && { treatedAs: first.treatedAs }),
     ...(plan.programs && { programs }),
     // A digest in the genesis binds the chain's start time. 0.3.1 has a digest too, but only for the names of topics.
     keepsChainStart: builds.some(({ sample }) => sample.deployment.includes("fork_digest")),

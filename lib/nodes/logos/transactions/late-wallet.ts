@@ -4,11 +4,14 @@ import { overlaid } from "../files/overlaid.ts";
 
 const ATTEMPTS = 3;
 
-function isBehind({ method }: NodeRequest, { status, text }: NodeResponse): boolean {
-  return method === "GET" && status === 500 && text.includes("wallet state for unknown block");
+/** The routes that read the wallet's state at a block. */
+const AT_BLOCK = /^\/(?:wallet\/\w+\/balance|leader\/claim\/vouchers)(?:\?|$)/;
+
+function isBehind({ method, path }: NodeRequest, { status }: NodeResponse): boolean {
+  return method === "GET" && status === 500 && AT_BLOCK.test(path);
 }
 
-/** Wraps a transport, and calls `tell` whenever the node's wallet doesn't know a block that the node itself chose. */
+/** Wraps a transport, and calls `tell` whenever the node's wallet fails at a block that the node itself chose. */
 export function watchingWallet(transport: Transport, tell: () => void): Transport {
   return overlaid(transport, {
     async request(sent) {

@@ -68,20 +68,16 @@ function downloading({ cluster, feed, signal }: RunContext, nodes: readonly stri
   };
 }
 
-/** The feed reads logs only every 2 s, which is too late for the moment after a proposal. */
+/** A log shows a block sooner than the node's tip does. The feed reads logs only every 2 s, which is too late for that. */
 function proposed({ cluster, feed, nodeKind: { proposalIn } }: RunContext, nodes: readonly string[]): Watch {
-  const seen = `${names(nodes)} made no block`;
-  if (proposalIn && cluster.log) {
-    const logs = nodes.map((node) => cluster.followLog?.(node) ?? (() => cluster.log?.(node) ?? []));
-    const proposals = () => logs.flatMap((lines) => [...lines()].flatMap((line) => proposalIn(line) ?? []));
-    const before = new Set(proposals());
-    const hasNew = () => proposals().some((block) => !before.has(block));
-    return { intervalMs: 150, look: () => doneIf(hasNew(), seen) };
-  }
+  const logs = proposalIn ? nodes.map((node) => cluster.followLog?.(node) ?? (() => cluster.log?.(node) ?? [])) : [];
+  const logged = () => logs.flatMap((lines) => [...lines()].flatMap((line) => proposalIn?.(line) ?? []));
+  const before = new Set(logged());
   const { slot } = feed.head();
-  const isOwn = (node: string, tip: string) => (feed.block(tip)?.slot ?? 0) > slot && feed.leaderOf(tip) === node;
-  const look = () => feed.views().some(({ node, tip }) => nodes.includes(node) && isOwn(node, tip));
-  return { intervalMs: 20, look: () => doneIf(look(), seen) };
+  const isOwn = ({ node, tip }: NodeView) =>
+    nodes.includes(node) && (feed.block(tip)?.slot ?? 0) > slot && !before.has(tip) && feed.leaderOf(tip) === node;
+  const hasNew = () => logged().some((block) => !before.has(block)) || feed.views().some(isOwn);
+  return { intervalMs: proposalIn ? 150 : 20, look: () => doneIf(hasNew(), `${names(nodes)} made no block`) };
 }
 
 function finalized({ feed }: RunContext, nodes: readonly string[]): Watch {

@@ -480,3 +480,13 @@ test("a logged error that accompanies a new failure isn't listed separately, unl
   const accepting = outcomeOf(comparison, exploreResult(search), { ...GIVEN, accept: [PANIC] });
   assert.deepEqual(namesIn(accepting)["new"], ["lead log-errors: sequel"]);
 });
+
+test("unknown log lines are one difference, but any other broken assumption leaves a comparison inconclusive", async (t) => {
+  const { comparison, search } = await comparing(t)(HARMLESS, HEALTHY, SECOND_SHARD);
+  const lines = { "the log line for a node's own block": "no line", "the log line for a loaded chain": "no line" };
+  const endWith = (assumptions: Record<string, string>) =>
+    comparedVerdict(outcomeOf(comparison, exploreResult(search), { ...GIVEN, assumptions }));
+  assert.equal(endWith(lines).verdict, "passed");
+  assert.match(endWith(lines).why, /; 1 difference: wording$/);
+  assert.equal(endWith({ ...lines, "SIGINT ends a node": "it runs on" }).verdict, "inconclusive");
+});

@@ -70,6 +70,12 @@ test("the logos client reads recorded blocks, and ignores unknown operations", a
         parent,
         slot,
         leaderKey: leadership.leader_key,
+        election: {
+          entropy: leadership.entropy_contribution,
+          transfers: block.transactions.flatMap(({ mantle_tx }) =>
+            mantle_tx.ops.flatMap(({ opcode, payload }) => (opcode === 0 ? [payload] : [])),
+          ),
+        },
         txs,
         messages: messages.length,
       },

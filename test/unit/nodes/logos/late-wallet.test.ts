@@ -19,14 +19,14 @@ function failing(...errors: string[]) {
   return createLogosClient("validator-0", { request, close: async () => undefined });
 }
 
-test("a node's wallet is asked again if a block arrived while it answered", async () => {
+test("a node's wallet is asked again if a block arrived while it answered, whatever its words", async () => {
+  assert.equal(await failing("no state for that tip").balance(ZERO_ID), 7n);
   assert.equal(await failing(LATE).balance(ZERO_ID), 7n);
   assert.deepEqual(await failing(LATE, LATE).ledger?.notes(ZERO_ID, signal), [{ id: ZERO_ID, value: 7, pk: ZERO_ID }]);
 });
 
-test("a wallet request fails if the node's wallet stays behind the chain, or returns another error", async () => {
+test("a wallet request fails if the node's wallet stays behind the chain", async () => {
   await assert.rejects(failing(LATE, LATE, LATE).balance(ZERO_ID), /unknown block/);
-  await assert.rejects(failing("the database is gone").balance(ZERO_ID), /the database is gone/);
 });
 
 test("doctor asks for one proof at a time, and gives each request its full timeout", async () => {

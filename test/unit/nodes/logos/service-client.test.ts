@@ -35,11 +35,12 @@ test("claiming a reward returns the transaction's hash", async (t) => {
   assert.deepEqual(requests, ["POST /leader/claim {}"]);
 });
 
-test("a refused reward claim counts as too early only if a later block could make it succeed", async (t) => {
+test("a refused reward claim counts as too early, unless its words say that no later block can make it succeed", async (t) => {
   for (const [reason, isEarly] of [
     ["No claimable voucher found", true],
     ["Wallet does not have enough funds, available=0", true],
-    ["PoC generation failed", false],
+    ["There is nothing to claim yet", true],
+    ["KMS API error: Failed to get signature.", false],
   ] as const) {
     const message = `Chain leader service error: Wallet API error: ${reason}`;
     const { services } = await facing(t, { code: 500, message }, 500);

@@ -106,11 +106,13 @@ test("node-specific response fields are compared only by structure, and all othe
   assert.deepEqual(mismatches(old, mine, { ownFields: "all" }), [shape]);
 });
 
-test("a request that only one build accepts fails a comparison, but another status or a new route is only reported", () => {
+test("a request that only one build accepts or a new server error fails a comparison, but another status or a new route doesn't", () => {
   const outcome = (old: Answer, mine: Answer) => mismatches(old, mine)[0]?.split(" ")[0];
   assert.equal(outcome(answer({}), answer("no such block", 404)), "fails");
   assert.equal(outcome(answer("too large", 400), answer({})), "fails");
+  assert.equal(outcome(answer("no", 400), answer("no", 500)), "fails");
   assert.equal(outcome(answer("no", 500), answer("no", 400)), "differs");
+  assert.equal(outcome(answer("no", 500), answer("other words", 500)), undefined);
   assert.equal(outcome(answer("", 404), answer({})), "differs");
   assert.equal(outcome(answer({}), answer("", 408)), undefined);
 });

@@ -200,3 +200,24 @@ test("a search closes an anomaly that doesn't recur after three reruns, or after
 test("an anomaly that always accompanies one finding is attributed to that finding without a rerun", async () => {
   assert.equal(await followed({ kind: "repair" }, {}, { companion: "ledger" }), "finding");
 });
+
+test("a case that only a log line could decide is no lead", () => {
+  const untested = (fields: Violation["fields"]) => [{ kind: "untested-case", text: "", fields }];
+  const counts = [{ isFromLog: true }, {}].map((fields) => leadsOfWarnings("test-peer", untested(fields)).length);
+  assert.deepEqual(counts, [0, 1]);
+});
+
+test("a frequent error stays an open lead if the build words its log differently", async () => {
+  const node = "validator-0";
+  const followed = async (isLogged: boolean) => {
+    const run = new Recording(plan).at(0, "build.found", { version: "0.0.0" }).block(1, { leader: node });
+    if (isLogged) run.at(9_000, "block.proposed", { node, block: "b1" });
+    const [lead] = leadsOfErrors([{ template: "no parent", counts: { [node]: 30 } }], run);
+    assert.ok(lead);
+    const { document } = written;
+    const means = { repeat: () => assert.fail("no run is needed"), judgeAgain: () => "bug" };
+    const inquiry = { lead, document, longer: document, hasHarm: true, steadyCompanion: () => undefined, ...means };
+    return (await followUp(inquiry)).state;
+  };
+  assert.deepEqual([await followed(true), await followed(false)], ["finding", "open"]);
+});

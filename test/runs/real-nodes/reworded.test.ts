@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { Outcome } from "../../../lib/search/compare/outcome.ts";
+import { MAIN_PATH } from "../../support/marks.ts";
+import { writeStandIn } from "../../support/planted-builds.ts";
+import { nomosRun, scratch } from "../../support/program.ts";
+import { STEADY_CLOCK } from "./steady-clock.ts";
+
+/**
+ * The requests meet a known bug, whose status 500 the nodes also log as an error. The empty task makes the search skip
+ * its slow first check of the build.
+ */
+const SCENARIO = `import { scenario, task } from "nomos-run";
+export default scenario("words")
+  .topologyWith((t) => t.validators(2).activeSlotCoeff(0.5).securityParam(8))
+  .setup(task("nothing", { description: "does nothing", run: async () => {} }))
+  .oddRequestsWith((requests) => requests.routes(["GET /cryptarchia/headers", "POST /channel/deposit"]))
+  .withRunDuration("10s")
+  .exploreWith({ nodes: 2, faultCount: 0 })
+  .build();
+`;
+
+test("a build that rewords every log message and error text passes against the unchanged one", MAIN_PATH, async (t) => {
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, "words.scenario.ts"), SCENARIO);
+  const quick = { STAND_IN_PAUSE_FACTOR: "0.05" };
+  writeStandIn(join(cwd, "old"), quick);
+  writeStandIn(join(cwd, "mine"), { ...quick, STAND_IN_CHANGE: "words" });
+  // Only the first shard runs the slow tests of upgrades and speed.
+  const extent = ["--trials", "2", "--shard", "2/2"];
+  const flags = ["--node-bin", "./mine", "--against", "./old", "--seed", "1", ...extent, ...STEADY_CLOCK];
+  const { code, stdout, stderr } = await nomosRun(t, ["explore", "words.scenario.ts", ...flags, "--json"], { cwd });
+  assert.equal(code, 0, stdout + stderr);
+  const { entries }: Outcome = JSON.parse(stdout).comparison;
+  const named = (wanted: string) => entries.flatMap(({ state, name }) => (state === wanted ? name : []));
+  assert.deepEqual(named("differs"), ["wording"], stdout);
+  assert.ok(named("in both").includes("known bug refusals-are-500"), stdout);
+  assert.ok(!entries.some(({ name }) => name.startsWith("finding the answer")), stdout);
+});
