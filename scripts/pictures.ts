@@ -57,7 +57,7 @@ function terminalHtml(output: string): string {
   const spans = styled.map((part) =>
     part.replace(/^(\d+)m/, (_, code: string) => (STYLES[code] ? `<span style="${STYLES[code]}">` : "</span>")),
   );
-  const style = `width: ${COLUMNS}ch; margin: 0; padding: 20px 24px; border-radius: 10px; color: #e8ecf2;
+  const style = `width: ${COLUMNS + 1}ch; margin: 0; padding: 20px 24px; border-radius: 10px; color: #e8ecf2;
     background: #12161d; font: 14px/1.4 "DejaVu Sans Mono", monospace; white-space: pre-wrap`;
   return `<pre style='${style}'><span style="opacity: .6">$</span> nomos-run ${ARGS.join(" ")}\n${plain}${spans.join("")}</pre>`;
 }

@@ -24,7 +24,8 @@ export function mainCauseText(tally: Tally, history: History, { topology }: Plan
   const waiter = WAITERS[tally.topic];
   const victims = waiter ? `${counted(first.count, waiter)} waited` : harm;
   const rest = others.reduce((sum, { count }) => sum + count, 0);
-  const more = rest > 0 ? `; ${rest} more had other causes` : "";
+  // The sentence would mislead if it hid that most of the harm had other causes.
+  const more = rest >= first.count ? `; ${rest} more had other causes` : "";
   const [fault] = faultsOf(first, history);
   if (!fault) return `${victims} ${causeText(first, history)}${more}`;
   const lasted = seconds(fault.harm.until - (fault.inForce?.from ?? fault.harm.until));

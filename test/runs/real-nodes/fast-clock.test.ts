@@ -66,7 +66,7 @@ describe("runs on the fast clock", { skip, concurrency: 2 }, () => {
     );
     const { code, stdout } = await nomosRun(t, FAST, { cwd });
     assert.equal(code, 1, stdout);
-    assert.match(stdout, /x keep-up .*validator-1/);
+    assert.match(stdout, /x keep-up: .*validator-1/);
   });
 
   for (const [signal, exit] of [
