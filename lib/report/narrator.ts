@@ -245,7 +245,7 @@ function eventLine(event: RunEvent): EventLine | null {
     case "blob.read":
       return event.ok ? null : bad(`blob ${short(event.blob)} can't be read back: ${event.why}`);
     case "control.called":
-      return plain(`${event.by} calls control.${event.call}${event.node === undefined ? "" : ` on ${event.node}`}`);
+      return plain(`${event.by} calls control.${event.call}${event.target === undefined ? "" : ` on ${event.target}`}`);
     case "fault.started":
       return plain(`fault ${event.fault}: ${event.kind} ${event.target}`);
     case "fault.effective":

@@ -20,9 +20,8 @@ export function withRecordedControl({ recorder }: Pick<Run, "recorder">, cluster
     signal: AbortSignal | undefined,
     act: () => Promise<void>,
   ) => {
-    const { node } = about;
     // A wrong argument is refused before it can get into the events, which would then be unreadable.
-    if (about.call !== "setLinks" && about.call !== "release") cluster.node(node as string);
+    if (about.call !== "setLinks" && about.call !== "release") cluster.node(about.target as string);
     const { issues: [issue] = [] } = v.safeParse(EVENT_SCHEMAS["control.called"], { ...caller, ...about });
     if (issue) throw new TypeError(`control.${about.call}: ${v.getDotPath(issue)}: ${issue.message}`);
     recorder.emit("control.called", { ...caller, ...about });
@@ -31,14 +30,14 @@ export function withRecordedControl({ recorder }: Pick<Run, "recorder">, cluster
       await act();
     } catch (thrown) {
       // An aborted call may still take effect.
-      if (!signal?.aborted) recorder.emit("control.failed", { call, ...(node !== undefined && { node }) });
+      if (!signal?.aborted) recorder.emit("control.failed", { call });
       throw thrown;
     }
   };
   const onNode =
     (call: "restart" | "stop" | "start" | "kill" | "pause" | "resume" | "wipe") =>
     (node: string, signal?: AbortSignal) =>
-      recorded({ call, node }, signal, () => control[call](node, signal));
+      recorded({ call, target: node }, signal, () => control[call](node, signal));
   const { setDisk } = control;
   const own: NodeControl = {
     restart: onNode("restart"),
@@ -53,12 +52,12 @@ export function withRecordedControl({ recorder }: Pick<Run, "recorder">, cluster
       await recorded({ call: "setLinks", conditions }, signal, () => links.setByCall(control, conditions, signal));
     },
     setClockOffset: (node, offsetMs, signal) =>
-      recorded({ call: "setClockOffset", node, offsetMs }, signal, () =>
+      recorded({ call: "setClockOffset", target: node, offsetMs }, signal, () =>
         control.setClockOffset(node, offsetMs, signal),
       ),
     ...(setDisk && {
       setDisk: (node, condition, signal) =>
-        recorded({ call: "setDisk", node, condition }, signal, () => setDisk(node, condition, signal)),
+        recorded({ call: "setDisk", target: node, condition }, signal, () => setDisk(node, condition, signal)),
     }),
     release: (signal) =>
       recorded({ call: "release" }, signal, () => {

@@ -183,13 +183,14 @@ export const EVENT_SCHEMAS = {
       "setDisk",
       "release",
     ]),
-    node: v.optional(id),
+    /** A node or a service. */
+    target: v.optional(id),
     conditions: v.optional(linkConditions),
     offsetMs: v.optional(v.number()),
     condition: v.optional(diskCondition),
   }),
   /** A call was refused or failed. `call` is the `seq` of its `control.called`. */
-  "control.failed": v.object({ call: int, node: v.optional(id) }),
+  "control.failed": v.object({ call: int }),
   ...USAGE_EVENTS,
   /**
    * Metrics that a node pushed, or that were scraped from `/metrics` for thresholds. Each value is the sum of the

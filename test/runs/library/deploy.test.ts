@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { deploy, scenario } from "../../../lib/index.ts";
+import { foldControlFaults } from "../../../lib/model/evidence/folds/control-faults.ts";
 import { markedProcesses } from "../../support/chain-fixture.ts";
 import { readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
@@ -126,6 +127,10 @@ describe("deploy", { concurrency: 2 }, () => {
     await using cluster = await deploy(plan(2), { out, profile: "fast", onEvent: ({ type }) => seen.push(type) });
     await cluster.control.pause("validator-1");
     await cluster.control.resume("validator-1");
+    assert.deepEqual(
+      foldControlFaults(cluster.events).map(({ kind, targets, call }) => [kind, targets, call.by]),
+      [["pause", ["validator-1"], "library"]],
+    );
     await cluster.close();
     assert.deepEqual(
       seen,

@@ -30,7 +30,7 @@ test("a planned outage of any kind is one line, although the node refuses connec
 });
 
 test("an outage that a control call causes is one line, which is the step's own if a step made the call", () => {
-  const call = { by: "own", call: "restart", node: NODE } as const;
+  const call = { by: "own", call: "restart", target: NODE } as const;
   assert.deepEqual(linesOf(event(1, "control.called", call), ...OUTAGE), [`restarting ${NODE} (called by own)`]);
   const inStep = [
     event(1, "step.started", { step: 1, title: `restart ${NODE}`, nodes: [NODE] }),

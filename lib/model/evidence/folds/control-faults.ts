@@ -102,7 +102,7 @@ export class ControlFaults {
 
   #called(call: Call): void {
     if (call.call === "setLinks" || call.call === "release") return this.#setLinks(call);
-    const { node = "" } = call;
+    const { target: node = "" } = call;
     const kind = this.#kindOf(call, node);
     if (kind === null || this.open.some((one) => one.kind === kind && one.targets.includes(node))) return;
     this.#begin(call, kind, [node]);
@@ -130,7 +130,7 @@ export class ControlFaults {
   }
 
   /** A call that failed has changed nothing, so it must excuse nothing. */
-  #failed({ call, node }: EventOf<"control.failed">): void {
+  #failed({ call }: EventOf<"control.failed">): void {
     const isFailed = (event: RunEvent | null) => event?.type === "control.called" && event.seq === call;
     for (const fault of this.#all) {
       if (isFailed(fault.undone)) {
@@ -139,7 +139,7 @@ export class ControlFaults {
         this.#open.add(fault);
       }
       // A restart can fail after it has ended the process.
-      const hasEnded = fault.call.call === "restart" && !this.#running.has(node ?? "");
+      const hasEnded = fault.call.call === "restart" && !this.#running.has(fault.call.target ?? "");
       if (!isFailed(fault.call) || fault.undone || hasEnded) continue;
       this.#all.delete(fault);
       this.#open.delete(fault);
