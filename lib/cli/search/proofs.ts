@@ -14,6 +14,8 @@ import type { CliContext } from "../context.ts";
 import type { Subject } from "../node-doctor/first-look.ts";
 import { notesTo } from "../notes.ts";
 
+const MADE_LATER = "the search has real proofs, because a task has yet to make its node; --proofs dev copies it later";
+
 /**
  * Makes the test copies that a search needs, and returns its kind of proofs.
  * @param old the old build of a comparison
@@ -43,7 +45,11 @@ export async function searchProofs(
       notesTo(context.errors)[plan.proofs ? "warn" : "info"](printable(`${warning.message}. ${warning.hint}`));
       return "real";
     }
-    // Each run decides for itself about a program that a task has yet to make.
+    // The first run reports a program that is missing, unless one of its tasks makes it.
+    if (!builds && own.proofs !== "dev") {
+      if (one.setup?.length) notesTo(context.errors).info(MADE_LATER);
+      return "real";
+    }
     if (builds?.isGiven) chosen = "only dev";
   }
   return chosen;

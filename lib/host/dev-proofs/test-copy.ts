@@ -1,9 +1,10 @@
 /** Makes, recognises and keeps test copies: executables whose light keys give dev proofs. */
 
-import { createReadStream } from "node:fs";
-import { readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { createReadStream, statSync } from "node:fs";
+import { readdir, readFile, realpath, rename, rm, stat, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { getOrMake } from "../../core/get-or-make.ts";
+import { attempt } from "../files/attempt.ts";
 import { orWriteError } from "../files/disk-errors.ts";
 import { ifExists } from "../files/paths.ts";
 import { isPrivateFolder } from "../files/private-folder.ts";
@@ -24,8 +25,19 @@ const MOST_BYTES = 2 ** 31 - 1;
 
 const recognised = new Map<string, Promise<boolean>>();
 
-/** Returns true if a file is a test copy. It reads the file again only if that has changed. */
-export async function isTestCopy(path: string): Promise<boolean> {
+/** Returns true if a program is a test copy, or a script that names one by its whole path or as a file beside itself. */
+export async function runsTestCopy(program: string): Promise<boolean> {
+  if (interpreterLine(program) === undefined) return await isTestCopy(program);
+  const code = (await readFile(program, "utf8")).replaceAll(/^\s*#.*/gm, "");
+  const folder = dirname(await realpath(program));
+  // What follows `$(dirname "$0")` or `$here` looks like a whole path too.
+  const paths = [...new Set(code.match(/\/[\w./+@-]+/g))].flatMap((path) => [path, join(folder, path)]);
+  for (const path of paths) if (attempt(() => statSync(path))?.isFile() && (await isTestCopy(path))) return true;
+  return false;
+}
+
+/** Reads the file again only if that has changed. */
+async function isTestCopy(path: string): Promise<boolean> {
   const { dev, ino, size, ctimeMs } = await stat(path);
   return await getOrMake(recognised, `${dev}:${ino}:${size}:${ctimeMs}`, () => hasMark(path));
 }

@@ -2,7 +2,7 @@
 
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { NotCopyable } from "../../host/dev-proofs/embedded-keys.ts";
-import { cachedTestCopy, isTestCopy } from "../../host/dev-proofs/test-copy.ts";
+import { cachedTestCopy, runsTestCopy } from "../../host/dev-proofs/test-copy.ts";
 import { programDigest } from "../../host/programs/running-program.ts";
 import type { ProgramSource } from "../../model/node/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
@@ -40,7 +40,7 @@ export async function chooseProofs(
   tools?: CopyTools,
 ): Promise<ChosenBuilds> {
   const copies: Build[] = [];
-  for (const build of builds) if (!build.executable.image && (await isTestCopy(build.path))) copies.push(build);
+  for (const build of builds) if (!build.executable.image && (await runsTestCopy(build.path))) copies.push(build);
   const [given] = copies;
   if (given && asked === "real") {
     const hint = "Name the unchanged executable.";

@@ -56,7 +56,8 @@ export class Guide {
   readonly #options: GuideOptions;
   readonly #table: Table;
   readonly #smallest: Space | undefined;
-  readonly #withRealProofs: Space | undefined;
+  /** The trials with real proofs are slow, so they have the small forms of the first round. */
+  readonly #withRealProofs: { readonly space: Space; readonly mixes: Mixes["firstRound"] | undefined } | undefined;
   readonly #triggers = new Triggers();
   /** The simulated trials that have ended, but whose results must not guide the search yet. */
   readonly #ended = new Map<number, Trial>();
@@ -80,7 +81,10 @@ export class Guide {
     this.firstRound = new FirstRound(this.mixes?.firstRound ?? [], shard);
     const calmOf = ({ base, lengthens }: Space) => setting.planner.resolve(withFaults(base, []), { lengthens });
     const real = options.withRealProofs;
-    this.#withRealProofs = real && carried ? smallestSpace(real, calmOf(real)) : real;
+    // Earlier searches may have emptied this search's own first round.
+    const short = real && carried && new Mixes(carried.themes, seed, NOTHING_COVERED).firstRound;
+    if (real && short?.length !== 0)
+      this.#withRealProofs = { space: short ? smallestSpace(real, calmOf(real)) : real, mixes: short };
     if (carried) {
       const calm = calmOf(space);
       const features = setting.planner.kindOf(calm).chain?.operations?.(calm.plan).features;
@@ -172,8 +176,8 @@ export class Guide {
     const space = (small && this.#smallest) ?? this.#options.space;
     const draw = { type: "draw", space, seeds: { family: `${seed}-${first}`, trial: `${seed}-${number}` } } as const;
     if (!small && this.#withRealProofs && this.#afterFirstRound++ % REAL_PROOFS_EVERY === 0) {
-      const mix = this.mixes && randomStream(draw.seeds.trial, "explore", "proofs").pick(this.mixes.firstRound);
-      return { ...draw, space: this.#withRealProofs, mix };
+      const { mixes, space: real } = this.#withRealProofs;
+      return { ...draw, space: real, mix: mixes && randomStream(draw.seeds.trial, "explore", "proofs").pick(mixes) };
     }
     if (!this.#isGuiding) return { ...draw, mix: small ?? this.mixes?.of(number - this.mixes.firstRound.length) };
     const again = !small && this.#first.shift();

@@ -8,7 +8,7 @@ import { HEADER, NotCopyable } from "../../../../lib/host/dev-proofs/embedded-ke
 import {
   cachedTestCopies,
   cachedTestCopy,
-  isTestCopy,
+  runsTestCopy,
   writeTestCopy,
 } from "../../../../lib/host/dev-proofs/test-copy.ts";
 import { temporaryFolder } from "../../../../lib/host/files/temporary-folder.ts";
@@ -85,9 +85,18 @@ test("a copy differs from the original only in its keys, and only its owner can 
   const withoutKeys = (content: Buffer) =>
     Object.values(layout).reduce((rest, [from, to]) => rest.fill(0, from, to), Buffer.from(content));
   assert.deepEqual(withoutKeys(readFileSync(path)), withoutKeys(file));
-  assert.deepEqual([await isTestCopy(original), await isTestCopy(path)], [false, true]);
+  assert.deepEqual([await runsTestCopy(original), await runsTestCopy(path)], [false, true]);
   await assert.rejects(writeTestCopy(original, original), { code: "NR-HOST-WRITE" });
   assert.deepEqual(readFileSync(original), file);
+});
+
+test("a script counts as a copy if it starts one", async () => {
+  const [original, copy] = [saved(executableWith().file), newPath()];
+  await writeTestCopy(original, copy);
+  const starts = (line: string) => runsTestCopy(saved(`#!/bin/sh\n${line} "$@"\n`));
+  assert.equal(await starts(`exec ${copy}`), true);
+  assert.equal(await starts(`exec "$(dirname "$0")/${basename(copy)}"`), true);
+  assert.equal(await starts(`# exec ${copy}\nexec ${original}`), false);
 });
 
 test("every circuit of a file gets light keys", async () => {

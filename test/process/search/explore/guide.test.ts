@@ -131,3 +131,22 @@ test("a search's first trials keep their traffic, although trials with that work
   assert.deepEqual(await avoidedAfter(3, 4, 5, 6, 7, 8), []);
   assert.deepEqual(await avoidedAfter(9, 10, 11, 12), ["workload transactions"]);
 });
+
+test("one in 20 trials has real proofs and a small form, even if earlier searches made the first round", async (t) => {
+  const options = await optionsFor(t);
+  options.memory.addTrial([restarts.name], false);
+  const guide = guideAfter({
+    ...options,
+    carried: { themes: [{ ...restarts, openings: [0] }], leftOut: {} },
+    memory: new Memory(options.saved, "nodes", "one"),
+    withRealProofs: { ...options.space, base: { ...options.space.base, proofs: "real" } },
+  });
+  assert.deepEqual(guide.mixes?.firstRound, []);
+  const real = (await jobsOf(guide, 1)).flatMap((job, i) =>
+    job.type === "draw" && job.space.base.proofs ? [[i, job.space.isSmallest, job.mix]] : [],
+  );
+  assert.deepEqual(
+    real,
+    [0, 20, 40, 60].map((i) => [i, true, [restarts.name]]),
+  );
+});
