@@ -244,11 +244,12 @@ describe("the manual's examples with the package", { skip: !existsSync(UNDER_DEN
     return stdout;
   };
 
-  test("the README's task runs under Node, and its task and scenario run after deno install", (t) => {
+  test("the README's task runs under Node, and that task and a guide's scenario run after deno install", (t) => {
     const [install = ""] = /^ {4}tar xzf.*?\n\n/ms.exec(read("docs/reference/executable.md")) ?? [];
     sh(folder, install.replace("VERSION", "*"));
     return undisturbed(t, async (cwd) => {
-      const [scenario = "", tasks = ""] = blocks("README.md");
+      const [, tasks = ""] = blocks("README.md");
+      const [scenario = ""] = blocks("docs/step-by-step.md");
       writeFileSync(join(cwd, "a.scenario.ts"), scenario.replace(".steps(", '.setup("amounts").steps('));
       writeFileSync(join(cwd, "nomos.tasks.ts"), tasks);
       const underNode = `${process.execPath} ${folder}/node_modules/nomos-run/cli.js`;
