@@ -243,7 +243,7 @@ interface Store {
 /** Restarts and kills three etcd members in turn. They must continue to accept writes and lose none. */
 export default scenario("custom-node-kind")
   .needs("programs")
-  .topologyWith((t) => t.nodes(3))
+  .topologyWith((t) => t.validators(3))
   .withNodeKind(etcd)
   .enableNodeControl()
   .withWorkload(puts)

@@ -5,7 +5,7 @@ import type { Task } from "../model/task.ts";
 import { task } from "../plan/task.ts";
 import { buildBundle } from "./bundle/build-bundle.ts";
 import { setupCircuits } from "./circuits/setup-circuits.ts";
-import { BACKENDS, doctorName } from "./doctor/check.ts";
+import { BACKEND_NAMES, BACKENDS, doctorName } from "./doctor/check.ts";
 import { buildImageTask } from "./image/build-image.ts";
 import { loadImageTask } from "./image/load-image.ts";
 import { pushImageTask } from "./image/push-image.ts";
@@ -21,9 +21,9 @@ const doctor = task("doctor", {
   description: "Check that this machine is ready for a backend",
   options: {
     backend: {
-      summary: `one of ${BACKENDS.join(", ")}`,
+      summary: `one of ${BACKEND_NAMES.join(", ")}`,
       default: "local",
-      check: (value) => oneOf(BACKENDS)(doctorName(value)),
+      check: (value) => (BACKENDS.some((one) => one === value) ? undefined : oneOf(BACKEND_NAMES)(value)),
     },
   },
   steps: ({ options }) => [`check what the backend ${options["backend"]} needs`],

@@ -4,7 +4,7 @@ import { readEnvironment } from "../../plan/environment.ts";
 import { didYouMean } from "../../plan/nearest.ts";
 import { printable } from "../../report/printable.ts";
 import { paintFor } from "../../report/screen.ts";
-import { BACKENDS, doctorName } from "../../tasks/doctor/check.ts";
+import { BACKEND_NAMES, BACKENDS, doctorName } from "../../tasks/doctor/check.ts";
 import { type Diagnosis, diagnose } from "../../tasks/doctor/doctor.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -52,7 +52,7 @@ export const doctorCommand: CommandDetail = {
     if (!(BACKENDS as readonly string[]).includes(asked)) {
       throw argumentError(
         `there is no backend ${JSON.stringify(asked)}`,
-        `${didYouMean(asked, BACKENDS)}The backends are ${BACKENDS.join(", ")}.`,
+        `${didYouMean(asked, BACKEND_NAMES)}The backends are ${BACKEND_NAMES.join(", ")}.`,
       );
     }
     const out = outFolder(args, context);

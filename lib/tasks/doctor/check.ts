@@ -6,6 +6,9 @@ import { runsIn } from "../../model/traits.ts";
 export const BACKENDS = ["local", "compose", "kubernetes"] as const;
 export type Backend = (typeof BACKENDS)[number];
 
+/** The same backends, as `--backend` names them. */
+export const BACKEND_NAMES = ["local", "compose", "k8s"];
+
 /** The result of one check. */
 export interface CheckResult {
   readonly what: string;

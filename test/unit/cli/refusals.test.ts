@@ -575,7 +575,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown backend for doctor",
     line: "doctor aws",
     says: `error NR-CLI-ARGUMENT: there is no backend "aws"
-  The backends are local, compose, kubernetes.`,
+  The backends are local, compose, k8s.`,
   },
   {
     what: "a missing keys file",

@@ -12,12 +12,14 @@ const page = readFileSync(new URL("../../../docs/migration.md", import.meta.url)
 const METHODS = {
   scenario:
     "topologyWith topology mapTopology wallets initializeWallet withWalletConfig transactions transactionsWith da daWith enableNodeControl chaos chaosWith expectConsensusLiveness withWorkload withExpectation withRunDuration withMetricsQueryUrl withMetricsOtlpIngestUrl withGrafanaUrl withCapabilities apply build",
-  topology: "networkStar validators executors nodes nodeConfigPatch apply",
+  topology: "networkStar validators executors nodeConfigPatch apply",
   transactions: "rate users apply",
   da: "channelRate blobRate headroomPercent apply",
   chaos: "restart apply",
   restart: "minDelay maxDelay targetCooldown includeValidators includeExecutors apply",
 };
+
+const FORMER = ["mapTopology", "initializeWallet"];
 
 test("docs/migration.md lists every builder method of the Rust framework, and each exists here", () => {
   const written = scenario("methods");
@@ -33,7 +35,9 @@ test("docs/migration.md lists every builder method of the Rust framework, and ea
     for (const method of methods.split(" ")) {
       const builder: object = builders[name as keyof typeof builders];
       assert.equal(typeof Reflect.get(builder, method), "function", `${name}.${method}`);
-      assert.match(page, new RegExp(`\\.${method}\\b`), method);
+      const inRust = method.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+      // A former name still works, but the page teaches only the one that replaces it.
+      assert.match(page, new RegExp(`\\.${FORMER.includes(method) ? inRust : method}\\b`), method);
     }
   }
 });

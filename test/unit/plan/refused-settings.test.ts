@@ -80,7 +80,7 @@ const cases: readonly Case[] = [
     problems: [
       ":6 NR-TASK-UNKNOWN there is no task setup-circuit | Did you mean setup-circuits? This file, or nomos.tasks.ts next to it, can export custom tasks.",
       ":7 NR-TASK-OPTION task setup-circuits has no option versio | Did you mean version? Options: version, dir, platform, url, archive, sha256, kzg, kzg-url, kzg-rev, kzg-sha256.",
-      ':8 NR-TASK-OPTION task doctor can\'t use backend "cloud": it must be one of local, compose, kubernetes | backend is: one of local, compose, kubernetes.',
+      ':8 NR-TASK-OPTION task doctor can\'t use backend "cloud": it must be one of local, compose, k8s | backend is: one of local, compose, k8s.',
     ],
   },
   {
