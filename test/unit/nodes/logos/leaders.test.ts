@@ -15,6 +15,10 @@ import { plannedForRealNodes } from "./planned.ts";
 const NODES = ["validator-0", "validator-1", "validator-2"] as const;
 const [A, B, C] = NODES;
 
+function entropyOf(slot: number, note: string, secret: string): string {
+  return elementHex(poseidon2([elementOf("NONCE_CONTRIB_V1"), BigInt(slot), ...[note, secret].map(elementFromHex)]));
+}
+
 function network(isShared = false) {
   const written = scenario("leaders")
     .topologyWith((t) => (isShared ? t.sharedStake() : t).networkFull().validators(3).securityParam(30))
@@ -29,12 +33,17 @@ function network(isShared = false) {
   const noteOf = (key: KeyPair) => notes[owners.findIndex((one) => one.public === key.public)]?.id ?? ZERO_ID;
   /** Returns the candidates for a block that this key's note has won. */
   const wonBy = (key: KeyPair, { slot = 5, note = noteOf(key), transfers = [] as JsonLedgerTx[] } = {}) => {
-    const parts = [elementOf("NONCE_CONTRIB_V1"), BigInt(slot), elementFromHex(note), elementFromHex(key.secret)];
-    const election = { entropy: elementHex(poseidon2(parts)), transfers };
+    const election = { entropy: entropyOf(slot, note, key.secret), transfers };
     return leaders.of({ id: ZERO_ID, parent: ZERO_ID, slot, txs: [], messages: [], leaderKey: ZERO_ID, election });
   };
   return { plan, leaders, keysOf, wallet, noteOf, wonBy };
 }
+
+test("these tests compute the entropy of a recorded block as the real node did", () => {
+  const note = "e2fe8291256b644d82dc044c68ae751c765805a0c0b06f07a6c1a76ad3671f02";
+  const secret = "16038d755b318b0d21f273c846584dd4e7ac0c63a8270b0f8db1cc23e1cb8323";
+  assert.equal(entropyOf(31, note, secret), "6ba92f00bb58fdce982e048afb662188a42dd410b7df98bd2ff32fab60ec831e");
+});
 
 test("a header names the node whose stake or fee note has won, and all nodes for a wallet's note", () => {
   const { keysOf, wallet, wonBy } = network();
