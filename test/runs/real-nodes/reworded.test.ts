@@ -5,7 +5,7 @@ import { test } from "node:test";
 import type { Outcome } from "../../../lib/search/compare/outcome.ts";
 import { MAIN_PATH } from "../../support/marks.ts";
 import { writeStandIn } from "../../support/planted-builds.ts";
-import { nomosRun, scratch } from "../../support/program.ts";
+import { latestRun, nomosRun, readReport, scratch } from "../../support/program.ts";
 import { STEADY_CLOCK } from "./steady-clock.ts";
 
 /**
@@ -39,3 +39,27 @@ test("a build that rewords every log message and error text passes against the u
   assert.ok(named("in both").includes("known bug refusals-are-500"), stdout);
   assert.ok(!entries.some(({ name }) => name.startsWith("finding the answer")), stdout);
 });
+
+const PEER = `import { scenario } from "nomos-run";
+export default scenario("peer")
+  .topologyWith((t) => t.validators(2).stake(1, 19_000).activeSlotCoeff(0.6).securityParam(20))
+  .without("agreement")
+  .testPeerWith((peer) => peer.send("slot-of-parent").send("uncle-with-false-proof").send("false-leader-proof"))
+  .withRunDuration("40s")
+  .build();
+`;
+
+for (const [change, outcome] of [
+  ["words", "passed"],
+  ["late-log", "inconclusive"],
+] as const) {
+  test(`the test peer blames no node whose log has the change ${change}`, async (t) => {
+    const cwd = scratch(t);
+    writeFileSync(join(cwd, "peer.scenario.ts"), PEER);
+    const node = writeStandIn(join(cwd, "node"), { STAND_IN_PAUSE_FACTOR: "0.05", STAND_IN_CHANGE: change });
+    const args = ["run", "peer.scenario.ts", "--node-bin", node, "--seed", "1", ...STEADY_CLOCK];
+    const { stdout, stderr } = await nomosRun(t, args, { cwd });
+    const judged = readReport(latestRun(cwd)).expectations.find(({ kind }) => kind === "test-peer");
+    assert.deepEqual([judged?.outcome, judged?.figures["offers"]], [outcome, 3], stdout + stderr);
+  });
+}

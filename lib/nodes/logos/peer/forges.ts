@@ -125,7 +125,8 @@ export const FORGES: PeerRules["forges"] = {
     ...childOf(material.block),
     uncles: [unsigned(nearUncle(material))],
   })),
-  "uncle-with-false-proof": hidden(ofUncle("InvalidProof"), (material) => ({
+  // Any line that blames an uncle's proof must match here. Otherwise it would count as a skipped rule.
+  "uncle-with-false-proof": hidden(/reason: InvalidProof/, (material) => ({
     ...childOf(material.block),
     uncles: [nearUncle(material)],
   })),
