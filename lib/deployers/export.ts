@@ -1,8 +1,9 @@
-import { must } from "../core/errors.ts";
+import { CodedError, must } from "../core/errors.ts";
 import { optionError } from "../core/refusals.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import { providersOf } from "../model/node/chain-definition.ts";
 import { genesisOf } from "../model/node/node-kind.ts";
+import type { PreparedNodes } from "../model/node/node-program.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { runsIn } from "../model/traits.ts";
@@ -33,12 +34,15 @@ interface Destination {
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
-/** Writes a plan's network as files for another tool. @throws CodedError NR-CLI-OPTION if the format can't carry it */
+/**
+ * Writes a plan's network as files for another tool, and returns its nodes.
+ * @throws CodedError NR-CLI-OPTION if the format can't carry it, NR-NODE-PROOFS
+ */
 export async function writeNetwork(
   plan: Plan,
   registry: Registry,
   { format, folder, env }: Destination,
-): Promise<void> {
+): Promise<PreparedNodes> {
   const { deployer, files } = FORMATS[format];
   if (plan.services) throw optionError("a network with services can't be exported", "Use nomos-run up.");
   if (plan.snapshot) {
@@ -52,6 +56,8 @@ export async function writeNetwork(
     );
   }
   const prepared = await nodeKind.program.prepare({ plan, runId: `export-${process.pid}` });
+  const refusal = prepared.validationErrors?.find(({ path }) => path === "proofs");
+  if (refusal) throw new CodedError(refusal.code, refusal.message, { hint: refusal.hint });
   const contents = await files({
     plan,
     nodeKind,
@@ -62,4 +68,5 @@ export async function writeNetwork(
   });
   // Containers run as another user, who must be able to read the files.
   await writeNodeFiles(folder, contents, 0o644);
+  return prepared;
 }

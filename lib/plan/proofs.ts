@@ -1,5 +1,6 @@
 /** The proofs that a plan asks for. */
 
+import type { FoundProgram } from "../model/node/node-program.ts";
 import type { Plan } from "../model/plan.ts";
 import { nodeKindHas, runsIn } from "../model/traits.ts";
 import type { Inputs } from "./inputs.ts";
@@ -16,12 +17,19 @@ export function withProofs(given: Plan, proofs: Plan["proofs"]): Plan {
 
 /** Sets the proofs of a plan. The variable and the choice of a search come last, because they are only wishes. */
 export function withAskedProofs(plan: Plan, { document, settings, environment, sources }: Inputs): Plan {
-  if (settings.proofs) sources.override("proofs", "--proofs");
-  const asked = settings.proofs ?? document.proofs;
+  // A scenario's need beats the flag, which may come from the project file, or be meant for a whole suite.
+  const asked = document.proofs ?? settings.proofs;
+  if (asked && !document.proofs) sources.override("proofs", "--proofs");
   if (asked || plan.snapshot) return withProofs(plan, asked ?? plan.snapshot?.proofs);
   const variable = environment.from.devProofs;
   if (variable) sources.override("proofs", variable);
   return withProofs(plan, (settings.wantsDevProofs ?? variable) ? "dev if possible" : undefined);
+}
+
+/** Returns a recorded plan that asks for the proofs that its run had. A wish may have failed, or a copy was given. */
+export function withProofsOfRun(plan: Plan, found: FoundProgram | undefined): Plan {
+  const hadDev = found?.proofs === "dev";
+  return !found || hadDev === wantsDevProofs(plan) ? plan : withProofs(plan, hadDev ? "dev" : "real");
 }
 
 export function wantsDevProofs({ proofs }: Plan): boolean {

@@ -178,6 +178,6 @@ export function checkSnapshotVersion({ snapshot }: Plan, found: FoundProgram | u
 export function checkSnapshotProofs({ snapshot }: Plan, found: FoundProgram | undefined): ValidationError[] {
   if (!snapshot || !found || found.proofs === snapshot.proofs) return [];
   const message = `the snapshot has ${snapshot.proofs ?? "real"} proofs, but the nodes have ${found.proofs ?? "real"} proofs`;
-  const hint = "Leave out --proofs, and name the unchanged executable. The snapshot then supplies the kind of proofs.";
+  const hint = `Name the unchanged executable, and use --proofs ${snapshot.proofs ?? "real"}.`;
   return [{ code: FIT, path: "snapshot", message, hint }];
 }

@@ -7,15 +7,21 @@ import { Session } from "../../lib/cli/search/session.ts";
 import { openSetting } from "../../lib/cli/search/setting.ts";
 import type { WrittenPlan } from "../../lib/plan/written.ts";
 import { spaceOf } from "../../lib/search/generate/space.ts";
+import type { SearchProofs } from "../../lib/search/workers/protocol.ts";
 import { scratch } from "./program.ts";
 
 const ownContext = processContext();
 
 /** Opens the parts of a simulated search in a new folder. Its workers start only when a run needs them. */
-export async function openSearch(t: TestContext, { document }: WrittenPlan, isCompared = false) {
+export async function openSearch(
+  t: TestContext,
+  { document }: WrittenPlan,
+  isCompared = false,
+  proofs: SearchProofs = "real",
+) {
   // Each worker starts from the sources, which takes seconds without the cache.
   const context = { ...ownContext, folder: scratch(t), env: { NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE } };
-  const common = { flags: ["--backend", "sim"], original: null, judgesStart: true, isCompared };
+  const common = { flags: ["--backend", "sim"], original: null, judgesStart: true, isCompared, proofs };
   const args = readArguments({ ...exploreCommand, name: "explore", parameters: "", summary: "" }, []);
   const session = new Session(common, args, context);
   t.after(() => session[Symbol.asyncDispose]());

@@ -11,6 +11,7 @@ import { kindName, runsIn } from "../../model/traits.ts";
 import { createUndiciTransport } from "../../nodes/client/undici-transport.ts";
 import { attachValidationErrors } from "../../plan/checks/expectations.ts";
 import type { SetField, Settings } from "../../plan/inputs.ts";
+import type { Problem } from "../../plan/problem.ts";
 import { resolve } from "../../plan/resolve.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
 import { RefusedPlan } from "../../plan/written.ts";
@@ -130,7 +131,7 @@ export const attachCommand: CommandDetail = {
     const secrets = keys.map(({ secret }) => secret);
     const again = ["attach", ...args.positionals, ...decidingWords(args, attachCommand.options, plan.seed)];
     const run = {
-      resolved,
+      resolved: { ...resolved, warnings: [...resolved.warnings, ...proofWarnings(up)] },
       scenarioDigest: digest,
       scenario,
       secrets,
@@ -175,6 +176,13 @@ async function networkOf(
     if ((args.value(flag) ?? own) !== own) throw refuse(`--${flag} differs from the network's, which is ${own}`);
   }
   return { up, targets: { nodes: up.binding.nodes, withoutTesting: [] } };
+}
+
+/** An attached run records no program, so only this warning names the proofs of its nodes. */
+function proofWarnings(up: UpRun | null): Problem[] {
+  if (!up?.hasDevProofs) return [];
+  const hint = "For real ones, start the unchanged executable with --proofs real.";
+  return [{ code: "NR-NODE-PROOFS", message: `the nodes of run ${up.runId} have dev proofs`, hint }];
 }
 
 /** Returns the settings that must match the plan which the network was deployed with. */

@@ -73,6 +73,7 @@ export const bisectCommand: CommandDetail = {
       session,
     );
     const clock = trials.some(({ run }) => run?.clock) ? " on the fast clock" : "";
+    const manner = clock + (trials.some(({ run }) => run?.proofs) ? " with dev proofs" : "");
     const bad = trials.find(isBad);
     const failure = bad && failureIn(bad);
     if (session.interrupts.first.aborted) return verdictExit("interrupted", session.interrupts.signal);
@@ -92,20 +93,20 @@ export const bisectCommand: CommandDetail = {
         context.output,
       );
       session.finish(
-        `BAD  run ${trials.indexOf(bad) + 1} failed ${printable(identityOf(failure))}${clock}\n${details}`,
+        `BAD  run ${trials.indexOf(bad) + 1} failed ${printable(identityOf(failure))}${manner}\n${details}`,
       );
       return EXIT.failed;
     }
     if (bad?.marked) {
       const text = `run ${trials.indexOf(bad) + 1} ${printable(markedText(bad.marked))}`;
-      session.finish(`BAD  ${text}${clock}\n${MARK_ADVICE}`);
+      session.finish(`BAD  ${text}${manner}\n${MARK_ADVICE}`);
       return EXIT.failed;
     }
     const others = trials.filter(({ verdict }) => verdict !== "passed");
     const passed = trials.length - others.length;
     const marked = trials.find((trial) => trial.marked)?.marked;
     if (passed >= needed && marked) {
-      session.finish(`GOOD  ${counted(passed, "run")} ${printable(markedText(marked))}${clock}\n${MARK_ADVICE}`);
+      session.finish(`GOOD  ${counted(passed, "run")} ${printable(markedText(marked))}${manner}\n${MARK_ADVICE}`);
       return EXIT.passed;
     }
     if (passed >= needed) {
@@ -115,7 +116,7 @@ export const bisectCommand: CommandDetail = {
         seeds.size > 1
           ? `, each with another seed; ${odds}`
           : ` with the seed ${printable([...seeds].join(""))}; ${odds}, unless only other seeds show its bug`;
-      session.finish(`GOOD  ${counted(passed, "run")} passed${clock}${how}\n`);
+      session.finish(`GOOD  ${counted(passed, "run")} passed${manner}${how}\n`);
       return EXIT.passed;
     }
     const last = rowsText(
@@ -123,7 +124,7 @@ export const bisectCommand: CommandDetail = {
       context.output,
     );
     session.finish(
-      `SKIP  ${passed} of ${counted(trials.length, "run")} passed${clock}, but a good commit needs ${needed}\n${last}`,
+      `SKIP  ${passed} of ${counted(trials.length, "run")} passed${manner}, but a good commit needs ${needed}\n${last}`,
     );
     return BISECT_SKIP;
   },

@@ -7,6 +7,7 @@ import { invalidFlag, optionError } from "../../core/refusals.ts";
 import { cachedTestCopies } from "../../host/dev-proofs/test-copy.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
+import { runningFiles } from "../../host/processes/process-table.ts";
 import { listRuns } from "../../host/processes/runs.ts";
 import { dropLatest } from "../../host/run-folder/latest.ts";
 import { counted, names } from "../../model/evidence/text.ts";
@@ -85,7 +86,13 @@ async function pruneCopies(args: Arguments, { env, output }: CliContext): Promis
   if (other) throw optionError(`--${other} and --test-copies can't be used together`, "Leave out one of the two.");
   const isDry = args.has("dry-run");
   const copies = await cachedTestCopies(cacheFolder(env));
+  const running = runningFiles().map((path) => basename(path));
   for (const path of copies) {
+    // A run starts its nodes again from this file.
+    if (running.includes(basename(path))) {
+      output.write(`kept ${printable(path)}: its nodes are still running\n`);
+      continue;
+    }
     if (!isDry) await orWriteError(rm(path, { force: true }), path);
     output.write(`${isDry ? "would delete" : "deleted"} ${printable(path)}\n`);
   }

@@ -4,6 +4,7 @@ import { BUILD } from "../../host/runtime/build-stamp.ts";
 import type { Plan } from "../../model/plan.ts";
 import { forecast } from "../../plan/forecast.ts";
 import { withLaterOptions } from "../../plan/later-options.ts";
+import { withProofsOfRun } from "../../plan/proofs.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import { Sources } from "../../plan/sources.ts";
 import { withCustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
@@ -40,7 +41,8 @@ export const replayCommand: CommandDetail = {
     const { environment } = lock;
     const parts = builtIn();
     const { registry, deployers } = parts;
-    const plan = withNodeEnv(withLaterOptions(revealedPlan(lock, context), registry), nodeEnvOf(args));
+    const stored = withNodeEnv(withLaterOptions(revealedPlan(lock, context), registry), nodeEnvOf(args));
+    const plan = withProofsOfRun(stored, report?.nodeProgram);
     const subject = customComponents(lock.plan);
     const own = subject
       ? await recordedScenario({ folder, lock, subject, place: args.value("scenario") }, context)

@@ -1,18 +1,33 @@
+import { NotCopyable } from "../../host/dev-proofs/embedded-keys.ts";
 import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { SignalInterrupt } from "../../host/processes/signal-interrupt.ts";
 import { newRunId } from "../../host/run-folder/run-folder.ts";
 import { flawOfProofs } from "../../nodes/logos/assumptions/try-all.ts";
-import { type LogosProgram, PROGRAM } from "../../nodes/logos/program.ts";
+import { findProgram, type LogosProgram, PROGRAM } from "../../nodes/logos/program.ts";
+import { readEnvironment } from "../../plan/environment.ts";
 import { printable } from "../../report/printable.ts";
 import { every } from "../../report/screen.ts";
+import { hasCode } from "../../runner/coded.ts";
 import { onSite } from "../../runner/doctor-site.ts";
+import type { CliContext } from "../context.ts";
 import { notes } from "../notes.ts";
 import { onSomeClock } from "../search/clock.ts";
 
 const PROGRESS_MS = 2_000;
 
+/** @throws NotCopyable */
+async function withOwnFiles({ path }: LogosProgram, env: CliContext["env"]): Promise<LogosProgram> {
+  const { nodeVersion: version } = readEnvironment(env).values;
+  return await findProgram({ path, image: undefined, version }, env).catch((thrown: unknown) => {
+    if (!hasCode(thrown, "NR-NODE-VERSION")) throw thrown;
+    throw new NotCopyable("takes only its finished files, with which a test copy can't be checked");
+  });
+}
+
 /** Starts nodes of a new test copy. Returns how they fail, or null if they work. */
-export async function flawOfCopy(copy: LogosProgram): Promise<string | null> {
+export async function flawOfCopy(given: LogosProgram, env: CliContext["env"]): Promise<string | null> {
+  // Finished files bring their own start time, nodes and wallets, but the checks need those of nomos-run.
+  const copy = given.sample.startMs === undefined ? given : await withOwnFiles(given, env);
   const tell = () =>
     notes.info(printable(`checking a new test copy of ${PROGRAM} ${copy.fullVersion}, with dev proofs`));
   tell();

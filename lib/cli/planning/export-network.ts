@@ -33,7 +33,10 @@ export async function exportNetwork(format: keyof typeof FORMATS, args: Argument
     );
   }
   const { plan, registry } = await plannedNetwork(deployer, args, context);
-  await writeNetwork(plan, registry, { format, folder, env });
+  const { found, warnings = [] } = await writeNetwork(plan, registry, { format, folder, env });
+  for (const { path, message } of warnings) if (path === "proofs") notes.warn(printable(message));
+  if (found?.proofs)
+    notes.warn("the exported nodes have dev proofs, which anyone can forge: keep them out of real networks");
   // The nodes can't start without the secrets of their patches and variables, so these files must have them.
   const secrets = hiddenVariables(new Secrets(env).hide([plan.topology, plan.nodeEnv]));
   if (secrets.length > 0)
@@ -53,7 +56,7 @@ async function plannedNetwork(deployer: string, args: Arguments, context: CliCon
     return { plan, registry: withCustomNodeKind(registry, customs) };
   }
   const { plan } = readPlannedRun(await findRunFolder(written, args, context)).lock;
-  const flag = ["seed", "profile", "node-kind", "node-env", "set"].find(args.has);
+  const flag = ["seed", "profile", "node-kind", "node-env", "proofs", "set"].find(args.has);
   const hint = "Export the scenario file instead.";
   if (flag) throw optionError(`--${flag} can't change a recorded run`, hint);
   if (plan.customNodeKind) throw optionError(`the node kind ${plan.nodeKind} exists only in its scenario file`, hint);

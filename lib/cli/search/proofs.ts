@@ -4,6 +4,7 @@ import { CodedError } from "../../core/errors.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
 import { newRunId } from "../../host/run-folder/run-folder.ts";
 import type { Plan } from "../../model/plan.ts";
+import type { ChosenBuilds } from "../../nodes/logos/proofs.ts";
 import { choosesProofs, withProofs } from "../../plan/proofs.ts";
 import { installOf } from "../../plan/topology/programs.ts";
 import type { WrittenProgram } from "../../plan/written.ts";
@@ -33,26 +34,33 @@ export async function searchProofs(
   const own = withProofs(plan, plan.proofs ?? "dev if possible");
   // Imported on demand, because the code for real nodes is slow to load.
   const { buildsOf } = await import("../node-doctor/first-look.ts");
-  let chosen: SearchProofs = own.proofs === "real" ? "real" : "dev";
-  for (const one of old ? [own, planOfOld(own, old)] : [own]) {
+  const plans = old ? [own, planOfOld(own, old)] : [own];
+  const sides: (ChosenBuilds | undefined)[] = [];
+  for (const one of plans) {
     const find = () => buildsOf({ plan: one, nodeBinary }, context);
     const builds = (await find()) ?? ((await installReleases(one, parts, context)) ? await find() : undefined);
     const [refusal] = builds?.validationErrors ?? [];
     if (refusal) throw new CodedError(refusal.code, refusal.message, { hint: refusal.hint });
-    if (chosen === "real") continue;
-    const [warning] = builds?.warnings ?? [];
-    if (warning) {
-      notesTo(context.errors)[plan.proofs ? "warn" : "info"](printable(`${warning.message}. ${warning.hint}`));
-      return "real";
-    }
-    // The first run reports a program that is missing, unless one of its tasks makes it.
-    if (!builds && own.proofs !== "dev") {
-      if (one.setup?.length) notesTo(context.errors).info(MADE_LATER);
-      return "real";
-    }
-    if (builds?.isGiven) chosen = "only dev";
+    sides.push(builds);
   }
-  return chosen;
+  if (own.proofs === "real") return "real";
+  const isGiven = sides.some((builds) => builds?.isGiven);
+  const [warning] = sides.flatMap((builds) => builds?.warnings ?? []);
+  if (warning && isGiven) {
+    const hint =
+      "The other build is a test copy, and a comparison has one kind of proofs. Name the unchanged executable.";
+    throw new CodedError(warning.code, warning.message, { hint });
+  }
+  if (isGiven) return "only dev";
+  if (warning) {
+    notesTo(context.errors)[plan.proofs ? "warn" : "info"](printable(`${warning.message}. ${warning.hint}`));
+    return "real";
+  }
+  // The first run reports a program that is missing, unless one of its tasks makes it.
+  const missing = plans.find((_, i) => !sides[i]);
+  if (!missing || own.proofs === "dev") return "dev";
+  if (missing.setup?.length) notesTo(context.errors).info(MADE_LATER);
+  return "real";
 }
 
 function planOfOld(ofNew: Plan, { name, source }: WrittenProgram): Plan {

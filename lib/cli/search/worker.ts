@@ -240,7 +240,9 @@ async function runJob(
   const leads = leadsIn(report.expectations, doubtsOf(asTrial || { verdict, why }, judged, events), { plan, events });
   const isEvidence = verdict === "failed" || (isTrial && leads.length > 0);
   const faults = fixedSchedule(plan, events);
-  const ran = documentOf(plan, loaded?.plan.document, parts.registry);
+  // A snapshot, or a build without a copy, gives a run real proofs that its plan doesn't name.
+  const hadReal = setting.settings.wantsDevProofs && report.nodeProgram && !report.nodeProgram.proofs;
+  const ran = documentOf(hadReal ? withProofs(plan, "real") : plan, loaded?.plan.document, parts.registry);
   const run = {
     document: withRecordedActions(withFaults(job.both ? forEitherBuild(ran) : ran, faults), events),
     clock: plan.clock,

@@ -24,8 +24,14 @@ import {
   words,
 } from "./embedded-keys.ts";
 
-/** Each light proving key contains this text, so that a copy is recognised even after `strip`. */
-export const COPY_MARK = "Light key of nomos-run. Anyone can forge its proofs, so never use it in a real network.";
+/**
+ * Each light proving key contains this text, so that a copy is recognised even after `strip`. It is joined from parts,
+ * because the executable of nomos-run would otherwise contain it too.
+ */
+export const COPY_MARK = [
+  "Light key of nomos-run.",
+  "Anyone can forge its proofs, so never use it in a real network.",
+].join(" ");
 /** With a smaller domain or without a coefficient, some thread pools of rapidsnark would get an empty loop. */
 const DOMAIN = 4;
 

@@ -16,8 +16,10 @@ import { COPY_MARK, lightenKeys } from "./light-keys.ts";
 
 export const COPY_NAME = "logos-blockchain-node-test-copy";
 const FOLDER = "test-copies";
+/** A copy's name has this many digits of each checksum. */
+const DIGITS = 16;
 /** The names of copies in the cache, and of those that still wait for their check. */
-const CACHED = new RegExp(`^${COPY_NAME}-[\\da-f]{32}(\\.[\\da-f-]{36})?$`);
+const CACHED = new RegExp(`^${COPY_NAME}-[\\da-f]{${DIGITS}}([\\da-f]{${DIGITS}}|\\.[\\da-f-]{36})$`);
 const OWNER_ONLY = 0o700;
 const CHUNK_BYTES = 2 ** 20;
 /** Node reads no larger file at once. */
@@ -87,12 +89,18 @@ export async function cachedTestCopy(
   const folder = cache && join(cache, FOLDER);
   if (!folder || !isPrivateFolder(folder)) throw new NotCopyable("needs a cache folder that only you can write to");
   const digest = await programDigest(original);
-  const path = join(folder, `${COPY_NAME}-${digest.slice(0, 32)}`);
-  if ((await ifExists(stat(path)))?.size === (await stat(original)).size) return path;
-  const unchecked = `${path}.${crypto.randomUUID()}`;
+  const start = join(folder, `${COPY_NAME}-${digest.slice(0, DIGITS)}`);
+  // A name ends with the copy's own checksum. The faults of a damaged copy would look like bugs of the node.
+  const nameFor = async (copy: string) => start + (await programDigest(copy)).slice(0, DIGITS);
+  const isWhole = async (copy: string) =>
+    ((await stat(copy)).mode & 0o777) === OWNER_ONLY && (await nameFor(copy)) === copy;
+  for (const copy of await cachedTestCopies(cache))
+    if (copy.startsWith(start) && (await ifExists(isWhole(copy)))) return copy;
+  const unchecked = `${start}.${crypto.randomUUID()}`;
   try {
     await writeTestCopy(original, unchecked);
     if ((await programDigest(original)) !== digest) throw new NotCopyable("changed while it was copied");
+    const path = await nameFor(unchecked);
     await check(unchecked);
     await orWriteError(rename(unchecked, path), path);
     return path;

@@ -70,6 +70,14 @@ function hasEnded(state: string | undefined): boolean {
   return state === undefined || state === "Z" || state === "X";
 }
 
+/** Returns the files that this user's processes execute. Only Linux tells. */
+export function runningFiles(): string[] {
+  const pids = process.platform === "linux" ? procPids() : [];
+  const links = pids.flatMap((pid) => readProc(pid, "exe", (link) => readlinkSync(link)) ?? []);
+  // Another file may have taken the name since.
+  return links.map((link) => link.replace(/ \(deleted\)$/, ""));
+}
+
 function procPids(): number[] {
   return readdirSync("/proc")
     .map(Number)

@@ -22,8 +22,12 @@ export async function linuxProgram(path: string): Promise<LinuxProgram | null> {
   const header = Buffer.alloc(HEADER);
   const { bytesRead } = await file.read(header, 0, HEADER, 0);
   if (bytesRead < HEADER || header.readUInt32BE(0) !== 0x7f454c46 || header[4] !== 2 || header[5] !== 1) return null;
-  const programs = Buffer.alloc(header.readUInt16LE(56) * PROGRAM_HEADER);
-  await file.read(programs, 0, programs.length, Number(header.readBigUInt64LE(32)));
+  const [programs, start] = [
+    Buffer.alloc(header.readUInt16LE(56) * PROGRAM_HEADER),
+    Number(header.readBigUInt64LE(32)),
+  ];
+  if (!Number.isSafeInteger(start)) return null;
+  await file.read(programs, 0, programs.length, start);
   const types = Array.from({ length: programs.length / PROGRAM_HEADER }, (_, i) =>
     programs.readUInt32LE(i * PROGRAM_HEADER),
   );

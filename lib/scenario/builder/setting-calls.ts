@@ -90,8 +90,8 @@ export class SettingCalls extends ExpectationCalls {
   }
 
   /**
-   * Keeps the real proofs of real nodes, even in a search. A scenario needs them if an app makes its own proofs. Only
-   * `--proofs dev` overrides this.
+   * Keeps the real proofs of real nodes, even in a search or with `--proofs dev`. A scenario needs them if an app makes
+   * its own proofs.
    */
   realProofs(): this {
     this.draft.part("proofs", callSite(this.realProofs)).wrote();

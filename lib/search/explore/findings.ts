@@ -258,7 +258,7 @@ export class Findings {
     const path = earlier ?? freePath(saved, identityOf(failure));
     // A saved scenario may have failed only in real time. The fast clock can't repeat or shrink that failure.
     const clock = "path" in origin && !run.clock ? "real" : session.workers.clock;
-    const file = new FailureFile(path, failure, setting, session, clock);
+    const file = new FailureFile(path, failure, setting, session, clock, run.document);
     const isNew = !this.#earlier.has(failure) && this.#earlier.listing(failure).length === 0;
     const isUnshrunk = earlier === undefined || memory?.awaitsShrinking(relative(saved, path)) === true;
     const mayShrink = isUnshrunk && clock === session.workers.clock;

@@ -78,7 +78,7 @@ export class Leads {
       const counts = this.#counts.get(id);
       if (state !== "open" && !counts) return [];
       const file = session.shown(join(saved, LEADS_FOLDER, kept.file));
-      const command = runCommand(file, setting, session, { proofs: proofsOf(undefined, session) });
+      const command = runCommand(file, setting, session, { proofs: proofsOf(kept.document, session) });
       const trials = counts?.trials ?? 0;
       return [{ id, title, kind, text, state, why, trials, file, command, folder: this.#folderOf(kept) }];
     });

@@ -94,9 +94,9 @@ export function runCommand(
   return session.commandLine(["run", file, ...flags, ...(proofs ? ["--proofs", proofs] : []), ...ofClock]);
 }
 
-/** Returns `dev` if a search runs this scenario with dev proofs. */
-export function proofsOf(document: WrittenDocument | undefined, { workers }: SearchSession): "dev" | undefined {
-  return workers.proofs === "real" || document?.proofs ? undefined : "dev";
+/** Returns the proofs that a search gives this scenario; undefined if the search has no dev proofs. */
+export function proofsOf(document: WrittenDocument | undefined, { workers }: SearchSession): Proofs | undefined {
+  return workers.proofs === "real" ? undefined : (document?.proofs ?? "dev");
 }
 
 /** The list of findings, which lies beside their pages. */
@@ -161,6 +161,8 @@ export class FailureFile {
   evidence: DescribedRun;
   /** Set if the failure doesn't come from the clock of the search. */
   readonly #clock: ClockName | undefined;
+  /** The scenario as it ran, for a file that the search may never write. */
+  readonly #ran: WrittenDocument | undefined;
   readonly #setting: SearchSetting;
   readonly #session: SearchSession;
   #written:
@@ -169,10 +171,18 @@ export class FailureFile {
   /** The file's original text, if the file already existed. */
   readonly #found: string | undefined;
 
-  constructor(path: string, failure: Failure, setting: SearchSetting, session: SearchSession, clock?: ClockName) {
+  constructor(
+    path: string,
+    failure: Failure,
+    setting: SearchSetting,
+    session: SearchSession,
+    clock?: ClockName,
+    ran?: WrittenDocument,
+  ) {
     this.failure = failure;
     this.shown = session.shown(path);
     this.#clock = clock;
+    this.#ran = ran;
     this.path = path;
     this.experiments = new Experiments(failure);
     this.evidence = { failure, symptoms: [], otherBugs: [], folder: null };
@@ -187,7 +197,7 @@ export class FailureFile {
   }
 
   get command(): string {
-    return this.#commandFor(this.#written?.document);
+    return this.#commandFor(this.#written?.document ?? this.#ran);
   }
 
   #commandFor(document: WrittenDocument | undefined): string {
@@ -291,7 +301,7 @@ export class FailureFile {
       file: this.shown,
       command: this.command,
       ...(this.clock === "fast" && { inRealTime: { outcome: shrunk?.inRealTime, command: repeat } }),
-      ...(proofs && {
+      ...(proofs === "dev" && {
         withRealProofs: this.mayGetRealProofs
           ? { outcome: shrunk?.withRealProofs, command: repeat }
           : ("impossible" as const),

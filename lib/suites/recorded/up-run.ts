@@ -19,6 +19,7 @@ export interface UpRun {
   readonly folder: string;
   readonly lock: PlanLock;
   readonly binding: Binding;
+  readonly hasDevProofs: boolean;
 }
 
 /**
@@ -27,7 +28,7 @@ export interface UpRun {
  */
 export async function readUpRun(folder: string, env: Readonly<Record<string, string | undefined>>): Promise<UpRun> {
   const runId = basename(folder);
-  const { lock } = readRunDocuments(folder);
+  const { lock, report } = readRunDocuments(folder);
   const up = (await presentRuns(env, systemClock)).runs.find((run) => run.runId === runId);
   // On Kubernetes, the runner or a relay after it forwards ports to the pods, so either is a sign that nodes are up.
   const runsPods = runsIn(lock.plan.deployer, "pods") && Boolean(up?.runner);
@@ -39,7 +40,8 @@ export async function readUpRun(folder: string, env: Readonly<Record<string, str
       "Start a network with nomos-run up FILE; nomos-run ps lists the running ones.",
     );
   }
-  return { runId, folder, lock, binding: readBinding(join(folder, "binding.json")) };
+  const hasDevProofs = report.nodeProgram?.proofs === "dev";
+  return { runId, folder, lock, binding: readBinding(join(folder, "binding.json")), hasDevProofs };
 }
 
 /** @throws CodedError NR-ATTACH-NETWORK with every difference between the plan's network and the run's */

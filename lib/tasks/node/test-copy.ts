@@ -1,7 +1,9 @@
+import { realpath } from "node:fs/promises";
 import { resolve } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { NotCopyable } from "../../host/dev-proofs/embedded-keys.ts";
 import { COPY_NAME, writeTestCopy } from "../../host/dev-proofs/test-copy.ts";
+import { ifExists } from "../../host/files/paths.ts";
 import { task } from "../../plan/task.ts";
 
 /** Writes a test copy for a wrapper script or an image, whose executable a run can't copy by itself. */
@@ -21,6 +23,12 @@ export const testCopy = task("test-copy", {
   recipe: "1",
   async run(ctx) {
     const from = resolve(ctx.folder, ctx.options["from"] as string);
+    // With --force, the copy would replace it.
+    if ((await ifExists(realpath(resolve(ctx.folder, ctx.options["to"] as string)))) === (await realpath(from))) {
+      throw new CodedError("NR-NODE-PROOFS", `the test copy would replace its original, ${from}`, {
+        hint: "Name another file with to=FILE.",
+      });
+    }
     await writeTestCopy(from, ctx.out["copy"] as string).catch((thrown: unknown) => {
       if (!(thrown instanceof NotCopyable)) throw thrown;
       throw new CodedError("NR-NODE-PROOFS", `no test copy can be made, because ${from} ${thrown.message}`, {

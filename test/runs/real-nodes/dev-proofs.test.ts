@@ -1,11 +1,24 @@
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { basename, dirname, join } from "node:path";
 import test, { type TestContext } from "node:test";
+import { runsTestCopy } from "../../../lib/host/dev-proofs/test-copy.ts";
+import { standInCheckout } from "../../support/checkout.ts";
 import { keyedNode, lacksCompiler as skip } from "../../support/dev-proofs/keyed-node.ts";
 import { STAND_IN } from "../../support/logos-node.ts";
 import { MAIN_PATH, THOROUGH } from "../../support/marks.ts";
-import { latestRun, nomosRun, readReport, scratch } from "../../support/program.ts";
+import { EXECUTABLE, latestRun, nomosRun, readReport, scratch } from "../../support/program.ts";
 
 const scenarioWith = (calls: string, steps = "await expect(nodes).toReachHeight(2);") => `
 import { scenario } from "nomos-run";
@@ -89,6 +102,101 @@ test("the task's copy is recognised, and shares no network with real proofs", { 
   const mixed = await run(["plan", "a.scenario.ts", "--node-bin", "new=./mine", "--node-bin", `old=${STAND_IN}`]);
   assert.match(mixed.stderr, /a network has one kind of proofs/);
   assert.match((await run(["task", "test-copy", `from=${STAND_IN}`, "to=other"])).stderr, /is a script/);
+});
+
+test("a comparison refuses a test copy beside a build that can't have dev proofs", { skip }, async (t) => {
+  const { node, run } = project(t);
+  await run(["task", "test-copy", `from=${node}`, "to=mine"]);
+  for (const [own, old] of [
+    ["./mine", STAND_IN],
+    [STAND_IN, "./mine"],
+  ] as const) {
+    const { code, stderr } = await run(["explore", "--node-bin", own, "--against", old, "--budget", "1s"]);
+    assert.match(stderr, /NR-NODE-PROOFS[^]*is\s+a\s+script[^]*is\s+a\s+test\s+copy/);
+    assert.equal(code, 64);
+  }
+});
+
+test("the task never replaces the executable that it copies", { skip }, async (t) => {
+  const { node, run } = project(t);
+  const original = readFileSync(node);
+  const { stderr } = await run(["task", "test-copy", `from=${node}`, `to=${basename(node)}`, "--force"]);
+  assert.match(stderr, /would replace its original/);
+  assert.ok(readFileSync(node).equals(original));
+});
+
+test("a script that calls nomos-run is no test copy", async (t) => {
+  const script = join(scratch(t), "node");
+  writeFileSync(script, `#!/bin/sh\n${EXECUTABLE} task setup-node\nexec ${STAND_IN} "$@"\n`, { mode: 0o755 });
+  assert.equal(await runsTestCopy(script), false);
+});
+
+test("prune keeps a test copy that is running, because its node may have to restart", { skip }, async (t) => {
+  const { cwd, run, copies } = project(t);
+  const copy = join(cwd, "cache/nomos-run/test-copies", `logos-blockchain-node-test-copy-${"0".repeat(32)}`);
+  mkdirSync(dirname(copy), { recursive: true });
+  copyFileSync("/bin/sh", copy);
+  const running = spawn(copy, { argv0: "sh" });
+  t.after(() => running.kill());
+  await once(running, "spawn");
+  assert.match((await run(["prune", "--test-copies"])).stdout, /^kept .*still running/);
+  assert.equal(copies().length, 1);
+});
+
+test("export refuses dev proofs that it can't give, and names those that it gives", { skip }, async (t) => {
+  const { cwd, node, run } = project(t);
+  const exported = (...flags: string[]) => run(["export", "a.scenario.ts", "--compose", "net", ...flags]);
+  assert.match((await exported("--node-bin", STAND_IN, "--proofs", "dev")).stderr, /NR-NODE-PROOFS/);
+  assert.equal(existsSync(join(cwd, "net")), false);
+  await run(["task", "test-copy", `from=${node}`, "to=mine"]);
+  const { code, stderr } = await exported("--node-bin", "./mine");
+  assert.match(stderr, /the exported nodes have dev proofs/);
+  assert.equal(code, 0);
+});
+
+test("a scenario that needs real proofs keeps them against the project file", { skip }, async (t) => {
+  const { cwd, run } = project(t, scenarioWith(".realProofs()"));
+  writeFileSync(join(cwd, "nomos.config.ts"), 'export default { proofs: "dev" };');
+  const plan = ["plan", "a.scenario.ts", "--node-bin", STAND_IN];
+  const kept = await run(plan);
+  assert.equal(kept.code, 0, kept.stderr);
+  writeFileSync(join(cwd, "a.scenario.ts"), scenarioWith(""));
+  assert.match((await run(plan)).stderr, /NR-NODE-PROOFS/);
+});
+
+test("a checkout's build gets dev proofs, also with finished files", { skip, ...THOROUGH }, async (t) => {
+  const { cwd, run } = project(t);
+  const built = join(standInCheckout(t), "target/debug");
+  renameSync(join(built, "logos-blockchain-node"), join(built, "script"));
+  const node = keyedNode(built, join(built, "script"));
+  const first = await run(["a.scenario.ts", "--node-source", join(built, "../.."), "--proofs", "dev"]);
+  assert.match(first.stdout, /tested +logos nodes with dev proofs/, first.stderr);
+
+  await run(["prune", "--test-copies"]);
+  const left = join(latestRun(cwd), "nodes/validator-0");
+  mkdirSync(join(cwd, "files"));
+  copyFileSync(join(left, "deployment.yaml"), join(cwd, "files/deployment.yaml"));
+  copyFileSync(join(left, "user.yaml"), join(cwd, "files/node-1.yaml"));
+  const second = await run(["plan", "a.scenario.ts", "--node-files", "files", "--node-bin", node, "--proofs", "dev"]);
+  assert.match(second.stdout, /, with dev proofs/, second.stderr);
+});
+
+test("attach and replay know the dev proofs of a run whose plan didn't ask for them", {
+  skip,
+  ...THOROUGH,
+}, async (t) => {
+  const { cwd, node, run } = project(t, scenarioWith("", "await expect(nodes).toReachHeight(1);"));
+  await run(["task", "test-copy", `from=${node}`, "to=mine"]);
+  const kept = await run(["a.scenario.ts", "--node-bin", "./mine", "--keep"]);
+  const id = basename(latestRun(cwd));
+  try {
+    const attached = await run(["attach", "a.scenario.ts", "--run", id]);
+    assert.match(attached.stdout + attached.stderr, /the nodes of run \S+ have dev proofs/, kept.stderr);
+  } finally {
+    await run(["down", id]);
+  }
+  const replayed = await run(["replay", id], { LOGOS_BLOCKCHAIN_NODE_BIN: STAND_IN });
+  assert.match(replayed.stderr, /NR-NODE-PROOFS/);
 });
 
 test("a search uses dev proofs by itself, and repeats its finding with the unchanged executable", {

@@ -11,8 +11,9 @@ export const lacksCompiler =
 /**
  * Writes an executable that embeds keys and runs the stand-in node, which itself is a script and so gets no test copy.
  * Each start of a node adds the executable's path to `starts.txt` in the folder.
+ * @param script runs in place of the stand-in
  */
-export function keyedNode(folder: string): string {
+export function keyedNode(folder: string, script = STAND_IN): string {
   const path = join(folder, "logos-blockchain-node");
   const source = `#include <stdio.h>
 #include <string.h>
@@ -22,7 +23,7 @@ int main(int count, char **words) {
   for (int i = 1; i < count; i++) if (!strcmp(words[i], "--version") || !strcmp(words[i], "--check-config")) isStart = 0;
   FILE *starts = isStart ? fopen(${JSON.stringify(join(folder, "starts.txt"))}, "a") : NULL;
   if (starts) { fprintf(starts, "%s\\n", words[0]); fclose(starts); }
-  return execv(${JSON.stringify(STAND_IN)}, words);
+  return execv(${JSON.stringify(script)}, words);
 }`;
   execFileSync("cc", ["-xc", "-", "-o", path], { input: source });
   writeFileSync(path, withKeys(readFileSync(path)).file);

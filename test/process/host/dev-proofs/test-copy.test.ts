@@ -1,6 +1,16 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, join } from "node:path";
 import { after, test } from "node:test";
 import { randomStream } from "../../../../lib/core/random.ts";
@@ -115,6 +125,7 @@ test("a file that can't get a copy is refused with its reason", async () => {
   const without = (part: keyof typeof layout) => Buffer.from(file).fill(0xff, ...layout[part]);
   await assertRefused('#!/bin/sh\nexec node "$@"\n', /^is a script$/);
   await assertRefused(file.subarray(4), /^is no Linux executable$/);
+  await assertRefused(Buffer.from(file).fill(0xff, 32, 40).fill(1, 56, 57), /^is no Linux executable$/);
   await assertRefused(without("provingKey"), /^embeds no proving key$/);
   await assertRefused(without("verificationKey"), /proving key without its verification key/);
   await assertRefused(withKeys(without("provingKey"), 2).file, /verification key without its proving key/);
@@ -185,6 +196,24 @@ test("the cache keeps one checked copy for each content", async () => {
   const failing = () => Promise.reject(new NotCopyable("doesn't work"));
   await assert.rejects(cachedTestCopy(saved(file), cache, failing), /doesn't work/);
   assert.deepEqual(readdirSync(join(cache, "test-copies")).sort(), [basename(other), "notes.txt"]);
+});
+
+test("a copy that has changed in the cache is made and checked again", async () => {
+  const [cache, { file }] = [newPath(), executableWith()];
+  let checks = 0;
+  const use = () => cachedTestCopy(saved(file), cache, async () => void checks++);
+  const whole = readFileSync(await use());
+  for (const changed of [file, Buffer.from(whole).fill(0, 4_096)]) {
+    const path = await use();
+    writeFileSync(path, changed);
+    // Two quick writes may get the same time.
+    utimesSync(path, checks, checks);
+    assert.ok(readFileSync(await use()).equals(whole));
+  }
+  assert.equal(checks, 3);
+  chmodSync(await use(), 0o644);
+  assert.equal(statSync(await use()).mode & 0o777, 0o700);
+  assert.equal((await cachedTestCopies(cache)).length, 1);
 });
 
 test("no copy goes into a cache that others can write to", async () => {
