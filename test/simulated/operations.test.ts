@@ -160,14 +160,11 @@ test("a node's exit is blamed on the request that got no answer, unless a fault 
     judge(fatal).violations?.map(({ kind, fields }) => [kind, fields["route"]]),
     [["exit-on-request", fatal.route]],
   );
-  assert.equal(judge({ ...fatal, oddity: "0" }).outcome, "failed", "the known bug has a certain panic");
-  why += "; it panicked: Preverification should not fail.: TransferVerificationError(Outputs(ZeroValueNote))";
-  const known = judge({ ...fatal, oddity: "0" });
-  assert.deepEqual([known.outcome, known.known?.map(({ id }) => id)], ["passed", ["zero-transfer"]]);
-  why = "exit code 1, not by us";
-  assert.equal(judge({ ...fatal, oddity: "0" }).outcome, "passed", "the node may exit before it has logged the panic");
-  why += "; it panicked: another cause";
-  assert.equal(judge({ ...fatal, oddity: "0" }).outcome, "failed");
+  for (const panic of ["", "; it panicked: Preverification should not fail.", "; it panicked: other words"]) {
+    why = `exit code 1, not by us${panic}`;
+    const known = judge({ ...fatal, oddity: "0" });
+    assert.deepEqual([known.outcome, known.known?.map(({ id }) => id)], ["passed", ["zero-transfer"]], why);
+  }
   const fault: RunEvent = {
     v: 1,
     seq,

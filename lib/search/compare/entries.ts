@@ -188,12 +188,10 @@ function splitOf(parts: readonly Suspect[], comparison: Comparison, { shown }: S
 /** Returns one entry for everything that the new build logs in other words. It names what a run then can't test. */
 function wordingEntry(reworded: readonly Suspect[], assumptions: Surroundings["assumptions"]): Entry[] {
   const stems = new Set(reworded.flatMap(({ observation }) => stemIn(observation) ?? []));
-  const lines = Object.entries(LOG_LINES).filter(([name]) => Object.hasOwn(assumptions, name));
+  const untested = Object.entries(LOG_LINES).flatMap(([name, what]) => (Object.hasOwn(assumptions, name) ? what : []));
   const parts = [
-    ...(stems.size > 0
-      ? [`the builds log errors in different words: ${few([...stems].map((stem) => `"${stem}"`))}`]
-      : []),
-    ...lines.map(([name, needs]) => `${name} is unknown, which leaves untested: ${needs}`),
+    ...(untested.length > 0 ? [`not tested, because the log has other words: ${names(untested)}`] : []),
+    ...(stems.size > 0 ? [`the builds word errors differently: ${few([...stems].map((stem) => `"${stem}"`))}`] : []),
   ];
   return parts.length > 0 ? [{ state: "differs", name: "wording", what: parts.join("; ") }] : [];
 }
