@@ -13,6 +13,10 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import test, { type TestContext } from "node:test";
+import { exploreCommand } from "../../../lib/cli/commands/explore.ts";
+import { processContext } from "../../../lib/cli/context.ts";
+import { readArguments } from "../../../lib/cli/read-arguments.ts";
+import { Session } from "../../../lib/cli/search/session.ts";
 import { runsTestCopy } from "../../../lib/host/dev-proofs/test-copy.ts";
 import { standInCheckout } from "../../support/checkout.ts";
 import { keyedNode, lacksCompiler as skip } from "../../support/dev-proofs/keyed-node.ts";
@@ -197,6 +201,15 @@ test("attach and replay know the dev proofs of a run whose plan didn't ask for t
   }
   const replayed = await run(["replay", id], { LOGOS_BLOCKCHAIN_NODE_BIN: STAND_IN });
   assert.match(replayed.stderr, /NR-NODE-PROOFS/);
+});
+
+test("in a search with dev proofs, the scenario of a run that had real ones keeps them", THOROUGH, async (t) => {
+  const context = { ...processContext(), folder: scratch(t) };
+  const args = readArguments({ ...exploreCommand, name: "explore", parameters: "", summary: "" }, []);
+  await using session = new Session({ flags: ["--node-bin", STAND_IN], original: null, proofs: "dev" }, args, context);
+  writeFileSync(join(context.folder, "a.scenario.ts"), scenarioWith("", "await expect(nodes).toReachHeight(1);"));
+  const { run, why } = await session.workers.run({ type: "file", file: "a.scenario.ts", round: 1 }, t.signal);
+  assert.equal(run?.document.proofs, "real", why);
 });
 
 test("a search uses dev proofs by itself, and repeats its finding with the unchanged executable", {
