@@ -97,11 +97,18 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
       highestFinal: Math.max(0, ...heights),
       lowestFinal: heights.length === 0 ? 0 : Math.min(...heights),
     };
-    const [divergence] = groupsEver(evidence.events, evidence.plan).flatMap((group) => {
-      const members = new Set(group.map(({ name }) => name));
-      return findDivergence(chains.filter(({ node }) => members.has(node))) ?? [];
-    });
-    if (divergence) {
+    const conflicts = groupsEver(evidence.events, evidence.plan)
+      .flatMap((group) => divergencesIn(chains.filter(({ node }) => group.some(({ name }) => name === node))))
+      .map((divergence) => {
+        const span = conflictSpan(evidence.events, blocks, divergence);
+        const reverter = reverterIn(divergence, evidence.events);
+        const cause = reverter === undefined ? ownSplit(evidence, blocks, divergence, span) : null;
+        return { divergence, span, reverter, cause };
+      });
+    // A split that the user has caused must not hide another one.
+    const conflict = conflicts.find(({ cause }) => cause === null) ?? conflicts[0];
+    if (conflict) {
+      const { divergence, span, reverter, cause } = conflict;
       const findings = divergence.blocks.map((block) => {
         const seen = blocks.get(block.id);
         const when = seen ? ` in slot ${seen.slot}, first seen on ${seen.node} ${atTime(seen.t)},` : "";
@@ -109,9 +116,6 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
       });
       const held = divergence.blocks.map((block) => `${block.id.slice(0, 8)} on ${names(block.nodes)}`);
       const text = `nodes differ at or below their LIB, first at height ${divergence.height}: ${held.join(", ")}`;
-      const span = conflictSpan(evidence.events, blocks, divergence);
-      const reverter = reverterIn(divergence, evidence.events);
-      const cause = reverter === undefined ? ownSplit(evidence, blocks, divergence, span) : null;
       if (cause !== null) {
         const sides = divergence.blocks.map((block) => few(block.nodes)).join(" | ");
         const why = `${cause} outlasted finality and split the chain for good (${sides}), so no node is to blame`;
@@ -159,6 +163,14 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
     topics: ["lost-blocks"],
   },
 };
+
+/** Returns the first divergence of these chains, and then those among the nodes of each of its sides. */
+function divergencesIn(chains: FinalityEvidence["chains"]): readonly Divergence[] {
+  const first = findDivergence(chains);
+  if (!first) return [];
+  const sides = first.blocks.map(({ id }) => chains.filter(({ blocks }) => blocks.get(first.height) === id));
+  return [first, ...sides.flatMap(divergencesIn)];
+}
 
 /** Returns a node that finalised two of the conflicting blocks. Skips restarted nodes, which may have lost a disk. */
 function reverterIn({ blocks }: Divergence, events: readonly RunEvent[]): string | undefined {

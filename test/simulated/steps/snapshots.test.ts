@@ -64,7 +64,7 @@ test("no node is blamed when the whole network is restored to a state before its
   assert.ok(run.stream === (await simulateSteps(rewind, shallow())).stream, "concurrent restores repeat exactly");
 });
 
-test("restoring a snapshot doesn't excuse a chain conflict with a node that kept running", async () => {
+test("restoring a snapshot doesn't hide a chain conflict with a node that kept running", async () => {
   const { report } = await simulateSteps(
     async ({ nodes: [a, b], ctx, expect, snapshots }) => {
       const saved = await snapshots.save("early");
@@ -83,7 +83,7 @@ test("restoring a snapshot doesn't excuse a chain conflict with a node that kept
       .topologyWith((t) => t.validators(2))
       .allowFaults("partition"),
   );
-  assert.match(report.why, /^agreement: nodes differ at or below their LIB/);
+  assert.match(report.why, /^agreement: your partition.* split the chain for good/);
 });
 
 test("a leader that is restored within a slot isn't blamed for its second block", async () => {

@@ -1,7 +1,8 @@
-/** Decides whether calls of the control API have split the chain, so that no node is to blame. */
+/** Decides whether the user's own outages have split the chain, so that no node is to blame. */
 
 import type { HeaderId } from "../../chain/types.ts";
 import type { LinkCondition } from "../../conditions.ts";
+import type { RunEvent } from "../../events/events.ts";
 import type { Evidence } from "../../expectation.ts";
 import type { ChainEvidence } from "../folds/chain.ts";
 import type { Divergence } from "../folds/finality.ts";
@@ -25,7 +26,7 @@ export function keepsApart({ loss, delayMs, jitterMs }: Omit<LinkCondition, "ban
 
 /**
  * Names the outages under which both conflicting branches grew until they were final, such as `your partition`.
- * Returns null if the branches also grew while their nodes could reach each other.
+ * Returns null if the branches also grew while their nodes could reach each other, or if one became final too early.
  */
 export function ownSplit(
   { events, plan }: Pick<Evidence, "events" | "plan">,
@@ -33,7 +34,7 @@ export function ownSplit(
   divergence: Divergence,
   span: Span,
 ): string | null {
-  if (!events.some((event) => event.type === "step.started" && event.kind === "call")) return null;
+  if (!events.some(isOwnAct)) return null;
   const { slotMs, k } = plan.consensus;
   const crashes = new Set(events.flatMap((event) => (event.type === "node.ended" && !event.expected ? event.seq : [])));
   const outages = withCause(foldIntervals(events), "links", "paused", "stopped")
@@ -50,10 +51,12 @@ export function ownSplit(
   // Maps each block above the fork to the conflicting block that it builds on.
   const branchOf = new Map<HeaderId, HeaderId>(divergence.blocks.map(({ id }) => [id, id]));
   const tips = new Map<string, HeaderId>();
+  const deepEnough = new Set<string>();
   let inReach = 0;
   for (const event of events) {
     if (event.t > span.to) break;
     if (event.type === "chain.view") tips.set(event.node, event.tip);
+    if (event.type === "chain.view" && event.height >= divergence.height + k) deepEnough.add(event.node);
     if (event.type !== "block.seen" || blocks.get(event.block)?.seq !== event.seq) continue;
     const branch = branchOf.get(event.block) ?? branchOf.get(event.parent);
     if (branch === undefined) continue;
@@ -63,8 +66,14 @@ export function ownSplit(
     const around = groups.find((group) => group.some(({ name }) => name === event.node)) ?? [];
     if (around.some(({ name }) => (branchOf.get(tips.get(name) ?? "") ?? branch) !== branch)) inReach++;
   }
+  if (divergence.blocks.filter(({ nodes }) => nodes.some((node) => deepEnough.has(node))).length < 2) return null;
   const during = outages.filter((one) => touch(one, span));
   return inReach > MOST_IN_REACH || during.length === 0 ? null : causeText(during);
+}
+
+/** No plan has checked how long the outages of a user's code last. Those of chaos are refused if they are too long. */
+function isOwnAct(event: RunEvent): boolean {
+  return event.type === "control.called" || (event.type === "step.started" && event.kind === "call");
 }
 
 function causeText(outages: readonly Outage[]): string {
