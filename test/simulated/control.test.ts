@@ -37,6 +37,19 @@ test("a skip or wait that would make a partition final is refused before any tim
   assertPassed(run);
 });
 
+test("a call that can't fit the time that a network may skip is refused before any time passes", async () => {
+  const run = await simulateControl({}, async ({ call, errorOf, steps }) => {
+    const tooLong = /REQUEST .*can skip at most 168h in all/;
+    const soon = (error: ReturnType<typeof errorOf>) => Promise.race([error, steps.sleep("1s").then(() => undefined)]);
+    await assertRefused(soon(errorOf("skip", { duration: "200h" })), tooLong);
+    await assertRefused(soon(errorOf("mine", { blocks: 99_999_999_999 })), tooLong);
+    await assertRefused(soon(errorOf("wait", { height: 200_000, final: true })), tooLong);
+    await assertRefused(errorOf("wait", { height: 200_000, within: "2s" }), /FAILED/);
+    await call("mine");
+  });
+  assertPassed(run);
+});
+
 test("a skip stops in time if the hub of a star stops meanwhile", async () => {
   const run = await simulateControl({ layout: "star" }, async ({ call, errorOf }) => {
     const skipping = errorOf("skip", { duration: "1h" });

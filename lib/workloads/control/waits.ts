@@ -28,6 +28,8 @@ import { Turns } from "./turns.ts";
 const LOOKS_PER_UNIT = 2;
 /** A transaction that a block has just taken from the mempools is seen only after this many units of polling. */
 const UNSEEN_UNITS = 2;
+/** A wait that uses up the time that a network can skip may go on in real time for this long. */
+const REAL_REST_MS = 600_000;
 
 /** How a call waits for a condition. */
 interface Waiting {
@@ -37,6 +39,8 @@ interface Waiting {
   readonly look?: Condition["look"];
   /** Returns true if time alone can make the condition hold. Otherwise a skip would only use up the deadline. */
   readonly maySkip?: () => Promise<boolean>;
+  /** True if the wait skips no time. */
+  readonly realTime?: boolean | undefined;
 }
 
 export class Waits {
@@ -81,8 +85,8 @@ export class Waits {
       return wanted + (final ? tools.ctx.plan.consensus.k : 0) - now;
     });
     const canArrive = transaction && this.#arrival(tools, transaction, names, within === undefined);
-    const maySkip = async () => (!canArrive || (await canArrive())) && !realTime;
-    await waitWith((first) => this.until(tools, first, { blocks: Math.max(...lacking), look, maySkip }));
+    const maySkip = async () => !canArrive || (await canArrive());
+    await waitWith((first) => this.until(tools, first, { blocks: Math.max(...lacking), look, maySkip, realTime }));
   }
 
   async mine(tools: StepTools, { blocks = 1, on }: BodyOf<"mine">): Promise<void> {
@@ -129,12 +133,15 @@ export class Waits {
   async until(tools: StepTools, condition: Condition, waiting: Waiting): Promise<void> {
     const { clock, cluster, plan } = tools.ctx;
     const { subject, verb, nodes, options } = condition;
-    const { look: lookAt = condition.look, maySkip = async () => true } = waiting;
+    const { look: lookAt = condition.look, maySkip = async () => true, realTime } = waiting;
     const sides = this.#sides;
     const occupancy = Math.min(...nodes.map((name) => sides.occupancyOf(sides.around(name))));
     const expectedMs = occupancy > 0 ? (waiting.blocks / occupancy) * plan.consensus.slotMs : 0;
     const withinMs = options?.within === undefined ? Number.POSITIVE_INFINITY : durationMs(options.within);
-    if (expectedMs > 0) sides.requireTime(`wait for ${subject} to ${verb}`, Math.min(expectedMs, withinMs));
+    const title = `wait for ${subject} to ${verb}`;
+    const neededMs = Math.min(expectedMs, withinMs);
+    if (tools.fastTime && !realTime) this.#requireLeft(title, neededMs - REAL_REST_MS);
+    if (expectedMs > 0) sides.requireTime(title, neededMs);
 
     const since = clock.now();
     let skipping: Disposable | undefined;
@@ -147,7 +154,7 @@ export class Waits {
       const sights = await lookAt();
       if (sights.every(({ holds }) => holds)) return sights;
       sides.watch(since);
-      setPace((await maySkip()) && this.#skipping.leftMs > 0);
+      setPace((await maySkip()) && !realTime && this.#skipping.leftMs > 0);
       return sights;
     };
     // The default deadline counts on the stake of all nodes that run, also of those that are paused or cut off.
@@ -218,12 +225,15 @@ export class Waits {
     await timeWaits(tools, nodes, checker(tools, true)).toReachEpoch(epoch);
   }
 
+  #requireLeft(title: string, ms: number): void {
+    if (ms <= Math.max(0, this.#skipping.leftMs)) return;
+    const message = `can't ${title}: a network can skip at most ${MOST_SKIPPED_MS / 3_600_000}h in all`;
+    throw refusal("REQUEST", message, "Ask for less, or start another network.");
+  }
+
   async #sleep(tools: StepTools, title: string, ms: number): Promise<void> {
     const { clock, plan, signal } = tools.ctx;
-    if (ms > this.#skipping.leftMs) {
-      const message = `a network can skip at most ${MOST_SKIPPED_MS / 3_600_000}h in all`;
-      throw refusal("REQUEST", message, "Skip less, or start another network.");
-    }
+    this.#requireLeft(title, ms);
     this.#sides.requireTime(title, ms);
     await tools.step({ title, nodes: [] }, async () => {
       using _skipping = this.#skipping.begin();
