@@ -1,6 +1,6 @@
 import { formatDuration } from "../core/duration.ts";
 import type { EventData, EventOf, RunEvent } from "../model/events/events.ts";
-import { ControlFaults } from "../model/evidence/folds/control-faults.ts";
+import { type ControlFault, ControlFaults } from "../model/evidence/folds/control-faults.ts";
 import { stepName } from "../model/evidence/folds/steps.ts";
 import { duration, few, seconds } from "../model/evidence/text.ts";
 import { standingOf } from "../model/standing.ts";
@@ -152,7 +152,9 @@ export class Narrator {
           ? null
           : plain(`${event.node} started again`);
       case "control.called":
-        return event.inStep ? null : this.#callLine(event);
+        return this.#callLine(event.seq, "");
+      case "control.failed":
+        return this.#callLine(event.call, " failed");
       case "fault.started":
         return this.#ofSteps.has(event.fault) ? null : plain(`${doing(event)} (${event.fault})`);
       case "fault.effective":
@@ -180,10 +182,21 @@ export class Narrator {
     }
   }
 
-  #callLine(call: EventOf<"control.called">): EventLine | null {
-    const begun = this.#called.open.filter((fault) => fault.call === call);
-    return begun.length === 0 ? null : plain(`${begun.map(doing).join(" and ")} (called by ${call.by})`);
+  #callLine(seq: number, outcome: string): EventLine | null {
+    const begun = this.#called.open.filter(({ call }) => call.seq === seq && !call.inStep);
+    const [first] = begun;
+    return first ? plain(`${begun.map(doingByCall).join(" and ")}${outcome} (called by ${first.call.by})`) : null;
   }
+}
+
+/** A loss on a single link is the fault of neither end, so its line names both. */
+function doingByCall(fault: ControlFault): string {
+  const [link, ...others] = fault.links;
+  if (fault.kind !== "loss" || !link || others.some(({ from, to }) => from !== link.to || to !== link.from)) {
+    return doing(fault);
+  }
+  const ends = others.length > 0 ? `between ${link.from} and ${link.to}` : `from ${link.from} to ${link.to}`;
+  return `dropping packets ${ends}`;
 }
 
 /** Says what a fault does: `restarting executor-1`. */

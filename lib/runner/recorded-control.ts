@@ -1,6 +1,9 @@
 import * as v from "valibot";
 import type { Cluster, NodeControl } from "../model/backend/cluster.ts";
+import type { LinkCondition } from "../model/conditions.ts";
 import { EVENT_SCHEMAS, type EventData } from "../model/events/events.ts";
+import { connectedGroups } from "../model/evidence/folds/peering.ts";
+import { richest } from "../model/evidence/folds/reach.ts";
 import { linkFaultsOf } from "../workloads/faults/run/links.ts";
 import { overriding } from "./own-listeners.ts";
 import type { Run } from "./run.ts";
@@ -49,7 +52,10 @@ export function withRecordedControl({ recorder }: Pick<Run, "recorder">, cluster
     wipe: onNode("wipe"),
     async setLinks(given, signal) {
       const conditions = given.map((link) => ({ ...link }));
-      await recorded({ call: "setLinks", conditions }, signal, () => links.setByCall(control, conditions, signal));
+      const cutOff = cutOffBy(conditions, cluster);
+      await recorded({ call: "setLinks", conditions, cutOff }, signal, () =>
+        links.setByCall(control, conditions, signal),
+      );
     },
     setClockOffset: (node, offsetMs, signal) =>
       recorded({ call: "setClockOffset", target: node, offsetMs }, signal, () =>
@@ -66,4 +72,18 @@ export function withRecordedControl({ recorder }: Pick<Run, "recorder">, cluster
       }),
   };
   return overriding(cluster, { control: own });
+}
+
+/** Nodes pass messages on, so a dropped link cuts a node off only if no other path is left. A service has no such path. */
+function cutOffBy(conditions: readonly LinkCondition[], cluster: Cluster): string[] {
+  const dropped = conditions.filter(({ loss }) => loss === 1);
+  const nodes = cluster.nodes().map(({ planned }) => planned);
+  const groups = connectedGroups(nodes, new Set(dropped.map(({ from, to }) => `${from}>${to}`)));
+  const main = new Set(richest(groups).map(({ name }) => name));
+  const apart = nodes.map(({ name }) => name).filter((name) => !main.has(name));
+  const services = dropped
+    .map(({ from, to }) => [from, to])
+    .filter((ends) => !ends.some((name) => apart.includes(name)))
+    .flatMap((ends) => ends.filter((name) => !main.has(name)));
+  return [...new Set([...apart, ...services])];
 }

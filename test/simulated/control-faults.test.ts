@@ -119,6 +119,36 @@ test("a call that is refused is no fault, and leaves the links as they were", as
   assert.equal(Math.round(((faults[0]?.harm.until ?? 0) - (faults[0]?.intended ?? 0)) / 1_000), 30);
 });
 
+test("a refused call is never shown as a fault that took place", async () => {
+  const refused = own(async ({ cluster: { control } }) => {
+    await assert.rejects(control.wipe(B));
+    await assert.rejects(control.setLinks([{ from: A, to: "nobody", ...CLEAR, delayMs: 50 }]));
+  });
+  assert.deepEqual(linesOf(await run(network().withWorkload(refused).withRunDuration("10s"))), [
+    `delaying the links of ${A} (called by own)`,
+    `delaying the links of ${A} failed (called by own)`,
+  ]);
+});
+
+for (const [layout, kind, target, line] of [
+  ["networkFull", "loss", A, `dropping packets from ${A} to ${B}`],
+  ["networkStar", "partition", B, `cutting off ${B}`],
+] as const) {
+  test(`a dropped link is a partition only if it cuts a node off: ${layout}`, async () => {
+    const dropping = calling((control) => control.setLinks([{ from: A, to: B, ...CLEAR, loss: 1 }]), release);
+    const ran = await run(
+      network()
+        .topologyWith((t) => t[layout]().validators(3))
+        .withWorkload(dropping),
+    );
+    assert.deepEqual(linesOf(ran), [`${line} (called by own)`]);
+    assert.deepEqual(
+      faultsIn(ran).map((fault) => [fault.kind, fault.target]),
+      [[kind, target]],
+    );
+  });
+}
+
 test("the calls of steps are faults too, and a step that causes an outage is its only line", async () => {
   const ran = await run(
     network().steps(async ({ nodes: [, b], faults, ctx }) => {

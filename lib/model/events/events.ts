@@ -186,6 +186,8 @@ export const EVENT_SCHEMAS = {
     /** A node or a service. */
     target: v.optional(id),
     conditions: v.optional(linkConditions),
+    /** The nodes and services that the conditions cut off from the part of the network with the most stake. */
+    cutOff: v.optional(v.array(id)),
     offsetMs: v.optional(v.number()),
     condition: v.optional(diskCondition),
   }),

@@ -25,12 +25,16 @@ export interface ControlFault {
 const OF_PROCESSES = ["stop", "kill", "restart", "power-cut", "wipe"] as const;
 
 const OF_LINKS = {
-  partition: ({ loss }) => loss === 1,
-  loss: ({ loss }) => loss > 0 && loss < 1,
+  partition: cutsOff,
+  loss: (link, call) => link.loss > 0 && !cutsOff(link, call),
   delay: ({ loss, delayMs, jitterMs }) => loss < 1 && delayMs + jitterMs > 0,
   bandwidth: ({ loss, bandwidthKbit }) => loss < 1 && bandwidthKbit !== undefined,
-} as const satisfies Record<string, (link: Link) => boolean>;
+} as const satisfies Record<string, (link: Link, call: Call) => boolean>;
 const LINK_KINDS = Object.keys(OF_LINKS) as (keyof typeof OF_LINKS)[];
+
+function cutsOff({ from, to, loss }: Link, { cutOff = [] }: Call): boolean {
+  return loss === 1 && (cutOff.includes(from) || cutOff.includes(to));
+}
 
 export function foldControlFaults(events: readonly RunEvent[]): readonly ControlFault[] {
   const faults = new ControlFaults();
@@ -110,7 +114,8 @@ export class ControlFaults {
 
   /** Returns null for a call that does no harm. */
   #kindOf({ call, offsetMs, condition }: Call, node: string): ControlFault["kind"] | null {
-    if (call === "wipe") return call;
+    // The wipe of a running node is refused.
+    if (call === "wipe") return this.#running.has(node) ? null : call;
     if (call === "setClockOffset") return offsetMs === 0 ? null : "clock-offset";
     if (call === "setDisk") return condition === "full" ? "disk-full" : null;
     if (!this.#running.has(node)) return null;
@@ -121,11 +126,12 @@ export class ControlFaults {
 
   #setLinks(call: Call): void {
     for (const kind of LINK_KINDS) {
-      const links = (call.conditions ?? []).filter(OF_LINKS[kind]);
+      const links = (call.conditions ?? []).filter((link) => OF_LINKS[kind](link, call));
       const before = this.open.find((one) => one.kind === kind)?.links ?? [];
       if (JSON.stringify(links) === JSON.stringify(before)) continue;
       this.#undo(call, [kind]);
-      if (links.length > 0) this.#begin(call, kind, fewestEnds(links), links);
+      const targets = (kind === "partition" && call.cutOff) || fewestEnds(links);
+      if (links.length > 0) this.#begin(call, kind, targets, links);
     }
   }
 

@@ -133,6 +133,6 @@ function foldBootstrapping(events: readonly RunEvent[]): (node: string, t: numbe
 }
 
 /** Returns the group with the most stake, or the first of several equal ones. */
-function richest(groups: readonly Group[]): Group {
+export function richest(groups: readonly Group[]): Group {
   return groups.reduce((most, group) => (stakeOf(group) > stakeOf(most) ? group : most), []);
 }
