@@ -141,7 +141,9 @@ export class Dispute {
     const [swaps, controls] = [runsOf(swapped, "mixed"), runsOf(scenario, "old", wasLongEnough)];
     const repeats = runsOf(scenario, "mixed", wasLongEnough);
     const all = [first, ...swaps.judged, ...controls.judged, ...repeats.judged];
-    if (all.flatMap(alike).some((other) => other.isNoise || isReverse(other, disagreement))) return { is: "noise" };
+    const isOfPlace = (trial: Trial) =>
+      alike(trial).some(({ isNoise }) => isNoise) || disagreementsOf(trial).some((one) => isReverse(one, disagreement));
+    if (all.some(isOfPlace)) return { is: "noise" };
     // A node's position can make it differ in either build. Only a run with the old build alone reveals that.
     if (swaps.judged.length === 0 || controls.judged.length === 0)
       return { is: "open", wanted: [...swaps.lacks(1), ...controls.lacks(1)] };
@@ -163,8 +165,11 @@ export class Dispute {
 /**
  * Returns true if the builds have swapped their answers to a request since the earlier disagreement. Workloads send a
  * request to one node per build, so two old nodes can't reveal that the position or the order is the cause.
+ * The reverse of a disagreement that fails may be harmless, such as a server error of the old build.
  */
-function isReverse({ topic, values: [old, mine] }: Disagreement, { values: before }: Disagreement): boolean {
+function isReverse({ topic, subject, isUnsteady, values: [old, mine] }: Disagreement, earlier: Disagreement): boolean {
+  if (topic !== earlier.topic || subject !== earlier.subject || isUnsteady) return false;
+  const before = earlier.values;
   // The text after a status can name a block.
   const decision = (value: string) => (topic === "status" ? value.split(" ")[0] : value);
   const isDecision = topic === "status" || topic === "flaw";

@@ -88,11 +88,10 @@ export function compareRequests(pairing: Pairing, events: readonly RunEvent[], r
   }
   for (const offers of Map.groupBy(flawAnswers(events), ({ tx }) => tx).values()) {
     const replies = offers.map((offer) => ({ ...offer, ...buildOf(offer.node, offer.t) }));
-    const disagreements = pairing.compare(replies, ({ subject, value, isTaken }, other) =>
-      value === other.value
-        ? []
-        : [{ topic: "flaw", subject, fails: isTaken !== other.isTaken, values: [value, other.value] }],
-    );
+    const disagreements = pairing.compare(replies, ({ subject, value, isTaken, isServerError }, other) => {
+      const fails = isTaken !== other.isTaken || (other.isServerError && !isServerError);
+      return value === other.value ? [] : [{ topic: "flaw", subject, fails, values: [value, other.value] }];
+    });
     pairing.record(disagreements);
   }
 }
@@ -117,6 +116,7 @@ export function flawAnswers(events: readonly RunEvent[]) {
         subject: operation ? `${flaw} in ${operation}` : flaw,
         value,
         isTaken: answer === "accepted",
+        isServerError: Number(status) >= 500,
       };
     });
 }

@@ -50,8 +50,9 @@ export class Seen {
   }
 
   add({ scenario, first: trial }: FirstRun, side: Side): void {
-    this.wording.add(trial, side);
-    if (side === "old" && isSaved(scenario)) {
+    const isGeneral = side !== "old" || !isSaved(scenario);
+    this.wording.add(trial, side, isGeneral);
+    if (!isGeneral) {
       if (this.#hasOwnVariables(trial)) this.#inSaved.add(trial);
       return;
     }

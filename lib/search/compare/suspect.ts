@@ -16,7 +16,7 @@ import {
 import { type Trial, tallyOf } from "../trial.ts";
 import { type Counts, isBeyondChance, MAX_CHANCE } from "./chance.ts";
 import { ROUNDS } from "./rounds.ts";
-import { isAlikeButForWords, type Wording } from "./wording.ts";
+import { answersAlike, isAlikeButForWords, type Wording } from "./wording.ts";
 
 /** The states of an entry. If shards disagree, the one listed first wins. `unconfirmed` means too few runs showed it. */
 export const STATES = [
@@ -160,9 +160,11 @@ export class Suspect {
   /** True if the observation is a logged error that the other build has in other words. */
   get isReworded(): boolean {
     const { table, wording } = this.#background;
-    const runs = () =>
-      this.#sightings.flatMap(({ scenario, first }) => [first, ...table.resultsOf(scenario, this.otherSide)]);
-    return wording?.isReworded(this.observation, runs) === true;
+    const runsOf = ({ scenario, first }: FirstRun) => [
+      first,
+      ...[this.side, this.otherSide].flatMap((side) => table.resultsOf(scenario, side)),
+    ];
+    return wording?.isReworded(this.observation, this.side, () => this.#sightings.flatMap(runsOf)) === true;
   }
 
   /** True if the other build has shown the observation too. */
@@ -187,6 +189,7 @@ export class Suspect {
         breaksNodeAlike(observation, first, trial) ||
         trial.failures.some((one) => keyOf(side, findingOf(one)) === keyOf(side, observation)) ||
         trial.failures.some((one) => isAlikeButForWords(one, observation.failure)) ||
+        answersAlike(trial, otherSide, observation) ||
         symptom(trial);
       const [own, other] = [tallyOf(repeats, symptom), tallyOf(table.resultsOf(scenario, otherSide), onOtherSide)];
       const counts = { repeats: own.runs, hits: own.failed, controls: other.runs - other.failed };

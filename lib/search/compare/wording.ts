@@ -46,6 +46,18 @@ export function isAlikeButForWords({ trace: one }: Failure, { trace: other }: Pa
 
 const errorsOf = ({ run }: Trial) => run?.observed?.errors ?? [];
 
+/** Returns the requests that the builds have answered with an error. A failure of a mixed run may be either build's. */
+function answersIn({ run, failures }: Trial, side: Side): { readonly isNew: boolean; readonly answer: string }[] {
+  const failed = side === "mixed" ? [] : failures.flatMap(({ trace }) => trace?.answers ?? []);
+  return [...(run?.observed?.serverErrors ?? []), ...failed.map((answer) => ({ isNew: side === "new", answer }))];
+}
+
+/** Returns true if a run of one build has given the same status to every request behind a failure. */
+export function answersAlike(trial: Trial, side: Side, { failure }: Observation): boolean {
+  const isGiven = (wanted: string) => answersIn(trial, side).some(({ answer }) => answer === wanted);
+  return failure?.trace?.answers?.every(isGiven) === true;
+}
+
 /** What one build has said in all its runs. */
 class Said {
   /** The logged errors by their stems. */
@@ -57,13 +69,11 @@ export class Wording {
   readonly #old = new Said();
   readonly #new = new Said();
 
-  add(trial: Trial, side: Side): void {
+  /** @param isGeneral false if the run's answers say nothing about other scenarios */
+  add(trial: Trial, side: Side, isGeneral = true): void {
     const of = (isNew: boolean) => (isNew ? this.#new : this.#old);
     for (const error of errorsOf(trial)) of(error.isNew).errors.set(error.stem, error);
-    for (const { isNew, answer } of trial.run?.observed?.serverErrors ?? []) of(isNew).answers.add(answer);
-    if (side === "mixed") return;
-    for (const answer of trial.failures.flatMap(({ trace }) => trace?.answers ?? []))
-      of(side === "new").answers.add(answer);
+    if (isGeneral) for (const { isNew, answer } of answersIn(trial, side)) of(isNew).answers.add(answer);
   }
 
   /** Returns true if a build has given the same status to every request behind a failure. */
@@ -74,15 +84,22 @@ export class Wording {
 
   /**
    * Returns true if only one build logs an error, and the other build has a counterpart: in the same scenarios, the
-   * same module logs an error that the first build never does. An error without a counterpart is really new.
-   * @param runs returns the runs of those scenarios
+   * same module logs an error that the first build never does. Errors that always come together need one each.
+   * @param side the side that has shown the observation
+   * @param runsOf returns the runs of those scenarios
    */
-  isReworded(observation: Observation, runs: () => readonly Trial[]): boolean {
-    const stem = stemIn(observation);
-    const [own, alsoOther] = [this.#new, this.#old].filter(({ errors }) => stem !== undefined && errors.has(stem));
-    const error = own?.errors.get(stem ?? "");
-    if (!own || !error || alsoOther || (error.isGrave && error.isNew)) return false;
-    const isCounterpart = (other: LoggedError) => other.module === error.module && !own.errors.has(other.stem);
-    return runs().flatMap(errorsOf).some(isCounterpart);
+  isReworded(observation: Observation, side: Side, runsOf: () => readonly Trial[]): boolean {
+    const stem = stemIn(observation) ?? "";
+    const [own, other] = this.#new.errors.has(stem) ? [this.#new, this.#old] : [this.#old, this.#new];
+    const error = own.errors.get(stem);
+    // The new build may also cause a grave error in an old node.
+    if (stem === "" || !error || other.errors.has(stem) || (error.isGrave && side !== "old")) return false;
+    const runs = runsOf();
+    const unknownTo = ({ errors }: Said, trial: Trial) =>
+      new Set(errorsOf(trial).flatMap((one) => (one.module === error.module && !errors.has(one.stem) ? one.stem : [])));
+    const counterparts = new Set(runs.flatMap((trial) => [...unknownTo(own, trial)]));
+    const hits = runs.map((trial) => unknownTo(other, trial)).filter((stems) => stems.has(stem));
+    const together = hits.reduce((all, stems) => all.intersection(stems), hits[0] ?? new Set([stem]));
+    return counterparts.size >= together.size;
   }
 }

@@ -4,11 +4,13 @@ import type { RouteSample } from "../../../../lib/model/odd-requests.ts";
 import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import type { Answer } from "../../../../lib/search/compare/answers.ts";
 import { joinFacts, shapeOf } from "../../../../lib/search/compare/answers.ts";
+import { compareRequests, Pairing } from "../../../../lib/search/compare/pairing.ts";
 import { programsFor } from "../../../../lib/search/compare/places.ts";
 import type { Usage } from "../../../../lib/search/compare/resources.ts";
 import { costlierIn } from "../../../../lib/search/compare/resources.ts";
 import { mismatchesOf } from "../../../../lib/search/compare/same-chain.ts";
 import { fixedFault, withFaults } from "../../../../lib/search/generate/document.ts";
+import { planOf, Recording } from "../../../support/recording.ts";
 
 const answer = (body: unknown, status = 200): Answer => ({
   route: "GET /x",
@@ -115,6 +117,22 @@ test("a request that only one build accepts or a new server error fails a compar
   assert.equal(outcome(answer("no", 500), answer("other words", 500)), undefined);
   assert.equal(outcome(answer("", 404), answer({})), "differs");
   assert.equal(outcome(answer({}), answer("", 408)), undefined);
+});
+
+test("a server error for an invalid transaction fails a comparison if the old build refuses it properly", () => {
+  const failsWith = (...statuses: number[]) => {
+    const run = new Recording(planOf({ validators: 2, executors: 0 }));
+    run.at(0, "operation.made", { n: 0, tx: "t", role: "wrong", what: "a message", flaw: "message-too-long" });
+    for (const [i, status] of statuses.entries()) {
+      const [node, program] = [`validator-${i}`, { name: i === 0 ? "old" : "new", version: "0.0.0" }];
+      run.at(0, "node.started", { node, start: 1, handle: "", by: "run", program });
+      run.at(0, "operation.offered", { tx: "t", node, answer: status < 500 ? "refused" : "failed", status });
+    }
+    const pairing = new Pairing();
+    compareRequests(pairing, run.events, []);
+    return pairing.disagreements.map(({ fails }) => fails);
+  };
+  assert.deepEqual([failsWith(400, 500), failsWith(500, 400), failsWith(400, 422)], [[true], [false], [false]]);
 });
 
 test("the structure inferred from a response doesn't depend on its ids or the length of its lists", () => {

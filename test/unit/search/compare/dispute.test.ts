@@ -28,9 +28,12 @@ function decided(scenarios: Outcomes | Outcomes[], more: Partial<Disagreement> =
     values: ["1", "2"],
     ...more,
   };
+  const [old, mine] = disagreement.values;
+  // A server error fails a comparison only if it is the new build's.
+  const isOneSided = old.startsWith("4") && mine.startsWith("5");
   const shown: Partial<Record<Outcome, Disagreement>> = {
     builds: disagreement,
-    reversed: { ...disagreement, values: [disagreement.values[1], disagreement.values[0]] },
+    reversed: { ...disagreement, fails: disagreement.fails && !isOneSided, values: [mine, old] },
     "old nodes": { ...disagreement, isNoise: true },
   };
   const runWith = (...outcomes: Outcome[]) =>
@@ -106,6 +109,7 @@ test("a refusal that stays with the same node when the builds are swapped isn't 
   const ofPlace = { ...STEADY, swap: "reversed" } as const;
   assert.deepEqual(decided(ofPlace, { topic: "flaw", values: ["accepted", "refused with 400"] }), [null, 2]);
   assert.deepEqual(decided(ofPlace, { topic: "status", values: ["200", "503 not ready"] }), [null, 2]);
+  assert.deepEqual(decided(ofPlace, { topic: "status", values: ["404 unknown", "503 not ready"] }), [null, 2]);
   assert.deepEqual(decided(ofPlace, { values: ["true", "false"] }), ["new", 2], "a negated field looks like that");
 });
 

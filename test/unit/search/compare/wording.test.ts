@@ -1,13 +1,20 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { NodeKind } from "../../../../lib/model/node/node-kind.ts";
+import type { WrittenDocument } from "../../../../lib/plan/written.ts";
+import { Seen } from "../../../../lib/search/compare/seen.ts";
+import { Suspect } from "../../../../lib/search/compare/suspect.ts";
 import { isAlikeButForWords, Wording, wordsIn } from "../../../../lib/search/compare/wording.ts";
 import type { LoggedError } from "../../../../lib/search/observed.ts";
+import type { Side } from "../../../../lib/search/runs/entries.ts";
+import type { Scenario } from "../../../../lib/search/runs/table.ts";
 import { answerName, type Failure } from "../../../../lib/search/triage/failure.ts";
-import { findingOf, leadNamed } from "../../../../lib/search/triage/observations.ts";
+import { findingOf, leadNamed, type Observation } from "../../../../lib/search/triage/observations.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 import { planOf, Recording } from "../../../support/recording.ts";
 
-const runWith = (observed: object) => ({ failures: [], run: { observed } }) as unknown as Trial;
+const runWith = (observed: object) =>
+  ({ failures: [], run: { observed, document: {}, coverage: { undecided: [] } } }) as unknown as Trial;
 const old = (stem: string, module = "chain"): LoggedError => ({ isNew: false, module, stem });
 const mine = (stem: string, module = "chain"): LoggedError => ({ isNew: true, module, stem });
 const failureWith = (trace: object): Failure => ({
@@ -17,12 +24,32 @@ const failureWith = (trace: object): Failure => ({
   trace: { bug: "bug", role: "proof", ...trace },
 });
 
+const SCENARIO: Scenario = { id: "a", jobFor: () => assert.fail("no job is needed") };
+
+/** Returns a suspect that the first of these runs of one scenario has shown. */
+function suspectOf(observation: Observation, runs: readonly (readonly [Side, Trial])[], scenario = SCENARIO) {
+  const seen = new Seen({} as WrittenDocument, { program: {} } as NodeKind);
+  for (const [side, first] of runs) seen.add({ scenario, first, seconds: 1 }, side);
+  const [side, first] = runs[0] ?? assert.fail("a run is needed");
+  const suspect = new Suspect(observation, side, {
+    table: { resultsOf: (_, wanted) => runs.flatMap(([own, trial]) => (own === wanted ? trial : [])) },
+    sample: [],
+    hasShown: (on, what) => seen.has(on, what),
+    isPresumedOld: () => false,
+    wording: seen.wording,
+    isExplained: () => false,
+  });
+  suspect.add({ scenario, first, seconds: 1 });
+  return { suspect, seen };
+}
+
+const logging = (stem: string) => leadNamed({ id: stem, kind: "error", text: "", count: 1, stem });
+
 /** @param elsewhere the errors of runs of other scenarios */
 function isReworded(stem: string, here: readonly LoggedError[], elsewhere: readonly LoggedError[] = []) {
-  const wording = new Wording();
-  for (const errors of [here, elsewhere]) wording.add(runWith({ errors }), "mixed");
-  const lead = leadNamed({ id: stem, kind: "error", text: "", count: 1, stem });
-  return wording.isReworded(lead, () => [runWith({ errors: here })]);
+  const { suspect, seen } = suspectOf(logging(stem), [["mixed", runWith({ errors: here })]]);
+  seen.wording.add(runWith({ errors: elsewhere }), "mixed");
+  return suspect.isReworded;
 }
 
 test("an error is reworded if the other build's module logs another one in its place", () => {
@@ -37,6 +64,29 @@ test("an error is new unless it replaces one of the same module in the same scen
   assert.equal(isReworded("bad proof", [error], [old("no parent")]), false);
   assert.equal(isReworded("bad proof", [error, old("no parent")], [mine("no parent")]), false);
   assert.equal(isReworded("bad proof", [{ ...error, isGrave: true }, old("no parent")]), false);
+});
+
+test("one error of the old build doesn't excuse two that the new build always logs together", () => {
+  const errors = [old("no parent"), mine("parent is missing"), mine("bad proof")];
+  assert.equal(isReworded("bad proof", errors), false);
+  assert.equal(isReworded("bad proof", [...errors, old("wrong proof")]), true);
+  const runs = [errors, errors.slice(0, 2)].map((some) => ["mixed", runWith({ errors: some })] as const);
+  const stems = ["parent is missing", "bad proof"].filter((stem) => suspectOf(logging(stem), runs).suspect.isReworded);
+  assert.deepEqual(stems, ["parent is missing"], "a repeat tells them apart");
+});
+
+test("a grave error that old nodes log beside new ones is no rewording, because the new ones may cause it", () => {
+  const errors = [{ ...old("a service has ended"), isGrave: true as const }, mine("no answer")];
+  assert.equal(isReworded("a service has ended", errors), false);
+  assert.ok(suspectOf(logging("a service has ended"), [["old", runWith({ errors })]]).suspect.isReworded);
+});
+
+test("the old build's server error in a saved file counts only for that file, which has its own variables", () => {
+  const answering = (bug: string) => ({ ...runWith({}), failures: [failureWith({ bug, answers: ["GET /x 500"] })] });
+  const observation = findingOf(failureWith({ bug: "new words", answers: ["GET /x 500"] }));
+  const runs = [["new", answering("new words")] as const, ["old", answering("old words")] as const];
+  const { suspect, seen } = suspectOf(observation, runs, { ...SCENARIO, renamed: (trial) => trial });
+  assert.deepEqual([suspect.state, seen.has("old", observation)], ["in both", false]);
 });
 
 test("a failure is old if the old build gives each of its requests the same status, in whatever words", () => {
