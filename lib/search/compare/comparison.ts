@@ -38,7 +38,7 @@ import { runLine } from "./run-line.ts";
 import { ALONE, type Builds, NO_TRIAL, Scenarios, swapOf } from "./scenarios.ts";
 import { Seen } from "./seen.ts";
 import { followsSplit, SPLIT, splitIn } from "./split.ts";
-import { type Background, type FirstRun, isSaved, keyOf, provesNewBug, type Round, Suspect } from "./suspect.ts";
+import { type Background, type FirstRun, isSaved, keyOf, type Round, Suspect } from "./suspect.ts";
 import { Symptoms } from "./symptoms.ts";
 import { Together, WAYS } from "./together.ts";
 
@@ -413,7 +413,8 @@ export class Comparison {
     if (WAYS.some((way) => this.together?.resultOf(way).is === "broken" && !isAccepted(way, this.#accept))) return true;
     if (this.disputes.entries.some(({ state, name }) => state === "new" && !isAccepted(name, this.#accept)))
       return true;
-    return provesNewBug(this.suspects, this.#accept);
+    const isOpenBug = (one: Observation) => isFault(one) && !isAccepted(nameOf(one), this.#accept);
+    return this.suspects.some((suspect) => isOpenBug(suspect.observation) && suspect.state === "new");
   }
 
   /** Returns true if an incompatibility, or a run of the new build alone, explains what a mixed network has shown. */

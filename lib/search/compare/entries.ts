@@ -90,7 +90,9 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
       // Some routes have nothing to say, so an empty answer of both builds is no bug.
       if (state === "in both" && suspect.observation.topic === "answer") return [];
       if (state === "in both" && isOnlyOnOldNodes(suspect, comparison)) return oldCrash(suspect);
-      return state && !isSymptom(suspect, suspects, search) ? describe(suspect, state, comparison, search, given) : [];
+      if (!state) return [];
+      const host = hostOf(suspect, suspects, search);
+      return { ...describe(suspect, state, comparison, search, given), ...(host && { symptomOf: host }) };
     }),
     ...untriedCrashes(comparison, search),
     ...disputes.entries,
@@ -238,22 +240,22 @@ function findingOf({ observation }: Suspect, { failures }: ExploreResult) {
   return own ?? alike.find(({ trace }) => trace?.rest === observation.rest) ?? alike[0];
 }
 
-/** Returns true if this failure is a symptom on the page of a new finding, so that it needs no entry of its own. */
-function isSymptom(suspect: Suspect, all: readonly Suspect[], search: ExploreResult): boolean {
+/** Returns the name of the new finding on whose page this failure is a symptom, if any. */
+function hostOf(suspect: Suspect, all: readonly Suspect[], search: ExploreResult): string | undefined {
+  if (!suspect.observation.failure || findingOf(suspect, search)) return undefined;
   const runOf = ({ openTests }: Suspect) => openTests[0]?.sighting.first;
-  const isMain = (other: Suspect) =>
-    findingOf(other, search) && other.state === "new" && runOf(other) === runOf(suspect);
-  return suspect.observation.failure !== undefined && !findingOf(suspect, search) && all.some(isMain);
+  const host = all.find((one) => findingOf(one, search) && one.state === "new" && runOf(one) === runOf(suspect));
+  return host && nameOf(host.observation);
 }
 
 /** Marks the entries that are symptoms of another one. An accepted entry has no symptoms. */
 function withSymptoms(entries: readonly Entry[], { symptoms }: Comparison, accept: readonly string[]): Entry[] {
-  const namesIn = (...states: State[]) =>
-    entries.flatMap(({ state, name }) => (states.includes(state) && !isAccepted(name, accept) ? name : []));
+  const free = entries.filter(({ name, symptomOf }) => symptomOf === undefined && !isAccepted(name, accept));
+  const namesIn = (...states: State[]) => free.flatMap(({ state, name }) => (states.includes(state) ? name : []));
   const ofNew = symptoms.grouped(namesIn("new"), namesIn("undecided", "unconfirmed", "open lead"));
   const ofUndecided = symptoms.grouped(namesIn("undecided").filter((name) => !ofNew.has(name)));
   return entries.map((entry) => {
-    const symptomOf = ofNew.get(entry.name) ?? ofUndecided.get(entry.name);
+    const symptomOf = ofNew.get(entry.symptomOf ?? entry.name) ?? ofUndecided.get(entry.name);
     return symptomOf === undefined ? entry : { ...entry, symptomOf };
   });
 }

@@ -6,7 +6,6 @@ import { bugOf } from "../triage/failure.ts";
 import {
   findingOf,
   hasManyCauses,
-  isAccepted,
   isFault,
   nameOf,
   type Observation,
@@ -328,13 +327,4 @@ export class Suspect {
     const isWorthMore = isDecisive || observation.failure !== undefined;
     return runs && (isWorthMore || runs <= MAX_RUNS_OF_DIFFERENCE) ? round({ own: runs, other: runs }) : undefined;
   }
-}
-
-/** Returns true if a bug is new, and neither accepted nor a likely symptom of an accepted one. */
-export function provesNewBug(suspects: readonly Suspect[], accept: readonly string[]): boolean {
-  const bugs = suspects.filter(({ observation }) => isFault(observation));
-  const accepted = bugs.filter(({ observation }) => isAccepted(nameOf(observation), accept));
-  const runOf = ({ observation, openTests }: Suspect) => observation.failure && openTests[0]?.sighting.first;
-  const follows = (bug: Suspect) => runOf(bug) && accepted.some((other) => runOf(other) === runOf(bug));
-  return bugs.some((bug) => bug.state === "new" && !accepted.includes(bug) && !follows(bug));
 }

@@ -481,6 +481,22 @@ test("a logged error that accompanies a new failure isn't listed separately, unl
   assert.deepEqual(namesIn(accepting)["new"], ["lead log-errors: sequel"]);
 });
 
+test("a failure that shares the page of an accepted one still fails a comparison", async (t) => {
+  const { workers } = shared.session;
+  const run = workers.run.bind(workers);
+  t.mock.method(workers, "run", async (...given: Parameters<typeof run>) => {
+    const trial = await run(...given);
+    const { node, atMs } = trial.failures.find(({ trace }) => trace?.role === "crash")?.trace ?? {};
+    const trace = { bug: "sequel", role: "proof", node, atMs };
+    const sequel = { expectation: "chain-rules", finding: "sequel", summary: "sequel", trace };
+    return node ? ({ ...trial, failures: [...trial.failures, sequel] } as Trial) : trial;
+  });
+  const { names, search, comparison } = await comparing(t)(buggy("panic-in-task"), HEALTHY, SECOND_SHARD);
+  assert.deepEqual([names["new"], exploreResult(search).failures.length], [[PANIC], 1]);
+  const accepting = outcomeOf(comparison, exploreResult(search), { ...GIVEN, accept: [PANIC] });
+  assert.deepEqual(namesIn(accepting)["new"], ["finding sequel"]);
+});
+
 test("unknown log lines are one difference, but any other broken assumption leaves a comparison inconclusive", async (t) => {
   const { comparison, search } = await comparing(t)(HARMLESS, HEALTHY, SECOND_SHARD);
   const lines = { "the log line for a node's own block": "no line", "the log line for a loaded chain": "no line" };
