@@ -99,7 +99,7 @@ export class Wording {
       new Set(errorsOf(trial).flatMap((one) => (one.module === error.module && !errors.has(one.stem) ? one.stem : [])));
     const counterparts = new Set(runs.flatMap((trial) => [...unknownTo(own, trial)]));
     const hits = runs.map((trial) => unknownTo(other, trial)).filter((stems) => stems.has(stem));
-    const together = hits.reduce((all, stems) => all.intersection(stems), hits[0] ?? new Set([stem]));
-    return counterparts.size >= together.size;
+    const together = [...(hits[0] ?? [stem])].filter((one) => hits.every((stems) => stems.has(one)));
+    return counterparts.size >= together.length;
   }
 }
