@@ -1,5 +1,7 @@
 /** Prints the output of `task`, `task NAME --help` and `task --dry-run`. */
 
+import type { TaskOption } from "../model/task.ts";
+import { isSecret } from "../plan/task.ts";
 import { type KnownTask } from "../tasks/known-tasks.ts";
 import { stepsOf } from "../tasks/prepare.ts";
 import { type TaskOutlook } from "../tasks/run-tasks.ts";
@@ -12,13 +14,17 @@ export function taskListJson(known: ReadonlyMap<string, KnownTask>) {
     description,
     file,
     needs,
-    options: Object.entries(options).map(([option, { summary, default: value, variable }]) => ({
-      name: option,
-      summary,
-      default: value ?? null,
-      variable: variable ?? null,
+    options: Object.entries(options).map(([key, option]) => ({
+      name: key,
+      summary: option.summary,
+      default: shownDefault(key, option) ?? null,
+      variable: option.variable ?? null,
     })),
   }));
+}
+
+function shownDefault(name: string, option: TaskOption): string | undefined {
+  return option.default && isSecret(name, option) ? "[secret]" : option.default;
 }
 
 /** Lists each task in one line, the user's own first. @param columns the width at which a line is cut */
@@ -43,10 +49,11 @@ export function writeTaskHelp({ task, file }: KnownTask, folder: string, output:
   const where = file === null ? "" : `  (${file.startsWith(`${folder}/`) ? file.slice(folder.length + 1) : file})`;
   output.write(`${printable(`${task.name}${task.description && `: ${task.description}`}${where}`)}\n`);
   if (task.needs.length > 0) output.write(`  needs ${printable(task.needs.join(", "))}\n`);
-  const rows = Object.entries(task.options).map(([name, { summary, default: value, variable }]) => [
-    `  ${name}`,
-    `${summary}${value === undefined ? "" : ` (${value})`}${variable === undefined ? "" : `, or ${variable}`}`,
-  ]);
+  const rows = Object.entries(task.options).map(([name, option]) => {
+    const { summary, variable } = option;
+    const value = shownDefault(name, option);
+    return [`  ${name}`, `${summary}${value ? ` (${value})` : ""}${variable === undefined ? "" : `, or ${variable}`}`];
+  });
   output.write(`\nUsage: nomos-run task ${printable(task.name)}${rows.length > 0 ? " [option=value ...]" : ""}\n`);
   if (rows.length > 0) output.write(`\nOptions:\n${tableText(rows)}`);
   output.write("\nnomos-run task --help shows the flags of all tasks, such as --dry-run and --force.\n");

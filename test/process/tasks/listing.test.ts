@@ -22,3 +22,12 @@ test("task lists one line for each task, the user's own first, and --help has a 
   assert.match((await help("setup-node")).stdout, /release of the node.*the default is untested/);
   assert.match((await help("zipp")).stderr, /NR-TASK-UNKNOWN[^]*Did you mean zip\?/);
 });
+
+test("a task's help and the JSON list hide the default of a secret, and the help leaves out an empty one", async (t) => {
+  const cwd = scratch(t);
+  const options = 'token: { summary: "to log in", default: "hunter2" }, level: { summary: "how hard", default: "" }';
+  writeFileSync(join(cwd, "nomos.tasks.ts"), TASKS.replace(/level: .*?}/, options));
+  const { stdout } = await ask(["task", "zip", "--help"], { cwd });
+  assert.match(stdout, /^ {2}token +to log in \(\[secret\]\)\n {2}level +how hard$/m);
+  assert.doesNotMatch((await ask(["task", "--json"], { cwd })).stdout, /hunter2/);
+});
