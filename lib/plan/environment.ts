@@ -15,6 +15,8 @@ interface Definition<Value = unknown> {
   readonly form: string;
   /** True if `0` is an ordinary value. Otherwise it means off, just like an empty string or `false`. */
   readonly zeroCounts?: boolean;
+  /** True if the value is a path on this machine. */
+  readonly isPath?: boolean;
   /** Returns the value, or undefined if the text is malformed. */
   parse(text: string): Value | undefined;
 }
@@ -25,7 +27,7 @@ function text(name: string, form: string, meaning: string): Definition<string> {
 }
 
 function path(name: string, meaning: string): Definition<string> {
-  return text(name, "a path", meaning);
+  return { ...text(name, "a path", meaning), isPath: true };
 }
 
 function nodeCount(name: string, meaning: string): Definition<number> {
@@ -260,8 +262,9 @@ const VARIABLES = {
     "inImage or hostPath",
     "where nomos nodes in pods find the KZG parameters (default: inImage)",
   ),
-  kzgFolder: path(
+  kzgFolder: text(
     "NOMOS_KZG_DIR_REL",
+    "a path",
     "with NOMOS_KZG_MODE=hostPath, the folder of the KZG parameters on the cluster's machines (default: none)",
   ),
   kzgName: text(

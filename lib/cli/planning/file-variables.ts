@@ -36,7 +36,7 @@ class CommandVariables {
   readonly #env: Variables;
   /** The file whose changes are in the environment now, and the command's own variables. */
   #entered: { readonly file: FileVariables; readonly own: Variables } | undefined;
-  /** Node runs a module only once, so its changes are made again for each later file that imports it. */
+  /** Node runs a package only once, so its changes are made again for each later file that imports it. */
   #changes: Change[] = [];
   /** What the variables were before the code of the project file changed them. */
   #beforeProject: Variables = {};

@@ -7,6 +7,7 @@ import { attempt } from "../../host/files/attempt.ts";
 import { backgroundClock, systemClock } from "../../host/machine/system-clock.ts";
 import { noticeAfter } from "../../host/runtime/slow-notice.ts";
 import type { Registry } from "../../model/registry.ts";
+import { placesIn } from "../../plan/call-site.ts";
 import type { Settings } from "../../plan/inputs.ts";
 import { refusedForAll } from "../../plan/resolve.ts";
 import { RefusedPlan } from "../../plan/written.ts";
@@ -14,6 +15,7 @@ import type { LeftOut } from "../../report/command-result.ts";
 import { printable } from "../../report/printable.ts";
 import { folderContent } from "../../scenario/loader/folder.ts";
 import { formatOf } from "../../scenario/loader/formats.ts";
+import { importedBy, ROOTS } from "../../scenario/loader/loaded-files.ts";
 import {
   type LoadedScenario,
   type LoadOptions,
@@ -29,6 +31,7 @@ import type { CliContext } from "../context.ts";
 import { forgetOwnSecrets } from "../own-secrets.ts";
 import { SCENARIO_API } from "../scenario-api.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
+import { acceptMarkedEnvFiles } from "./env-files.ts";
 import { variablesOf } from "./file-variables.ts";
 import { adoptScenarioSecrets } from "./node-env-flag.ts";
 
@@ -79,10 +82,12 @@ export async function guarded<T>(
   context: CliContext,
   loadWith: (options: LoadOptions) => Promise<T>,
 ): Promise<T> {
+  acceptMarkedEnvFiles();
   // Otherwise a file that calls process.exit(0) while it loads would count as passed.
   const removeExitHandler = context.onExit(() => endedBy(written));
   const uncaught = Promise.withResolvers<never>();
-  const removeUncaughtHandler = context.onUncaught((error) => uncaught.reject(uncaughtIn(written, error)));
+  const earlier = ROOTS.length;
+  const removeUncaughtHandler = context.onUncaught((error) => uncaught.reject(uncaughtIn(written, error, earlier)));
   const slow = `warning: ${printable(written)} is still loading after ${SLOW_LOAD_SECONDS}s: its top-level code, or that of an import, hasn't ended\n`;
   using _notice = noticeAfter(SLOW_LOAD_SECONDS, slow);
   const over = new AbortController();
@@ -129,8 +134,23 @@ function endedBy(written: string): CodedError {
   });
 }
 
-/** Creates the error for an uncaught exception or an unhandled rejection in a scenario file. */
-function uncaughtIn(written: string, thrown: unknown): CodedError {
+/**
+ * Creates the error for an uncaught exception or an unhandled rejection in a scenario file.
+ * @param earlier the number of files that were imported before this one
+ */
+function uncaughtIn(written: string, thrown: unknown, earlier: number): CodedError {
+  const [before, own] = [importedBy(ROOTS.slice(0, earlier)), importedBy(ROOTS.slice(earlier))];
+  const places = thrown instanceof Error ? [...placesIn(String(thrown.stack))] : [];
+  const other = places.find(({ file }) => before.includes(file));
+  if (other && !places.some(({ file }) => own.includes(file))) {
+    const message = `uncaught error in a file that was loaded earlier: ${errorText(thrown)}`;
+    const hint = "The file has started a timer or a promise. Await it, or move it to a task or a workload.";
+    return new CodedError("NR-HOST-SCENARIO-THREW", message, {
+      at: `${other.file}:${other.line}`,
+      hint,
+      cause: thrown,
+    });
+  }
   return new CodedError("NR-HOST-SCENARIO-THREW", `uncaught error while loading ${written}: ${errorText(thrown)}`, {
     hint: "The error comes from the file's own code, which runs when it is loaded.",
     cause: thrown,

@@ -1,11 +1,11 @@
 /** Turns a project file into default flags and variables, so that the rest of a command needn't know about it. */
 
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { valueError } from "../../core/refusals.ts";
 import { attempt } from "../../host/files/attempt.ts";
-import { ENVIRONMENT, type Environment, valueInForce } from "../../plan/environment.ts";
+import { ENVIRONMENT, type Environment, isOn, valueInForce } from "../../plan/environment.ts";
 import { twinOf } from "../../plan/original-variables.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import { shortPath } from "../../report/result-lines.ts";
@@ -146,6 +146,8 @@ export function applyProject(
     Object.assign(context.env, { [name]: value });
     places.set(name, project.placeOf([...keys, "env", name]));
   }
+  const placeOf = (setting: string) => places.get(setting) ?? variablesOf(context).placeOf(setting);
+  anchorPaths(dirname(project.path), (name) => placeOf(name) !== undefined, context);
   forgetOwnSecrets();
 
   const own = (flag: string) => defaults.filter((one) => one.flag === flag).map(({ value }) => value);
@@ -156,7 +158,6 @@ export function applyProject(
   const takesTests = isWhole && !taken && args.positionals.length === 0;
   const positionals = takesTests ? [tests?.values.tests ?? "."].flat().map(near) : args.positionals;
   const testsAt = takesTests && tests ? project.placeOf([...tests.keys, "tests"]) : undefined;
-  const placeOf = (setting: string) => places.get(setting) ?? variablesOf(context).placeOf(setting);
   const projectKeys = [project.config, ...Object.values(project.config.presets ?? {})].flatMap(Object.keys);
   return {
     args: {
@@ -180,6 +181,17 @@ export function applyProject(
       return new CodedError(thrown.code, thrown.message, { hint: thrown.hint ?? "", at: testsAt, cause: thrown });
     },
   };
+}
+
+/** Makes the relative paths in the project file's variables start at its folder, wherever the command runs. */
+function anchorPaths(root: string, isOfProject: (name: string) => boolean, { env, folder }: CliContext): void {
+  if (root === folder) return;
+  for (const name of ENVIRONMENT.flatMap(({ names, isPath }) => (isPath ? names.filter(isOfProject) : []))) {
+    const value = env[name]?.trim() ?? "";
+    // A program's name without a slash may be one on the PATH.
+    const isProgramName = name.endsWith("_BIN") && !value.includes("/") && !existsSync(resolve(root, value));
+    if (isOn(value) && !isProgramName && !value.startsWith("~")) Object.assign(env, { [name]: resolve(root, value) });
+  }
 }
 
 function chosenPreset({ config: { presets = {}, defaultPreset }, path }: Project, args: Arguments): string | undefined {

@@ -10,6 +10,7 @@ import { RUNTIME } from "../../host/runtime/runtime.ts";
 import { placeOfImport } from "./loaded-files.ts";
 
 const OR_DENO = "Or run nomos-run under Deno.";
+const BUILT_IN = ["nomos-run", "zx", "zx/core"];
 
 /** @throws CodedError NR-HOST-SCENARIO-IMPORT for `npm:`, `jsr:` and web addresses, unless this is Deno */
 export function refuseDenoScheme(specifier: string, importer: string): void {
@@ -40,6 +41,8 @@ function adviceFor(specifier: string): string | undefined {
   const [, registry, name = "", version = "", inner = ""] =
     /^(npm|jsr):\/?((?:@[^/]*\/)?[^@/]*)(@[^/]*)?(.*)$/is.exec(specifier) ?? [];
   if (registry === undefined) return undefined;
+  if (registry.toLowerCase() === "npm" && BUILT_IN.includes(name + inner))
+    return `Drop the prefix, and import "${name}${inner}": it is built in.`;
   const install = registry.toLowerCase() === "npm" ? "npm install" : "npx jsr add";
   const wanted = /^[\w@./-]*$/.test(version) ? name + version : JSON.stringify(name + version);
   return `Install the package with ${install} ${wanted}, and import "${name}${inner}".`;

@@ -12,8 +12,15 @@ import { refuseCapitals } from "./formats.ts";
 import { placeOfImport } from "./loaded-files.ts";
 import { isUnresolved, type ScenarioModules } from "./modules.ts";
 
+export type FileKind = "scenario" | "project";
+
 /** Turns an error from loading a scenario into a coded error, with the location in the user's files if known. */
-export function scenarioError(thrown: unknown, modules: ScenarioModules, api: readonly string[]): CodedError {
+export function scenarioError(
+  thrown: unknown,
+  modules: ScenarioModules,
+  api: readonly string[],
+  kind: FileKind,
+): CodedError {
   if (thrown instanceof CodedError) return thrown;
   const files = openFilesError(thrown);
   if (files) return files;
@@ -29,7 +36,7 @@ export function scenarioError(thrown: unknown, modules: ScenarioModules, api: re
   const at = thrown instanceof Error ? placeInUserFile(thrown, modules) : lastFile(modules);
   const method = /\.(\w+) is not a function$/.exec(what)?.[1];
   const meant = method === undefined ? "" : methodHint(method);
-  return new CodedError("NR-HOST-SCENARIO-THREW", `the scenario file threw ${what}`, {
+  return new CodedError("NR-HOST-SCENARIO-THREW", `the ${kind} file threw ${what}`, {
     at,
     hint: `${meant}The error comes from the file's own code, which runs when it is loaded.`,
     cause: thrown,

@@ -13,13 +13,13 @@ import { meant, nearestOrAll } from "../../plan/nearest.ts";
 import { isTask } from "../../plan/task.ts";
 import type { RefusedPlan } from "../../plan/written.ts";
 import { isWrittenPlan, refusalOf, type WrittenPlan } from "../../plan/written.ts";
-import { scenarioError } from "./errors.ts";
+import { type FileKind, scenarioError } from "./errors.ts";
 import { type ExportedPlans, type Exports, exportedPlans, isBuilder } from "./exported-plans.ts";
 import { formatOf, refuseCapitals } from "./formats.ts";
-import { moduleUrl } from "./imports.ts";
 import { type ScenarioModules, scenarioModules } from "./modules.ts";
 import type { Opening } from "./opening.ts";
 import { waitingPlace } from "./progress.ts";
+import { PROJECT_FILE } from "./project/config.ts";
 import { pointersFor } from "./project/pointer.ts";
 
 /** Time limit for a scenario file's top-level code, including what it awaits. */
@@ -121,9 +121,9 @@ function openingOf(path: string, file: string, options: LoadOptions): Opening {
   const opening: Opening = {
     path,
     namedProject: options.namedProject,
-    modules: scenarioModules({ ...options, importFeature }),
+    modules: scenarioModules({ ...options, importFeature, owner: path }),
     importScript: (script, modules) => exportsOf(script, script === path ? file : script, modules, options),
-    otherModules: () => scenarioModules(options),
+    otherModules: () => scenarioModules({ ...options, owner: path }),
   };
   return opening;
 }
@@ -305,9 +305,9 @@ export async function loadTasks(
   return tasksAmong(await exportsOf(path, path, scenarioModules(options), options), path);
 }
 
-/** Returns the exports of a file that is no scenario, such as the project file. @throws as `loadTasks` */
+/** Returns the exports of the project file. @throws as `loadTasks` */
 export async function loadModule(options: LoadOptions): Promise<Exports> {
-  return await exportsOf(options.written, options.written, scenarioModules(options), options);
+  return await exportsOf(options.written, options.written, scenarioModules(options), options, "project");
 }
 
 /** Imports a file, with a timeout. @param shown the file's name in messages */
@@ -316,6 +316,7 @@ async function exportsOf(
   shown: string,
   modules: ScenarioModules,
   { api, clock }: Pick<LoadOptions, "api" | "clock">,
+  kind: FileKind = basename(path) === PROJECT_FILE ? "project" : "scenario",
 ): Promise<Exports> {
   refuseCapitals(shown);
   const over = new AbortController();
@@ -330,9 +331,9 @@ async function exportsOf(
     );
   } catch (error) {
     if (!(error instanceof CodedError) || error.code !== "NR-HOST-SCENARIO-STUCK" || error.at !== undefined)
-      throw scenarioError(error, modules, Object.keys(api));
+      throw scenarioError(error, modules, Object.keys(api), kind);
     const hint = "Look at what the file awaits at its top level. Slow work belongs in a task or a workload.";
-    throw new CodedError(error.code, error.message, { at: waitingPlace(moduleUrl(path)), hint });
+    throw new CodedError(error.code, error.message, { at: waitingPlace(modules.urlOf(path)), hint });
   } finally {
     over.abort();
   }

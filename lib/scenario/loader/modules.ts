@@ -10,6 +10,7 @@ import { wholeZx } from "../../host/programs/whole-zx.ts";
 import { RUNTIME } from "../../host/runtime/runtime.ts";
 import { insideExecutable } from "../../host/runtime/self.ts";
 import { type ScenarioCompiler, scenarioCompiler } from "./compiler.ts";
+import { copyFor } from "./copies.ts";
 import { importMapError, refuseDenoScheme } from "./deno-imports.ts";
 import { importedFile, isInPackage, moduleUrl } from "./imports.ts";
 import { digestOfSources, IMPORTS, LOADED, MISSING, ROOTS, type Source, withImports } from "./loaded-files.ts";
@@ -31,6 +32,8 @@ const IMPORTER = "nomos-run:import";
 export interface ScenarioModules {
   /** Imports a file and everything that it imports. @throws any error from loading or running them */
   import(path: string): Promise<Readonly<Record<string, unknown>>>;
+  /** Returns the URL under which the scenario imports a file. */
+  urlOf(path: string): string;
   /** Returns the text of a file that is no module, and counts it among the sources. @throws CodedError NR-HOST-ENCODING */
   read(path: string): string;
   /** Returns the import that `error` is about, if it couldn't be resolved. */
@@ -55,6 +58,8 @@ export interface FailedImport {
 export function scenarioModules(options: {
   api: Readonly<Record<string, unknown>>;
   cacheFolder: string | null;
+  /** The scenario file that gets its own copies of the user's modules. */
+  owner?: string;
   /** Returns the default export of a feature file that a script imports. */
   importFeature?: (path: string) => Promise<unknown>;
 }): ScenarioModules {
@@ -71,6 +76,7 @@ export function scenarioModules(options: {
   const followed = new Set<string>();
   const marked = (url: string, code: string) => (followed.has(url) ? withEndMark(url, code) : code);
 
+  const urlOf = (path: string) => copyFor(options.owner, moduleUrl(path));
   const keep = (url: string, source: Source) => {
     const path = fileURLToPath(url);
     LOADED.set(url, source);
@@ -103,15 +109,17 @@ export function scenarioModules(options: {
           const path = resolvePath(dirname(parent), specifier);
           MISSING.set(context.parentURL ?? "", [path, `${path.replace(/\.js$/, "")}.ts`]);
         }
+        // `require` doesn't accept URLs, so it can't get a copy.
+        const isRequired = context.conditions.includes("require");
+        const own = (url: string) => (isRequired ? url : copyFor(options.owner, url));
         if (file !== undefined && (isTypeScript(file) || file.endsWith(".feature"))) {
-          adopt(file);
-          return { url: file, format: "module", shortCircuit: true };
+          adopt(own(file));
+          return { url: own(file), format: "module", shortCircuit: true };
         }
-        // `require` doesn't accept URLs.
-        const isRequired = file !== undefined && context.conditions.includes("require");
-        const resolved = explaining(imported, () =>
-          next(isRequired ? fileURLToPath(file) : (file ?? specifier), context),
+        const found = explaining(imported, () =>
+          next(isRequired && file !== undefined ? fileURLToPath(file) : (file ?? specifier), context),
         );
+        const resolved = { ...found, url: own(found.url) };
         assertExists(resolved.url);
         // Other code imports Node's built-in modules too, so only files count as part of the scenario.
         if (resolved.url.startsWith("file:")) adopt(resolved.url);
@@ -160,6 +168,7 @@ export function scenarioModules(options: {
     compiler,
     sources,
     settings,
+    urlOf,
     importOf: (error) => errors.importOf(error),
     read(path) {
       const source = readSource(readFileSync(path), path);
@@ -167,7 +176,7 @@ export function scenarioModules(options: {
       return source.text;
     },
     async import(path) {
-      const url = moduleUrl(path);
+      const url = urlOf(path);
       ours.add(url);
       followed.add(url);
       ROOTS.push(url);
@@ -221,7 +230,7 @@ function builtInModule(url: string, values: Readonly<Record<string, unknown>>) {
 }
 
 function isTypeScript(url: string): boolean {
-  return url.startsWith("file:") && /\.m?ts$/.test(url);
+  return url.startsWith("file:") && /\.m?ts$/.test(new URL(url).pathname);
 }
 
 /** Throws if a file is missing. Node does so by itself, but Deno resolves imports without checking. */

@@ -116,3 +116,58 @@ test("a setting that a run changes gets a warning, and reaches neither later run
   assert.doesNotMatch(said, /NODE_BIN=/);
   assert.ok(!existsSync(join(cwd, "elsewhere")));
 });
+
+test("each file gets its own copy of a shared module, with any number of jobs", async (t) => {
+  const sees = (name: string, own: string, wanted: string) => `${own}
+import { loadEnv } from "./env.ts";
+import { count } from "./count.mjs";
+import { count as same } from "./again.ts";
+loadEnv();
+const { MODE } = await import("./mode.ts");
+const common = await import("./common.cjs");
+${HEAD}export default stepped("${name}", async (s) => {
+  const late = await import("./count.mjs");
+  const seen = [process.env.SHARED, MODE, common.default.MODE, count(), same(), late.count()];
+  await s.expect(seen.join()).toBe("yes,${wanted},${wanted},1,2,3");
+});`;
+  const { say } = projectFolder(t, {
+    ".env": "SHARED=yes\n",
+    "env.ts": "let done = false;\nexport function loadEnv() { if (!done) process.loadEnvFile(); done = true; }",
+    "mode.ts": "export const MODE = process.env.MODE;",
+    "common.cjs": "module.exports = { MODE: process.env.MODE };",
+    "count.mjs": "let calls = 0;\nexport const count = () => ++calls;",
+    "again.ts": 'export * from "./count.mjs";',
+    "a.scenario.ts": sees("a", "", ""),
+    "b.scenario.ts": sees("b", 'process.env.MODE = "b";', "b"),
+    "c.scenario.ts": sees("c", 'process.env.MODE = "c";', "c"),
+  });
+  for (const jobs of [1, 2]) assert.match(await say(`run --jobs ${jobs}`), /^exit 0\n/);
+});
+
+test("a byte-order mark doesn't hide the first variable of a .env file", async (t) => {
+  const { say } = projectFolder(t, {
+    ".env": "\uFEFFCONSENSUS_SECURITY_PARAM=17\r\n",
+    "more.env": "\uFEFF# A comment\nNOMOS_RUN_PROFILE=fast\nCONSENSUS_SLOT_TIME=3\n",
+    "nomos.config.ts": `import { loadEnvFile } from "node:process";
+process.loadEnvFile();
+loadEnvFile("more.env");
+export default {};`,
+  });
+  const table = await say("env", { env: { CONSENSUS_SLOT_TIME: "1" } });
+  assert.match(table, /^CONSENSUS_SECURITY_PARAM +17 /m);
+  assert.match(table, /^NOMOS_RUN_PROFILE +fast /m);
+  assert.match(table, /^CONSENSUS_SLOT_TIME +1 /m);
+});
+
+test("a relative path in a variable of the project file starts at the file's folder", async (t) => {
+  const { say, write, cwd } = projectFolder(t, { "sub/empty": "" });
+  for (const config of [
+    'process.env.NOMOS_RUN_OUT = "kept"; export default {};',
+    'export default { env: { NOMOS_RUN_OUT: "kept" } };',
+  ]) {
+    write("nomos.config.ts", config);
+    assert.ok((await say("why latest", { below: "sub" })).includes(join(cwd, "kept")));
+  }
+  const said = await say("why latest", { below: "sub", env: { NOMOS_RUN_OUT: "kept" } });
+  assert.ok(said.includes(join(cwd, "sub", "kept")), said);
+});

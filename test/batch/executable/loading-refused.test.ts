@@ -43,3 +43,25 @@ test("a file whose extension is in capitals gets a message about its name", asyn
   for (const line of ["plan a.scenario.TS", "task --file a.scenario.TS", "plan b.scenario.ts"])
     assert.match(await say(line), /^exit 64\n.*the name of \S+\.TS ends in \.TS[^]*Rename it to \S+\.ts\./);
 });
+
+test("a built-in module needs no npm: prefix and no installation", async (t) => {
+  const { say, write } = projectFolder(t, {});
+  for (const name of ["zx", "nomos-run"]) {
+    write("a.scenario.ts", `import "npm:${name}@8";\n${PLAIN}`);
+    const said = await say("plan a.scenario.ts");
+    assert.ok(said.includes(`Drop the prefix, and import "${name}"`) && !said.includes("npm install"), said);
+  }
+});
+
+test("an error in the project file names the project file", async (t) => {
+  const { say } = projectFolder(t, { "a.scenario.ts": PLAIN, "nomos.config.ts": 'throw new Error("no");' });
+  assert.match(await say("plan a.scenario.ts"), /the project file threw Error: no/);
+});
+
+test("an error from an earlier file's timer isn't blamed on the file that is loading", async (t) => {
+  const { say } = projectFolder(t, {
+    "a.scenario.ts": `globalThis.later = () => setTimeout(() => { throw new Error("from a"); });\n${PLAIN}`,
+    "b.scenario.ts": `later();\nawait new Promise((done) => setTimeout(done, 1000));\n${PLAIN}`,
+  });
+  assert.match(await say("run"), /uncaught error in a file that was loaded earlier: from a[^]*a\.scenario\.ts:1/);
+});
