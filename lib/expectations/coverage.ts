@@ -189,13 +189,15 @@ interface Outage extends Span {
 function foldOutages(evidence: Pick<Evidence, "events" | "plan">, window: Window): readonly Outage[] {
   const { nodes } = evidence.plan.topology;
   const timeline = new Timeline(evidence, window.closedSeq);
+  const heal = evidence.events.find((event) => event.type === "stage.started" && event.stage === "heal");
+  const healSeq = heal?.seq ?? window.closedSeq;
   const disruptions: Disruption[] = [
     ...timeline.of("links").map(cutLinks),
     ...faultTimes(evidence).map((fault) => ({ ...fault, isPlanned: true as const })),
-    // A call may take the hub of a star down. But no plan has checked calls that stop or cut off all nodes.
+    // A caller may take the hub of a star down for a while, but not leave it down.
     ...calledFaults(evidence)
-      .filter(holdsProcess)
-      .map(({ from, to }) => ({ from, to, isPlanned: true as const })),
+      .filter((fault) => holdsProcess(fault) && fault.toSeq < healSeq)
+      .map(({ from, to }) => ({ from, to, isCalled: true as const })),
     ...nodes
       .flatMap(({ name }) => timeline.absencesOf(name))
       .filter(({ cause }) => cause !== "clock")
@@ -225,6 +227,8 @@ function foldOutages(evidence: Pick<Evidence, "events" | "plan">, window: Window
 /** A period in which a node was down, links were cut, or a planned fault was active. */
 type Disruption = Obstacle & {
   readonly isPlanned?: true;
+  /** Set for the stop or pause of a control call. It explains nodes that are down, but no cut links. */
+  readonly isCalled?: true;
   readonly stopsAll?: boolean;
 };
 
@@ -234,7 +238,10 @@ function outageDuring(active: readonly Disruption[], nodes: readonly PlannedNode
   if (up.length === 0) return active.some(({ stopsAll }) => stopsAll) ? "planned" : "nobody";
   if (up.length === 1 || active.some(({ isPlanned }) => isPlanned)) return null;
   const cut = new Set(active.flatMap((one) => one.cut ?? []));
-  return up.some((node) => connectedPeers(node, cut).some((peer) => !down.has(peer))) ? null : "apart";
+  const isApart = (links: ReadonlySet<string>) =>
+    up.every((node) => connectedPeers(node, links).every((peer) => down.has(peer)));
+  if (active.some(({ isCalled }) => isCalled) && isApart(new Set())) return null;
+  return isApart(cut) ? "apart" : null;
 }
 
 /** Shorter outages are ignored: a node may have been up, but not polled yet. */

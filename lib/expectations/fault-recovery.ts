@@ -24,11 +24,13 @@ export const faultRecovery: BuiltInExpectation<typeof noOptions> = {
     const healed = inState("healed");
     const unhealed = inState("unhealed", "effective");
     const ineffective = inState("ineffective", "started");
-    const started = healed.length + unhealed.length + ineffective.length;
+    const unjudged = inState("unjudged").length;
+    const started = healed.length + unhealed.length + ineffective.length + unjudged;
     const never = [...Map.groupBy(faults, ({ kind }) => kind)].flatMap(([kind, lives]) =>
       lives.every(({ state }) => state === "skipped" || state === "planned") ? [{ kind, why: lives[0]?.seen }] : [],
     );
-    const facts = `${healed.length} of ${counted(started, "fault")} took effect and healed, ${inState("skipped").length} skipped`;
+    const hindered = unjudged > 0 ? `${unjudged} couldn't heal because of other outages, ` : "";
+    const facts = `${healed.length} of ${counted(started, "fault")} took effect and healed, ${hindered}${inState("skipped").length} skipped`;
     const targets = (list: readonly FaultLife[]) => names(list.map(({ target }) => target));
     const figures = {
       planned: faults.length,

@@ -1,6 +1,7 @@
 import { formatDuration } from "../core/duration.ts";
 import type { EventData, EventOf, RunEvent } from "../model/events/events.ts";
 import { type ControlFault, ControlFaults } from "../model/evidence/folds/control-faults.ts";
+import { isFaultEvent } from "../model/evidence/folds/faults.ts";
 import { stepName } from "../model/evidence/folds/steps.ts";
 import { duration, few, seconds } from "../model/evidence/text.ts";
 import { standingOf } from "../model/standing.ts";
@@ -33,6 +34,13 @@ interface Fault extends Pick<EventData<"fault.started">, "fault" | "kind" | "pro
   /** True once the fault has been undone, while its nodes recover. */
   readonly isUndone?: boolean;
 }
+
+const LAST_OF_FAULT: readonly RunEvent["type"][] = [
+  "fault.healed",
+  "fault.unhealed",
+  "fault.unjudged",
+  "fault.ineffective",
+];
 
 /** Turns events into one-line messages for the user. */
 export class Narrator {
@@ -87,9 +95,7 @@ export class Narrator {
       const fault = this.#planned.get(event.fault);
       if (fault) this.#planned.set(event.fault, { ...fault, isUndone: true });
     }
-    if (event.type === "fault.healed" || event.type === "fault.unhealed" || event.type === "fault.ineffective") {
-      this.#planned.delete(event.fault);
-    }
+    if (isFaultEvent(event) && LAST_OF_FAULT.includes(event.type)) this.#planned.delete(event.fault);
     if (event.type === "step.ended") this.steps.delete(event.step);
   }
 

@@ -245,3 +245,77 @@ test("control.setLinks leaves the links of a planned fault in force", async () =
     .map(({ conditions }) => conditions.filter(({ loss }) => loss === 1).length);
   assert.deepEqual(cuts, [4, 4, 4, 0]);
 });
+
+const between = (one: string, ...others: readonly string[]) =>
+  others.flatMap((other) => [
+    { from: one, to: other, ...CLEAR, loss: 1 },
+    { from: other, to: one, ...CLEAR, loss: 1 },
+  ]);
+const star = (k: number) => network().topologyWith((t) => t.networkStar().validators(3).securityParam(k));
+
+const SPLITS = {
+  "a workload's control call": () =>
+    network().withWorkload(own(({ cluster }) => cluster.control.setLinks(between(C, A, B)))),
+  "a workload's fault": () =>
+    network()
+      .allowFaults("partition")
+      .withWorkload(
+        own(({ clock, faults, signal }) => faults.partition({ targets: C }, () => clock.sleep(2e5, signal))),
+      ),
+  "a step": () =>
+    star(10).steps(async ({ nodes: [hub], sleep }) => {
+      await hub.stop();
+      await sleep("80s");
+    }),
+};
+
+for (const [who, splitting] of Object.entries(SPLITS)) {
+  test(`agreement blames no node if ${who} keeps nodes apart until the chain splits`, SLOW, async () => {
+    const { report } = await run(splitting().withRunDuration("100s"));
+    const { outcome, summary } = report.expectations.find(({ kind }) => kind === "agreement") ?? assert.fail();
+    assert.match(`${outcome}: ${summary}`, /^inconclusive: your (partition|stop of validator-0).* outlasted finality/);
+    assert.equal(report.verdict, "inconclusive", report.why);
+  });
+}
+
+test("a pause by a control call doesn't excuse a node that goes its own way afterwards", SLOW, async () => {
+  const { report } = await run(
+    network()
+      .topologyWith((t) => t.validators(3).nodeConfigPatch(2, { misbehave: { kind: "ban-peers-after-pause" } }))
+      .withWorkload(calling((control) => control.pause(C), release))
+      .withRunDuration("5m"),
+  );
+  assert.equal(report.expectations.find(({ kind }) => kind === "agreement")?.outcome, "failed", report.why);
+});
+
+test("calls that keep all nodes apart leave the run inconclusive, unless they only restart a hub", SLOW, async () => {
+  const stopHub: Calls = (control) => control.stop(A);
+  const cutRest: Calls = (control) => stopHub(control).then(() => control.setLinks(between(B, C)));
+  const undo: Calls = (control) => control.release().then(() => control.start(A));
+  const verdicts = [];
+  for (const builder of [
+    star(30).withWorkload(calling(stopHub, undo)),
+    star(30).withWorkload(calling(stopHub, release)),
+    network().withWorkload(calling(cutRest, undo)),
+  ]) {
+    const { report } = await run(builder);
+    verdicts.push(`${report.verdict}${report.why.startsWith("coverage: every node was cut off") ? ", apart" : ""}`);
+  }
+  assert.deepEqual(verdicts, ["passed", "inconclusive, apart", "inconclusive, apart"]);
+});
+
+test("chaos waits for the recovery of a node that a control call holds", SLOW, async () => {
+  const pausing = own(async ({ clock, cluster: { control }, signal }) => {
+    await clock.sleep(11_000, signal);
+    await control.pause(C);
+    await clock.sleep(85_000, signal);
+    await control.resume(C);
+  });
+  const { report } = await run(
+    network()
+      .chaosWith((chaos) => chaos.partition({ at: "4s", for: "8s", targets: C }))
+      .withWorkload(pausing)
+      .withRunDuration("110s"),
+  );
+  assert.equal(report.verdict, "passed", report.why);
+});

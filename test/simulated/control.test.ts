@@ -3,6 +3,7 @@ import test from "node:test";
 import { agreement } from "../../lib/expectations/agreement.ts";
 import type { NetworkStatus } from "../../lib/model/control-calls.ts";
 import type { RunEvent } from "../../lib/model/events/events.ts";
+import { foldFaults } from "../../lib/model/evidence/folds/faults.ts";
 import { lotteryOf } from "../../lib/model/node/node-kind.ts";
 import { referenceKind } from "../../lib/nodes/embedded/kind.ts";
 import { type Client, simulateControl } from "../support/simulated-control.ts";
@@ -125,13 +126,17 @@ test("a scenario that expects divergence may skip until its sides have split", a
   assert.match(report.why, /^agreement: your partition outlasted/);
 });
 
-test("heal doesn't blame nodes that a stopped hub keeps apart", async () => {
+test("heal neither blames nodes that a stopped hub keeps apart, nor says that they have recovered", async () => {
   const run = await simulateControl({ layout: "star", k: 40 }, async ({ call }) => {
     await call("partition", { targets: "validator-2" });
     await call("stop", "validator-0");
     await call("heal");
   });
   assertPassed(run);
+  assert.deepEqual(
+    foldFaults(run.events).map(({ state, healedAt }) => [state, healedAt]),
+    [["unjudged", null]],
+  );
 });
 
 test("mine makes the next blocks on every node, also with little stake left", async () => {

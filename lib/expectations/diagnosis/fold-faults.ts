@@ -17,6 +17,7 @@ const FAULT_STEPS = {
   "fault.ended": "was undone",
   "fault.healed": "healed",
   "fault.unhealed": "didn't heal",
+  "fault.unjudged": "couldn't heal because of other outages",
 } as const;
 
 /** Builds the history of each fault. @param end the time until which a fault lasts if it never healed */
@@ -55,7 +56,7 @@ function plannedHistories(events: readonly RunEvent[], plan: Plan, end: number):
     const own = byFault.get(name) ?? [];
     const started = own.find((event) => event.type === "fault.started");
     const ended = own.find((event) => event.type === "fault.ended");
-    const over = healedAt ?? (state === "ineffective" ? own.at(-1)?.t : undefined) ?? end;
+    const over = healedAt ?? (state === "ineffective" || state === "unjudged" ? own.at(-1)?.t : undefined) ?? end;
     const targets = started?.targets ?? [];
     const from = started ? changes.findIndex(({ seq }) => seq > started.seq) : -1;
     const active = from < 0 ? [] : changes.slice(from).filter(({ seq }) => !ended || seq < ended.seq);

@@ -292,6 +292,8 @@ export const EVENT_SCHEMAS = {
     round: v.optional(v.string()),
     /** Set if a step injects the fault. */
     inStep: v.optional(v.literal(true)),
+    /** The custom workload that injects the fault. */
+    by: v.optional(v.string()),
   }),
   /** The fault was not started, because of its cooldown, the quorum or the judged window. */
   "fault.skipped": v.object({ fault: v.string(), why: v.string() }),
@@ -314,6 +316,8 @@ export const EVENT_SCHEMAS = {
   /** The target answers, and its chain grows again. */
   "fault.healed": v.object({ fault: v.string(), seen: v.string() }),
   "fault.unhealed": v.object({ fault: v.string(), seen: v.string() }),
+  /** Other outages kept the nodes from recovering, so the run didn't wait for them. */
+  "fault.unjudged": v.object({ fault: v.string() }),
   /** A sample of a metric that a custom workload or expectation declares. */
   "metric.recorded": v.object({ by: v.string(), name: v.string(), value: v.number(), node: v.optional(id) }),
   /**

@@ -151,7 +151,6 @@ export class ChainHealth implements Health {
           return [`${name} is on another branch at height ${view.height}`];
         });
         if (behind.length > 0) return { done: false, seen: behind.join("; ") };
-        if (nodes.length === 0) return { done: true, value: "other outages left no node that could recover" };
         const height = Math.min(...nodes.map((name) => views.get(name)?.height ?? 0));
         return { done: true, value: `${nodes.length === 1 ? "its chain" : "their chain"} moved to height ${height}` };
       },

@@ -179,7 +179,7 @@ async function inject(
     kind,
     target: targets.join(", "),
     at: ctx.clock.now(),
-    ...(!owner && { inStep: true }),
+    ...(owner ? { by: owner.name } : { inStep: true }),
   });
   const act = kindOf(planned).act(options, targets, linkFaultsOf(ctx.cluster), planned.program);
   // A node that the steps have stopped can't recover.

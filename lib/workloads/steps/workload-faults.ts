@@ -1,4 +1,5 @@
 import { foldFaults } from "../../model/evidence/folds/faults.ts";
+import { findDivergence, foldFinality } from "../../model/evidence/folds/finality.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Workload } from "../../model/workload.ts";
 import type { WrittenWorkload } from "../../plan/written.ts";
@@ -41,7 +42,8 @@ export class WorkloadWithFaults implements Workload {
 
   async start(ctx: RunContext): Promise<void> {
     const host = this.#hostFor(ctx);
-    const tools = { ...stepTools(host, new Journal(host)), ctx: host.ctx, step: withoutStep };
+    const recovery = { isPossible: () => !isSplitForAgreement(host), extraMs: () => 0 };
+    const tools = { ...stepTools(host, new Journal(host)), ctx: host.ctx, step: withoutStep, recovery };
     const faults = stepFaults(tools, { name: this.name, runs: this.#runs });
     try {
       await this.#workload.start(Object.assign(ctx, { faults }));
@@ -74,6 +76,12 @@ export class WorkloadWithFaults implements Workload {
     }
     return idle;
   }
+}
+
+/** Returns true if the chain has split for good and `agreement` will report that. It knows who is to blame. */
+function isSplitForAgreement({ ctx: { plan }, recorded }: StepHost): boolean {
+  if (plan.topology.startedBySteps || !plan.expectations.some(({ kind }) => kind === "agreement")) return false;
+  return findDivergence(foldFinality(recorded).chains) !== null;
 }
 
 async function withoutStep<T>(_about: unknown, work: () => Promise<T>): Promise<T> {

@@ -2,7 +2,15 @@ import type { RunEvent } from "../../events/events.ts";
 import type { Draft } from "./start.ts";
 
 /** The last state that a fault reached. */
-export type FaultState = "planned" | "skipped" | "started" | "effective" | "ineffective" | "healed" | "unhealed";
+export type FaultState =
+  | "planned"
+  | "skipped"
+  | "started"
+  | "effective"
+  | "ineffective"
+  | "healed"
+  | "unhealed"
+  | "unjudged";
 
 /** The history of one planned fault. */
 export interface FaultLife {

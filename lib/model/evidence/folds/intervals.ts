@@ -137,6 +137,7 @@ class IntervalReader {
           targets: event.targets,
         });
       case "fault.healed":
+      case "fault.unjudged":
         return this.#end(event, `fault ${event.fault}`, { harmlessAt: event.t });
       case "fault.unhealed":
         return this.#end(event, `fault ${event.fault}`);

@@ -73,6 +73,7 @@ export function ownSplit(
 
 /** No plan has checked how long the outages of a user's code last. Those of chaos are refused if they are too long. */
 function isOwnAct(event: RunEvent): boolean {
+  if (event.type === "fault.planned") return event.inStep === true || event.by !== undefined;
   return event.type === "control.called" || (event.type === "step.started" && event.kind === "call");
 }
 

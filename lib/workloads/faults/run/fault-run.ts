@@ -187,6 +187,7 @@ export class FaultRun {
     const { nodes } = plan.topology;
     // A node that was never started has nothing to recover from. The fault that lets it join checks it.
     const affected = this.#act.affected(ctx).filter((name) => wasStarted(ctx, name));
+    if (affected.length === 0) return events.emit("fault.unjudged", { fault: this.planned.fault });
     const wait = recovery(affected, (this.#act.backlogMs ?? 0) + slownessMs(plan, nodeKind), signal);
     for (;;) {
       let held = false;

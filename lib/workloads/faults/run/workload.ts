@@ -1,6 +1,10 @@
 import { Changes } from "../../../core/changes.ts";
 import { TaskSet } from "../../../core/task-set.ts";
+import { holdsProcess } from "../../../model/evidence/folds/control-faults.ts";
+import { foldIntervals, withCause } from "../../../model/evidence/folds/intervals.ts";
 import { NO_LEADER } from "../../../model/evidence/folds/leaders.ts";
+import { connectedGroups } from "../../../model/evidence/folds/peering.ts";
+import { richest } from "../../../model/evidence/folds/reach.ts";
 import { programsIn } from "../../../model/programs.ts";
 import type { RunContext } from "../../../model/run-context.ts";
 import type { Workload } from "../../../model/workload.ts";
@@ -82,7 +86,11 @@ export class ChaosWorkload implements Workload {
       ctx.events.emit("fault.skipped", { fault: planned.fault, why });
       return;
     }
-    const others = () => new Set([...this.#runs.values()].filter((one) => one !== run).flatMap((one) => one.held(ctx)));
+    const others = () =>
+      new Set([
+        ...[...this.#runs.values()].filter((one) => one !== run).flatMap((one) => one.held(ctx)),
+        ...heldByCalls(ctx),
+      ]);
     const run = new FaultRun(
       planned,
       kindOf(planned).act(planned.options, planned.targets, linkFaultsOf(ctx.cluster), planned.program),
@@ -201,4 +209,18 @@ export async function newestLeader({ clock, feed, signal }: RunContext): Promise
     if (leader !== null || clock.now() >= deadline) return leader;
     await clock.sleep(LOG_LOOK_MS, signal);
   }
+}
+
+/** Returns the nodes that control calls keep from the group with the most stake. */
+function heldByCalls({ clock, driveEnds, plan, recorded = [] }: RunContext): readonly string[] {
+  // Steps may leave a node down for good, and a wait for its recovery must still end.
+  if (clock.now() >= driveEnds) return [];
+  const open = withCause(foldIntervals(recorded), "control").filter(({ undone }) => undone === null);
+  if (open.length === 0) return [];
+  const { nodes } = plan.topology;
+  const down = open.filter(holdsProcess).flatMap(({ targets }) => targets);
+  const cut = open.flatMap(({ links }) => links.filter(({ loss }) => loss === 1));
+  const up = nodes.filter(({ name }) => !down.includes(name));
+  const main = richest(connectedGroups(up, new Set(cut.map(({ from, to }) => `${from}>${to}`))));
+  return nodes.filter((node) => !main.includes(node)).map(({ name }) => name);
 }
