@@ -139,6 +139,20 @@ test("heal neither blames nodes that a stopped hub keeps apart, nor says that th
   );
 });
 
+test("heal judges the recovery from each of the faults that it ends together", async () => {
+  const run = await simulateControl({ k: 40, nodes: 4 }, async ({ call }) => {
+    await call("delay", { targets: "validator-0", delay: "20ms" });
+    await call("partition", { targets: "validator-1" });
+    await call("partition", { targets: "validator-2" });
+    await call("heal");
+  });
+  assertPassed(run);
+  assert.deepEqual(
+    foldFaults(run.events).map(({ state }) => state),
+    ["healed", "healed", "healed"],
+  );
+});
+
 test("mine makes the next blocks on every node, also with little stake left", async () => {
   const run = await simulateControl({ nodes: 4 }, async ({ call }) => {
     const before = Math.max(...heightsIn(await call("mine")));

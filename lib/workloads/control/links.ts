@@ -34,7 +34,8 @@ export class Links {
     this.#members = members;
     const { nodeKind, plan } = tools.ctx;
     const recovery = {
-      isPossible: () => sides.canAgree(),
+      // A heal ends its faults one after another, and those that are still ending hinder no recovery.
+      isPossible: () => sides.canAgree(this.inForce.length === 0),
       // The usual deadline counts on the stake of all nodes.
       extraMs() {
         const up = sides.groups().flat();

@@ -82,13 +82,15 @@ export class Sides {
     return this.#ownBlocks(this.chainOf(names)?.tip ?? "", this.chainOf(others)?.tip ?? "")[0];
   }
 
-  /** Returns true if the running nodes reach each other, and can all follow the longest chain. */
-  canAgree(): boolean {
-    const { feed } = this.#tools.ctx;
-    const [group, ...others] = this.groups();
+  /**
+   * Returns true if the running nodes reach each other, and can all follow the longest chain.
+   * @param cutsEnd true if all cuts are about to end
+   */
+  canAgree(cutsEnd: boolean): boolean {
+    const [group, ...others] = this.groups(cutsEnd ? () => false : undefined);
     if (!group || others.length > 0) return false;
     // A paused node may have the longest chain.
-    return (this.chainOf(group)?.height ?? 0) >= feed.head().height && !this.haveSplit();
+    return (this.chainOf(group)?.height ?? 0) >= (this.chainOf(this.#members.nodes)?.height ?? 0) && !this.haveSplit();
   }
 
   /** Returns true if two running nodes have final blocks on different branches. */
