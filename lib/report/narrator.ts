@@ -195,14 +195,20 @@ export class Narrator {
   }
 }
 
-/** A loss on a single link is the fault of neither end, so its line names both. */
+const ON_ONE_LINK: Partial<Record<ControlFault["kind"], string>> = {
+  loss: "dropping packets",
+  delay: "delaying packets",
+};
+
+/** Trouble on a single link is the fault of neither end, so its line names both. */
 function doingByCall(fault: ControlFault): string {
   const [link, ...others] = fault.links;
-  if (fault.kind !== "loss" || !link || others.some(({ from, to }) => from !== link.to || to !== link.from)) {
+  const action = ON_ONE_LINK[fault.kind];
+  if (!action || !link || others.some(({ from, to }) => from !== link.to || to !== link.from)) {
     return doing(fault);
   }
   const ends = others.length > 0 ? `between ${link.from} and ${link.to}` : `from ${link.from} to ${link.to}`;
-  return `dropping packets ${ends}`;
+  return `${action} ${ends}`;
 }
 
 /** Says what a fault does: `restarting executor-1`. */

@@ -1,6 +1,7 @@
 import { foldFaults } from "../../model/evidence/folds/faults.ts";
 import { findDivergence, foldFinality } from "../../model/evidence/folds/finality.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import { isExpectationThat } from "../../model/traits.ts";
 import type { Workload } from "../../model/workload.ts";
 import type { WrittenWorkload } from "../../plan/written.ts";
 import type { FaultRun } from "../faults/run/fault-run.ts";
@@ -80,7 +81,7 @@ export class WorkloadWithFaults implements Workload {
 
 /** Returns true if the chain has split for good and `agreement` will report that. It knows who is to blame. */
 function isSplitForAgreement({ ctx: { plan }, recorded }: StepHost): boolean {
-  if (plan.topology.startedBySteps || !plan.expectations.some(({ kind }) => kind === "agreement")) return false;
+  if (plan.topology.startedBySteps || !plan.expectations.some(isExpectationThat("forbidsForks"))) return false;
   return findDivergence(foldFinality(recorded).chains) !== null;
 }
 

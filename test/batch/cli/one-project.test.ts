@@ -61,7 +61,7 @@ test("every command that starts new nodes uses the node settings of the project 
   for (const line of [search, "explore --trials 1", "bisect a.scenario.ts --rate 100%", "demo -e 0"])
     assert.match(await say(line), /^exit (3|64|125)\n.*not-built/s, line);
   assert.match(
-    await say(`${search} --preset sim`),
+    await say(`${search} --preset sim --verbose`),
     /^exit 1.*ignores these settings of the project file: seed\n.*--preset sim --backend sim --profile default/s,
   );
 });

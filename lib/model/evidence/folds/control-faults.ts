@@ -130,7 +130,7 @@ export class ControlFaults {
       const before = this.open.find((one) => one.kind === kind)?.links ?? [];
       if (JSON.stringify(links) === JSON.stringify(before)) continue;
       this.#undo(call, [kind]);
-      const targets = (kind === "partition" && call.cutOff) || fewestEnds(links);
+      const targets = (links.every((link) => cutsOff(link, call)) && call.cutOff) || fewestEnds(links);
       if (links.length > 0) this.#begin(call, kind, targets, links);
     }
   }
