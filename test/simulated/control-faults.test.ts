@@ -125,8 +125,8 @@ test("a refused call is never shown as a fault that took place", async () => {
     await assert.rejects(control.setLinks([{ from: A, to: "nobody", ...CLEAR, delayMs: 50 }]));
   });
   assert.deepEqual(linesOf(await run(network().withWorkload(refused).withRunDuration("10s"))), [
-    `delaying the links of ${A} (called by own)`,
-    `delaying the links of ${A} failed (called by own)`,
+    `delaying packets from ${A} to nobody (called by own)`,
+    `delaying packets from ${A} to nobody failed (called by own)`,
   ]);
 });
 
