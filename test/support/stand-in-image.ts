@@ -17,7 +17,7 @@ export async function standInProgram(name: string, source: string, first = ""): 
     platform: "node",
     format: "esm",
     banner: {
-      js: `#!${NODE}\nimport { createRequire } from "node:module"; const require = createRequire("/"); ${first}`,
+      js: `#!${NODE}\nconst require = process.getBuiltinModule("node:module").createRequire("/"); ${first}`,
     },
     write: false,
   });
