@@ -49,12 +49,12 @@ test("a run fails immediately if the user can't access the Docker socket", async
   chmodSync(cwd, 0o777);
   const socket = join(cwd, "root.sock");
   const engine = createServer().listen(socket);
+  t.after(() => engine.close());
   await once(engine, "listening");
   chmodSync(socket, 0o600);
   const program = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", EXECUTABLE] as const;
   const env = { DOCKER_HOST: `unix://${socket}`, HOME: cwd };
   await failsAtOnce(cwd, () => nomosRun(t, SMOKE, { cwd, env, program }), "NR-DOCKER-RIGHTS");
-  engine.close();
 });
 
 /** Starts an engine with a disk of this size. */
