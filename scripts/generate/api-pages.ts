@@ -21,7 +21,7 @@ const PAGES = [
     title: "The builder",
     about:
       "This page lists the methods with which you describe a scenario. [Scenarios](scenarios.md) has the rules for all scenarios, and [Describe a network](../network.md) shows how to use the methods.",
-    first: ["scenario", "ScenarioBuilder", "SettingCalls", "ExpectationCalls"],
+    first: ["scenario", "ScenarioBuilder"],
     from: /^lib\/(?:scenario\/builder|workloads\/faults)\//,
   },
   {

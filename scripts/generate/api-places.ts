@@ -25,7 +25,7 @@ export const EXPLAINED: Readonly<Record<string, readonly string[]>> = {
   "workloads.md#lists-of-actions": ["ActionOptions", "OperationOptions", "OddRequestOptions"],
   "test-peer.md#cases": ["PeerCase"],
   "expectations.md": [
-    ...["ExpectationCalls", "ExpectationName", "ExpectationOptions", "BenchBuilder", "ConvergenceLimit"],
+    ...["ExpectationName", "ExpectationOptions", "BenchBuilder", "ConvergenceLimit"],
     ...["LogPatterns", "SometimesState"],
   ],
   "search.md#bounds": ["ExploreOptions", "Range"],

@@ -1,14 +1,20 @@
+import type { Duration } from "../../core/duration.ts";
+import type { ExpectationName, ExpectationOptions } from "../../expectations/built-in.ts";
+import type { ThresholdLimit } from "../../expectations/judging/threshold.ts";
+import type { Evidence } from "../../model/expectation.ts";
+import { OBSERVABILITY_URLS, type Observability } from "../../model/plan.ts";
 import type { ServiceOptions } from "../../model/service.ts";
 import type { Task } from "../../model/task.ts";
 import type { WorkloadKind } from "../../model/workload.ts";
 import { DEFAULT_FUNDS_PER_WALLET, MAX_WALLETS } from "../../plan/bounds.ts";
 import { callSite, callStack, type Place } from "../../plan/call-site.ts";
-import { readWhole } from "../../plan/read.ts";
+import type { RunCondition, TestNeed } from "../../plan/marks.ts";
+import { readDuration, readFlag, readSeed, readUrl, readWhole } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
 import { readSnapshotPath } from "../../plan/snapshot.ts";
 import type { CustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
-import type { WrittenPlan } from "../../plan/written.ts";
-import { refusalOf } from "../../plan/written.ts";
+import { readNodeEnv } from "../../plan/topology/node-env.ts";
+import { type CustomExpectation, refusalOf, type WrittenPlan } from "../../plan/written.ts";
 import { chaos } from "../../workloads/faults/chaos.ts";
 import type { FaultMethod } from "../../workloads/faults/kinds.ts";
 import { testPeer } from "../../workloads/peer/test-peer.ts";
@@ -23,23 +29,37 @@ import { operations } from "../../workloads/traffic/operations/operations.ts";
 import { OPERATION_WALLETS } from "../../workloads/traffic/operations/options.ts";
 import { withOwnWallets } from "../../workloads/traffic/own-wallets.ts";
 import { transactions } from "../../workloads/traffic/transactions/transactions.ts";
+import { BenchBuilder } from "./bench.ts";
 import { type ChainOptions, takeChain } from "./chain.ts";
 import { ChaosBuilder, type ChaosRestartBuilder } from "./chaos.ts";
 import { checkDocument } from "./check-document.ts";
-import { addSetup, addWorkload, type SetupOptions, setNodeKind } from "./custom-components.ts";
+import { addExpectation, addSetup, addWorkload, type SetupOptions, setNodeKind } from "./custom-components.ts";
 import { DataAvailabilityBuilder } from "./data-availability.ts";
 import { Draft, type DraftComponent } from "./draft.ts";
+import {
+  addLogRules,
+  addPromql,
+  addSometimes,
+  addThreshold,
+  type ConvergenceLimit,
+  type LogPatterns,
+  type SometimesState,
+  setConvergence,
+  setExpectation,
+  switchOff,
+} from "./expectations.ts";
 import { type ExploreOptions, takeBounds } from "./explore.ts";
 import { InscriptionsBuilder } from "./inscriptions.ts";
-import { spansOf, takeName } from "./marks.ts";
+import { addKnownBug, type KnownBugOptions } from "./known-faults.ts";
+import { type KubernetesOptions, takeKubernetes } from "./kubernetes.ts";
+import { addMark, addNeeds, addTags, type FailOptions, setTitle, spansOf, takeName } from "./marks.ts";
 import { addWallet, setNodeWallets, type WalletOptions } from "./named-wallets.ts";
 import { OddRequestsBuilder, OperationsBuilder } from "./operations.ts";
 import type { Site } from "./part.ts";
 import { type PartOptions, takePartsOf } from "./parts-of.ts";
 import { addProgram, type ProgramOptions } from "./programs.ts";
 import { addService } from "./services.ts";
-import { SettingCalls } from "./setting-calls.ts";
-import type { WalletConfig } from "./shapes.ts";
+import type { Capabilities, WalletConfig } from "./shapes.ts";
 import { allowFaults, setSteps } from "./steps.ts";
 import { TestPeerBuilder } from "./test-peer.ts";
 import { TopologyBuilder } from "./topology.ts";
@@ -65,14 +85,16 @@ export function scenarioOfFile(name: string): ScenarioBuilder {
  * usually replaces the earlier one. `build()` checks everything and reports all problems together, each with the line
  * of its call.
  */
-export class ScenarioBuilder<Wallets extends object = object> extends SettingCalls {
+export class ScenarioBuilder<Wallets extends object = object> {
+  /** @internal */
+  private readonly draft: Draft;
   readonly #topology: TopologyBuilder;
   readonly #begun: readonly Place[];
   readonly #refusals: "thrown" | "kept";
 
   /** @internal */
   constructor(name: string, begun: readonly Place[], refusals: "thrown" | "kept" = "thrown") {
-    super(new Draft(name));
+    this.draft = new Draft(name);
     this.#refusals = refusals;
     this.#begun = begun;
     takeName(this.draft, name, begun[0] && `${begun[0].file}:${begun[0].line}`);
@@ -349,6 +371,311 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
     return this;
   }
 
+  /** Adds a custom expectation. */
+  withExpectation(expectation: CustomExpectation): this {
+    addExpectation(this.draft, expectation, callSite(this.withExpectation));
+    return this;
+  }
+
+  /** Expects the chain to grow as fast as its stake allows. The same as `expect("liveness")`. */
+  expectConsensusLiveness(): this {
+    setExpectation(this.draft, "liveness", {}, callSite(this.expectConsensusLiveness));
+    return this;
+  }
+
+  /**
+   * Expects all nodes to return to one chain after every fault, within a time limit. That chain must include the blocks
+   * that the network had when the fault ended. Without faults, this applies to the whole run.
+   * @param limit `within`: at least two slots; `"10s"` by default, and more for real nodes
+   * @example .expectConvergence({ within: "10s" })
+   */
+  expectConvergence(limit: ConvergenceLimit = {}): this {
+    setConvergence(this.draft, limit, callSite(this.expectConvergence));
+    return this;
+  }
+
+  /**
+   * Expects that no value appears or disappears. At the end, all balances on all validators must match the transfers in the
+   * chain, no note may be spent twice, and mempools must be empty. Needs wallets. The same as `expect("conservation")`.
+   */
+  expectConservation(): this {
+    setExpectation(this.draft, "conservation", {}, callSite(this.expectConservation));
+    return this;
+  }
+
+  /**
+   * Expects every node to make its fair share of the blocks, by stake. Needs about 80 slots for five equal nodes; `plan`
+   * shows how many. The same as `expect("fair-share")`.
+   */
+  expectFairShare(): this {
+    setExpectation(this.draft, "fair-share", {}, callSite(this.expectFairShare));
+    return this;
+  }
+
+  /**
+   * Limits each node's CPU and memory usage. Works with the local backend on Linux. The same as `expect("resources",
+   * limits)`.
+   * @example .expectResources({ maxCpuPercent: 50, maxResidentMiB: 200 })
+   */
+  expectResources(limits: ExpectationOptions<"resources">): this {
+    setExpectation(this.draft, "resources", limits, callSite(this.expectResources));
+    return this;
+  }
+
+  /**
+   * Adds a limit on a measured value: a metric of another expectation, by its name in reports; a metric from every node's
+   * `/metrics`, or the resource usage of its process, both sampled once a second; or a metric that a custom workload
+   * records with `ctx.metric`. Functions reduce samples to one value: `min`, `max`, `mean`, `last`, and percentiles such as
+   * `p95` or `p99.5`; for nodes also `increase`, for custom metrics also `count` and `sum`.
+   * @example .expectThreshold("transaction-inclusion.inclusionP99Ms < 10s")
+   * @example .expectThreshold("max(mempool_transactions_pending) <= 100")
+   * @example .expectThreshold("max(resources.residentMiB) < 300")
+   * @example .expectThreshold("max(resources.cpuPercent) on validator-1 < 50")
+   * @example .expectThreshold("p99(reads.readMs) < 200ms")
+   */
+  expectThreshold(text: string): this {
+    addThreshold(this.draft, text, callSite(this.expectThreshold));
+    return this;
+  }
+
+  /**
+   * Sets a limit for every series of a PromQL query, which is evaluated once a second. Needs `withMetricsQueryUrl` or
+   * NOMOS_METRICS_QUERY_URL.
+   * @param options `for`: the time that a series must stay beyond the limit to fail; 0 by default
+   * @example .expectPromql("max(nomos_run_node_height) - min(nomos_run_node_height)", "<", 4, { for: "30s" })
+   */
+  expectPromql(
+    query: string,
+    op: ThresholdLimit["op"],
+    limit: number,
+    options: { readonly for?: Duration } = {},
+  ): this {
+    addPromql(this.draft, { query, op, limit }, options, callSite(this.expectPromql));
+    return this;
+  }
+
+  /**
+   * Measures how fast the endpoints of nodes answer, under load and idle.
+   * @example .benchWith((bench) => bench.endpoints("info", "block").p95("50ms"))
+   */
+  benchWith(closure: (bench: BenchBuilder) => BenchBuilder | void): this {
+    const at = callSite(this.benchWith);
+    this.draft.part("expectations.bench", at).configure("benchWith", new BenchBuilder(this.draft, at), closure);
+    return this;
+  }
+
+  /**
+   * Requires or forbids patterns in the lines of nodes' logs. Each call adds to them.
+   * @example .expectLog({ mustNot: /panic|unhandled/i })
+   * @example .expectLog({ must: /Online/, nodes: ["validator-0"] })
+   */
+  expectLog(patterns: LogPatterns): this {
+    addLogRules(this.draft, patterns, callSite(this.expectLog));
+    return this;
+  }
+
+  /**
+   * Declares a known bug of your nodes, which the verdict then mentions without failing the run. The verdict warns you
+   * if the declared bug doesn't occur.
+   * @example .knownBug("hangs", { title: "it hangs at SIGTERM", expectation: "clean-stop", kind: "no-stop", where: { node: "validator-0" } })
+   */
+  knownBug(name: string, options: KnownBugOptions): this {
+    addKnownBug(this.draft, name, options, callSite(this.knownBug));
+    return this;
+  }
+
+  /** Lets known bugs fail the run like new ones, as `--fail-on-known-bugs` does. */
+  failOnKnownBugs(): this {
+    return this.#failOnKnownBugs(callSite(this.failOnKnownBugs));
+  }
+
+  /** A former name of `knownBug`. */
+  knownFault(name: string, options: KnownBugOptions): this {
+    addKnownBug(this.draft, name, options, callSite(this.knownFault));
+    return this;
+  }
+
+  /** A former name of `failOnKnownBugs`. */
+  failOnKnownFaults(): this {
+    return this.#failOnKnownBugs(callSite(this.failOnKnownFaults));
+  }
+
+  #failOnKnownBugs(at: Site): this {
+    this.draft.part("failOnKnownFaults", at).wrote();
+    this.draft.document.failOnKnownFaults = true;
+    return this;
+  }
+
+  /**
+   * Requires the run to reach a state; otherwise it is inconclusive.
+   * @param name the state's name in reports: letters, digits, dashes and underscores
+   * @param state a predefined state, or a predicate on the evidence
+   * @example .sometimes("forked", { fork: true })
+   * @example .sometimes("refused", ({ events }) => events.some(({ type }) => type === "tx.refused"))
+   */
+  sometimes(name: string, state: SometimesState | ((evidence: Evidence) => boolean)): this {
+    addSometimes(this.draft, name, state, callSite(this.sometimes));
+    return this;
+  }
+
+  /**
+   * Adds a built-in expectation, or changes the options of one that is on by default.
+   * @param options the options to change; all others keep their defaults
+   * @example .expect("data-availability", { minIncludedPercent: 99 })
+   */
+  expect<N extends ExpectationName>(name: N, options?: ExpectationOptions<N>): this {
+    setExpectation(this.draft, name, options ?? {}, callSite(this.expect));
+    return this;
+  }
+
+  /**
+   * Expects two nodes to disagree about a final block, as after a partition that outlasts finality. Without this call, such
+   * a partition is refused. Replaces the expectation `agreement`; nodes need not return to one chain.
+   */
+  expectDivergence(): this {
+    const at = callSite(this.expectDivergence);
+    setExpectation(this.draft, "divergence", {}, at);
+    switchOff(this.draft, "agreement", at);
+    return this;
+  }
+
+  /**
+   * Switches off an expectation that is on by default or that a workload brings.
+   * @param name `"agreement"`, `"no-unexpected-exit"`, `"transaction-inclusion"`, `"data-availability"`,
+   *   `"fault-recovery"`, or the name of a custom expectation
+   */
+  without(name: ExpectationName | (string & {})): this {
+    switchOff(this.draft, name, callSite(this.without));
+    return this;
+  }
+
+  /**
+   * Changes the title that reports show. The test keeps its name, so its plan's digest and its baselines stay valid.
+   */
+  title(text: string): this {
+    setTitle(this.draft, text, callSite(this.title));
+    return this;
+  }
+
+  /**
+   * Adds tags, by which `--tag` selects tests. You can write a tag with or without a leading `@`.
+   * @example .tag("@smoke", "@wallets")
+   */
+  tag(...tags: readonly string[]): this {
+    addTags(this.draft, tags, callSite(this.tag));
+    return this;
+  }
+
+  /**
+   * Declares what the test requires. If a requirement isn't met, a suite skips the test and names the reason.
+   * @example .needs("real-nodes", "blend", { version: ">=0.3.2" })
+   */
+  needs(...needs: readonly (TestNeed | RunCondition)[]): this {
+    addNeeds(this.draft, needs, callSite(this.needs));
+    return this;
+  }
+
+  /**
+   * Skips the test, always or under a condition. A skipped test still runs if you select it with `FILE#name` or
+   * `FILE:LINE`.
+   * @example .skip("it takes an hour in real time", { backend: ["local", "compose"] })
+   */
+  skip(reason: string, ...when: [condition?: RunCondition | boolean]): this {
+    addMark(this.draft, "skip", reason, when, callSite(this.skip));
+    return this;
+  }
+
+  /**
+   * Expects the test to fail, always or under a condition. An expected failure counts as a pass, unless the run also
+   * had an error. An unexpected pass counts as a failure, to remind you to remove `.fail`.
+   * @example .fail("the node forgets its peers", { version: "<0.4", expectation: "steps" })
+   */
+  fail(reason: string, ...when: [condition?: FailOptions | boolean]): this {
+    addMark(this.draft, "fail", reason, when, callSite(this.fail));
+    return this;
+  }
+
+  /**
+   * Sets how long the workloads send traffic and inject faults, before the run waits for finality and judges the
+   * result. In a scenario with steps, the duration is the time limit for all steps, and is `"1h"` by default.
+   * @param length at least two slots; `"60s"` by default. `plan` shows the shortest length for judging liveness
+   */
+  withRunDuration(length: Duration): this {
+    const read = readDuration("withRunDuration", length);
+    this.draft.part("", callSite(this.withRunDuration)).set(this.draft.document, "durationMs", read);
+    return this;
+  }
+
+  /**
+   * Sets the seed for everything random in the run: keys, the lottery, fault times. The same seed gives the same plan.
+   * @param text not empty; random by default, and printed. `--seed` and NOMOS_RUN_SEED override it
+   */
+  seed(text: string): this {
+    this.draft.part("", callSite(this.seed)).set(this.draft.document, "seed", readSeed(text));
+    return this;
+  }
+
+  /**
+   * Gives every node these environment variables. A later call adds more variables, and `--node-env` overrides them.
+   * @param variables the values as strings or numbers; a variable whose value is undefined is left out
+   * @example .nodeEnv({ RUST_BACKTRACE: "full", ASAN_OPTIONS: "abort_on_error=1" })
+   */
+  nodeEnv(variables: Readonly<Record<string, string | number | undefined>>): this {
+    const more = this.draft.part("nodeEnv", callSite(this.nodeEnv)).take(readNodeEnv("nodeEnv", variables));
+    this.draft.document.nodeEnv = { ...this.draft.document.nodeEnv, ...more };
+    return this;
+  }
+
+  /**
+   * Keeps the real proofs of real nodes, even in a search or with `--proofs dev`. A scenario needs them if an app makes
+   * its own proofs.
+   */
+  realProofs(): this {
+    this.draft.part("proofs", callSite(this.realProofs)).wrote();
+    this.draft.document.proofs = "real";
+    return this;
+  }
+
+  /** Sets the base URL of a Prometheus-compatible query API, for `expectPromql` and `ctx.telemetry.prometheus`. */
+  withMetricsQueryUrl(url: string): this {
+    return this.#observe("metricsQueryUrl", "withMetricsQueryUrl", url, callSite(this.withMetricsQueryUrl));
+  }
+
+  /** Sets the full OTLP URL to which real nodes push metrics over HTTP. The embedded node doesn't push any. */
+  withMetricsOtlpIngestUrl(url: string): this {
+    const at = callSite(this.withMetricsOtlpIngestUrl);
+    return this.#observe("metricsOtlpIngestUrl", "withMetricsOtlpIngestUrl", url, at);
+  }
+
+  /** Sets the URL of Grafana, which `plan` shows. */
+  withGrafanaUrl(url: string): this {
+    return this.#observe("grafanaUrl", "withGrafanaUrl", url, callSite(this.withGrafanaUrl));
+  }
+
+  /**
+   * Configures the nodes' pods for `--backend k8s`. Other backends ignore it.
+   * @example .withKubernetes({ nodeSelector: { pool: "tests" }, outages: "pod" })
+   */
+  withKubernetes(options: KubernetesOptions): this {
+    takeKubernetes(this.draft, callSite(this.withKubernetes), options);
+    return this;
+  }
+
+  /** Sets node control and the URLs for metrics in one call, and replaces all earlier values of these settings. */
+  withCapabilities(capabilities: Capabilities): this {
+    const at = callSite(this.withCapabilities);
+    const known = ["nodeControl", ...OBSERVABILITY_URLS] as const;
+    const given = this.draft.part("nodeControl", at).options("withCapabilities", capabilities, known);
+    const control = readFlag("withCapabilities nodeControl", given.nodeControl ?? false);
+    this.draft.part("", at).set(this.draft.document, "nodeControl", control);
+    this.draft.document.observability = {};
+    for (const key of OBSERVABILITY_URLS) {
+      const url = given[key];
+      if (url !== undefined) this.#observe(key, `withCapabilities ${key}`, url, at);
+    }
+    return this;
+  }
+
   /**
    * Checks the scenario and returns its plan.
    * @throws the error NR-PLAN-REFUSED (a RefusedPlan), which lists all problems that don't depend on the backend. In a
@@ -380,6 +707,11 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
     if (count === undefined) return this;
     const totalFunds = this.draft.part("wallets.totalFunds", at).take(readWhole(call, funds(count), 0));
     if (totalFunds !== undefined) this.draft.document.wallets = { ...this.draft.document.wallets, count, totalFunds };
+    return this;
+  }
+
+  #observe(key: keyof Observability, call: string, url: string, at: Site): this {
+    this.draft.part("observability", at).set(this.draft.document.observability, key, readUrl(call, url));
     return this;
   }
 }
