@@ -20,7 +20,7 @@ test("a known bug that the project has retired fails runs, shards, rechecks and 
   const commands = [
     ["recheck", "latest"],
     ["run", ...scenario, "--shard", "1/1", "--retire-bug", "rival-blocks"],
-    ["explore", ...scenario, "--trials", "1", "--jobs", "1", "--shrink-budget", "0s", "--out", "searched"],
+    ["explore", ...scenario, "--trials", "1", "--jobs", "1", "--shrink-budget", "0s", "--out", "searched", "--verbose"],
   ];
   await ends(["run", ...scenario], 0, /1 known bug/);
   retire("qeueu");
