@@ -3,105 +3,109 @@ import { finishCompiling } from "./lib/host/runtime/before-exit.ts";
 /** Exit code for an internal error of a node or guardian (EX_SOFTWARE). A node exits with 3 if its port is in use. */
 const EXIT_INTERNAL_ERROR = 70;
 
-/** Runs the entry point that the first argument selects, and loads only its code. */
-async function dispatch(argv: readonly string[]): Promise<number> {
-  const [command, ...rest] = argv;
-  switch (command) {
-    case "node": {
-      if (rest.includes("--help") || rest.includes("-h")) return runCommandLine(argv);
-      const { runNode } = await import("./lib/nodes/embedded/io/main.ts");
-      await leanHeap();
-      return runNode({
-        args: rest,
-        env: process.env,
-        folder: process.cwd(),
-        output: process.stdout,
-        errors: process.stderr,
-        terminate: termination(),
-      });
-    }
-    case "guardian": {
-      const { runGuardian } = await import("./lib/runner/guardian/main.ts");
-      await leanHeap();
-      await runGuardian({
-        args: rest,
-        env: process.env,
-        input: process.stdin,
-        output: process.stdout,
-        terminate: termination(),
-      });
-      return 0;
-    }
-    case "keep-logs": {
-      const { runKeptLogs } = await import("./lib/host/docker/logs/kept-logs.ts");
-      await runKeptLogs(rest, termination(), print);
-      return 0;
-    }
-    case "sweep-engine": {
-      const { runSweep } = await import("./lib/host/docker/runs/sweep.ts");
-      return runSweep(rest, print);
-    }
-    case "hide-secrets": {
-      const { runHideSecrets } = await import("./lib/host/run-folder/hide-secrets.ts");
-      return runHideSecrets(rest, process.env, print);
-    }
-    case "supervise": {
-      const { runSupervisor } = await import("./lib/deployers/kubernetes/supervisor/main.ts");
-      await leanHeap();
-      return runSupervisor(rest, { env: process.env, folder: process.cwd(), output: process.stdout }, termination());
-    }
-    case "host-job": {
-      const { runJobHost } = await import("./lib/deployers/kubernetes/supervisor/job-host.ts");
-      await leanHeap();
-      return runJobHost(rest, { env: process.env, output: process.stdout }, termination());
-    }
-    case "relay-links": {
-      const { runLinkRelay } = await import("./lib/host/relay/main.ts");
-      return runLinkRelay(process.cwd(), process.env, termination(), print);
-    }
-    case "test-peer": {
-      const { runTestPeer } = await import("./lib/nodes/peer/main.ts");
-      return runTestPeer({ folder: process.cwd(), env: process.env, terminate: termination(), say: print });
-    }
-    case "keep-cluster": {
-      const { runRelay } = await import("./lib/deployers/kubernetes/relay.ts");
-      await runRelay(rest, process.env, termination(), print);
-      return 0;
-    }
-    case "sweep-cluster": {
-      const { runClusterSweep } = await import("./lib/deployers/kubernetes/client/sweep.ts");
-      return runClusterSweep(rest, process.env, print);
-    }
-    case "search-worker": {
-      const { runWorker } = await import("./lib/cli/search/worker.ts");
-      return runWorker();
-    }
-    case "watch-round": {
-      const { runRound } = await import("./lib/cli/running/watch/round.ts");
-      process.exitCode = await runRound();
-      return process.exitCode;
-    }
-    case "hold-network": {
-      const { mainOfHolder } = await import("./lib/cli/main.ts");
-      process.exitCode = await mainOfHolder(rest);
-      return process.exitCode;
-    }
-    case "forget-control": {
-      const { forgetControl } = await import("./lib/host/control-client.ts");
-      forgetControl(rest[0] ?? "");
-      return 0;
-    }
-    case "find-node": {
-      const { printNode } = await import("./lib/cli/find-node.ts");
-      return printNode();
-    }
-    case "--version": {
-      const { printVersion } = await import("./lib/cli/version.ts");
-      return printVersion() ? 0 : runCommandLine(argv);
-    }
-    default:
-      return runCommandLine(argv);
-  }
+type EntryPoint = (args: string[]) => Promise<number>;
+
+/** The processes that a run starts, by their first argument. Each loads only its own code. */
+const ENTRY_POINTS: Readonly<Record<string, EntryPoint>> = {
+  async node(args) {
+    if (args.includes("--help") || args.includes("-h")) return runCommandLine(["node", ...args]);
+    const { runNode } = await import("./lib/nodes/embedded/io/main.ts");
+    await leanHeap();
+    return runNode({
+      args,
+      env: process.env,
+      folder: process.cwd(),
+      output: process.stdout,
+      errors: process.stderr,
+      terminate: termination(),
+    });
+  },
+  async guardian(args) {
+    const { runGuardian } = await import("./lib/runner/guardian/main.ts");
+    await leanHeap();
+    await runGuardian({
+      args,
+      env: process.env,
+      input: process.stdin,
+      output: process.stdout,
+      terminate: termination(),
+    });
+    return 0;
+  },
+  async "keep-logs"(args) {
+    const { runKeptLogs } = await import("./lib/host/docker/logs/kept-logs.ts");
+    await runKeptLogs(args, termination(), print);
+    return 0;
+  },
+  async "sweep-engine"(args) {
+    const { runSweep } = await import("./lib/host/docker/runs/sweep.ts");
+    return runSweep(args, print);
+  },
+  async "hide-secrets"(args) {
+    const { runHideSecrets } = await import("./lib/host/run-folder/hide-secrets.ts");
+    return runHideSecrets(args, process.env, print);
+  },
+  async supervise(args) {
+    const { runSupervisor } = await import("./lib/deployers/kubernetes/supervisor/main.ts");
+    await leanHeap();
+    return runSupervisor(args, { env: process.env, folder: process.cwd(), output: process.stdout }, termination());
+  },
+  async "host-job"(args) {
+    const { runJobHost } = await import("./lib/deployers/kubernetes/supervisor/job-host.ts");
+    await leanHeap();
+    return runJobHost(args, { env: process.env, output: process.stdout }, termination());
+  },
+  async "relay-links"() {
+    const { runLinkRelay } = await import("./lib/host/relay/main.ts");
+    return runLinkRelay(process.cwd(), process.env, termination(), print);
+  },
+  async "test-peer"() {
+    const { runTestPeer } = await import("./lib/nodes/peer/main.ts");
+    return runTestPeer({ folder: process.cwd(), env: process.env, terminate: termination(), say: print });
+  },
+  async "keep-cluster"(args) {
+    const { runRelay } = await import("./lib/deployers/kubernetes/relay.ts");
+    await runRelay(args, process.env, termination(), print);
+    return 0;
+  },
+  async "sweep-cluster"(args) {
+    const { runClusterSweep } = await import("./lib/deployers/kubernetes/client/sweep.ts");
+    return runClusterSweep(args, process.env, print);
+  },
+  async "search-worker"() {
+    const { runWorker } = await import("./lib/cli/search/worker.ts");
+    return runWorker();
+  },
+  async "watch-round"() {
+    const { runRound } = await import("./lib/cli/running/watch/round.ts");
+    process.exitCode = await runRound();
+    return process.exitCode;
+  },
+  async "hold-network"(args) {
+    const { mainOfHolder } = await import("./lib/cli/up/holder-main.ts");
+    process.exitCode = await mainOfHolder(args);
+    return process.exitCode;
+  },
+  async "forget-control"(args) {
+    const { forgetControl } = await import("./lib/host/control-client.ts");
+    forgetControl(args[0] ?? "");
+    return 0;
+  },
+  async "find-node"() {
+    const { printNode } = await import("./lib/cli/find-node.ts");
+    return printNode();
+  },
+  async "--version"(args) {
+    const { printVersion } = await import("./lib/cli/version.ts");
+    return printVersion() ? 0 : runCommandLine(["--version", ...args]);
+  },
+};
+
+/** Runs the entry point that the first argument selects, or else the command line. */
+function dispatch(argv: readonly string[]): Promise<number> {
+  const [first = "", ...args] = argv;
+  const entryPoint = Object.hasOwn(ENTRY_POINTS, first) ? ENTRY_POINTS[first] : undefined;
+  return entryPoint ? entryPoint(args) : runCommandLine(argv);
 }
 
 function print(line: string): void {

@@ -15,6 +15,8 @@ export interface CliContext {
   readonly namedProject?: string | undefined;
   /** True if this process is the runner that `up` leaves in the background. */
   readonly isHolder?: true;
+  /** Set for a command that is so short that a second thread would slow it noticeably. */
+  readonly startsNoThread?: true;
   /** Set if this process runs one round of `--watch`. */
   readonly round?: Round | undefined;
   /**

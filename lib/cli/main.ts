@@ -14,16 +14,17 @@ import { type Command, loadCommand } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
 import { type CliContext, processContext } from "./context.ts";
 import { bisectExit, EXIT, errorExit } from "./exit-codes.ts";
-import { printCommandHelp, printHelp } from "./help.ts";
 import { heedNohup } from "./interrupts.ts";
 import { logToErrors } from "./output.ts";
 import { loadingContext, withProject } from "./project/find.ts";
 import { readArguments, soundArguments } from "./read-arguments.ts";
-import type { Terminal } from "./up/holder.ts";
 import { VERSION_LINE } from "./version.ts";
 
 /** Paths in error messages are truncated to this many characters. */
 const MOST_SHOWN = 100;
+
+/** Imported on demand, so that other commands start quickly. */
+const help = () => import("./help.ts");
 
 /** Runs a command line and reports errors. Resolves with the exit code. */
 export async function main(argv: readonly string[], round?: CliContext["round"]): Promise<number> {
@@ -40,14 +41,6 @@ export async function main(argv: readonly string[], round?: CliContext["round"])
   }
 }
 
-/** Runs `up` as the process that stays in the background. The first argument describes the user's terminal. */
-export async function mainOfHolder([terminal = "", ...argv]: readonly string[]): Promise<number> {
-  const { isTerminal, color, columns } = JSON.parse(terminal) as Terminal;
-  const context = processContext();
-  const shown = { isTerminal: { value: isTerminal }, color: { value: color }, columns: { value: () => columns } };
-  return await outcome(argv, { ...context, errors: Object.create(context.errors, shown), isHolder: true });
-}
-
 /** Runs a command line with these outputs, variables and working folder. Resolves with the exit code. */
 export async function inContext(argv: readonly string[], context: CliContext): Promise<number> {
   const code = await outcome(argv, context);
@@ -59,7 +52,8 @@ export async function inContext(argv: readonly string[], context: CliContext): P
   return code === EXIT.passed ? EXIT.error : code;
 }
 
-async function outcome(argv: readonly string[], context: CliContext): Promise<number> {
+/** Runs a command line, and prints its error if it has one. */
+export async function outcome(argv: readonly string[], context: CliContext): Promise<number> {
   // Otherwise a scenario that calls process.exit during a run would choose the exit code.
   const ended = context.onExit(
     () =>
@@ -112,20 +106,20 @@ async function dispatch(argv: readonly string[], context: CliContext): Promise<n
   }
   if (word === "--help" || word === "-h" || word === "help") {
     const about = await commandNamed(argv[1]);
-    if (about) printCommandHelp(about, context.output);
-    else printHelp(COMMANDS, context.output);
+    if (about) (await help()).printCommandHelp(about, context.output);
+    else (await help()).printHelp(COMMANDS, context.output);
     return EXIT.passed;
   }
   if (word === "") {
     // Not a success: a script that passes an empty variable must not conclude that its test passed.
-    printHelp(COMMANDS, context.output);
+    (await help()).printHelp(COMMANDS, context.output);
     return EXIT.refused;
   }
   requireNode();
   const { command, rest } = await choose(argv, context.folder);
   const args = await argumentsOf(command, rest, context);
   if (args.has("help") && !(command.explainsArgument && args.positionals.length > 0)) {
-    printCommandHelp(command, context.output);
+    (await help()).printCommandHelp(command, context.output);
     return EXIT.passed;
   }
   const elsewhere = command.elsewhere?.(args, argv, context);

@@ -29,7 +29,10 @@ export const planCommand: CommandDetail = {
   async run(args, context) {
     const settings = planSettings(args, context);
     const { registry } = builtIn(nodeBinaryOf(args));
-    const { plan } = await loadPlanFor(args.positionals[0] ?? "", settings, registry, context);
+    const { plan } = await loadPlanFor(args.positionals[0] ?? "", settings, registry, {
+      ...context,
+      startsNoThread: true,
+    });
     const planned = withinMemory(resolve(plan, settings, registry), registry, () => memoryLimit(context.env));
     await warnOfIdleVariables(context.env, [planned.plan]);
     const kind = registry.nodeKinds.get(planned.plan.nodeKind);

@@ -13,7 +13,7 @@ import { listenToModules } from "../../scenario/loader/progress.ts";
 import { PROJECT_FILE } from "../../scenario/loader/project/config.ts";
 import type { FileVariables } from "../../suites/prepared-run.ts";
 import type { CliContext } from "../context.ts";
-import { keepSecrets } from "../own-secrets.ts";
+import { keepSecrets } from "./kept-secrets.ts";
 
 type Variables = CliContext["env"];
 

@@ -89,8 +89,14 @@ export async function guarded<T>(
   const earlier = ROOTS.length;
   const removeUncaughtHandler = context.onUncaught((error) => uncaught.reject(uncaughtIn(written, error, earlier)));
   const slow = `warning: ${printable(written)} is still loading after ${SLOW_LOAD_SECONDS}s: its top-level code, or that of an import, hasn't ended\n`;
-  using _notice = noticeAfter(SLOW_LOAD_SECONDS, slow);
   const over = new AbortController();
+  // Only another thread can notice code that blocks this one.
+  using _notice = context.startsNoThread ? null : noticeAfter(SLOW_LOAD_SECONDS, slow);
+  if (context.startsNoThread) {
+    void pause(backgroundClock, 1_000 * SLOW_LOAD_SECONDS, over.signal).then(() => {
+      if (!over.signal.aborted) context.errors.write(slow);
+    });
+  }
   void pause(systemClock, IDLE_GRACE_MS, over.signal);
   try {
     const options = {

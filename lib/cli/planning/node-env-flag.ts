@@ -5,7 +5,8 @@ import { readNodeEnv } from "../../plan/topology/node-env.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
 import type { CliContext } from "../context.ts";
-import { forgetOwnSecrets, freeName } from "../own-secrets.ts";
+import { forgetOwnSecrets } from "../own-secrets.ts";
+import { freeName } from "./kept-secrets.ts";
 
 export const NODE_ENV_OPTION: OptionSpec = {
   flags: "--node-env <NAME=value>",

@@ -22,7 +22,10 @@ test("a file that loads for long is named, even if it blocks the process", async
     "timer.scenario.ts": `await new Promise((done) => setTimeout(done, 9_000));\n${PLAIN}`,
     "blocks.scenario.ts": `Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 9_000);\n${PLAIN}`,
   });
-  const named = async (name: string) =>
-    assert.match(await say(`plan ${name}`), new RegExp(`^exit 0\\nwarning: ${name} is still loading after 5s`));
-  await Promise.all(["timer.scenario.ts", "blocks.scenario.ts"].map(named));
+  const named = async (command: string, name: string) =>
+    assert.match(
+      await say(`${command} ${name} --backend sim`),
+      new RegExp(`^exit 0\\nwarning: ${name} is still loading after 5s`),
+    );
+  await Promise.all([named("plan", "timer.scenario.ts"), named("run", "blocks.scenario.ts")]);
 });
