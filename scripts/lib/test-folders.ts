@@ -47,6 +47,6 @@ export function testFile(path: string): TestFile {
 
 /** Returns true if `scripts/test` runs any test of this file without `--all`. */
 export function runsPlainly({ path, folder }: TestFile): boolean {
-  if (FOLDERS[folder] === "main paths") return readFileSync(path, "utf8").includes("MAIN_PATH");
+  if (FOLDERS[folder] === "main paths") return /^import .*\bMAIN_PATH\b/m.test(readFileSync(path, "utf8"));
   return FOLDERS[folder] === "all";
 }
