@@ -19,6 +19,8 @@ export interface Trial {
   readonly signals?: readonly string[];
   /** Set if the search ended the run. Its broken rules count, but it hasn't tried its themes. */
   readonly isCutOff?: true;
+  /** Set if the nodes' proofs delayed them, or the run lowered its load for them. */
+  readonly hadSlowProver?: true;
   /** Set for a test that is expected to fail. */
   readonly expectedFailure?: ExpectedFailure | undefined;
   readonly marked?: MarkedEnd | undefined;

@@ -8,6 +8,7 @@ import { CodedError, errorText, must } from "../../core/errors.ts";
 import { wasCutOff } from "../../expectations/judging/cut-short.ts";
 import { dieAfterParent } from "../../host/runtime/parent-watch.ts";
 import type { RunEvent } from "../../model/events/events.ts";
+import { foldProverTrouble } from "../../model/evidence/folds/proving.ts";
 import { clockObstacle, noFastClock, withClock } from "../../plan/clock.ts";
 import { wantsDevProofs, withProofs } from "../../plan/proofs.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
@@ -16,6 +17,7 @@ import type { WrittenDocument } from "../../plan/written.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import { renderError } from "../../report/error-text.ts";
 import { hasCode } from "../../runner/coded.ts";
+import { fittedLoads } from "../../runner/proof-time.ts";
 import { verdictOf } from "../../runner/stages/judge.ts";
 import { startRun } from "../../runner/start.ts";
 import { sourcesOf } from "../../scenario/loader/kept-sources.ts";
@@ -274,6 +276,7 @@ async function runJob(
       failures,
       ...(wasCutOff(events) ? { isCutOff: true } : { leads }),
       ...(isTrial && { ifForbidden: failuresIfForbidden(remains, leads, nodeKind) }),
+      ...((foldProverTrouble(events) || fittedLoads(events).length > 0) && { hadSlowProver: true }),
       signals,
       run,
       otherTests: prepared.otherTests,

@@ -13,6 +13,7 @@ export const IN_REAL_TIME = {
   shown: "it also fails in real time",
   "not shown": "one run in real time didn't show it, so the clock may be its cause",
   missed: "one run in real time didn't show it, but neither does every fast one",
+  "slow prover": "one run in real time didn't show it, but its real proofs were too slow for this scenario",
   undecided: "one run in real time couldn't be judged",
   "no time": "the budget had no time for a run in real time",
 } as const;
@@ -23,6 +24,7 @@ export const WITH_REAL_PROOFS: Readonly<Record<RealTimeOutcome, string>> = {
   shown: "it also fails with the unchanged executable",
   "not shown": "one run of the unchanged executable didn't show it, so dev proofs may be its cause",
   missed: "one run of the unchanged executable didn't show it, but neither does every run with dev proofs",
+  "slow prover": "one run of the unchanged executable didn't show it, but this machine proves too slowly for that test",
   undecided: "one run of the unchanged executable couldn't be judged",
   "no time": "the budget had no time for a run of the unchanged executable",
 };

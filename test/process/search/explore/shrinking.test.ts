@@ -99,3 +99,19 @@ test("shrinking prefers a scenario that fails with any seed to one that fails on
   assert.deepEqual(rateOverSeeds, { failed: 4, runs: 4 });
   assert.ok(Number(to.durationMs) < 60_000);
 });
+
+test("a finding doesn't blame dev proofs if the real prover couldn't keep up with its scenario", async (t) => {
+  const { session, saved, ...opened } = await openSearch(t, written, false, "dev");
+  const setting = { ...opened.setting, isSimulated: () => false };
+  const outcomeWith = async (hadSlowProver: boolean) => {
+    const file = new FailureFile(join(saved, `${hadSlowProver}.scenario.ts`), failure, setting, session);
+    const { queue } = scriptedQueue(({ hasRealProofs }) =>
+      hasRealProofs
+        ? { verdict: "passed", why: "", failures: [], ...(hadSlowProver && { hadSlowProver }) }
+        : { verdict: "failed", why: "", failures: [failure] },
+    );
+    const { withRealTime } = await shrinkInto(file, written.document, { session, setting, queue, jobs: 1 });
+    return (await withRealTime)?.withRealProofs;
+  };
+  assert.deepEqual([await outcomeWith(false), await outcomeWith(true)], ["not shown", "slow prover"]);
+});
