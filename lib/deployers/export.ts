@@ -1,5 +1,7 @@
+import { basename } from "node:path";
 import { CodedError, must } from "../core/errors.ts";
 import { optionError } from "../core/refusals.ts";
+import { ROOT_ARCHIVE } from "../host/docker/images/image.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import { providersOf } from "../model/node/chain-definition.ts";
 import { genesisOf } from "../model/node/node-kind.ts";
@@ -66,7 +68,11 @@ export async function writeNetwork(
     clock: systemClock,
     env,
   });
-  // Containers run as another user, who must be able to read the files.
-  await writeNodeFiles(folder, contents, 0o644);
+  const { secret = [], open = [] } = Object.groupBy(contents, ({ path }) =>
+    prepared.found?.proofs && basename(path) === ROOT_ARCHIVE ? "secret" : "open",
+  );
+  // Containers run as another user, who must be able to read the files. A test copy is only for its owner.
+  await writeNodeFiles(folder, open, 0o644);
+  await writeNodeFiles(folder, secret, 0o600);
   return prepared;
 }

@@ -30,7 +30,7 @@ export async function writeNodeFiles(home: string, files: readonly RenderedFile[
       const target = insideFolder(home, path);
       await makeFolder(dirname(target));
       try {
-        await writeFile(target, content);
+        await writeFile(target, content, { mode });
         if (mode !== undefined) await chmod(target, mode);
       } catch (error) {
         throw writeError(target, error);

@@ -46,6 +46,7 @@ export function describePlan(
     ...(found && !plan.programs
       ? [`program ${found.program}, version ${found.version}${found.proofs ? ", with dev proofs" : ""}`]
       : []),
+    ...(found?.proofs && plan.programs ? ["all programs run with dev proofs"] : []),
     ...(plan.snapshot ? [`starts from the snapshot ${plan.snapshot.path}${by("snapshot")}`] : []),
     ...section(`fitted to ${kindName(plan.nodeKind)} nodes (--strict refuses instead)`, fittedEntries(plan)),
     ...section("network", [

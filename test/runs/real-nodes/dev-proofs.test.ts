@@ -4,11 +4,13 @@ import { once } from "node:events";
 import {
   copyFileSync,
   existsSync,
+  globSync,
   mkdirSync,
   readdirSync,
   readFileSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -156,6 +158,17 @@ test("export refuses dev proofs that it can't give, and names those that it give
   const { code, stderr } = await exported("--node-bin", "./mine");
   assert.match(stderr, /the exported nodes have dev proofs/);
   assert.equal(code, 0);
+  const archives = globSync(join(cwd, "net/**/root.tar"));
+  assert.deepEqual(
+    archives.map((path) => statSync(path).mode & 0o777),
+    [0o600],
+  );
+});
+
+test("plan names the dev proofs of named programs", { skip }, async (t) => {
+  const { node, run } = project(t, scenarioWith('.program("new")'));
+  const { stdout } = await run(["plan", "a.scenario.ts", "--node-bin", `new=${node}`, "--proofs", "dev"]);
+  assert.match(stdout, /with dev proofs/);
 });
 
 test("a scenario that needs real proofs keeps them against the project file", { skip }, async (t) => {

@@ -34,13 +34,16 @@ export async function buildImage(engine: Engine, options: BuildOptions): Promise
   });
 }
 
+/** The file of a build context that holds the image's files. */
+export const ROOT_ARCHIVE = "root.tar";
+
 /** Returns the name of the image that `buildImage` would make, and a build context for the same image. */
 export async function buildContextOf(options: BuildOptions) {
   const inputs = await inputsOf(options);
-  const dockerfile = ["FROM scratch", "ADD root.tar /", ...instructionsOf(options, inputs), ""].join("\n");
+  const dockerfile = ["FROM scratch", `ADD ${ROOT_ARCHIVE} /`, ...instructionsOf(options, inputs), ""].join("\n");
   const files = [
     { path: "Dockerfile", content: dockerfile },
-    { path: "root.tar", content: await buffer(Readable.from(tarOf(entriesOf(options)))) },
+    { path: ROOT_ARCHIVE, content: await buffer(Readable.from(tarOf(entriesOf(options)))) },
   ];
   return { name: taggedName(options.name, inputs), files };
 }
