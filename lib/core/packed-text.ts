@@ -1,3 +1,5 @@
+import { sumBy } from "./statistics/sum.ts";
+
 /** A run-length encoded text: a list of pieces, each with its number of repeats. */
 export type PackedText = readonly (readonly [piece: string, times: number])[];
 
@@ -25,5 +27,5 @@ export function unpacked(pieces: PackedText): string {
 }
 
 export function packedLength(pieces: PackedText): number {
-  return pieces.reduce((sum, [piece]) => sum + piece.length, 0);
+  return sumBy(pieces, ([piece]) => piece.length);
 }

@@ -1,3 +1,4 @@
+import { Turns } from "../core/turns.ts";
 import type { BoundNode } from "../model/backend/binding.ts";
 import type { DiskCondition, Node, RunningNode } from "../model/backend/cluster.ts";
 import type { StartSettings } from "../model/node/start-settings.ts";
@@ -14,7 +15,7 @@ export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "sta
   protected life: Life | null = null;
   /** The reason why the last process exited. */
   protected why: string | undefined;
-  #lastAct: Promise<unknown> = Promise.resolve();
+  readonly #acts = new Turns();
 
   constructor(planned: PlannedNode, bound: BoundNode) {
     this.planned = planned;
@@ -47,7 +48,7 @@ export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "sta
 
   /** Resolves when all actions queued so far have finished or failed. */
   async idle(): Promise<void> {
-    await this.#lastAct;
+    await this.#acts.idle();
   }
 
   protected abstract begin(by: "run" | "fault"): Promise<void>;
@@ -62,12 +63,7 @@ export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "sta
 
   /** Runs actions one after another; a failed one doesn't stop the next. */
   protected inTurn(act: () => Promise<void>, signal?: AbortSignal): Promise<void> {
-    const turn = this.#lastAct.then(() => {
-      signal?.throwIfAborted();
-      return act();
-    });
-    this.#lastAct = turn.catch(() => undefined); // The caller gets the error; the next action runs anyway.
-    return turn;
+    return this.#acts.take(act, signal);
   }
 
   async #perform(act: NodeAct, signal?: AbortSignal): Promise<void> {

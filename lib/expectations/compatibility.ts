@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { sumBy } from "../core/statistics/sum.ts";
 import type { RunEvent } from "../model/events/events.ts";
 import { branchOf, type ChainEvidence, foldChain } from "../model/evidence/folds/chain.ts";
 import { type Exchange, foldExchanges } from "../model/evidence/folds/exchanges.ts";
@@ -112,7 +113,7 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   const result = resultWith({
     figures: {
       changes: changes.length,
-      accepted: exchanges.reduce((sum, { accepted }) => sum + accepted, 0),
+      accepted: sumBy(exchanges, ({ accepted }) => accepted),
       missed: Math.max(0, ...exchanges.flatMap(({ streaks }) => streaks.map(({ length }) => length))),
     },
     limits: { minAccepted, maxMissed },

@@ -1,3 +1,4 @@
+import { sumBy } from "../core/statistics/sum.ts";
 import type { EventOf } from "../model/events/events.ts";
 import { foldTransactions } from "../model/evidence/folds/transactions.ts";
 import { counted, names } from "../model/evidence/text.ts";
@@ -83,7 +84,7 @@ function judge({ events }: Evidence): Judgement {
     pending > invalid ? [{ node, pending: pending - invalid }] : [],
   );
   const unanswered = balances.flatMap((read) => Object.values(read.balances)).filter((one) => one === null).length;
-  const asked = balances.reduce((sum, read) => sum + Object.keys(read.balances).length, 0);
+  const asked = sumBy(balances, (read) => Object.keys(read.balances).length);
   const last = ledgers.find((ledger) => ledger.total() !== start);
   const end = last?.total() ?? start;
   const facts = `${owners.length} wallets had ${start} tokens and have ${end}${last ? flowsText(last, start) : ""}; ${counted(wrong.length, "balance")} of ${asked} wrong, ${counted(violations.length, "invalid transfer")}, ${counted(full.length, "mempool")} not empty`;
@@ -98,7 +99,7 @@ function judge({ events }: Evidence): Judgement {
       endTokens: String(end),
       wrongBalances: wrong.length,
       violations: violations.length,
-      pending: full.reduce((sum, { pending }) => sum + pending, 0),
+      pending: sumBy(full, ({ pending }) => pending),
     },
     limits: { wrongBalances: 0, violations: 0, pending: 0 },
     findings: listed([

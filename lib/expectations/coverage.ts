@@ -1,6 +1,7 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { largest } from "../core/statistics/extremes.ts";
+import { sumBy } from "../core/statistics/sum.ts";
 import type { RunEvent } from "../model/events/events.ts";
 import { holdsProcess } from "../model/evidence/folds/control-faults.ts";
 import { type FaultLife, foldFaults } from "../model/evidence/folds/faults.ts";
@@ -131,7 +132,7 @@ function skippedText(all: readonly FaultLife[], skipped: readonly FaultLife[]): 
     ([, a], [, b]) => b.length - a.length,
   );
   const listedReasons = reasons.slice(0, MAX_REASONS);
-  const more = skipped.length - listedReasons.reduce((sum, [, faults]) => sum + faults.length, 0);
+  const more = skipped.length - sumBy(listedReasons, ([, faults]) => faults.length);
   const why = [
     ...listedReasons.map(([reason, { length }]) => (length === 1 ? reason : `${length} times: ${reason}`)),
     ...(more > 0 ? [`and ${more} more`] : []),

@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { sumBy } from "../core/statistics/sum.ts";
 import { type BlobLife, foldBlobs } from "../model/evidence/folds/blobs.ts";
 import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../model/evidence/folds/start.ts";
 import { Timeline } from "../model/evidence/folds/timeline.ts";
@@ -116,7 +117,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const checked = withLatestRead(included, evidence);
   const excused = excusesOf(evidence, window);
   const bad = holdersOfBadShares(checked, excused);
-  const shares = checked.reduce((sum, blob) => sum + (blob.read?.holders.length ?? 0), 0);
+  const shares = sumBy(checked, (blob) => blob.read?.holders.length ?? 0);
   const badSharesPercent = shares === 0 ? 0 : percentOf(bad.length, shares);
   const spoiled = bad.length > 0 && badSharesPercent > limits.maxBadSharesPercent;
   const blame = `${bad.length} of ${counted(shares, "share")} lost or corrupted by ${names(bad)} (at most ${limits.maxBadSharesPercent} % allowed)`;

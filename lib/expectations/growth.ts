@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { sum } from "../core/statistics/sum.ts";
 import type { RunEvent } from "../model/events/events.ts";
 import { findWindow } from "../model/evidence/folds/window.ts";
 import { counted } from "../model/evidence/text.ts";
@@ -189,7 +190,7 @@ function leaksOf(node: string, samples: readonly Sample[]): Violation[] {
   const blocks = blocksIn(samples);
   return COUNTS.flatMap(({ name, field, kind }) => {
     const steps = stepsOf(samples, field) ?? [];
-    const gained = steps.reduce((sum, step) => sum + step, 0);
+    const gained = sum(steps);
     if (gained <= COUNT_SLACK || steps.some((step) => step <= (MAX_COUNT_PER_BLOCK * blocks) / PARTS)) return [];
     const text = `the ${name} of ${node} kept growing: by ${steps.join(", then ")}, over ${blocks} blocks`;
     return { kind, text, node, atMs: samples.at(-1)?.t ?? 0, fields: { blocks, gained } };
@@ -201,7 +202,7 @@ function trendOf(node: string, samples: readonly Sample[], measure: Measure): Tr
   const steps = stepsOf(samples, measure.field);
   if (!steps) return null;
   const gains = steps.map((bytes) => bytes / KIB / (blocks / PARTS));
-  const totalMiB = steps.reduce((sum, bytes) => sum + bytes, 0) / MIB;
+  const totalMiB = sum(steps) / MIB;
   return { node, measure, blocks, atMs: samples.at(-1)?.t ?? 0, gains, totalMiB };
 }
 

@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { sum } from "../core/statistics/sum.ts";
 import type { RunEvent } from "../model/events/events.ts";
 import { foldLeaders, NO_LEADER } from "../model/evidence/folds/leaders.ts";
 import {
@@ -90,7 +91,7 @@ function judge(evidence: Evidence, window: Window, falseAlarm: number): Judgemen
   const rareViolation = (shortfall: Shortfall) => shortfallViolation(shortfall, window);
   const staked = evidence.plan.topology.nodes.filter(({ stake }) => stake > 0);
   const without = staked.filter(({ name }) => !led.has(name)).map(({ name }) => name);
-  const blocks = [...led.values()].reduce((sum, count) => sum + count, 0);
+  const blocks = sum(led.values());
   return judgeViolations(evidence, {
     facts:
       without.length === 0

@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { sumBy } from "../core/statistics/sum.ts";
 import type { EventOf, RunEvent } from "../model/events/events.ts";
 import { faultsAt } from "../model/evidence/folds/faults.ts";
 import { counted, few } from "../model/evidence/text.ts";
@@ -85,7 +86,7 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
         errors: read.errors,
         groups: groups.length,
         unusualGroups: unusual.length,
-        panics: panics.reduce((sum, { count = 1 }) => sum + count, 0),
+        panics: sumBy(panics, ({ count = 1 }) => count),
       },
       violations: [...panics, ...findingsOf(true)],
       warnings: [...unread, ...findingsOf(false), ...usual.flatMap((group) => frequentViolation(group, read.logs))],
@@ -114,7 +115,7 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
 function factsOf({ logs, lines, errors, groups, cut }: EventOf<"log.read">, usual: readonly Group[]): string {
   const gone = cut.length === 0 ? "" : `; the oldest lines of ${few(cut)} are gone`;
   if (errors === 0) return `no error in ${counted(lines, "line")} of ${counted(logs, "log")}${gone}`;
-  const omitted = errors - groups.reduce((sum, group) => sum + countOf(group), 0);
+  const omitted = errors - sumBy(groups, (group) => countOf(group));
   const all = `${counted(errors, "error")} in ${omitted > 0 ? "more than " : ""}${counted(groups.length, "group")}`;
   const kinds = usual.map((group) => `${group.usual} ${countOf(group)}`).join(", ");
   return `${all}${usual.length === 0 ? "" : `, ${usual.length === groups.length ? "all" : usual.length} usual: ${kinds}`}${gone}`;

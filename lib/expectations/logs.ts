@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { sumBy } from "../core/statistics/sum.ts";
 import type { EventOf } from "../model/events/events.ts";
 import { counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
@@ -121,11 +122,11 @@ function judge({ plan, events }: Evidence, { rules }: Options): Judgement {
   if (found.length === 0) return undecided("no log was searched: the run ended first, or the backend provides no logs");
   const broken = searched.filter((one) => one.broken.length > 0);
   const unread = searched.flatMap(({ nodes, own }) => nodes.filter((node) => (own.get(node)?.lines ?? 0) === 0));
-  const matches = found.reduce((sum, one) => sum + one.matches, 0);
+  const matches = sumBy(found, (one) => one.matches);
   const limits = Object.fromEntries(
     rules.map((rule) => [`${rule.must ? "must" : "mustNot"} ${patternText(rule)}`, rule.must ? 1 : 0]),
   );
-  const figures = { rules: rules.length, lines: found.reduce((sum, one) => sum + one.lines, 0), matches };
+  const figures = { rules: rules.length, lines: sumBy(found, (one) => one.lines), matches };
   const result = resultWith({ figures, limits, findings: [] });
   if (broken.length > 0) {
     const facts = broken.map(

@@ -1,5 +1,6 @@
 import { bytesToHex } from "../core/bytes.ts";
 import { CodedError, errorText, must } from "../core/errors.ts";
+import { sumBy } from "../core/statistics/sum.ts";
 import { blake2b256 } from "../model/chain/blake2b.ts";
 import type { BlobId, Share } from "../model/chain/types.ts";
 import type { EventData } from "../model/events/events.ts";
@@ -105,7 +106,7 @@ async function readBlob(
   const sound = asked.flatMap(({ share }) => (share ? [share] : []));
   // One share of each index is enough, and verifying more takes time.
   const distinct = [...new Map(sound.map((share) => [share.index, share])).values()];
-  const bytes = sound.reduce((sum, { column }) => sum + column.length, 0);
+  const bytes = sumBy(sound, ({ column }) => column.length);
   const { recover } = codeOf(ctx);
   try {
     return { data: { blob, ok: true, why: "", data: bytesToHex(blake2b256(recover(distinct))), holders }, bytes };

@@ -2,6 +2,7 @@ import type { Clock } from "../core/clock.ts";
 import type { Random } from "../core/random.ts";
 import type { Cluster } from "./backend/cluster.ts";
 import type { EventSink, RunEvent } from "./events/events.ts";
+import { slotAt } from "./evidence/folds/window.ts";
 import type { BlockFeed } from "./feed.ts";
 import type { Health } from "./node/health.ts";
 import type { BlobCode, NodeChain } from "./node/node-chain.ts";
@@ -71,4 +72,9 @@ export interface RunContext {
   readonly telemetry: { readonly prometheus: Prometheus | null };
   /** Returns a stream of random values, derived from the seed, the name of the workload or expectation, and `name`. */
   random(name: string): Random;
+}
+
+/** Returns the slot that the run's clock is in. It is negative before the chain starts. */
+export function slotNow({ chainStart, clock, plan }: Pick<RunContext, "chainStart" | "clock" | "plan">): number {
+  return slotAt({ chainStart, slotMs: plan.consensus.slotMs }, clock.now());
 }

@@ -1,8 +1,9 @@
+import { sumBy } from "../core/statistics/sum.ts";
 import type { Evidence } from "./expectation.ts";
 
 /** Returns the total stake of these nodes. */
 export function stakeOf(nodes: readonly { readonly stake: number }[]): number {
-  return nodes.reduce((sum, { stake }) => sum + stake, 0);
+  return sumBy(nodes, ({ stake }) => stake);
 }
 
 /** Returns the probability that a slot has a block while all nodes are up. */

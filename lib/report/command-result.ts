@@ -1,5 +1,6 @@
 /** The one result of a command. Its exit code and all its outputs come from this value, so they can't disagree. */
 
+import { sumBy } from "../core/statistics/sum.ts";
 import { type Verdict, worstVerdict } from "../model/verdict.ts";
 import type { RunReport } from "../runner/record/run-report.ts";
 import { countsAs, type MarkedEnd } from "../scenario/suite/outcome.ts";
@@ -106,7 +107,7 @@ export function verdictOfRuns({ ended, unfinished, stoppedBy, error, absent }: W
 }
 
 export function countRuns(unfinished: readonly Unfinished[]): number {
-  return unfinished.reduce((sum, { runs }) => sum + runs, 0);
+  return sumBy(unfinished, ({ runs }) => runs);
 }
 
 /** Adds the fields to a run's name: `chaos [wallets.count=50]`. */

@@ -1,3 +1,4 @@
+import { sumBy } from "../core/statistics/sum.ts";
 import { standingOf } from "../model/standing.ts";
 import { isSteps } from "../model/steps.ts";
 import type { JudgedExpectation } from "../runner/record/judged.ts";
@@ -165,7 +166,7 @@ function totalsOf(suites: readonly Suite[]) {
     tests: types.length,
     failures: types.filter((type) => type === "failed").length,
     errors: types.filter((type) => !["failed", "passed", "not judged"].includes(type)).length,
-    time: secondsOf(suites.reduce((sum, { ms }) => sum + ms, 0)),
+    time: secondsOf(sumBy(suites, ({ ms }) => ms)),
   };
 }
 

@@ -1,4 +1,5 @@
 import { stripVTControlCharacters } from "node:util";
+import { sumBy } from "../core/statistics/sum.ts";
 import { wrapped } from "../plan/shown.ts";
 import { fit, widthOf } from "./screen.ts";
 
@@ -33,5 +34,5 @@ export function clamp(text: string, columns: number, most: number): string[] {
 /** Returns how many rows of a terminal these lines fill. */
 export function heightOf(lines: readonly string[], columns: number): number {
   const rows = (line: string) => Math.max(1, Math.ceil(widthOf(stripVTControlCharacters(line)) / columns));
-  return lines.reduce((sum, line) => sum + rows(line), 0);
+  return sumBy(lines, (line) => rows(line));
 }

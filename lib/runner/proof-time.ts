@@ -2,6 +2,7 @@
 
 import { availableParallelism } from "node:os";
 import { CodedError, errorText } from "../core/errors.ts";
+import { sumBy } from "../core/statistics/sum.ts";
 import { listedActions } from "../model/actions.ts";
 import type { NotePublicKey } from "../model/chain/types.ts";
 import type { RunEvent } from "../model/events/events.ts";
@@ -36,10 +37,7 @@ export async function fitToProofs(run: Run, network: Network): Promise<void> {
   recorder.emit("proof.timed", { ms, ...(cores && { cores }), ...(fillsCores && { fillsCores }) });
   if (ms < COSTLY_PROOF_MS) return;
 
-  const sent = loads.reduce(
-    (sum, { kind, options }) => sum + (kind.volume?.(options, plan, forecast).transactions ?? 0),
-    0,
-  );
+  const sent = sumBy(loads, ({ kind, options }) => kind.volume?.(options, plan, forecast).transactions ?? 0);
   const { share, of } = shareCarried({
     proofMs: ms,
     txsPerMs: sent / plan.durationMs,

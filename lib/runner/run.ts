@@ -16,6 +16,7 @@ import type { NodeKind } from "../model/node/node-kind.ts";
 import type { BoundNodes, FoundProgram, PreparedNodes, PrepareRequest } from "../model/node/node-program.ts";
 import type { Registry } from "../model/registry.ts";
 import type { RunContext } from "../model/run-context.ts";
+import { slotNow } from "../model/run-context.ts";
 import type { Wallet } from "../model/sign-ahead.ts";
 import { problemLine } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
@@ -213,7 +214,7 @@ export interface Network {
 
 /** Returns the chain's current slot. */
 export function currentSlot({ clock, plan }: Run, { chainStart }: Network): number {
-  return Math.floor((clock.now() - chainStart) / plan.consensus.slotMs);
+  return slotNow({ chainStart, clock, plan });
 }
 
 export interface LastLook {

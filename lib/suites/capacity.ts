@@ -7,6 +7,7 @@
 
 import { availableParallelism } from "node:os";
 import type { Clock } from "../core/clock.ts";
+import { sumBy } from "../core/statistics/sum.ts";
 import { pause } from "../core/wait.ts";
 import { type Machine, thisMachine } from "../host/machine/headroom.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
@@ -167,5 +168,5 @@ export class Capacity {
 }
 
 function sum(runs: readonly Demand[], part: (run: Demand) => number): number {
-  return runs.reduce((total, run) => total + part(run), 0);
+  return sumBy(runs, (run) => part(run));
 }

@@ -1,5 +1,6 @@
 import { digestOf } from "../core/canonical-json.ts";
 import type { Hide } from "../core/secrets.ts";
+import { sum } from "../core/statistics/sum.ts";
 import type { Plan } from "../model/plan.ts";
 import type { PreparedRun } from "./prepared-run.ts";
 import { titleOf } from "./schedule.ts";
@@ -65,7 +66,7 @@ function dealtEvenly(rounds: number, count: number): Share {
  */
 export function balanced(times: readonly (number | undefined)[], rounds: number, count: number): Share {
   const known = times.filter((ms) => ms !== undefined);
-  const mean = known.reduce((sum, ms) => sum + ms, 0) / Math.max(1, known.length);
+  const mean = sum(known) / Math.max(1, known.length);
   const plans = times.map((ms, plan) => ({ plan, ms: Math.max(1, ms ?? mean) })).toSorted((a, b) => b.ms - a.ms);
   const shards = Array.from({ length: count }, (_, index) => ({ index, ms: 0 }));
   const withOneMore = new Map<number, readonly number[]>();

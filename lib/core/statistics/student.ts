@@ -1,12 +1,14 @@
+import { sum, sumBy } from "./sum.ts";
+
 /** Returns the mean of at least one value. */
 export function meanOf(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0) / values.length;
+  return sum(values) / values.length;
 }
 
 /** Returns the sum of the squared distances from the mean. */
 export function squaresOf(values: readonly number[]): number {
   const mean = meanOf(values);
-  return values.reduce((sum, value) => sum + (value - mean) ** 2, 0);
+  return sumBy(values, (value) => (value - mean) ** 2);
 }
 
 /**

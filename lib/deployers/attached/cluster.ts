@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "../../core/clock.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
+import { Turns } from "../../core/turns.ts";
 import { pause } from "../../core/wait.ts";
 import { callControl, controlUrlOf } from "../../host/control-client.ts";
 import { processUsage } from "../../host/processes/process-usage.ts";
@@ -92,7 +93,7 @@ export class AttachedCluster extends BackendCluster<Member> {
   readonly #own: OwnRun | null;
   #hasLinks = false;
   #recordedLinks: readonly LinkCondition[] = [];
-  #lastTurn: Promise<unknown> = Promise.resolve();
+  readonly #calls = new Turns();
   /** Ends this run's own faults. Those of other callers stay in force. */
   readonly releaseOwn: NodeControl["release"];
 
@@ -155,7 +156,7 @@ export class AttachedCluster extends BackendCluster<Member> {
     // Another attached run may have faults in force.
     if (conditions.length === 0 && !this.#hasLinks) return;
     this.#hasLinks = true;
-    await this.#inTurn(async () => {
+    await this.#calls.take(async () => {
       this.#recordedLinks = conditions;
       await callControl(url, "setLinks", { body: { conditions }, signal });
     });
@@ -174,15 +175,9 @@ export class AttachedCluster extends BackendCluster<Member> {
   }
 
   /** Keeps an older answer from being applied after a newer one. */
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#lastTurn.then(work);
-    this.#lastTurn = done.catch(() => undefined); // Its caller gets the error.
-    return done;
-  }
-
   /** Records what the network's runner has seen or done since the last poll, whether for this run or another caller. */
   #follow(url: string, signal?: AbortSignal): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#calls.take(async () => {
       const { nodes, links } = await callControl(url, "conditions", { signal });
       for (const told of nodes) this.#followNode(told);
       if (isDeepStrictEqual(links, this.#recordedLinks)) return;

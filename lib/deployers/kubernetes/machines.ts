@@ -1,5 +1,6 @@
 import { CodedError, must } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
+import { sum } from "../../core/statistics/sum.ts";
 import { pause } from "../../core/wait.ts";
 import { MIN_STEP_MS } from "../../host/machine/machine-watch.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
@@ -149,8 +150,8 @@ export class Machines {
       const known = supervisors
         .filter(({ problem }) => problem === null)
         .flatMap((one) => one.machine?.waitedPercent ?? []);
-      const sum = known.reduce((total, each) => total + each, 0);
-      return known.length === 0 ? [] : [{ machine, percent: Math.round(sum / known.length) }];
+      const total = sum(known);
+      return known.length === 0 ? [] : [{ machine, percent: Math.round(total / known.length) }];
     });
     const [worst] = means.sort((a, b) => b.percent - a.percent);
     if (worst) this.#events.emit("machine.waits", { ms, ...worst });

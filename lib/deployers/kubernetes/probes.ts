@@ -1,4 +1,5 @@
 import { CodedError } from "../../core/errors.ts";
+import { Turns } from "../../core/turns.ts";
 import { withDeadline } from "../../core/wait.ts";
 import type { DeployContext } from "../../model/backend/deployer.ts";
 import type { PreparedNodes, RunInImage } from "../../model/node/node-program.ts";
@@ -102,12 +103,8 @@ export async function prepareNodes(
     return { code, said: Buffer.concat(output).toString(), imageId: pod.imageId };
   };
   // One pod makes all checks, so they take turns.
-  let last: Promise<unknown> = Promise.resolve();
-  const runInImage: RunInImage = (...args) => {
-    const turn = last.then(() => run(...args));
-    last = turn.catch(() => undefined); // The caller gets the error.
-    return turn;
-  };
+  const checks = new Turns();
+  const runInImage: RunInImage = (...args) => checks.take(() => run(...args));
   const prepared = await nodeKind.program.prepare({ plan, runId, runInImage });
   await helper?.remove();
   return prepared;

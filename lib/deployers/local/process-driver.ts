@@ -1,6 +1,7 @@
 import { access, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { CodedError, systemCode } from "../../core/errors.ts";
+import { sumBy } from "../../core/statistics/sum.ts";
 import { processUsage } from "../../host/processes/process-usage.ts";
 import { lookAt, processesOf } from "../../host/processes/processes.ts";
 import { runningProgram } from "../../host/programs/running-program.ts";
@@ -135,7 +136,7 @@ export class ProcessDriver implements NodeDriver {
     const { home, rendered } = this.#node;
     try {
       const sizes = await Promise.all((await stateFiles(home, rendered.state)).map((file) => stat(join(home, file))));
-      return { diskBytes: sizes.reduce((sum, { size }) => sum + size, 0) };
+      return { diskBytes: sumBy(sizes, ({ size }) => size) };
     } catch (thrown) {
       if (systemCode(thrown) === undefined) throw thrown;
       return {};

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { CodedError } from "../../core/errors.ts";
+import { Turns } from "../../core/turns.ts";
 import { NO_RELAY_FAULTS, type RelayFaults } from "../../host/relay/protocol.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
 import { LogReader } from "../../host/run-folder/node-logs.ts";
@@ -58,7 +59,7 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   readonly #relays: Relays | undefined;
   readonly #hasGatedNodes: boolean;
   #relayed = NO_RELAY_FAULTS;
-  #lastRelayed: Promise<unknown> = Promise.resolve();
+  readonly #relayChanges = new Turns();
   #links: readonly LinkCondition[] = [];
 
   constructor(
@@ -161,9 +162,7 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   /** Sends changes one at a time, so that an older state never replaces a newer one. */
   #relay(change: Partial<RelayFaults>, signal?: AbortSignal): Promise<void> {
     this.#relayed = { ...this.#relayed, ...change };
-    const sent = this.#lastRelayed.then(() => this.#relays?.set(this.#relayed, signal));
-    this.#lastRelayed = sent.catch(() => undefined); // The caller gets the error. The next change is still sent.
-    return sent;
+    return this.#relayChanges.take(async () => await this.#relays?.set(this.#relayed, signal));
   }
 }
 

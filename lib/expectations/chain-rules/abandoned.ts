@@ -1,4 +1,6 @@
 /** Checks from a node's own blocks that it returns the transactions of an abandoned branch to its mempool. */
+
+import { sumBy } from "../../core/statistics/sum.ts";
 import type { HeaderId } from "../../model/chain/types.ts";
 import type { SeenEvent } from "../../model/evidence/folds/chain.ts";
 import { foldProposals } from "../../model/evidence/folds/leaders.ts";
@@ -28,7 +30,7 @@ export function* abandonedTransactionsReturn(facts: Facts): Iterable<Violation> 
       if (!made || !hadRoom(facts, made)) continue;
       const since = own.filter(({ at, block }) => block !== before.tip && at >= before.t - STALE_MS && at <= next.at);
       // The log gives only the number of removed transactions, so any of the abandoned ones may be among them.
-      const removed = since.reduce((sum, { evicted = Infinity }) => sum + evicted, 0);
+      const removed = sumBy(since, ({ evicted = Infinity }) => evicted);
       if (abandoned.length <= removed) continue;
       // Another change of branch may have removed the transactions from the mempool again, and only just returned them.
       const settled = life.views.findLast(({ t }) => t <= next.at - RETURN_MS) ?? after;

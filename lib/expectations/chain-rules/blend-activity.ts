@@ -4,6 +4,7 @@
  */
 
 import { binomialAtMost } from "../../core/statistics/binomial.ts";
+import { sumBy } from "../../core/statistics/sum.ts";
 import type { EventOf } from "../../model/events/events.ts";
 import { foldChain } from "../../model/evidence/folds/chain.ts";
 import type { Span } from "../../model/evidence/span.ts";
@@ -59,7 +60,7 @@ function inactive({ node, epochs, atMs }: Misses): Violation {
 
 function neverActive(facts: Facts, all: readonly Misses[]): Violation | null {
   const samples = facts.all("blend.seen");
-  const chances = all.reduce((sum, { epochs }) => sum + epochs.length, 0);
+  const chances = sumBy(all, ({ epochs }) => epochs.length);
   const chance = all.reduce((product, one) => product * one.chance, 1);
   if (chances < FAILS.all || chance > facts.falseAlarm) return null;
   if (samples.some(({ providers }) => providers.some(hasProved))) return null;

@@ -1,5 +1,6 @@
 /** Rules for what a node's routes and streams say about its chain. */
 
+import { sumBy } from "../../core/statistics/sum.ts";
 import type { EventOf } from "../../model/events/events.ts";
 import { GRACES } from "../../model/evidence/graces.ts";
 import { atTime } from "../../model/evidence/text.ts";
@@ -39,7 +40,7 @@ const MISMATCHES: Readonly<Record<Mismatch["about"], { kind: string; did(found: 
 
 /** The routes for headers, blocks, branches and the time agree with the node's chain. */
 export function* routesAgree(facts: Facts): Iterable<Violation> {
-  facts.tally(facts.all("chain.audited").reduce((sum, { answers }) => sum + answers, 0));
+  facts.tally(sumBy(facts.all("chain.audited"), ({ answers }) => answers));
   for (const found of facts.all("chain.mismatch")) {
     const { about, part, block, said, seen } = found;
     const life = lifeOf(facts, found);

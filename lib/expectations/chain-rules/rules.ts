@@ -1,3 +1,4 @@
+import { sumBy } from "../../core/statistics/sum.ts";
 import { Excuses } from "../../model/evidence/judgement/excuses.ts";
 import { counted, names } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
@@ -69,10 +70,10 @@ export function judgeRules(evidence: Evidence, falseAlarm: number, isPaceReporte
   const dials = all("peer.redialled").length;
   const figures = {
     reports: all("chain.view").length,
-    answers: all("chain.audited").reduce((sum, { answers }) => sum + answers, 0),
+    answers: sumBy(all("chain.audited"), ({ answers }) => answers),
     streamed: all("finals.streamed").length,
     prices: all("block.priced").length,
-    estimates: all("chain.logged").reduce((sum, { estimates }) => sum + estimates.length, 0),
+    estimates: sumBy(all("chain.logged"), ({ estimates }) => estimates.length),
     ...(dials > 0 && { dials }),
   };
   if (figures.reports === 0) return notJudged("no node reported its chain", figures);

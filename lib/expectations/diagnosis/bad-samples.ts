@@ -1,6 +1,7 @@
 /* Finds the samples that broke a limit on a metric, and the likely cause of each. */
 
 import { getOrMake } from "../../core/get-or-make.ts";
+import { sum } from "../../core/statistics/sum.ts";
 import type { TimedSample } from "../../model/evidence/folds/samples.ts";
 import { type Span, touch } from "../../model/evidence/span.ts";
 import type { Judgement } from "../../model/verdict.ts";
@@ -113,6 +114,6 @@ function faultsThatStandOut(
     return bad / (over === "count" ? Math.max(slotMs, ms) : all);
   };
   const lengths = faults.map(({ inForce }) => (inForce ? inForce.to - inForce.from : 0));
-  const usual = frequency(null, driveSlots * slotMs - lengths.reduce((sum, ms) => sum + ms, 0));
+  const usual = frequency(null, driveSlots * slotMs - sum(lengths));
   return faults.filter(({ name }, i) => frequency(name, lengths[i] ?? 0) >= STANDS_OUT * usual);
 }

@@ -1,4 +1,5 @@
 import { must } from "../../core/errors.ts";
+import { sumBy } from "../../core/statistics/sum.ts";
 import { atTime, counted, duration } from "../../model/evidence/text.ts";
 import { hopelessText } from "../transactions/healthy-latency.ts";
 import { limitsTotal, samplesUnder } from "./bad-samples.ts";
@@ -69,7 +70,7 @@ export function tallyText(tally: Tally, history: History): readonly string[] {
     const others = tallyText({ ...tally, above: null, healthyMs: null, culprits: culprits.slice(1) }, history);
     return [hopelessText(margin.figure, margin.limit, history.slotMs, healthyMs), ...others.slice(0, 1)];
   }
-  const sum = (some: typeof culprits) => some.reduce((total, { count }) => total + count, 0);
+  const sum = (some: typeof culprits) => sumBy(some, ({ count }) => count);
   const rest = sum(culprits.slice(MAX_CAUSES));
   const each = culprits.slice(0, MAX_CAUSES).map((one) => `${one.count} ${causeText(one, history)}`);
   const causes =

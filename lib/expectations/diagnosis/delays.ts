@@ -1,4 +1,5 @@
 import { getOrMake } from "../../core/get-or-make.ts";
+import { sumBy } from "../../core/statistics/sum.ts";
 import { atTime, counted, duration } from "../../model/evidence/text.ts";
 import { blame, blameForLoss, blameProver, faultsOf, instant, troubleOf, whyUnanswered } from "./blame.ts";
 import {
@@ -118,7 +119,7 @@ export function whyUndispersed({ sentAt, intended, askedOf }: BlobHistory, until
 }
 
 function msOf({ parts }: Delay): number {
-  return parts.reduce((sum, { ms }) => sum + ms, 0);
+  return sumBy(parts, ({ ms }) => ms);
 }
 
 function longestFirst({ intended, sentAt }: Scheduled, delays: readonly Delay[], history: History): readonly Delay[] {

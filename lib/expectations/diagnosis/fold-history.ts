@@ -10,7 +10,7 @@ import type { Start } from "../../model/evidence/folds/start.ts";
 import { failedStep, stepName } from "../../model/evidence/folds/steps.ts";
 import { blindTimes } from "../../model/evidence/folds/timeline.ts";
 import { foldTransactions } from "../../model/evidence/folds/transactions.ts";
-import { findWindow, slotStart, type Window } from "../../model/evidence/folds/window.ts";
+import { findWindow, slotAt, slotStart, type Window } from "../../model/evidence/folds/window.ts";
 import { serviceNames } from "../../model/service.ts";
 import { stakeOf } from "../../model/stake.ts";
 import { foldFaultHistories } from "./fold-faults.ts";
@@ -89,7 +89,7 @@ function windowSoFar({ events, plan }: Recorded): Window {
   const last = events.find((event) => event.type === "stage.started" && event.stage === "tear down") ?? events.at(-1);
   const { t: closedAt = 0, seq: closedSeq = 0 } = last ?? {};
   // Observers may not have seen the blocks of the last two slots yet.
-  const toSlot = Math.floor((closedAt - chainStart) / slotMs) - 2;
+  const toSlot = slotAt({ chainStart, slotMs }, closedAt) - 2;
   const opened = events.find((event) => event.type === "window.opened");
   const { slot: fromSlot = toSlot + 1, height: fromHeight = 0, t = closedAt, seq = closedSeq } = opened ?? {};
   return { fromSlot, toSlot, fromHeight, openedAt: t, closedAt, openedSeq: seq, closedSeq, chainStart, slotMs };

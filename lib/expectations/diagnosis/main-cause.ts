@@ -1,5 +1,6 @@
 /** Says the main cause of a failure in one short sentence. `why` has the labels, the ids and the other causes. */
 
+import { sumBy } from "../../core/statistics/sum.ts";
 import { counted, seconds } from "../../model/evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
 import { kindNamed } from "../../workloads/faults/kinds.ts";
@@ -23,7 +24,7 @@ export function mainCauseText(tally: Tally, history: History, { topology }: Plan
   if (!first || harm === undefined || tally.healthyMs !== null) return tallyText(tally, history)[0];
   const waiter = WAITERS[tally.topic];
   const victims = waiter ? `${counted(first.count, waiter)} waited` : harm;
-  const rest = others.reduce((sum, { count }) => sum + count, 0);
+  const rest = sumBy(others, ({ count }) => count);
   // The sentence would mislead if it hid that most of the harm had other causes.
   const more = rest >= first.count ? `; ${rest} more had other causes` : "";
   const [fault] = faultsOf(first, history);

@@ -1,3 +1,4 @@
+import { sumBy } from "../../core/statistics/sum.ts";
 import { overlap } from "../../model/evidence/span.ts";
 import type { Topic } from "../../model/verdict.ts";
 import {
@@ -112,7 +113,7 @@ function slow<One extends Scheduled>(
 function mainCause(delays: readonly Delay[], excessMs = 0): Blame | undefined {
   const parts = delays.flatMap((one) => one.parts);
   const causes = [...Map.groupBy(parts, keyOf).values()]
-    .flatMap((same) => same.slice(0, 1).map((first) => ({ ...first, ms: same.reduce((sum, { ms }) => sum + ms, 0) })))
+    .flatMap((same) => same.slice(0, 1).map((first) => ({ ...first, ms: sumBy(same, ({ ms }) => ms) })))
     .sort((a, b) => b.ms - a.ms);
   return causes.find(({ cause, ms }) => !BLAMELESS.has(cause) && ms >= excessMs) ?? causes[0];
 }

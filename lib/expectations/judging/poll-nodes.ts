@@ -1,3 +1,4 @@
+import { sumBy } from "../../core/statistics/sum.ts";
 import type { RunningNode } from "../../model/backend/cluster.ts";
 import type { CallOptions } from "../../model/node/node-client.ts";
 import type { RunContext } from "../../model/run-context.ts";
@@ -70,7 +71,7 @@ function valuesOf(text: string, metrics: readonly string[]): Record<string, numb
     const own = named.filter(({ labels }) =>
       Object.entries(wanted?.labels ?? {}).every(([label, value]) => labels[label] === value),
     );
-    const sum = own.reduce((total, { value }) => total + value, 0);
+    const sum = sumBy(own, ({ value }) => value);
     if (named.length > 0 && Number.isFinite(sum)) values[metric] = sum;
   }
   return values;

@@ -1,4 +1,5 @@
 import { must } from "../../core/errors.ts";
+import { Turns } from "../../core/turns.ts";
 import type { HeaderId } from "../../model/chain/types.ts";
 import type { DecodedBlock } from "../../model/node/chain-ledger.ts";
 import { ChainWalk } from "../../model/node/chain-walk.ts";
@@ -25,7 +26,7 @@ export class Replay {
   readonly #states = new Map<HeaderId, ModelState>();
   /** The blocks that were already replayed. A lagging node makes the model replay them again, but they count once. */
   readonly #seen = new Set<HeaderId>();
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #replays = new Turns();
 
   constructor(genesis: ModelState, depth: number) {
     this.genesis = genesis;
@@ -49,9 +50,7 @@ export class Replay {
   async at(tip: HeaderId, source: BlockSource): Promise<ModelState> {
     const known = this.known(tip);
     if (known) return known;
-    const turn = this.#queue.then(() => this.#replay(tip, source));
-    this.#queue = Promise.allSettled([turn]);
-    return await turn;
+    return await this.#replays.take(() => this.#replay(tip, source));
   }
 
   async #replay(tip: HeaderId, source: BlockSource): Promise<ModelState> {

@@ -1,3 +1,4 @@
+import { sum } from "../../core/statistics/sum.ts";
 import type { EventData } from "../../model/events/events.ts";
 import type { FaultLife } from "../../model/evidence/folds/faults.ts";
 import { atTime, counted, few, names } from "../../model/evidence/text.ts";
@@ -7,7 +8,7 @@ export type Group = EventData<"log.read">["groups"][number];
 export type FaultsAt = (t: number) => readonly FaultLife[];
 
 export function countOf({ counts }: Group): number {
-  return Object.values(counts).reduce((sum, count) => sum + count, 0);
+  return sum(Object.values(counts));
 }
 
 /** The short facts come first, because a terminal cuts the end of a line. */

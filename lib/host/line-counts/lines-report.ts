@@ -2,6 +2,7 @@
 
 import { mkdirSync, readFileSync } from "node:fs";
 import { dirname, relative } from "node:path";
+import { sumBy } from "../../core/statistics/sum.ts";
 import { writeFileAtomicallySync } from "../files/atomic-files.ts";
 import { attempt, codedErrorOf } from "../files/attempt.ts";
 import { isTaken, removeOwnFile, replaceable } from "../files/own-files.ts";
@@ -69,8 +70,8 @@ function summaryOf(lcov: Lcov, file: string): BuildLines {
   const [root, counts] = [sourceRoot(lcov), [...lcov.files.values()]];
   return {
     file,
-    lines: counts.reduce((sum, { size }) => sum + size, 0),
-    run: counts.reduce((sum, one) => sum + runIn(one), 0),
+    lines: sumBy(counts, ({ size }) => size),
+    run: sumBy(counts, (one) => runIn(one)),
     neverRun: neverRun(lcov)
       .slice(0, MOST_PARTS)
       .map((part) => ({ ...part, file: relative(root, part.file) })),

@@ -1,5 +1,6 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
+import { sum, sumBy } from "../../core/statistics/sum.ts";
 import type { EventData } from "../../model/events/events.ts";
 import { foldersAbove } from "../files/paths.ts";
 import { readSystemFile } from "./system-file.ts";
@@ -43,7 +44,7 @@ function processorTimes(): ProcessorTimes | null {
   // Skip the guest fields, because user and nice already include them.
   const ticks = (lines[0] ?? "").trim().split(/\s+/).slice(1, 9).map(Number);
   const [idle = 0, waiting = 0, , , stolen = 0] = ticks.slice(3);
-  const all = ticks.reduce((sum, each) => sum + each, 0);
+  const all = sum(ticks);
   return { cores: lines.filter((line) => /^cpu\d/.test(line)).length, all, idle: idle + waiting, stolen };
 }
 
@@ -119,7 +120,7 @@ export class ProcessorWaits {
     const measured = programs.map((pids) => pids.flatMap(threadsOf).flatMap(sinceLast)).filter((all) => all.length > 0);
     if (measured.length === 0) return null;
     // Use the thread that waited longest, because some threads are always idle, such as a real node's main thread.
-    return measured.reduce((sum, threads) => sum + Math.max(0, ...threads), 0) / measured.length;
+    return sumBy(measured, (threads) => Math.max(0, ...threads)) / measured.length;
   }
 }
 

@@ -1,3 +1,4 @@
+import { sum } from "../../core/statistics/sum.ts";
 import type { EventData } from "../../model/events/events.ts";
 import { readSystemFile } from "./system-file.ts";
 
@@ -12,7 +13,7 @@ export class NodeMemory {
     const kiB = pids.map((pid) =>
       Number(/^VmHWM:\s+(\d+)/m.exec(readSystemFile(`/proc/${pid}/status`) ?? "")?.[1] ?? 0),
     );
-    const bytes = 1024 * kiB.reduce((sum, one) => sum + one, 0);
+    const bytes = 1024 * sum(kiB);
     if (bytes > (this.#peaks.get(node) ?? 0)) this.#peaks.set(node, bytes);
   }
 

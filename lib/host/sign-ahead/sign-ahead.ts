@@ -1,6 +1,7 @@
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
 import { CodedError, errorText } from "../../core/errors.ts";
+import { sumBy } from "../../core/statistics/sum.ts";
 import { EncodedTx } from "../../model/chain/encoded-tx.ts";
 import type { SignAhead, SignedAhead, SigningRow } from "../../model/sign-ahead.ts";
 import { keepYoungGenerationSmall } from "../runtime/lean-heap.ts";
@@ -64,7 +65,7 @@ class SigningThread implements SignAhead {
   }
 
   get waiting(): number {
-    return this.#queues.reduce((sum, queue) => sum + queue.length, 0);
+    return sumBy(this.#queues, (queue) => queue.length);
   }
 
   async close(): Promise<void> {

@@ -1,4 +1,5 @@
 import { CodedError } from "../../core/errors.ts";
+import { sumBy } from "../../core/statistics/sum.ts";
 import type { Commitments, Header, Hex32, MantleTx, NoteId, NotePublicKey, Op, SignedTx } from "./types.ts";
 
 /**
@@ -163,7 +164,7 @@ export function writeMantleTx(out: Writer, tx: MantleTx, width: CountWidth = "u8
 /** Returns the length of a transaction's encoding with its proofs, in bytes. */
 export function signedTxBytes({ tx, opProofs, ledgerProof }: SignedTx): number {
   const { ops, ledger } = tx;
-  const opsBytes = ops.reduce((sum, op) => sum + (op.type === "inscribe" ? 101 + op.inscription.length : 153), 0);
+  const opsBytes = sumBy(ops, (op) => (op.type === "inscribe" ? 101 + op.inscription.length : 153));
   const ledgerBytes = 32 * ledger.inputs.length + 40 * ledger.outputs.length;
   return 3 + opsBytes + ledgerBytes + 16 + 64 * opProofs.length + ledgerProof.length;
 }

@@ -1,6 +1,7 @@
 import { Map as ImmutableMap, Set as ImmutableSet } from "immutable";
 import { BoundedMap } from "../../core/bounded-map.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
+import { sumBy } from "../../core/statistics/sum.ts";
 import { MAX_BLOCK_TXS, signedTxBytes } from "./encoding.ts";
 import { gasCost } from "./gas.ts";
 import { ledgerHash, messageId, noteId, notePk } from "./suite.ts";
@@ -133,7 +134,7 @@ export function applyBlock(
 ): Applied {
   if (txs.length > MAX_BLOCK_TXS)
     return refuse(`${txs.length} transactions, at most ${MAX_BLOCK_TXS} are allowed`, true);
-  const bytes = txs.reduce((sum, signed) => sum + signedTxBytes(signed), 0);
+  const bytes = sumBy(txs, (signed) => signedTxBytes(signed));
   if (bytes > MAX_BLOCK_BYTES) {
     return refuse(`${bytes} bytes of transactions, at most ${MAX_BLOCK_BYTES} are allowed`, true, true);
   }

@@ -1,3 +1,4 @@
+import { sum } from "../../core/statistics/sum.ts";
 import { derivedWallets } from "../chain/derived-wallets.ts";
 import type { Plan } from "../plan.ts";
 import type { NodeKind } from "./node-kind.ts";
@@ -24,7 +25,7 @@ export function namedWalletsOf(plan: Plan, { chain }: NodeKind): OfferedWallet[]
     name,
     publicKey: keys.keyOf(name),
     secretKey: keys.secretOf?.(name) ?? null,
-    funds: notes.reduce((sum, value) => sum + value, 0),
+    funds: sum(notes),
   }));
 }
 

@@ -1,5 +1,6 @@
 import { must } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
+import { sum } from "../../core/statistics/sum.ts";
 import { VERSION } from "../../host/runtime/build-stamp.ts";
 import { boundNode } from "../../model/backend/binding.ts";
 import { CAPABILITIES, NODE_CONDITIONS } from "../../model/backend/capability.ts";
@@ -133,8 +134,7 @@ const chain: NodeChain = {
     },
   },
 
-  occupancy: ({ f }, alive, total) =>
-    winProbability(f, BigInt(alive.reduce((sum, stake) => sum + stake, 0)), BigInt(total)),
+  occupancy: ({ f }, alive, total) => winProbability(f, BigInt(sum(alive)), BigInt(total)),
 
   winners(plan) {
     const electorate = electorateOf(chain.genesis(plan));

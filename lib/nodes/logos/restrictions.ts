@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { sum, sumBy } from "../../core/statistics/sum.ts";
 import { transactionInclusion } from "../../expectations/transaction-inclusion.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { Plan, PlannedComponent } from "../../model/plan.ts";
@@ -103,12 +104,12 @@ function* genesisValidationErrors(plan: Plan): Iterable<ValidationError> {
     const message = `a genesis of logos nodes holds ${MAX_NOTES} notes, and has no room for ${own} in each node's wallet`;
     yield unsupported("wallets.ofNodes", message, "Give nodeWallets fewer notes.");
   }
-  const stake = nodes.reduce((sum, node) => sum + node.stake, 0);
+  const stake = sumBy(nodes, (node) => node.stake);
   if (stake > MAX_STAKE) {
     const message = `the total stake is ${metric(stake)}, but the limit for logos nodes is ${metric(MAX_STAKE)}`;
     yield unsupported("topology.stake", message, "Use smaller stakes: only their ratio matters.");
   }
-  const units = named.reduce((sum, value) => sum + value, 0);
+  const units = sum(named);
   if (units > stake * UNITS_PER_STAKE * MAX_NAMED_SHARE) {
     const message = `the named wallets hold ${metric(units)} units, which is over ${100 * MAX_NAMED_SHARE} % of the nodes' stake, and all notes of logos nodes enter the lottery`;
     const hint = `Give them at most ${metric(stake * UNITS_PER_STAKE * MAX_NAMED_SHARE)} units, or raise the nodes' stakes.`;

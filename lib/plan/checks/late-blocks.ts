@@ -1,4 +1,5 @@
 import { formatDuration } from "../../core/duration.ts";
+import { sum } from "../../core/statistics/sum.ts";
 import { lateConflict, NATURAL_CONFLICT_LIMIT } from "../../model/evidence/judgement/natural-conflict.ts";
 import type { NodeKind } from "../../model/node/node-kind.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
@@ -73,7 +74,7 @@ export function lateBlocks(times: readonly SlowTime[], plan: Plan, nodeKind: Nod
   const risks = times.map(({ crossing, lastsMs }) =>
     lateConflict({ ...network, slots: Math.ceil(lastsMs / slotMs) }, k, Math.floor(crossing.ms / slotMs)),
   );
-  const risk = risks.reduce((sum, one) => sum + one, 0);
+  const risk = sum(risks);
   const [worst] = times.toSorted((a, b) => b.crossing.ms - a.crossing.ms);
   if (!worst || risk <= NATURAL_CONFLICT_LIMIT) return null;
   const { from, to, hops, ms } = worst.crossing;

@@ -1,3 +1,4 @@
+import { sum } from "../../core/statistics/sum.ts";
 import { namedValues } from "../../model/plan-wallets.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
 import { MAX_NAMED_NOTES } from "../bounds.ts";
@@ -21,7 +22,7 @@ export function checkNamedWallets({ plan: { wallets, nodeKind: kind }, nodeKind 
     const message = `the named wallets have ${metric(values.length)} notes, but the limit is ${metric(MAX_NAMED_NOTES)}`;
     return validationError(message, "Give them fewer notes, and split those in a step.");
   }
-  if (Number.isSafeInteger(values.reduce((sum, value) => sum + value, 0))) return [];
+  if (Number.isSafeInteger(sum(values))) return [];
   return validationError(
     "the named wallets hold 2^53 units or more, so their sums wouldn't be exact",
     "Use smaller notes.",

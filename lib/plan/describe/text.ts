@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
+import { sum } from "../../core/statistics/sum.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { FoundProgram } from "../../model/node/node-program.ts";
 import type { Plan, PlannedComponent, PlannedNode } from "../../model/plan.ts";
@@ -176,7 +177,7 @@ function stakes(nodes: readonly PlannedNode[]): string {
 }
 
 function namedWallet({ name, notes }: { name: string; notes: readonly number[] }): string {
-  const units = notes.reduce((sum, value) => sum + value, 0);
+  const units = sum(notes);
   return `${name}: ${notes.length === 0 ? "empty" : `${counted(units, "unit")} in ${counted(notes.length, "note")}`}`;
 }
 

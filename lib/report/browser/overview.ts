@@ -1,5 +1,6 @@
 /* The parts of the first screen. */
 
+import { sumBy } from "../../core/statistics/sum.ts";
 import type { Progress, ShownFailure, ShownMetric } from "../page/data.ts";
 import { box, gauge, h, type Links, linked, list, note, type Summary, state } from "./dom.ts";
 import { codeOf, factsOf } from "./steps.ts";
@@ -43,8 +44,8 @@ export const keyMetrics: Summary = (run) => run.keyMetrics.map(tile);
 const MOST_BARS = 5;
 
 function causesOf({ title, counts, facts, quoted, source, lines }: ShownFailure, links: Links): readonly HTMLElement[] {
-  const total = counts.reduce((sum, [, count]) => sum + count, 0);
-  const rest = counts.slice(MOST_BARS).reduce((sum, [, count]) => sum + count, 0);
+  const total = sumBy(counts, ([, count]) => count);
+  const rest = sumBy(counts.slice(MOST_BARS), ([, count]) => count);
   const bars = [...counts.slice(0, MOST_BARS), ...(rest > 0 ? [["for other reasons", rest] as const] : [])].map(
     ([cause, count]) =>
       box(

@@ -2,6 +2,7 @@
 
 import { relative, sep } from "node:path";
 import { largest } from "../../core/statistics/extremes.ts";
+import { sumBy } from "../../core/statistics/sum.ts";
 import { counted, few, longDuration } from "../../model/evidence/text.ts";
 import { countsAs, markedText, stateOf } from "../../scenario/suite/outcome.ts";
 import type { CommandResult, Ended } from "../command-result.ts";
@@ -85,7 +86,7 @@ export function summaryHtml(result: CommandResult, folder: string): string {
 
 const isBad = (run: Ended) => countsAs(run) !== "passed";
 const badFirst = (runs: readonly Ended[]) => runs.toSorted((a, b) => Number(isBad(b)) - Number(isBad(a)));
-const msOf = (runs: readonly Ended[]) => runs.reduce((sum, { took }) => sum + took.ms, 0);
+const msOf = (runs: readonly Ended[]) => sumBy(runs, ({ took }) => took.ms);
 
 function timeText(runs: readonly Ended[]): string {
   const clock = runs.some(({ took }) => took.isOnFastClock) ? " on the fast clock" : "";

@@ -3,6 +3,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import { textRedactor } from "../../core/redaction.ts";
 import { secretVariables } from "../../core/secret-variables.ts";
+import { sumBy } from "../../core/statistics/sum.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
 import { isSecret } from "../../plan/task.ts";
@@ -39,7 +40,7 @@ export function sourcesOf(
   keys: readonly Uint8Array[] = [],
 ): KeptSources {
   const { name, texts } = loaded;
-  const size = [...texts.values()].reduce((sum, { length }) => sum + length, 0);
+  const size = sumBy(texts.values(), ({ length }) => length);
   const late = lateImports(new Map([...texts].filter(([path]) => loaded.files.includes(path))));
   const imported = [...loaded.files, ...late].filter((path) => size <= MAX_CHARACTERS || !isInPackage(path));
   const own = realpathSync(loaded.path);

@@ -2,8 +2,10 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { CodedError } from "../../core/errors.ts";
+import { Turns } from "../../core/turns.ts";
 import type { NodeEnd } from "../../model/backend/cluster.ts";
 import type { AnswerOf, BodyOf, CallName, NetworkStatus } from "../../model/control-calls.ts";
+import { slotNow } from "../../model/run-context.ts";
 import { countsAsFailure } from "../steps/failure.ts";
 import type { StepTitle, StepTools } from "../steps/tools.ts";
 import { Refused } from "../steps/wallets/transaction.ts";
@@ -13,7 +15,6 @@ import { Payments } from "./payments.ts";
 import { Processes } from "./processes.ts";
 import { Sides } from "./sides.ts";
 import { Skipping } from "./skipping.ts";
-import { Turns } from "./turns.ts";
 import { Waits } from "./waits.ts";
 
 /** A handler that returns nothing answers with the network's status. */
@@ -153,7 +154,7 @@ export class Controller {
     return {
       run: this.#runId,
       time: new Date(ctx.wallAtStart + now).toISOString(),
-      slot: Math.max(0, Math.floor((now - ctx.chainStart) / ctx.plan.consensus.slotMs)),
+      slot: Math.max(0, slotNow(ctx)),
       nodes: this.#members.describe(),
       links: this.#links.inForce,
       capabilities: [...able],

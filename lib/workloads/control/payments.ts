@@ -1,6 +1,7 @@
 /** The calls that pay, and that take a payment back. */
 
 import { getOrMake } from "../../core/get-or-make.ts";
+import { Turns } from "../../core/turns.ts";
 import type { BodyOf } from "../../model/control-calls.ts";
 import { counted, few } from "../../model/evidence/text.ts";
 import { linkFaultsOf } from "../faults/run/links.ts";
@@ -18,7 +19,6 @@ import { checkKnown, type Members, refusal } from "./members.ts";
 import type { Processes } from "./processes.ts";
 import type { Sides } from "./sides.ts";
 import type { Skipping } from "./skipping.ts";
-import { Turns } from "./turns.ts";
 import { nameOf, type Waits } from "./waits.ts";
 
 /** The branch that replaces a payment gets this many blocks ahead, so that the old branch can't overtake it. */

@@ -2,6 +2,7 @@
 
 import { type Duration, durationMs } from "../../core/duration.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
+import { Turns } from "../../core/turns.ts";
 import { waitFor } from "../../core/wait.ts";
 import { type BodyOf, listOf } from "../../model/control-calls.ts";
 import { counted, few } from "../../model/evidence/text.ts";
@@ -22,7 +23,6 @@ import { blocksWith } from "../steps/wallets/under-way.ts";
 import { type Members, refusal } from "./members.ts";
 import type { Sides } from "./sides.ts";
 import type { Skipping } from "./skipping.ts";
-import { Turns } from "./turns.ts";
 
 /** A wait on a fast clock looks this many times in a unit of polling. More looks would slow the clock down. */
 const LOOKS_PER_UNIT = 2;

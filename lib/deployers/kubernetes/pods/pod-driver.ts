@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { CodedError } from "../../../core/errors.ts";
+import { Turns } from "../../../core/turns.ts";
 import { waitFor } from "../../../core/wait.ts";
 import { type Binding, boundNode } from "../../../model/backend/binding.ts";
 import type { FilteredPeer, ProcessObservation, ProcessUsage } from "../../../model/backend/cluster.ts";
@@ -42,7 +43,7 @@ export class PodDriver implements NodeDriver {
   #cut: readonly string[] = [];
   #isRunning = false;
   #inputs = 0;
-  #lastInput: Promise<unknown> = Promise.resolve();
+  readonly #sending = new Turns();
   /** Resolves when the pod has been removed after the node's last exit. */
   #removal: Promise<void> = Promise.resolve();
 
@@ -91,9 +92,7 @@ export class PodDriver implements NodeDriver {
   /** Sends input to the program one text at a time, so that the texts arrive in order. */
   #write(start: number, text: string): Promise<boolean> {
     const input = { start, serial: ++this.#inputs, text };
-    const sent = this.#lastInput.then(async () => (await this.#options.pod.callIfUp("input", input)) ?? false);
-    this.#lastInput = sent.catch(() => undefined); // The caller gets the error.
-    return sent;
+    return this.#sending.take(async () => (await this.#options.pod.callIfUp("input", input)) ?? false);
   }
 
   /** There is nothing to check, because each pod has its own ports. */

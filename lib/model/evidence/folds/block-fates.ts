@@ -3,6 +3,7 @@ import type { RunEvent } from "../../events/events.ts";
 import type { ChainEvidence, SeenEvent } from "./chain.ts";
 import { foldLeaders } from "./leaders.ts";
 import type { Window } from "./window.ts";
+import { slotAt } from "./window.ts";
 
 /** The fate of a block that a known node made in the window. */
 export interface BlockFate {
@@ -34,7 +35,7 @@ export function foldBlockFates(
   }
   return [...foldLeaders(events)].flatMap(([id, { leaders, at }]): BlockFate[] => {
     const block = blocks.get(id);
-    const slot = block?.slot ?? (at === null ? null : Math.floor((at - window.chainStart) / window.slotMs));
+    const slot = block?.slot ?? (at === null ? null : slotAt(window, at));
     if (slot === null || slot < window.fromSlot || slot > window.toSlot) return [];
     if (isCanonical(id)) return [{ id, leaders, slot, loss: null }];
     const rival = block ? canonical[block.height - lowest] : nearest(canonical, slot);

@@ -1,5 +1,6 @@
 import { getOrMake } from "../../../core/get-or-make.ts";
 import { binomialAtMost } from "../../../core/statistics/binomial.ts";
+import { sum } from "../../../core/statistics/sum.ts";
 import type { EventOf, RunEvent } from "../../events/events.ts";
 import type { Evidence } from "../../expectation.ts";
 import { blendDelaySlots } from "../../node/chain-definition.ts";
@@ -85,7 +86,7 @@ export function foldLeading(evidence: Omit<Evidence, "judgementOf">, window: Win
     if (node !== null) led.set(node, (led.get(node) ?? 0) + 1);
   }
   // Count the chances for a gap: one can begin at the start of the run, and after each of a node's blocks.
-  const tries = plan.topology.nodes.length + [...led.values()].reduce((sum, count) => sum + count, 0);
+  const tries = plan.topology.nodes.length + sum(led.values());
   const chanceOf = (share: number, slots: number) => Math.min(1, tries * (1 - share) ** slots);
   // If only logs name the leaders, the newest blocks have no known leader yet.
   const all = [...winners].sort(([a], [b]) => a - b);

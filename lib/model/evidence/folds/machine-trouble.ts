@@ -1,4 +1,5 @@
 import { largest } from "../../../core/statistics/extremes.ts";
+import { sumBy } from "../../../core/statistics/sum.ts";
 import { withFirst } from "../../details.ts";
 import type { EventOf, RunEvent } from "../../events/events.ts";
 import type { Judgement } from "../../verdict.ts";
@@ -84,7 +85,7 @@ function stalls(events: readonly RunEvent[], wholeMs: number): string[] {
   const all = events.filter((event) => event.type === "machine.stalled");
   return [true, false].flatMap((asleep) => {
     const own = all.filter((event) => event.asleep === asleep);
-    const total = own.reduce((sum, { ms }) => sum + ms, 0);
+    const total = sumBy(own, ({ ms }) => ms);
     const longest = largest(own.map(({ ms }) => ms));
     if (longest < LONG_STALL_MS && (total < LONG_STALL_MS || total < MAX_STALLED * wholeMs)) return [];
     const how = asleep ? "was asleep" : "stalled";
@@ -117,9 +118,9 @@ function starvation(
   const starved = events
     .filter((event) => event.type === "machine.waits")
     .filter(({ percent }) => percent >= STARVED_PERCENT);
-  const starvedMs = starved.reduce((sum, { ms }) => sum + ms, 0);
+  const starvedMs = sumBy(starved, ({ ms }) => ms);
   if (starvedMs < MAX_STARVED_MS || starvedMs < MAX_STARVED_SLOTS * slotMs) return [];
-  const percent = Math.round(starved.reduce((sum, one) => sum + one.percent * one.ms, 0) / starvedMs);
+  const percent = Math.round(sumBy(starved, (one) => one.percent * one.ms) / starvedMs);
   const text = `the nodes had too little CPU time: for ${seconds(starvedMs)} of ${seconds(wholeMs)} they waited ${percent} % of the time for a CPU`;
   const machines = starved.flatMap(({ machine }) => machine ?? []);
   if (machines.length > 0) return [`${text} (on ${machinesText(machines)}; raise kubernetes.requests.cpus)`];

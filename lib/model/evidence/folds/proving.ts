@@ -1,6 +1,7 @@
 /** Finds when the provers of real nodes were busy. A node makes wallet proofs and checks its lottery in one loop. */
 
 import { getOrMake } from "../../../core/get-or-make.ts";
+import { sumBy } from "../../../core/statistics/sum.ts";
 import type { RunEvent } from "../../events/events.ts";
 import type { Span } from "../span.ts";
 import { counted, duration } from "../text.ts";
@@ -85,7 +86,7 @@ export function foldProverTrouble(events: readonly RunEvent[]): ProverTrouble | 
   // The load ends with the drive, so the time after it would hide an overload.
   const end = events.findLast(({ type }) => type === "tx.planned")?.t ?? events.at(-1)?.t ?? timed.t;
   const shareOf = (some: readonly Span[]) =>
-    some.reduce((sum, { from, to }) => sum + Math.max(0, Math.min(end, to) - Math.max(timed.t, from)), 0) /
+    sumBy(some, ({ from, to }) => Math.max(0, Math.min(end, to) - Math.max(timed.t, from))) /
     Math.max(end - timed.t, 10 * ms);
   const percent = (share: number) => `${Math.round(100 * share)} %`;
   const [busiest] = [...byNode].map(([node, own]) => ({ node, share: shareOf(own) })).sort((a, b) => b.share - a.share);

@@ -1,3 +1,4 @@
+import { sum } from "../../../core/statistics/sum.ts";
 import type { EventOf, RunEvent } from "../../events/events.ts";
 import type { Window } from "./window.ts";
 
@@ -56,8 +57,8 @@ export function usageSamples(
  */
 export function aggregate(over: string, samples: readonly number[]): number | null {
   if (over === "count") return samples.length;
-  const sum = samples.reduce((total, value) => total + value, 0);
-  if (over === "sum") return sum;
+  const total = sum(samples);
+  if (over === "sum") return total;
   if (samples.length === 0) return null;
   switch (over) {
     case "min":
@@ -65,7 +66,7 @@ export function aggregate(over: string, samples: readonly number[]): number | nu
     case "max":
       return samples.reduce((most, value) => Math.max(most, value));
     case "mean":
-      return sum / samples.length;
+      return total / samples.length;
     case "last":
       return samples.at(-1) ?? null;
     case "increase":

@@ -1,6 +1,7 @@
 import { binomialAtLeast, binomialAtMost } from "../../../core/statistics/binomial.ts";
 import { aggregate } from "../folds/samples.ts";
 import type { SlotClock } from "../folds/window.ts";
+import { slotAt } from "../folds/window.ts";
 import { smallestPassing } from "./bisect.ts";
 
 /*
@@ -123,6 +124,6 @@ export function nextRate(search: LimitSearch, probed: readonly Probed[]): number
  * block, so more of them would add little information.
  */
 export function oneOfEachSlot<T extends { readonly intended: number }>(starts: readonly T[], chain: SlotClock): T[] {
-  const slotOf = ({ intended }: T) => Math.floor((intended - chain.chainStart) / chain.slotMs);
+  const slotOf = ({ intended }: T) => slotAt(chain, intended);
   return [...Map.groupBy(starts, slotOf)].map(([slot, own]) => own[slot % own.length] as T);
 }

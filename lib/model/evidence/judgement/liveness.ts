@@ -1,3 +1,4 @@
+import { sumBy } from "../../../core/statistics/sum.ts";
 import type { Judgement } from "../../verdict.ts";
 import { slotsOf } from "../folds/window.ts";
 import { counted } from "../text.ts";
@@ -42,7 +43,7 @@ export function judgeLiveness(evidence: LivenessEvidence, promise: LivenessPromi
   const { slots } = limits;
   const blocks = evidence.blocks.filter((block) => block.slot >= fromSlot && block.slot <= toSlot);
   const gaps = gapsOf(evidence.window, evidence.blocks);
-  const unseen = gaps.reduce((sum, gap) => sum + gap.unseen, 0);
+  const unseen = sumBy(gaps, (gap) => gap.unseen);
   const count = blocks.length + unseen;
   const longest = gaps.filter((gap) => gap.unseen === 0).reduce((most, gap) => Math.max(most, gap.slots), 0);
 

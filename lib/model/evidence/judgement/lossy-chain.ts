@@ -1,3 +1,4 @@
+import { sum } from "../../../core/statistics/sum.ts";
 import { partitionConflict } from "./partition.ts";
 
 /** Nodes in a row, whose links lose messages. */
@@ -33,7 +34,7 @@ export function lossyChainConflict({ wins, losses, k }: LossyChain, slots: numbe
       return passes;
     });
   }
-  const tooSlow = Math.max(0, 1 - waited.reduce((sum, chance) => sum + chance, 0));
+  const tooSlow = Math.max(0, 1 - sum(waited));
   return Math.min(1, (longEnough * tooSlow * slots) / fatal);
 }
 

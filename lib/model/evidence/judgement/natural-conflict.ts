@@ -1,4 +1,5 @@
 import { binomialMass } from "../../../core/statistics/binomial.ts";
+import { sum } from "../../../core/statistics/sum.ts";
 import { partitionConflict } from "./partition.ts";
 
 /** The properties of a healthy network that influence natural forks. */
@@ -120,7 +121,7 @@ function unmergedBranches(nodes: number, wins: number, steps: number): number[] 
   let mass = Array.from({ length: most + 1 }, (_, m) => (m === 0 ? 0 : binomialMass(nodes, wins, m) / occupancy));
   const unmerged = [1];
   for (let step = 1; step <= steps; step++) {
-    unmerged.push(mass.slice(2).reduce((sum, chance) => sum + chance, 0));
+    unmerged.push(sum(mass.slice(2)));
     const next = new Array<number>(most + 1).fill(0);
     for (const [from, row] of rows.entries()) {
       for (const [to, chance] of row.entries()) next[to] = (next[to] ?? 0) + (mass[from] ?? 0) * chance;

@@ -1,4 +1,5 @@
 import { CountDistribution } from "../../../core/statistics/count-distribution.ts";
+import { sumBy } from "../../../core/statistics/sum.ts";
 import type { Evidence } from "../../expectation.ts";
 import { stakeOf } from "../../stake.ts";
 import { foldBlockFates } from "../folds/block-fates.ts";
@@ -37,7 +38,7 @@ export function shortfallOf(
   const stakes = slotsOf(window).map((slot) => alive.stakes(slot));
   const filled = new CountDistribution(stakes.map((present) => occupancy(present, total)));
   const wins = new CountDistribution(stakes.flat().map((stake) => occupancy([stake], total)));
-  const proposals = fates.reduce((sum, { leaders }) => sum + leaders.length, 0);
+  const proposals = sumBy(fates, ({ leaders }) => leaders.length);
   const figures = { proposals, expectedProposals: Number(wins.mean.toFixed(1)) };
   if (filled.below(blocks + 1) >= UNUSUAL) return { figures, text: null };
 

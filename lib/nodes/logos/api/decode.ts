@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { bytesToHex } from "../../../core/bytes.ts";
+import { sumBy } from "../../../core/statistics/sum.ts";
 import { Writer } from "../../../model/chain/encoding.ts";
 import { bytesSchema, hex32Schema, u64Schema } from "../../../model/chain/json.ts";
 import { type TxHash, ZERO_ID } from "../../../model/chain/types.ts";
@@ -179,7 +180,7 @@ export function decodeBlock(
     });
     // An operation of an unknown size counts as free, because this fee is only a lower bound.
     const sized = ops.filter((op) => bytesOf(op) !== null);
-    const gas = sized.reduce((sum, { opcode }) => sum + (gasOf(opcode) ?? 0), 0);
+    const gas = sumBy(sized, ({ opcode }) => gasOf(opcode) ?? 0);
     const bytes = sized.reduce((sum, op) => sum + (bytesOf(op) ?? 0), headBytes(fork));
     used.gas += gas;
     used.bytes += bytes;

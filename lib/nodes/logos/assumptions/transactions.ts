@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { must } from "../../../core/errors.ts";
+import { sumBy } from "../../../core/statistics/sum.ts";
 import { ZERO_ID } from "../../../model/chain/types.ts";
 import type { Operation } from "../../../model/node/chain-ledger.ts";
 import type { TxDraft } from "../../../model/node/ledger.ts";
@@ -198,7 +199,7 @@ export const OF_TRANSACTIONS: readonly Assumption[] = [
     paying("the reserve in a funded fee", "inscriptions, steps", [fund, inscriptionFee], async ({ leader }, from) => {
       const order = { from, alsoFrom: [], outputs: [], reservePercent: 50, ...messageTo("55") };
       const { draft, minFee } = valueOf(await leader.services.fund(order));
-      const sum = (notes: readonly { value: number }[]) => notes.reduce((total, { value }) => total + value, 0);
+      const sum = (notes: readonly { value: number }[]) => sumBy(notes, ({ value }) => value);
       const paid = sum(draft.inputs) - sum(draft.outputs);
       if (Math.abs(paid / minFee - 1.5) > 0.05) throw differs(`it pays ${paid}, and not 50 % more than ${minFee}`);
     }),

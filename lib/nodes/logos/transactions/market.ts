@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { sum } from "../../../core/statistics/sum.ts";
 import { u64Schema } from "../../../model/chain/json.ts";
 import type { BlockUsage } from "../../../model/node/chain-rules.ts";
 import type { NodeClient } from "../../../model/node/node-client.ts";
@@ -14,7 +15,7 @@ const opSchema = v.object({ opcode: v.number(), payload: v.optional(v.unknown())
 const signaturesIn = (proof: unknown) => (v.is(signed, proof) ? proof.ChannelMultiSigProof.signatures : undefined);
 
 function total(parts: readonly (number | null)[]): number | null {
-  return parts.every((part) => part !== null) ? parts.reduce((sum, part) => sum + part, 0) : null;
+  return parts.every((part) => part !== null) ? sum(parts) : null;
 }
 
 export const USAGE = get<BlockUsage>(

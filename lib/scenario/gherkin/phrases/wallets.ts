@@ -1,3 +1,4 @@
+import { sumBy } from "../../../core/statistics/sum.ts";
 import type { Sight } from "../../../workloads/steps/sight.ts";
 import { amountOf } from "../../../workloads/steps/wallets/arguments.ts";
 import { total } from "../../../workloads/steps/wallets/funding.ts";
@@ -79,7 +80,7 @@ export const WALLET_PHRASES: readonly Phrase[] = [
       const sent = [...new Set(holders.flatMap((holder) => holder.sent))].filter((tx) => tx instanceof StepTransaction);
       const on = await stage.bestNode(holders[0] as Holder);
       if (sent.length > 0) await stage.steps.expect(sent).toBeIncluded({ on, ...within(FEES_SECONDS) });
-      const fees = sent.reduce((sum, { fee }) => sum + fee, 0);
+      const fees = sumBy(sent, ({ fee }) => fee);
       // A node's wallet follows its chain a moment later.
       await stage.steps
         .expect(stage.planned(SPONSOR))

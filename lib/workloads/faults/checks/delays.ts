@@ -1,5 +1,6 @@
 import { formatDuration } from "../../../core/duration.ts";
 import { getOrMake } from "../../../core/get-or-make.ts";
+import { sumBy } from "../../../core/statistics/sum.ts";
 import type { LinkCondition } from "../../../model/conditions.ts";
 import { HEALING_SLOTS } from "../../../model/evidence/judgement/partition.ts";
 import type { NodeKind } from "../../../model/node/node-kind.ts";
@@ -45,7 +46,7 @@ function overlapsIn({ options, schedule }: PlannedChaos, plan: Plan): readonly O
     const latest = { ...fault, links, most: delayMs + jitterMs, entry };
     open = [...open.filter((other) => other.at + heldMs(other.options) > fault.at), latest];
     const key = open.map((one) => `${one.entry} ${one.targets.join()}`).join("; ");
-    return [{ latest, open, most: open.reduce((sum, one) => sum + one.most, 0), key }];
+    return [{ latest, open, most: sumBy(open, (one) => one.most), key }];
   });
 }
 

@@ -2,6 +2,7 @@ import * as v from "valibot";
 import { type Duration, formatDuration } from "../../../core/duration.ts";
 import type { Look } from "../../../core/wait.ts";
 import type { RunContext } from "../../../model/run-context.ts";
+import { slotNow } from "../../../model/run-context.ts";
 import { type Read, readDuration, readMilliseconds } from "../../../plan/read.ts";
 import type { Act } from "../act.ts";
 import { LASTING_FIELDS, type LastingFault } from "../fields.ts";
@@ -72,7 +73,7 @@ function clockAct(targets: readonly string[], offsetMs: number): Act {
 }
 
 async function lookAtSlot(ctx: RunContext, target: string, offsetMs: number): Promise<Look<string>> {
-  const { cluster, clock, chainStart, plan, signal } = ctx;
+  const { cluster, plan, signal } = ctx;
   const { slotMs } = plan.consensus;
   const node = cluster.node(target);
   if (node.state === "stopped") return { done: false, seen: `${target} is stopped` };
@@ -80,7 +81,7 @@ async function lookAtSlot(ctx: RunContext, target: string, offsetMs: number): Pr
     const call = { timeoutMs: CALL_TIMEOUT_MS, signal };
     const slot = (await node.client.currentSlot?.(call)) ?? gauge(await node.client.metrics(call), "time_current_slot");
     if (slot === null) return { done: false, seen: `${target} doesn't report its current slot` };
-    const now = Math.floor((clock.now() - chainStart) / slotMs);
+    const now = slotNow(ctx);
     const seen = `${target} reports slot ${slot}, the actual slot is ${now}`;
     // The answer may arrive one slot after the node read its clock.
     const least = Math.max(1, Math.floor(Math.abs(offsetMs) / slotMs) - 1);

@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { type Duration, formatDuration } from "../../../core/duration.ts";
+import { sumBy } from "../../../core/statistics/sum.ts";
 import type { Look } from "../../../core/wait.ts";
 import type { LinkCondition } from "../../../model/conditions.ts";
 import { counted } from "../../../model/evidence/text.ts";
@@ -135,7 +136,7 @@ async function lookAtRelays({ cluster }: RunContext, conditions: readonly LinkCo
     (counts.get(from) ?? []).flatMap(({ peer, held }) => (peer === to && held ? [{ ...held, delayMs }] : [])),
   );
   if (crossed.length === 0) return { done: false, seen: "no packet has crossed a delayed link" };
-  const packets = crossed.reduce((sum, link) => sum + link.packets, 0);
+  const packets = sumBy(crossed, (link) => link.packets);
   const shortestMs = Math.round(Math.min(...crossed.map((link) => link.shortestMs)));
   const seen = `relays held ${counted(packets, "packet")} on ${counted(crossed.length, "link")} for at least ${shortestMs} ms`;
   const isLongEnough = crossed.every((link) => link.shortestMs >= link.delayMs - TIMER_MS);
@@ -144,7 +145,7 @@ async function lookAtRelays({ cluster }: RunContext, conditions: readonly LinkCo
 
 /** Returns the minimum delay of a round trip under these conditions, ms. */
 function least(trip: Trip, pairs: Pairs): number {
-  return bothWays(trip, pairs).reduce((sum, { delayMs }) => sum + delayMs, 0);
+  return sumBy(bothWays(trip, pairs), ({ delayMs }) => delayMs);
 }
 
 /** Returns the average delay of a round trip under these conditions, ms. */

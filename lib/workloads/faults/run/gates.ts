@@ -1,3 +1,4 @@
+import { sum } from "../../../core/statistics/sum.ts";
 import type { Look } from "../../../core/wait.ts";
 import type { LinkCondition } from "../../../model/conditions.ts";
 import { counted } from "../../../model/evidence/text.ts";
@@ -24,6 +25,6 @@ export async function lookAtGates(
     return packets > 0 ? [packets] : [];
   });
   if (hit.length === 0) return doneIf(false, "the relay has held up no packet, so the affected links were idle");
-  const packets = hit.reduce((sum, one) => sum + one, 0);
+  const packets = sum(hit);
   return doneIf(true, `the relay held up ${counted(packets, "packet")} on ${counted(hit.length, "link")}`);
 }

@@ -1,4 +1,6 @@
 import { getOrMake } from "../../../core/get-or-make.ts";
+import { sumBy } from "../../../core/statistics/sum.ts";
+import { Turns } from "../../../core/turns.ts";
 import type { Look } from "../../../core/wait.ts";
 import { type Cluster, isLinked, type NodeControl } from "../../../model/backend/cluster.ts";
 import type { LinkCondition } from "../../../model/conditions.ts";
@@ -32,9 +34,9 @@ export function linksAct<Options>(
     return linkConditions(links, options, targets, withServices(topology.nodes, isOfServices(ctx) ? services : []));
   };
   const impaired = (ctx: RunContext) =>
-    conditions(ctx).reduce(
-      (sum, { from, to, loss }) => sum + (ctx.cluster.impaired?.(from, to)[loss > 0 ? "dropped" : "delayed"] ?? 0),
-      0,
+    sumBy(
+      conditions(ctx),
+      ({ from, to, loss }) => ctx.cluster.impaired?.(from, to)[loss > 0 ? "dropped" : "delayed"] ?? 0,
     );
   let impairedBefore: number | undefined;
   return {
@@ -79,7 +81,7 @@ export function linkFaultsOf(cluster: Cluster): LinkFaults {
 export class LinkFaults {
   readonly #faults = new Map<object, readonly LinkCondition[]>();
   #inForce: readonly LinkCondition[] = [];
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #changes = new Turns();
 
   impose(ctx: RunContext, fault: object, conditions: readonly LinkCondition[]): Promise<void> {
     this.#faults.set(fault, conditions);
@@ -115,11 +117,9 @@ export class LinkFaults {
   }
 
   #apply(control: NodeControl, signal: AbortSignal | undefined): Promise<void> {
-    const applied = this.#last.then(() => {
+    return this.#changes.take(() => {
       this.#inForce = combined(this.#faults.values());
       return control.setLinks(this.#inForce, signal);
     });
-    this.#last = applied.catch(() => undefined); // The caller gets the error. The next change is still applied.
-    return applied;
   }
 }

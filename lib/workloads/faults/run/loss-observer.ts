@@ -1,3 +1,4 @@
+import { sum } from "../../../core/statistics/sum.ts";
 import type { Look } from "../../../core/wait.ts";
 import { isLinked } from "../../../model/backend/cluster.ts";
 import type { LinkCondition } from "../../../model/conditions.ts";
@@ -77,8 +78,8 @@ async function lookAtFilters(ctx: RunContext, conditions: readonly LinkCondition
     dropped.set(to, (dropped.get(to) ?? 0) + now);
   }
   const without = [...dropped].filter(([, packets]) => packets === 0).map(([node]) => node);
-  const sum = [...dropped.values()].reduce((total, packets) => total + packets, 0);
-  const seen = `${sum} packets dropped by ${cluster.isRelayed ? "relays" : "the kernel"} over ${lossy.length} links`;
+  const total = sum(dropped.values());
+  const seen = `${total} packets dropped by ${cluster.isRelayed ? "relays" : "the kernel"} over ${lossy.length} links`;
   if (without.length === 0) return { done: true, value: seen };
   if (lossy.every(({ loss }) => loss === 1)) {
     const incoming = lossy.filter(({ to }) => without.includes(to));

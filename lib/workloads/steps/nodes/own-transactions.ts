@@ -1,5 +1,6 @@
 import type { Duration } from "../../../core/duration.ts";
 import { epochSlots } from "../../../model/node/chain-definition.ts";
+import { slotNow } from "../../../model/run-context.ts";
 import { occupancyOf } from "../../../plan/forecast.ts";
 import { readFlag, readWhole } from "../../../plan/read.ts";
 import { shown } from "../../../plan/shown.ts";
@@ -85,12 +86,12 @@ export function ownTransactions(tools: StepTools, name: string): OwnTransactions
 }
 
 function badTimeToClaim(tools: StepTools, name: string): NotYet | null {
-  const { chainStart, clock, feed, plan } = tools.ctx;
+  const { feed, plan } = tools.ctx;
   const { slotMs } = plan.consensus;
   const view = viewOf(tools, name);
   if ("holds" in view) return new NotYet(view.seen);
   const why = whyNoClaim({
-    slot: Math.max(0, Math.floor((clock.now() - chainStart) / slotMs)),
+    slot: Math.max(0, slotNow(tools.ctx)),
     tipSlot: feed.block(view.tip)?.slot ?? 0,
     epochSlots: epochSlots(plan),
     slotsToInclude: timeForBlocks(tools, [name], blocksToInclude(tools)) / slotMs,

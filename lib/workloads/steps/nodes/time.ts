@@ -1,6 +1,7 @@
 import { formatDuration } from "../../../core/duration.ts";
 import type { RunningNode } from "../../../model/backend/cluster.ts";
 import { epochSlots } from "../../../model/node/chain-definition.ts";
+import { slotNow } from "../../../model/run-context.ts";
 import { kindName } from "../../../model/traits.ts";
 import { readWhole } from "../../../plan/read.ts";
 import { gauge } from "../../faults/run/processes.ts";
@@ -98,13 +99,13 @@ export function timeWaits(tools: StepTools, nodes: readonly string[], check: Che
 
 /** Returns a node's slot. If the node answers but doesn't report a slot, this returns the run's slot. */
 async function slotOf({ ctx }: StepTools, { client }: RunningNode): Promise<number> {
-  const { chainStart, clock, nodeKind, plan, signal } = ctx;
+  const { nodeKind, signal } = ctx;
   if (client.currentSlot) return await client.currentSlot({ signal });
   const hasMetric = nodeKind.program.metrics?.includes(SLOT_METRIC);
   const reported = hasMetric ? gauge(await client.metrics({ signal }), SLOT_METRIC) : null;
   if (reported !== null) return Math.max(0, reported);
   await client.info({ signal });
-  return Math.max(0, Math.floor((clock.now() - chainStart) / plan.consensus.slotMs));
+  return Math.max(0, slotNow(ctx));
 }
 
 function slotsInEpoch({ ctx: { nodeKind, plan } }: StepTools, call: string): number {

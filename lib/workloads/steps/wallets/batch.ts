@@ -1,5 +1,6 @@
 import { formatDuration } from "../../../core/duration.ts";
 import { must } from "../../../core/errors.ts";
+import { sumBy } from "../../../core/statistics/sum.ts";
 import type { Output } from "../../../model/node/ledger.ts";
 import { checkKeys } from "../check.ts";
 import { timeForBlocks } from "../deadline.ts";
@@ -139,5 +140,5 @@ function lastOf(txs: readonly Issued[]): Issued {
 }
 
 function sumOf(txs: readonly Issued[], field: "fee" | "minFee"): number {
-  return txs.reduce((sum, tx) => sum + tx[field], 0);
+  return sumBy(txs, (tx) => tx[field]);
 }

@@ -1,3 +1,4 @@
+import { sumBy } from "../../../core/statistics/sum.ts";
 import type { NotePublicKey } from "../../../model/chain/types.ts";
 import type { Fees, Output, OwnedNote, TxDraft } from "../../../model/node/ledger.ts";
 
@@ -30,7 +31,7 @@ export interface Shortage {
 }
 
 export function total(notes: readonly { readonly value: number }[]): number {
-  return notes.reduce((sum, { value }) => sum + value, 0);
+  return sumBy(notes, ({ value }) => value);
 }
 
 /** Chooses inputs among the free notes, and adds the change. */

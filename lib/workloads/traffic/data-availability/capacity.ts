@@ -1,6 +1,7 @@
 import * as v from "valibot";
 import { BoundedMap } from "../../../core/bounded-map.ts";
 import { getOrMake } from "../../../core/get-or-make.ts";
+import { sumBy } from "../../../core/statistics/sum.ts";
 import { MAX_UNHEALTHY_PERCENT } from "../../../model/evidence/folds/start.ts";
 import { smallestPassing } from "../../../model/evidence/judgement/bisect.ts";
 import { notNegative, positive, wholeFromOne } from "../../../plan/bounds.ts";
@@ -105,10 +106,10 @@ function isCarried(rate: number, window: number, { p, slots }: CarryingChain): b
   const perSlot = rate * p;
   const allowed = Math.floor((MAX_UNHEALTHY_PERCENT / 100) * perSlot * slots);
   const missed = getOrMake(knownMisses, `${perSlot} ${window} ${p}`, () => missedPerGap(perSlot, window, p));
-  const badGaps = slots * p * missed.reduce((sum, { chance }) => sum + chance, 0);
-  const mean = slots * p * missed.reduce((sum, { chance, count }) => sum + chance * count, 0);
+  const badGaps = slots * p * sumBy(missed, ({ chance }) => chance);
+  const mean = slots * p * sumBy(missed, ({ chance, count }) => chance * count);
   if (badGaps > MANY_GAPS || allowed > MANY_MISSED) {
-    const variance = slots * p * missed.reduce((sum, { chance, count }) => sum + chance * count * count, 0);
+    const variance = slots * p * sumBy(missed, ({ chance, count }) => chance * count * count);
     return mean + CERTAIN_DEVIATIONS * Math.sqrt(variance) <= allowed;
   }
   return atMost(allowed, badGaps, missed) >= CERTAINTY;
@@ -178,7 +179,7 @@ function missedPerGap(perSlot: number, window: number, p: number): Missed[] {
  * recursion (H. Panjer, Recursive evaluation of a family of compound distributions, 1981).
  */
 function atMost(allowed: number, badGaps: number, missed: readonly Missed[]): number {
-  const total = missed.reduce((sum, { chance }) => sum + chance, 0);
+  const total = sumBy(missed, ({ chance }) => chance);
   const chances = [Math.exp(-badGaps)];
   let sum = chances[0] as number;
   for (let k = 1; k <= allowed; k++) {

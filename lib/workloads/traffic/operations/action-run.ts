@@ -1,4 +1,5 @@
 import type { Random } from "../../../core/random.ts";
+import { sumBy } from "../../../core/statistics/sum.ts";
 import type { Outcome } from "../../../model/actions.ts";
 import type { RunningNode } from "../../../model/backend/cluster.ts";
 import { type Signer, signerOf } from "../../../model/chain/keys.ts";
@@ -258,7 +259,7 @@ export class ActionRun {
 }
 
 export function sumOf(notes: readonly Output[]): number {
-  return notes.reduce((sum, { value }) => sum + value, 0);
+  return sumBy(notes, ({ value }) => value);
 }
 
 export function times<T>(count: number, make: (index: number) => T): T[] {

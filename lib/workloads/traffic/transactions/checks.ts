@@ -1,4 +1,5 @@
 import { formatDuration } from "../../../core/duration.ts";
+import { sumBy } from "../../../core/statistics/sum.ts";
 import { MAX_BLOCK_TXS } from "../../../model/chain/encoding.ts";
 import type { Plan } from "../../../model/plan.ts";
 import type { Fit, ValidationError } from "../../../model/validation-error.ts";
@@ -45,7 +46,7 @@ export function checkWallets(
     const message = `${users} users need one wallet each, but there are only ${wallets}`;
     return refuse("options.users", message, `Call wallets(${users}), or users(${wallets}).`);
   }
-  const grouped = options.groups.reduce((sum, group) => sum + group.users, 0);
+  const grouped = sumBy(options.groups, (group) => group.users);
   if (grouped > users) {
     const message = `the groups in mix(...) have ${grouped} users, but only ${users} wallets take part`;
     const hint = `Call ${options.users === null ? "wallets" : "users"}(${grouped}), or make the groups smaller.`;
@@ -179,7 +180,7 @@ function tooLongASearch(
 
 /** Refuses stages that the end of the drive would cut off. */
 function tooLong(stages: readonly LoadStage[], { durationMs, timeScale }: Plan): ValidationError[] {
-  const length = stages.reduce((sum, { forMs }) => sum + forMs, 0);
+  const length = sumBy(stages, ({ forMs }) => forMs);
   // Allow 1 ms for rounding errors from the profile's time scale.
   if (length <= durationMs + 1) return [];
   const message = `the stages last ${formatDuration(length)}, but the drive lasts only ${formatDuration(durationMs)}`;

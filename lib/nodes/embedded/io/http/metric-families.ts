@@ -1,3 +1,4 @@
+import { sumBy } from "../../../../core/statistics/sum.ts";
 import type { MetricFamily } from "../../../../model/telemetry/exposition.ts";
 import type { NodeParts } from "./node-parts.ts";
 
@@ -5,8 +6,7 @@ import type { NodeParts } from "./node-parts.ts";
 export function metricFamilies(node: NodeParts): readonly MetricFamily[] {
   const { connections, pending } = node.connections();
   const answers = [...node.answered].sort(([a], [b]) => a - b);
-  const countFrom = (lowest: number) =>
-    answers.reduce((sum, [status, count]) => sum + (status >= lowest ? count : 0), 0);
+  const countFrom = (lowest: number) => sumBy(answers, ([status, count]) => (status >= lowest ? count : 0));
   return [
     ...Object.entries(node.machine.metrics()).map(([name, value]) => single(name, value)),
     single("network_connections", connections),

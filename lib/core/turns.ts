@@ -11,4 +11,9 @@ export class Turns {
     this.#last = done.catch(() => undefined); // The caller gets the error from `done`.
     return done;
   }
+
+  /** Resolves when all work that was queued so far has finished or failed. */
+  async idle(): Promise<void> {
+    await this.#last;
+  }
 }
