@@ -2,8 +2,12 @@ import * as v from "valibot";
 import { copyOf } from "../core/copy.ts";
 import { CodedError, errorText } from "../core/errors.ts";
 import { randomStream } from "../core/random.ts";
+import { NO_GENESIS } from "../model/chain/genesis.ts";
 import { EVENT_SCHEMAS, type EventData, type EventSink, type EventType } from "../model/events/events.ts";
-import type { RunContext } from "../model/run-context.ts";
+import type { NodeChain } from "../model/node/node-chain.ts";
+import type { NodeKind } from "../model/node/node-kind.ts";
+import type { BoundNodes, NodeAccess } from "../model/node/node-program.ts";
+import type { RunContext, RunningKind } from "../model/run-context.ts";
 import type { SignAhead } from "../model/sign-ahead.ts";
 import { nearestOrAll } from "../plan/nearest.ts";
 import { isPlainObject } from "../plan/read.ts";
@@ -11,8 +15,33 @@ import { shown } from "../plan/shown.ts";
 import { guardListeners } from "./own-listeners.ts";
 import { withRecordedControl } from "./recorded-control.ts";
 import type { Network, Run } from "./run.ts";
-import { runningKind } from "./running-kind.ts";
 import { prometheusAt } from "./telemetry/prometheus.ts";
+
+/** Custom code reads these values if the nodes make no chain. */
+const NO_CHAIN: NodeChain = {
+  predictableMessageIds: false,
+  slotStepMs: 1,
+  occupancy: () => 0,
+  da: () => null,
+  genesis: () => NO_GENESIS,
+};
+
+/** Returns `ctx.nodeKind`. Scenario files written before kinds had two parts use its flat members. */
+function runningKind(
+  kind: NodeKind,
+  { connect, blobCode, chainLedger, identityOf }: NodeAccess & Pick<BoundNodes, "identityOf">,
+): RunningKind {
+  const { prepare: _prepare, attach: _attach, ...program } = kind.program;
+  return {
+    ...program,
+    ...(kind.chain ?? NO_CHAIN),
+    ...kind,
+    connect,
+    ...(blobCode && { blobCode: () => blobCode }),
+    ...(chainLedger && { chainLedger }),
+    ...(identityOf && { identityOf }),
+  };
+}
 
 /**
  * Creates the context of one workload or expectation, with its own random streams and metrics.

@@ -9,8 +9,7 @@ import { eventLines } from "../../host/run-folder/log-lines.ts";
 import { JOB_RUN_ID } from "../../host/run-folder/run-id.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import { readEnvironment } from "../../plan/environment.ts";
-import type { LeftOut } from "../../report/command-result.ts";
-import { commandResult, type Ended, labelled, type Work } from "../../report/command-result.ts";
+import { commandResult, type Ended, type LeftOut, labelled, type Work } from "../../report/command-result.ts";
 import { renderError } from "../../report/error-text.ts";
 import type { PageServer } from "../../report/page/server.ts";
 import { printable } from "../../report/printable.ts";
@@ -46,7 +45,6 @@ import type { Call } from "./call.ts";
 import { runAsJob, tellParent } from "./job.ts";
 import { openOutlets } from "./outlets.ts";
 import { openReporting, together } from "./reporting.ts";
-import { mayBeRepeated } from "./retries.ts";
 import { askPrometheus, checkKeeping, checkPause, jobsFor } from "./run-checks.ts";
 import type { RunSettings } from "./run-flags.ts";
 import { mentionDevProofs } from "./slow-proofs.ts";
@@ -397,4 +395,11 @@ async function forced(runId: string, second: AbortSignal): Promise<never> {
   await cleanRun({ runId, clock: systemClock, graceMs: 0 });
   await systemClock.sleep(FORCED_MS);
   throw new CodedError("NR-RUN-FORCED", `run ${runId} was cut short by a second signal before its report was written`);
+}
+
+/** Returns true if `--retries` may repeat a run. A run that found a problem is not repeated, as that could hide it. */
+function mayBeRepeated({ verdict, errors, kept, runId }: RunReport): boolean {
+  if (verdict !== "inconclusive" || errors.length > 0) return false;
+  if (kept) notes.warn(`run ${runId} is inconclusive, but it isn't repeated, because its nodes are kept`);
+  return !kept;
 }

@@ -1,14 +1,15 @@
+import { join } from "node:path";
 import type { Cluster, NodeStates, ProcessObservation } from "../../model/backend/cluster.ts";
 import type { DeployContext } from "../../model/backend/deployer.ts";
-import type { LinkCondition } from "../../model/conditions.ts";
-import { conditionsOf, refuseNarrowLinks } from "../../model/conditions.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
+import { conditionsOf, type LinkCondition, refuseNarrowLinks } from "../../model/conditions.ts";
 import type { NodeAccess } from "../../model/node/node-program.ts";
 import { createSharedMemo, type SharedMemo } from "../../nodes/embedded/machine/shared-memo.ts";
+import { STORE_FILE } from "../../nodes/embedded/render.ts";
 import { BackendCluster, type NodeAct } from "../cluster.ts";
 import type { SimulatedConfig } from "./deploy.ts";
 import type { NodeLogs } from "./node-logs.ts";
 import { SimulatedNode } from "./simulated-node.ts";
-import { simulatedStates } from "./states.ts";
 import { simulatedPeer } from "./test-peer.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 import type { LinkModel } from "./virtual-links.ts";
@@ -94,4 +95,24 @@ export class SimulatedCluster extends BackendCluster<SimulatedNode> {
       this.network.impose(planned.name, conditionsOf(planned.name, conditions, 0).links);
     }
   }
+}
+
+/** Copies simulated disks to and from real files. The caller must stop the virtual time meanwhile. */
+function simulatedStates(
+  network: VirtualNetwork,
+  genesis: HeaderId,
+  member: (name: string) => SimulatedNode,
+): NodeStates {
+  // Imported on demand, because SQLite is slow to load.
+  const files = () => import("./disk-file.ts");
+  return {
+    save: (name, folder) =>
+      member(name).whileStopped("save", async () => {
+        (await files()).writeDiskFile(network.diskOf(name), join(folder, STORE_FILE), { name, genesis });
+      }),
+    restore: (name, folder) =>
+      member(name).whileStopped("restore", async () => {
+        network.wipe(name, (await files()).readDiskFile(join(folder, STORE_FILE), { name, genesis }));
+      }),
+  };
 }

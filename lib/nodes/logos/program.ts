@@ -5,10 +5,14 @@ import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
+import { boundNode } from "../../model/backend/binding.ts";
 import type { Json } from "../../model/json.ts";
+import { providersOf } from "../../model/node/chain-definition.ts";
+import { merge } from "../merge.ts";
 import { type AskProgram, askProgram, type NodeImage, type Variables } from "../real/ask-program.ts";
 import { sampleNetwork } from "../real/network.ts";
 import { buildOf, refusalOf } from "../real/program.ts";
+import { type ProviderSetting, providerConfig } from "./declarations.ts";
 import {
   dialectsNear,
   dialectsOf,
@@ -21,7 +25,7 @@ import {
 import { metricsConfig, type ProgramForms } from "./files/config.ts";
 import type { ChainFiles, ChainSource, Definition } from "./files/definition.ts";
 import { ownDefinition, START } from "./files/files.ts";
-import { withProviders } from "./providers.ts";
+import { nodeKeys } from "./keys.ts";
 
 export const PROGRAM = "logos-blockchain-node";
 const GIVE_PATH = `Set the path to ${PROGRAM} with --node-bin or LOGOS_BLOCKCHAIN_NODE_BIN.`;
@@ -154,4 +158,35 @@ function missing(given: string | undefined): CodedError {
     return refuse(`${name} can't be read: ${errorText(error)}`, GIVE_PATH);
   }
   return refuse(`${name} is not executable`, `Run chmod +x ${quoteWord(name)}.`);
+}
+
+/**
+ * Adds each Blend provider's declaration to its file. The program is probed for the setting only if providers exist.
+ * @param check returns the program's refusal of a patch, or null
+ */
+function withProviders({ dialect, define }: Definition, check: (patch: Json) => Promise<string | null>): Definition {
+  let chosen: Promise<ProviderSetting> | undefined;
+  return {
+    dialect,
+    async define(plan, binding) {
+      const chain = await define(plan, binding);
+      const providers = providersOf(plan);
+      const [first] = providers;
+      if (first === undefined) return chain;
+      const configOf = (setting: ProviderSetting, name: string) =>
+        providerConfig(
+          setting,
+          { bound: boundNode(binding, name), keys: nodeKeys(plan.seed, name, dialect.keyRule) },
+          dialect,
+        );
+      chosen ??= check(configOf("declaration", first)).then((refusal) => (refusal ? "declaration_id" : "declaration"));
+      const setting = await chosen;
+      return {
+        ...chain,
+        ...(setting === "declaration_id" && { namesDeclarationIds: true }),
+        filesOf: (name, patch) =>
+          chain.filesOf(name, providers.includes(name) ? merge(configOf(setting, name), patch) : patch),
+      };
+    },
+  };
 }

@@ -2,20 +2,21 @@ import * as v from "valibot";
 import { leavesOf } from "../../core/canonical-json.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
+import { sum } from "../../core/statistics/sum.ts";
 import type { NodeKind } from "../../model/node/node-kind.ts";
 import { fraction, type Plan, PlanSchema, wholeFromOne } from "../../model/plan.ts";
+import { namedValues } from "../../model/plan-wallets.ts";
 import { kindName } from "../../model/traits.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
-import { MAX_WINDOW_SLOTS, MIN_OCCUPANCY, MIN_RUN_SLOTS } from "../bounds.ts";
+import { MAX_NAMED_NOTES, MAX_WINDOW_SLOTS, MIN_OCCUPANCY, MIN_RUN_SLOTS } from "../bounds.ts";
 import { defaultConsensus, FAST_CONSENSUS } from "../choose.ts";
 import { checkOptions, knownWorkloads } from "../components.ts";
 import { longerDrive } from "../fit.ts";
 import { healthyNetwork, settleSlotsOf } from "../forecast.ts";
 import { wanted } from "../option-errors.ts";
 import { within } from "../problem.ts";
-import { chance, shown } from "../shown.ts";
+import { chance, metric, shown } from "../shown.ts";
 import type { CheckContext } from "./context.ts";
-import { checkNamedWallets } from "./named-wallets.ts";
 import { checkFunds, checkNodeCount, checkPatches } from "./network.ts";
 
 /** Checks a resolved plan. Repeats some checks of `build()`, because flags and variables may have changed values. */
@@ -164,4 +165,28 @@ export function checkUnicode({ plan, wrong }: CheckContext): ValidationError[] {
     const message = `${path} is ${shown(value)}, which is not valid Unicode`;
     return [{ code: "NR-PLAN-JSON", path, message, hint: "Remove the unpaired surrogate character." }];
   });
+}
+
+/** Checks that the nodes can have named wallets, and that their notes fit into any genesis. */
+function checkNamedWallets({ plan: { wallets, nodeKind: kind }, nodeKind }: CheckContext): ValidationError[] {
+  const [first] = wallets.named ?? [];
+  if (!first) return [];
+  if (!nodeKind.chain?.namedWallets) {
+    const message = `the plan names the wallet ${first.name}, but steps can't use wallets on ${kind} nodes`;
+    const hint = "Use embedded or logos nodes, or remove the calls to wallet(...).";
+    return [{ code: "NR-PLAN-NODE-KIND", path: `wallets.named.${first.name}`, message, hint }];
+  }
+  const values = namedValues(wallets);
+  const validationError = (message: string, hint: string): ValidationError[] => [
+    { code: "NR-PLAN-FUNDS", path: "wallets.named", message, hint },
+  ];
+  if (values.length > MAX_NAMED_NOTES) {
+    const message = `the named wallets have ${metric(values.length)} notes, but the limit is ${metric(MAX_NAMED_NOTES)}`;
+    return validationError(message, "Give them fewer notes, and split those in a step.");
+  }
+  if (Number.isSafeInteger(sum(values))) return [];
+  return validationError(
+    "the named wallets hold 2^53 units or more, so their sums wouldn't be exact",
+    "Use smaller notes.",
+  );
 }

@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
 import { sum } from "../../core/statistics/sum.ts";
-import { counted } from "../../model/evidence/text.ts";
+import { counted, names } from "../../model/evidence/text.ts";
 import type { FoundProgram } from "../../model/node/node-program.ts";
 import type { Plan, PlannedComponent, PlannedNode } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
@@ -18,7 +18,20 @@ import type { ResolvedPlan } from "../resolve.ts";
 import { bytesText, NOTABLE_BYTES, runnerBytes } from "../runner-memory.ts";
 import { chance, metric, wrapped } from "../shown.ts";
 import { chainEntries } from "./chain.ts";
-import { programEntries } from "./programs.ts";
+
+/** The text counts a program's nodes if there are more than this. */
+const MOST_NAMED = 5;
+
+/** Describes each named program: its source, its patch, and the nodes that start with it. */
+function programEntries({ programs = [], topology }: Plan): (readonly [string, string[]])[] {
+  return programs.map(({ name, source, configPatch }) => {
+    const nodes = topology.nodes.filter(({ program }) => program === name).map((node) => node.name);
+    const what = source ? `the ${source.type} ${source.name}` : "the run's usual program";
+    const patch = configPatch ? ` with a patch (${Object.keys(configPatch).join(", ")})` : "";
+    const who = nodes.length > MOST_NAMED ? counted(nodes.length, "node") : names(nodes) || "no node";
+    return [name, [`${what}${patch}; at the start on ${who}`]];
+  });
+}
 
 /** Longest line of a described plan, in characters. */
 const COLUMNS = 110;

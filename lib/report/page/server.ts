@@ -7,14 +7,13 @@ import { errorText } from "../../core/errors.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { RunRecord } from "../../runner/start.ts";
-import { LiveRun } from "../live-run.ts";
+import { LiveRun, leftText } from "../live-run.ts";
 import { printable } from "../printable.ts";
 import { type Outlet, SILENT } from "../reporter.ts";
 import { every } from "../screen.ts";
-import type { PageData } from "./data.ts";
+import type { PageData, Progress } from "./data.ts";
 import { htmlDocument, pageHtml } from "./html.ts";
 import { html } from "./markup.ts";
-import { progressOf } from "./progress.ts";
 import { runData } from "./run-data.ts";
 
 const UPDATE_EVERY_MS = 2_000;
@@ -110,4 +109,18 @@ export async function servePage(registry: Registry, clock: Clock): Promise<PageS
       server.close().closeAllConnections();
     },
   };
+}
+
+/** Says how far a run has come, as the terminal does. */
+function progressOf(run: LiveRun): Progress {
+  const time = run.timeLeft();
+  const faults = run.faults();
+  const seen = run.lastSeen();
+  const parts = [
+    run.step() ?? `stage ${run.now.stage}`,
+    ...(seen === null ? [] : [`last seen: ${seen}`]),
+    ...(time ? [leftText(time.leftMs)] : []),
+    ...(faults.length > 0 ? [`in force: ${faults.join("; ")}`] : []),
+  ];
+  return { text: parts.join(" · "), time };
 }

@@ -4,9 +4,9 @@ import type { RunningNode } from "../../model/backend/cluster.ts";
 import type { ChainInfo, HeaderId, MessageId, TxHash } from "../../model/chain/types.ts";
 import type { BlockFeed, BlockOutline, HeadChange, NodeView, SeenBlock } from "../../model/feed.ts";
 import { ChainWalk, EndlessChain } from "../../model/node/chain-walk.ts";
+import type { NodeClient } from "../../model/node/node-client.ts";
 import type { BoundNodes } from "../../model/node/node-program.ts";
 import { BlockTree, contradictions } from "./block-tree.ts";
-import { findGenesis } from "./find-genesis.ts";
 import { NodePoller, type PollerOptions } from "./poller.ts";
 import { type ProposalOptions, Proposals } from "./proposals.ts";
 import { type StartOptions, Starts } from "./starts.ts";
@@ -371,4 +371,17 @@ function foreignChain({ planned: { name, configPatch } }: RunningNode, height: n
   return new CodedError("NR-RUN-GENESIS", `${name} started with another genesis block than that of this network`, {
     hint: `Compare the genesis in nodes/${name} of the run folder with another node's: a wrapper script or a patch may have changed it. If they are equal, the program derives another block from it, and may be another version.`,
   });
+}
+
+/** Returns the id of a node's genesis block, by following its chain down from the tip. */
+async function findGenesis(client: NodeClient, info: ChainInfo, signal: AbortSignal): Promise<HeaderId> {
+  let id = info.tip;
+  const walk = new ChainWalk();
+  for (let height = info.height; height > 0; height--) {
+    walk.visit(id);
+    const block = await client.outline(id, { signal });
+    if (!block) throw new CodedError("NR-RUN-FEED", `the node has no block ${id}, which its own chain needs`);
+    id = block.parent;
+  }
+  return id;
 }

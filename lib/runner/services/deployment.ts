@@ -3,19 +3,22 @@
  * folder and a log, and removes it at the end. This module keeps services and nodes apart for the rest of the run.
  */
 
+import { resolve } from "node:path";
 import { CodedError, must } from "../../core/errors.ts";
+import { linuxProgram } from "../../host/programs/elf.ts";
+import { findTool } from "../../host/programs/find-tool.ts";
 import type { Binding } from "../../model/backend/binding.ts";
 import type { Cluster } from "../../model/backend/cluster.ts";
 import type { DeployContext, Deployment } from "../../model/backend/deployer.ts";
 import type { EventData, EventSink, EventType } from "../../model/events/events.ts";
-import type { BoundNodes, PreparedNodes } from "../../model/node/node-program.ts";
-import type { Plan } from "../../model/plan.ts";
+import type { BoundNodes, Executable, PreparedNodes } from "../../model/node/node-program.ts";
+import type { Plan, PlannedService } from "../../model/plan.ts";
 import { asMember, isService, serviceNames } from "../../model/service.ts";
+import { runsIn } from "../../model/traits.ts";
 import { chainlessClient, withStartArgs } from "../../plan/topology/own-program.ts";
 import type { Run } from "../run.ts";
 import { DeployedService } from "./deployed-service.ts";
-import { findProgram, type ServiceProgram } from "./programs.ts";
-import { named, type RenderedService, renderService } from "./render.ts";
+import { named, type RenderedService, renderService, titleOf } from "./render.ts";
 
 /** Opens the run's deployment, with the plan's services if it has any. */
 export function openWithServices(run: Run, context: DeployContext): Deployment {
@@ -124,4 +127,31 @@ function clusterWith(all: Cluster, services: readonly DeployedService[]): Cluste
     control: { ...all.control, start: pass("start"), restart: pass("restart"), stop: pass("stop"), kill: pass("kill") },
     onEnd: (listener) => all.onEnd((end) => (find(end.node) ? undefined : listener(end))),
   };
+}
+
+/** A service's own program, or the node whose program it runs. */
+type ServiceProgram = Executable | { readonly of: string };
+
+/** @throws CodedError NR-SERVICE-PROGRAM */
+async function findProgram(run: Run, { name, program, image }: PlannedService): Promise<ServiceProgram> {
+  if (typeof program !== "string") return program;
+  const needsImage = !runsIn(run.deployer.name, "processes");
+  if (needsImage && image !== undefined) return { path: program, image };
+  const { folder = "", env = {} } = run.place?.() ?? {};
+  const isPath = program.includes("/");
+  const wanted = isPath ? resolve(folder, program) : program;
+  const path = findTool(wanted, env);
+  if (path === null) {
+    const message = `${titleOf(run, name)} needs ${wanted}, which is ${isPath ? "no executable file" : "not on the PATH"}`;
+    const other = image === undefined ? `name it with --set services.${name}.program=FILE` : "use --backend compose";
+    throw new CodedError("NR-SERVICE-PROGRAM", message, { hint: `Install it, or ${other}.` });
+  }
+  if (!needsImage || (await linuxProgram(path))) return { path: resolve(path) };
+  throw new CodedError(
+    "NR-SERVICE-PROGRAM",
+    `no image can be built for ${titleOf(run, name)}: ${path} is not a Linux binary`,
+    {
+      hint: "Give the service an image. For a script, make its interpreter the program, and put the script into files.",
+    },
+  );
 }

@@ -15,8 +15,35 @@ import { EXIT, SIGNAL_EXIT } from "../../exit-codes.ts";
 import { listenForInterrupts } from "../../interrupts.ts";
 import { variablesOf } from "../../planning/file-variables.ts";
 import { Board, type RoundEnd } from "./board.ts";
-import { KEYS_HELP, type Key, listenForKeys } from "./keys.ts";
 import { RoundProcess } from "./round-process.ts";
+
+type Key = "all" | "failed" | "quit";
+
+const KEYS: Readonly<Record<string, Key>> = {
+  "\r": "all",
+  a: "all",
+  f: "failed",
+  q: "quit",
+  // Ctrl-C and Ctrl-D
+  "\u0003": "quit",
+  "\u0004": "quit",
+};
+
+const KEYS_HELP = "a runs all, f the failed ones, q quits";
+
+/** Listens for single keys until the result is disposed of. Returns null without a terminal. */
+function listenForKeys(onKey: (key: Key) => void): Disposable | null {
+  const input = process.stdin;
+  if (!input.isTTY) return null;
+  const onData = (data: Buffer) => {
+    const key = KEYS[data.toString().charAt(0)];
+    if (key) onKey(key);
+  };
+  // A terminal that has closed also sends a signal, which ends the watch.
+  if (input.listenerCount("error") === 0) input.on("error", () => undefined);
+  input.setRawMode(true).on("data", onData).resume();
+  return { [Symbol.dispose]: () => void input.off("data", onData).setRawMode(false).pause() };
+}
 
 const LOOK_MS = 40;
 /** Folders are searched for new files this often. */

@@ -1,19 +1,23 @@
+import { createReadStream, createWriteStream } from "node:fs";
+import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
 import { isDeepStrictEqual } from "node:util";
-import { CodedError } from "../../../core/errors.ts";
+import { CodedError, must } from "../../../core/errors.ts";
 import { Turns } from "../../../core/turns.ts";
 import { waitFor } from "../../../core/wait.ts";
+import { placeFor, stateFiles } from "../../../host/snapshots/state-files.ts";
 import { type Binding, boundNode } from "../../../model/backend/binding.ts";
 import type { FilteredPeer, ProcessObservation, ProcessUsage } from "../../../model/backend/cluster.ts";
 import type { LinkCondition, NodeConditions } from "../../../model/conditions.ts";
 import type { StartSettings } from "../../../model/node/start-settings.ts";
 import { observationOf } from "../../cluster.ts";
-import { type CallResult, type Launch, type ProgramExit } from "../../kubernetes/supervisor/protocol.ts";
+import { type CallResult, type Launch, PIECE_BYTES, type ProgramExit } from "../../kubernetes/supervisor/protocol.ts";
 import { type NodeDriver, type NodeExit, outOfMemory, type StartedNode, type StartMark } from "../../managed/driver.ts";
+import { insideFolder } from "../../managed/node-files.ts";
 import { deleteLabelled, deleteObject, listMetadata, POD_LABEL } from "../client/resources.ts";
 import { memoryLimit, policyOf } from "../objects.ts";
 import type { Tenancy } from "../tenancy.ts";
 import type { PodImage } from "./pod-settings.ts";
-import { fetchState, putState } from "./pod-state.ts";
 import type { SupervisedPod } from "./supervised-pod.ts";
 
 export interface PodDriverOptions {
@@ -196,4 +200,35 @@ function abandonedError(node: string): CodedError {
       hint: "Keep this machine awake and online during a run, or use --in-cluster.",
     },
   );
+}
+
+/** Copies the state of a stopped node from its pod into a folder on this machine. */
+async function fetchState(
+  pod: SupervisedPod,
+  state: readonly string[],
+  folder: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const supervisor = must(pod.supervisor, `the pod of ${pod.name}`);
+  for (const path of state) {
+    for (const name of await pod.call("list", { path })) {
+      const file = join(path, name);
+      insideFolder(folder, file);
+      const target = await placeFor(folder, file);
+      await pipeline(await supervisor.file(file, signal), createWriteStream(target));
+    }
+  }
+}
+
+/** Replaces the state in the pod of a stopped node. Its next start brings the other files again. */
+async function putState(pod: SupervisedPod, state: readonly string[], folder: string): Promise<void> {
+  await pod.call("wipe", null);
+  for (const path of await stateFiles(folder, state)) {
+    let offset = 0;
+    for await (const piece of createReadStream(join(folder, path), { highWaterMark: PIECE_BYTES })) {
+      await pod.call("write", { path, offset, base64: (piece as Buffer).toString("base64") });
+      offset += (piece as Buffer).length;
+    }
+    if (offset === 0) await pod.call("write", { path, offset, base64: "" });
+  }
 }

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { CodedError, must } from "../../../core/errors.ts";
 import { wallNow } from "../../../host/machine/system-clock.ts";
 import type { PreparedNodes, PrepareRequest } from "../../../model/node/node-program.ts";
@@ -5,6 +6,7 @@ import type { Plan } from "../../../model/plan.ts";
 import type { ValidationError } from "../../../model/validation-error.ts";
 import { readEnvironment } from "../../../plan/environment.ts";
 import type { Variables } from "../../real/ask-program.ts";
+import { unsupported } from "../../real/restrictions.ts";
 import { type Tracing, tracingOf } from "../../real/tracing.ts";
 import { type Build, findBuilds, labelOf } from "../builds.ts";
 import type { KeyRule } from "../dialect.ts";
@@ -12,10 +14,33 @@ import { findProgram } from "../program.ts";
 import { type CopyTools, chooseProofs } from "../proofs.ts";
 import { type ReleaseLimits, releaseLimits } from "../release-limits.ts";
 import { logosSource, usualPlace } from "../source.ts";
+import { entriesOf, parseYaml, valueAt } from "../unknown/document.ts";
 import { finishedLimits, unknownBuildValidationErrors } from "../unknown/limits.ts";
 import { bindLogos } from "./bind.ts";
-import { chainValidationErrors } from "./one-chain.ts";
+import type { ChainFiles } from "./definition.ts";
 import { finishedFileValidationErrors, logosChainValidationErrors, logosPatchValidationErrors } from "./patches.ts";
+
+const HINT = "Use programs of one chain, such as two releases from 0.3.1 to 0.3.6, or test each in its own run.";
+
+/** Refuses programs whose files show that they can't share a chain with the first. Only a run shows the rest. */
+function chainValidationErrors([first, ...others]: readonly Build[]): ValidationError[] {
+  return others.flatMap((other) => {
+    const reason = first && differenceOf(first.sample, other.sample);
+    if (!reason) return [];
+    const message = `${labelOf(first)} and ${labelOf(other)} can't share a chain: ${reason}`;
+    return unsupported(`programs.${other.named?.name}`, message, HINT);
+  });
+}
+
+function differenceOf(one: ChainFiles, other: ChainFiles): string | undefined {
+  const [ours = null, theirs = null] = [one, other].map(({ deployment }) => parseYaml(deployment, "a deployment file"));
+  if (!isDeepStrictEqual(valueAt(ours, "header"), valueAt(theirs, "header"))) {
+    return "they make different genesis blocks from the same stakes";
+  }
+  const protocols = entriesOf(ours).filter(([key, name]) => /protocol|topic/.test(key) && typeof name === "string");
+  const [renamed] = protocols.find(([key, name]) => (valueAt(theirs, key) ?? name) !== name) ?? [];
+  return renamed && `their deployment files differ in ${renamed}`;
+}
 
 /**
  * Finds each `logos-blockchain-node` of a plan.

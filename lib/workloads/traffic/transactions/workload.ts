@@ -1,13 +1,14 @@
+import { txHash } from "../../../model/chain/suite.ts";
 import type { RunContext } from "../../../model/run-context.ts";
 import type { Workload } from "../../../model/workload.ts";
 import { blockIntervalMs } from "../../../plan/forecast.ts";
-import { type Stretch, steady, transactionLoop } from "../open-loop.ts";
+import { submitTo } from "../offer.ts";
+import { type PlannedStart, type Stretch, steady, transactionLoop } from "../open-loop.ts";
 import { Senders } from "../senders.ts";
 import { WorkloadStage } from "../stage.ts";
 import { recordMempoolRules } from "../tracing.ts";
 import { type Tracked, Tracker } from "../tracker.ts";
-import { Content } from "./content.ts";
-import { submitInvalid } from "./invalid.ts";
+import { Content, type Forgery } from "./content.ts";
 import { keptForgeries } from "./kept-forgeries.ts";
 import { walletSenders } from "./kept-wallets.ts";
 import { Lanes } from "./lanes.ts";
@@ -98,4 +99,29 @@ export class TransactionsWorkload implements Workload {
   async settle(ctx: RunContext): Promise<void> {
     await this.#tracker?.settle(new WorkloadStage(this.name, ctx));
   }
+}
+
+/** Submits an invalid transaction to every running node. */
+async function submitInvalid(
+  { ctx, workload }: WorkloadStage,
+  { n, intended }: PlannedStart,
+  { kind, signed, refusedFrom }: Forgery,
+): Promise<void> {
+  const { cluster, events, signal } = ctx;
+  const tx = txHash(signed.tx);
+  const nodes = cluster.running();
+  events.emit("tx.invalid", { workload, n, tx, kind, ...(refusedFrom !== null && { refusedFrom }) });
+  for (const [i, node] of nodes.entries()) {
+    const { name } = node.planned;
+    events.emit("tx.submitted", { workload, n, tx, node: name, intended });
+    const answer = await submitTo(node, signed, signal);
+    if ("duplicate" in answer)
+      events.emit("tx.accepted", { tx, node: name, ...(answer.duplicate && { duplicate: true }) });
+    else {
+      const final = i === nodes.length - 1;
+      events.emit("tx.refused", { tx, node: name, reason: answer.refused, final, answered: !answer.isUnanswered });
+    }
+  }
+  if (nodes.length > 0) return;
+  events.emit("tx.missed", { workload, n, intended, why: "no node was running to receive it" });
 }

@@ -7,7 +7,6 @@ import { type Lines, TEXT_TYPE } from "../../../../model/chain/http/route.ts";
 import type { NodeConfig } from "../config.ts";
 import { listen } from "../listen.ts";
 import { type ApiAnswer, type Dispatch, encodeAnswer } from "./dispatch.ts";
-import { createRateLimit } from "./rate-limit.ts";
 
 interface HttpServerOptions {
   /** The server's name, for error messages. */
@@ -126,4 +125,20 @@ async function stream(lines: Lines<string>, response: ServerResponse): Promise<v
   response.once("close", () => closed.abort());
   await lines((line) => response.write(`${line}\n`), closed.signal);
   response.end();
+}
+
+/**
+ * Creates a rate limiter with one token bucket per client address. A call takes a token and returns 0. If the bucket is
+ * empty, it returns the number of seconds until the next token, rounded up.
+ */
+function createRateLimit({ burst, perSecond }: NonNullable<NodeConfig["http"]["rateLimit"]>, clock: Clock) {
+  const buckets = new Map<string, { tokens: number; at: number }>();
+  return (address: string): number => {
+    const now = clock.now();
+    const bucket = buckets.get(address) ?? { tokens: burst, at: now };
+    const tokens = Math.min(burst, bucket.tokens + ((now - bucket.at) / 1000) * perSecond);
+    const allowed = tokens >= 1;
+    buckets.set(address, { tokens: allowed ? tokens - 1 : tokens, at: now });
+    return allowed ? 0 : Math.ceil((1 - tokens) / perSecond);
+  };
 }
