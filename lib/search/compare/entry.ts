@@ -1,7 +1,23 @@
 /** One bug or difference in the outcome of a comparison. */
 import * as v from "valibot";
 import { WORST_FIRST } from "../triage/harm.ts";
-import { STATES } from "./suspect.ts";
+
+/** The states of an entry. If shards disagree, the one listed first wins. `unconfirmed` means too few runs showed it. */
+export const STATES = [
+  "accepted",
+  "in both",
+  "new",
+  "undecided",
+  "open lead",
+  "fixed",
+  "differs",
+  "unconfirmed",
+] as const;
+export type State = (typeof STATES)[number];
+
+/** The ways in which two builds work together. Each is the name of an entry. */
+export const WAYS = ["mixed network", "upgrade", "rollback", "mixed network across epochs"] as const;
+export type Way = (typeof WAYS)[number];
 
 export const EntrySchema = v.object({
   state: v.picklist(STATES),

@@ -7,10 +7,8 @@ import { VERDICTS_WORST_FIRST, type Verdict } from "../../model/verdict.ts";
 import { WORST_FIRST } from "../triage/harm.ts";
 import { currentName, isAccepted } from "../triage/observations.ts";
 import { ChangedCodeSchema, joinChangedCode } from "./changed-code.ts";
-import { type Entry, EntrySchema } from "./entry.ts";
+import { type Entry, EntrySchema, STATES, type State, WAYS } from "./entry.ts";
 import { compareMetrics } from "./metrics.ts";
-import { STATES, type State } from "./suspect.ts";
-import { WAYS } from "./together.ts";
 
 export type { Entry, State };
 

@@ -2,8 +2,8 @@ import type { Side } from "../runs/entries.ts";
 import type { Scenario } from "../runs/table.ts";
 import { bugOf, mainFailures } from "../triage/failure.ts";
 import type { Trial } from "../trial.ts";
+import type { Way } from "./entry.ts";
 import { NO_TRIAL } from "./scenarios.ts";
-import type { Way } from "./together.ts";
 
 /** Returns the line of the log for a run that a comparison adds to its trials. */
 export function runLine(scenario: Scenario, side: Side, trial: Trial, way: Way | undefined): string {

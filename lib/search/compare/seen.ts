@@ -16,7 +16,7 @@ import {
   Shown,
 } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
-import { type FirstRun, isSaved } from "./suspect.ts";
+import { type Case, isSaved } from "./question.ts";
 import { Wording } from "./wording.ts";
 
 export class Seen {
@@ -31,6 +31,7 @@ export class Seen {
   readonly #variables: NonNullable<WrittenDocument["nodeEnv"]>;
   readonly #threadsVariable: string | undefined;
   #recalled: ReadonlySet<string> = new Set();
+  #oldVersion = "";
 
   constructor({ nodeEnv = {} }: WrittenDocument, { knownFaults = [], program }: NodeKind) {
     this.knownFaults = knownFaults;
@@ -39,7 +40,8 @@ export class Seen {
   }
 
   /** Loads what earlier searches have seen on the same old build, with the same variables, settings and clock. */
-  recall({ rows, earlierRows }: Table): void {
+  recall({ rows, earlierRows }: Table, oldVersion: string): void {
+    this.#oldVersion = oldVersion;
     const own = rows.find(({ side }) => side === "old");
     // Skip runs without a trial number: they may come from a saved file, which has its own variables and settings.
     const earlier = earlierRows.filter(
@@ -49,7 +51,7 @@ export class Seen {
     this.#recalled = new Set(earlier.flatMap(({ seen }) => seen.map(currentName)));
   }
 
-  add({ scenario, first: trial }: FirstRun, side: Side): void {
+  add({ scenario, first: trial }: Case, side: Side): void {
     const isGeneral = side !== "old" || !isSaved(scenario);
     this.wording.add(trial, side, isGeneral);
     if (!isGeneral) {
@@ -60,6 +62,7 @@ export class Seen {
     for (const one of side === "old" ? recallable(trial) : []) if (!hasManyCauses(one)) this.oldFaults.add(nameOf(one));
   }
 
+  /** Returns true if a side has shown an observation in any scenario. */
   has(side: Side, observation: Observation): boolean {
     const { failure, lead } = observation;
     // The machine may have caused an earlier search's delays and undecided checks.
@@ -68,11 +71,12 @@ export class Seen {
     return this.by[side].has(observation) || (side === "old" && lasts && this.#recalled.has(nameOf(observation)));
   }
 
-  isPresumedOld(observation: Observation, oldVersion: string): boolean {
+  /** Returns true if the table of known bugs, or a saved file, suggests that the old build has a bug. */
+  isPresumedOld(observation: Observation): boolean {
     const { topic, subject } = observation;
     if (!hasManyCauses(observation) && this.#inSaved.has(observation)) return true;
     const known = topic === "known bug" && this.knownFaults.find(({ id }) => id === subject);
-    return !!known && isConfirmedIn(known, oldVersion);
+    return !!known && isConfirmedIn(known, this.#oldVersion);
   }
 
   /** The number of threads may differ, because each trial draws its own. */

@@ -5,9 +5,10 @@ import { isExpectationThat } from "../../model/traits.ts";
 import { type Failure, GOES_ASTRAY, mainFailures } from "../triage/failure.ts";
 import { isAccepted, nameOf, type Observation } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
+import type { Way } from "./entry.ts";
+import type { Case } from "./question.ts";
+import type { ObservationQuestion } from "./rules/observation.ts";
 import { swapOf } from "./scenarios.ts";
-import type { FirstRun, Suspect } from "./suspect.ts";
-import type { Way } from "./together.ts";
 
 /** The name of the entry, which a split in a calm network has too. */
 export const SPLIT: Way = "mixed network";
@@ -22,26 +23,28 @@ export function splitIn({ failures }: Trial): Failure | undefined {
 }
 
 /** Returns true if a split in the same run can explain an observation. No node may crash, whatever its peers send. */
-export function followsSplit({ first }: FirstRun, { failure }: Observation): boolean {
+export function followsSplit({ first }: Case, { failure }: Observation): boolean {
   return failure?.trace?.role !== "crash" && splitIn(first) !== undefined;
 }
 
 /**
- * Returns the open suspects that only split networks of both builds have shown. The first is the split with the best
+ * Returns the open questions that only split networks of both builds have shown. The first is the split with the best
  * evidence. Returns none if there is no such split, or if `accept` takes it under the name of its own failure.
  */
-export function partsOfSplit(suspects: readonly Suspect[], accept: readonly string[]): Suspect[] {
-  const parts = suspects.filter(
-    ({ side, state, observation, openTests }) =>
+export function partsOfSplit(
+  questions: readonly ObservationQuestion[],
+  accept: readonly string[],
+): ObservationQuestion[] {
+  const parts = questions.filter(
+    ({ side, state, observation, openCases }) =>
       side === "mixed" &&
       (state === "new" || state === "undecided" || state === "open lead") &&
       !isAccepted(nameOf(observation), accept) &&
-      openTests.every(({ sighting }) => followsSplit(sighting, observation)),
+      openCases.every((one) => followsSplit(one, observation)),
   );
   // A failure after an upgrade may come from the node's stored state.
   const splits = parts.filter(
-    ({ observation: { failure }, openTests: [test] }) =>
-      failure && isSplit(failure) && test && swapOf(test.sighting.scenario),
+    ({ observation: { failure }, openCases: [best] }) => failure && isSplit(failure) && best && swapOf(best.scenario),
   );
   const main = splits.find(({ state }) => state === "new") ?? splits[0];
   return main ? [main, ...parts.filter((part) => part !== main)] : [];

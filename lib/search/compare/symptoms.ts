@@ -14,7 +14,7 @@ import type { Side } from "../runs/entries.ts";
 import { findingOf, isFault, nameOf, type Observation, observationsOf, wasJudged } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
 import { routeIn } from "./answers.ts";
-import { disagreementsOf } from "./dispute.ts";
+import { disagreementsOf } from "./rules/disagreement.ts";
 
 /** The most telling come first. */
 const ROLES = ["crash", "proof", "answer", "symptom", "lead"] as const;

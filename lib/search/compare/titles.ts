@@ -3,7 +3,10 @@
 import type { Disagreement } from "../observed.ts";
 import type { Observation } from "../triage/observations.ts";
 import { routeIn } from "./answers.ts";
-import type { Way } from "./together.ts";
+import type { Way } from "./entry.ts";
+
+/** The reason for an inconclusive run is cut to this length, because it can name many checks. */
+export const REASON_CHARACTERS = 200;
 
 export const BROKEN_WAYS: Readonly<Record<Way, string>> = {
   upgrade: "Nodes fail after an upgrade to the new build",

@@ -5,7 +5,6 @@ import { before, type TestContext, test } from "node:test";
 import { must } from "../../../../lib/core/errors.ts";
 import type { JsonObject } from "../../../../lib/plan/written.ts";
 import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
-import { outcomeOf } from "../../../../lib/search/compare/entries.ts";
 import {
   comparedVerdict,
   entriesOf,
@@ -13,8 +12,9 @@ import {
   type Outcome,
   toAccept,
 } from "../../../../lib/search/compare/outcome.ts";
+import type { Case } from "../../../../lib/search/compare/question.ts";
 import { Scenarios } from "../../../../lib/search/compare/scenarios.ts";
-import type { FirstRun } from "../../../../lib/search/compare/suspect.ts";
+import { outcomeOf } from "../../../../lib/search/compare/summary.ts";
 import { Exploration } from "../../../../lib/search/explore/exploring.ts";
 import { settingsDigest } from "../../../../lib/search/explore/given-settings.ts";
 import { exploreResult } from "../../../../lib/search/explore/results.ts";
@@ -215,8 +215,7 @@ test("the verdict names the themes in which no answers of both builds were compa
   const trialOf = (theme: string, compared: number, cut = {}) =>
     ({ failures: [], run: { coverage: { themes: [theme], ...cut }, observed: { compared } } }) as unknown as Trial;
   const cut = [trialOf("bursts", 9, { isCut: true }), trialOf("blend", 9, { isCut: true })];
-  for (const trial of [trialOf("payments", 9), trialOf("bootstrap", 0), ...cut])
-    comparison.disputes.take({ id: "", jobFor: () => ({ type: "file", file: "", round: 1 }) }, trial);
+  for (const trial of [trialOf("payments", 9), trialOf("bootstrap", 0), ...cut]) comparison.countAnswers(trial);
   const themes = { payments: 1, bootstrap: 1, bursts: 1, blend: 1, "long-chain": 0 };
   const given = { ...GIVEN, spoiltThemes: ["blend"] };
   const { why } = comparedVerdict(outcomeOf(comparison, { ...exploreResult(search), themes }, given));
@@ -305,20 +304,24 @@ test("in a comparison, a bug is undecided before it is repeated, new afterwards,
 
 test("a crash of old nodes in a mixed network isn't put down to both builds", async (t) => {
   const { search, comparison } = await comparing(t)(HARMLESS, buggy("panic-in-task"), SECOND_SHARD);
-  // Only the suspect of the mixed network is left if the budget ends before the new build's runs prove the fix.
-  const suspects = comparison.suspects.filter(({ side }) => side === "mixed");
-  t.mock.getter(comparison, "suspects", () => suspects);
+  // Only the question about the mixed network is left if the budget ends before the new build's runs prove the fix.
+  const mixed = comparison.questions.observations.filter(({ side }) => side === "mixed");
+  t.mock.getter(comparison.questions, "observations", () => mixed);
   assert.deepEqual(namesIn(outcomeOf(comparison, exploreResult(search), GIVEN)), { unconfirmed: [PANIC] });
 });
 
 test("a comparison uses a smaller scenario than the original to decide whether a rule violation is new", async (t) => {
   const { verdict, comparison } = await comparing(t)(buggy("keep-spent-notes"), HEALTHY);
   assert.equal(verdict, "failed");
-  const suspect = comparison.suspects.find(({ state, observation }) => state === "new" && observation.failure);
-  const driveOf = (sighting?: FirstRun) => Number(sighting?.first.run?.document.durationMs);
-  const drives = suspect?.openTests.filter(({ hits }) => hits > 0).map(({ sighting }) => driveOf(sighting)) ?? [];
-  const first = comparison.suspects.find(({ observation }) => observation.subject === suspect?.observation.subject);
-  assert.ok(Math.min(...drives) < driveOf(first?.sightings[0]), drives.join());
+  const question = comparison.questions.observations.find(
+    ({ state, observation }) => state === "new" && observation.failure,
+  );
+  const driveOf = (found?: Case) => Number(found?.first.run?.document.durationMs);
+  const drives = question?.openCases.filter(({ hits }) => hits > 0).map(driveOf) ?? [];
+  const first = comparison.questions.observations.find(
+    ({ observation }) => observation.subject === question?.observation.subject,
+  );
+  assert.ok(Math.min(...drives) < driveOf(first?.cases[0]), drives.join());
 });
 
 test("a comparison fails if the builds report different balances on the same chain, and quotes both", async (t) => {
@@ -387,7 +390,10 @@ test("a saved scenario whose own settings break the old build excuses no other s
   const file = writeBuggy(saved, { kind: "panic-in-task" }, 3, '.withRunDuration("30s")');
   const { names, comparison } = await compare(HARMLESS, HEALTHY, SECOND_SHARD);
   assert.deepEqual(names, { "in both": [PANIC] });
-  assert.ok(comparison.suspects[0]?.sightings[0]?.seconds, "a run without a length would go before all others");
+  assert.ok(
+    comparison.questions.observations[0]?.cases[0]?.seconds,
+    "a run without a length would go before all others",
+  );
   assert.deepEqual((await compare(buggy("panic-in-task"), HEALTHY, SECOND_SHARD)).names, { new: [PANIC] });
   rmSync(join(saved, file));
   assert.equal((await compare(buggy("panic-in-task"), HEALTHY, { settles: false })).names["in both"], undefined);

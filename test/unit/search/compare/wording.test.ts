@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeKind } from "../../../../lib/model/node/node-kind.ts";
 import type { WrittenDocument } from "../../../../lib/plan/written.ts";
+import { ObservationQuestion } from "../../../../lib/search/compare/rules/observation.ts";
 import { Seen } from "../../../../lib/search/compare/seen.ts";
-import { Suspect } from "../../../../lib/search/compare/suspect.ts";
 import { isAlikeButForWords, Wording, wordsIn } from "../../../../lib/search/compare/wording.ts";
 import type { LoggedError } from "../../../../lib/search/observed.ts";
 import type { Side } from "../../../../lib/search/runs/entries.ts";
@@ -26,30 +26,29 @@ const failureWith = (trace: object): Failure => ({
 
 const SCENARIO: Scenario = { id: "a", jobFor: () => assert.fail("no job is needed") };
 
-/** Returns a suspect that the first of these runs of one scenario has shown. */
-function suspectOf(observation: Observation, runs: readonly (readonly [Side, Trial])[], scenario = SCENARIO) {
+/** Returns a question that the first of these runs of one scenario has shown. */
+function questionOn(observation: Observation, runs: readonly (readonly [Side, Trial])[], scenario = SCENARIO) {
   const seen = new Seen({} as WrittenDocument, { program: {} } as NodeKind);
   for (const [side, first] of runs) seen.add({ scenario, first, seconds: 1 }, side);
   const [side, first] = runs[0] ?? assert.fail("a run is needed");
-  const suspect = new Suspect(observation, side, {
+  const question = new ObservationQuestion(observation, side, {
     table: { resultsOf: (_, wanted) => runs.flatMap(([own, trial]) => (own === wanted ? trial : [])) },
     sample: [],
-    hasShown: (on, what) => seen.has(on, what),
-    isPresumedOld: () => false,
-    wording: seen.wording,
+    seen,
+    smaller: () => [],
     isExplained: () => false,
   });
-  suspect.add({ scenario, first, seconds: 1 });
-  return { suspect, seen };
+  question.add({ scenario, first, seconds: 1 });
+  return { question, seen };
 }
 
 const logging = (stem: string) => leadNamed({ id: stem, kind: "error", text: "", count: 1, stem });
 
 /** @param elsewhere the errors of runs of other scenarios */
 function isReworded(stem: string, here: readonly LoggedError[], elsewhere: readonly LoggedError[] = []) {
-  const { suspect, seen } = suspectOf(logging(stem), [["mixed", runWith({ errors: here })]]);
+  const { question, seen } = questionOn(logging(stem), [["mixed", runWith({ errors: here })]]);
   seen.wording.add(runWith({ errors: elsewhere }), "mixed");
-  return suspect.isReworded;
+  return question.isReworded;
 }
 
 test("an error is reworded if the other build's module logs another one in its place", () => {
@@ -71,22 +70,24 @@ test("one error of the old build doesn't excuse two that the new build always lo
   assert.equal(isReworded("bad proof", errors), false);
   assert.equal(isReworded("bad proof", [...errors, old("wrong proof")]), true);
   const runs = [errors, errors.slice(0, 2)].map((some) => ["mixed", runWith({ errors: some })] as const);
-  const stems = ["parent is missing", "bad proof"].filter((stem) => suspectOf(logging(stem), runs).suspect.isReworded);
+  const stems = ["parent is missing", "bad proof"].filter(
+    (stem) => questionOn(logging(stem), runs).question.isReworded,
+  );
   assert.deepEqual(stems, ["parent is missing"], "a repeat tells them apart");
 });
 
 test("a grave error that old nodes log beside new ones is no rewording, because the new ones may cause it", () => {
   const errors = [{ ...old("a service has ended"), isGrave: true as const }, mine("no answer")];
   assert.equal(isReworded("a service has ended", errors), false);
-  assert.ok(suspectOf(logging("a service has ended"), [["old", runWith({ errors })]]).suspect.isReworded);
+  assert.ok(questionOn(logging("a service has ended"), [["old", runWith({ errors })]]).question.isReworded);
 });
 
 test("the old build's server error in a saved file counts only for that file, which has its own variables", () => {
   const answering = (bug: string) => ({ ...runWith({}), failures: [failureWith({ bug, answers: ["GET /x 500"] })] });
   const observation = findingOf(failureWith({ bug: "new words", answers: ["GET /x 500"] }));
   const runs = [["new", answering("new words")] as const, ["old", answering("old words")] as const];
-  const { suspect, seen } = suspectOf(observation, runs, { ...SCENARIO, renamed: (trial) => trial });
-  assert.deepEqual([suspect.state, seen.has("old", observation)], ["in both", false]);
+  const { question, seen } = questionOn(observation, runs, { ...SCENARIO, renamed: (trial) => trial });
+  assert.deepEqual([question.state, seen.has("old", observation)], ["in both", false]);
 });
 
 test("a failure is old if the old build gives each of its requests the same status, in whatever words", () => {

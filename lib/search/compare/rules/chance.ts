@@ -1,11 +1,14 @@
 /** Decides whether the runs of two builds differ by more than chance. */
-import { binomialAtLeast } from "../../core/statistics/binomial.ts";
+import { binomialAtLeast } from "../../../core/statistics/binomial.ts";
 
 /**
  * The significance levels for blaming one build. `always` applies if every repeat showed the observation. `sometimes`
  * is stricter, because the test is then repeated after each run. Together they give an error rate below 1 %.
  */
 export const MAX_CHANCE = { always: 0.005, sometimes: 0.001 };
+/** The numbers of runs on each side after which the counts are looked at. Four can prove a bug. */
+export const LOOKS = [4, 5, 6, 10, 15, 22, 30] as const;
+export const USUAL_PROOF_RUNS = 2 * LOOKS[0];
 const RATES = Array.from({ length: 99 }, (_, i) => (i + 1) / 100);
 
 export interface Counts {

@@ -1,21 +1,32 @@
-/** Tests whether two builds can share a network and a database. Each incompatibility is reported only once. */
+/**
+ * Rules on whether two builds can share a network and a database. Each way of working together is one question:
+ *
+ * 1. It works once a run has tested it without a break.
+ * 2. It is broken if two runs break, and the old build alone passes the same scenario.
+ * 3. Only the simplest broken way is reported. A rollback includes an upgrade, so the upgrade gets runs of its own only
+ *    once a rollback has failed.
+ */
 
-import { compatibility } from "../../expectations/compatibility.ts";
-import { isExpectationThat } from "../../model/traits.ts";
-import type { Side } from "../runs/entries.ts";
-import type { Scenario, Table } from "../runs/table.ts";
-import { hasManyCauses, type Observation, observationsOf, shownIn, wasJudged } from "../triage/observations.ts";
-import { failedToStart } from "../triage/start-failure.ts";
-import { hasEndedEarly, type Trial } from "../trial.ts";
-import type { Scenarios } from "./scenarios.ts";
+import { compatibility } from "../../../expectations/compatibility.ts";
+import { wholeWords } from "../../../model/evidence/text.ts";
+import { isExpectationThat } from "../../../model/traits.ts";
+import type { Side } from "../../runs/entries.ts";
+import type { Scenario, Table } from "../../runs/table.ts";
+import { hasManyCauses, type Observation, observationsOf, shownIn, wasJudged } from "../../triage/observations.ts";
+import { failedToStart } from "../../triage/start-failure.ts";
+import { hasEndedEarly, type Trial } from "../../trial.ts";
+import { WAYS, type Way } from "../entry.ts";
+import type { Description, Question, Ruling } from "../question.ts";
+import type { Scenarios } from "../scenarios.ts";
+import { BROKEN_WAYS, REASON_CHARACTERS } from "../titles.ts";
 
-export const WAYS = ["mixed network", "upgrade", "rollback", "mixed network across epochs"] as const;
-export type Way = (typeof WAYS)[number];
-const MIXING = ["mixed network", "mixed network across epochs"] as const;
+const MIXING: readonly Way[] = ["mixed network", "mixed network across epochs"];
 
-export type WayResult =
+export type WayScenarios = Pick<Scenarios, "mixed" | "acrossEpochs" | "upgradeOfAll">;
+
+type WayResult =
   | { readonly is: "working" }
-  | { readonly is: "broken"; readonly evidence: string; readonly folder: string | null }
+  | { readonly is: "broken"; readonly evidence: string; readonly first?: Trial }
   /** Not decided. `next` is the side whose run can decide it; null if there is none. */
   | { readonly is: "open"; readonly why: string; readonly next: Side | null }
   /** Not tested, because the plan or another incompatibility rules it out. */
@@ -43,22 +54,32 @@ function failsAlike(control: Trial, broken: Trial): boolean {
   return breakIn(control) !== undefined || observationsOf(control).some(isCause);
 }
 
-/** Makes one more run, and returns false if the budget has ended. */
-type RunAgain = (scenario: Scenario, side: Side) => Promise<boolean>;
-
-export class Together {
+export class Compatibility {
+  readonly questions: readonly Question[];
   readonly #scenarios: Readonly<Record<Way, Scenario | null>>;
   readonly #table: Pick<Table, "resultsOf">;
   readonly #isOld: (observation: Observation) => boolean;
+  readonly #isFirstShard: boolean;
   /** Set if the builds' configuration files already show that they can't share a chain. */
   #refusal: string | undefined;
 
-  /** @param isOld returns true if the old build has shown something in any scenario */
+  /**
+   * @param isOld returns true if the old build has shown something in any scenario
+   * @param isFirstShard the other shards test only whether the builds can mix, and report only splits
+   */
   constructor(
-    scenarios: Pick<Scenarios, "mixed" | "acrossEpochs" | "upgradeOfAll">,
+    scenarios: WayScenarios,
     table: Pick<Table, "resultsOf">,
     isOld: (observation: Observation) => boolean,
+    isFirstShard: boolean,
   ) {
+    this.#isFirstShard = isFirstShard;
+    this.questions = WAYS.map((way) => ({
+      name: way,
+      mayFail: true,
+      rule: () => this.#rule(way),
+      describe: () => this.#describe(way),
+    }));
     this.#table = table;
     this.#isOld = isOld;
     this.#scenarios = {
@@ -69,23 +90,42 @@ export class Together {
     };
   }
 
-  /** Finds out whether the builds stay on one chain. */
-  async testMixing(runAgain: RunAgain): Promise<void> {
-    const isUnbroken = () => this.#own("mixed network").is !== "broken";
-    await Promise.all(MIXING.map((way) => this.#decide(way, runAgain, isUnbroken)));
+  /** The questions on whether the builds stay on one chain. */
+  get mixing(): Question[] {
+    return this.questions.filter(({ name }) => MIXING.some((way) => way === name));
   }
 
-  /** A rollback includes an upgrade, so the upgrade needs its own runs only if a rollback has failed. */
-  async testUpgrades(runAgain: RunAgain): Promise<void> {
-    await this.#decide("rollback", runAgain, () => !this.#suspectsUpgrade);
-    await this.#decide("upgrade", runAgain, () => this.#suspectsUpgrade);
-    await this.#decide("rollback", runAgain, () => this.#own("upgrade").is === "working");
+  /** The ways that have worked. Only the first shard names them. */
+  get working(): Way[] {
+    return WAYS.filter((way) => this.#isFirstShard && this.resultOf(way).is === "working");
   }
 
-  async #decide(way: Way, runAgain: RunAgain, isWanted = () => true): Promise<void> {
-    const scenario = this.#scenarios[way];
-    for (let now = this.#own(way); scenario && now.is === "open" && now.next; now = this.#own(way))
-      if (this.#refusal !== undefined || !isWanted() || !(await runAgain(scenario, now.next))) return;
+  #rule(way: Way): Ruling {
+    const { is } = this.resultOf(way);
+    if (is === "broken") return { state: "new" };
+    const state = is === "open" && (this.#isFirstShard || this.#hasSplit(way)) ? "undecided" : null;
+    const [scenario, own] = [this.#scenarios[way], this.#own(way)];
+    if (!scenario || own.is !== "open" || !own.next || !this.#needsRuns(way)) return { state };
+    const runs = this.#table.resultsOf(scenario, own.next).length + 1;
+    const wanted = [{ scenario, side: own.next, runs }];
+    return { state, next: { purpose: "confirm", wanted, seconds: 0, proofRuns: BREAKING_RUNS + 1 } };
+  }
+
+  #needsRuns(way: Way): boolean {
+    if (this.#refusal !== undefined) return false;
+    if (MIXING.includes(way)) return this.#own("mixed network").is !== "broken";
+    if (!this.#isFirstShard) return false;
+    if (way === "upgrade") return this.#suspectsUpgrade;
+    return !this.#suspectsUpgrade || this.#own("upgrade").is === "working";
+  }
+
+  #describe(way: Way): Description {
+    const result = this.resultOf(way);
+    if (result.is === "open") return { what: wholeWords(result.why, REASON_CHARACTERS) };
+    if (result.is !== "broken") return {};
+    const [scenario, { first, evidence }] = [this.#scenarios[way], result];
+    const best = scenario && first ? ({ scenario, first, seconds: 0, side: "mixed" } as const) : undefined;
+    return { title: BROKEN_WAYS[way], what: "it doesn't work", evidence, best };
   }
 
   wayOf({ id }: Pick<Scenario, "id">): Way | undefined {
@@ -105,12 +145,9 @@ export class Together {
     return this.#scenarios["mixed network"] !== null && MIXING.every((way) => this.resultOf(way).is !== "broken");
   }
 
-  /** The ways of mixing the builds that have failed. Their failures are reported as incompatibilities, not suspects. */
-  get splits(): Way[] {
-    return MIXING.filter((way) => {
-      const scenario = this.#scenarios[way];
-      return scenario && this.#table.resultsOf(scenario, "mixed").some((trial) => this.speaksFor(scenario, trial));
-    });
+  #hasSplit(way: Way): boolean {
+    const scenario = MIXING.includes(way) ? this.#scenarios[way] : null;
+    return !!scenario && this.#table.resultsOf(scenario, "mixed").some((trial) => this.speaksFor(scenario, trial));
   }
 
   refuse(why: string): void {
@@ -119,7 +156,7 @@ export class Together {
 
   resultOf(way: Way): WayResult {
     if (this.#refusal !== undefined)
-      return way === "mixed network" ? { is: "broken", evidence: this.#refusal, folder: null } : NEEDLESS;
+      return way === "mixed network" ? { is: "broken", evidence: this.#refusal } : NEEDLESS;
     const own = this.#own(way);
     if (way === "mixed network") return own;
     if (way === "mixed network across epochs") {
@@ -162,7 +199,7 @@ export class Together {
     if (controls.some((control) => failsAlike(control, first)))
       return { is: "open", why: "the old build alone fails in this scenario too", next: null };
     if (controls.some((control) => wasJudged(control) && !hasEndedEarly(control)))
-      return { is: "broken", evidence, folder: first.run?.folder ?? null };
+      return { is: "broken", evidence, first };
     return { is: "open", why: evidence, next: controls.length < MAX_CONTROLS ? "old" : null };
   }
 }

@@ -3,7 +3,7 @@ import test from "node:test";
 import fc from "fast-check";
 import { must } from "../../../../lib/core/errors.ts";
 import { getOrMake } from "../../../../lib/core/get-or-make.ts";
-import { Dispute } from "../../../../lib/search/compare/dispute.ts";
+import { DisagreementQuestion } from "../../../../lib/search/compare/rules/disagreement.ts";
 import type { Disagreement } from "../../../../lib/search/observed.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 import { repeats } from "../../../support/repeats.ts";
@@ -48,19 +48,24 @@ function decided(scenarios: Outcomes | Outcomes[], more: Partial<Disagreement> =
   const results = new Map<string, Trial[]>();
   const resultsOf = ({ id }: { id: string }, side: string) => getOrMake(results, `${side} ${id}`, (): Trial[] => []);
   const named = (id: string) => ({ id, jobFor: () => assert.fail("no job is needed") });
-  const dispute = Object.assign(new Dispute({ resultsOf }), { isNoisy });
+  const question = new DisagreementQuestion(disagreement, { resultsOf });
+  const add = (name: string | number, first: Trial, isNoise = false) => {
+    const [scenario, swapped] = [named(`first ${name}`), named(`swap ${name}`)];
+    question.add({ disagreement: { ...disagreement, isNoise }, first, seconds: 1, scenario, swapped });
+  };
+  if (isNoisy) add("earlier", runWith("old nodes"), true);
   const all = [scenarios].flat();
   for (const [i, { first = ["builds" as const], isLate }] of all.entries()) {
-    dispute.add({ disagreement, first: runWith(...first), scenario: named(`first ${i}`), swapped: named(`swap ${i}`) });
-    for (let { best } = dispute; !isLate && best?.is === "open" && best.wanted.length > 0; { best } = dispute) {
-      for (const { scenario, side } of best.wanted) {
+    add(i, runWith(...first));
+    for (let round = question.rule().next; !isLate && round; round = question.rule().next) {
+      for (const { scenario, side } of round.wanted) {
         const { swap, repeat, control } = must(all[Number(scenario.id.split(" ")[1])], "the scenario");
         const ofBoth = scenario.id.startsWith("swap") ? swap : repeat;
         resultsOf(scenario, side).push(runWith(side === "old" ? control : ofBoth));
       }
     }
   }
-  return [dispute.state, [...results.values()].flat().length];
+  return [question.rule().state, [...results.values()].flat().length];
 }
 
 const STEADY = { swap: "builds", repeat: "builds", control: "nobody" } as const;

@@ -2,9 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { getOrMake } from "../../../../lib/core/get-or-make.ts";
 import { randomStream } from "../../../../lib/core/random.ts";
-import { rankOfRound } from "../../../../lib/search/compare/rounds.ts";
-import { type FirstRun, keyOf, Suspect } from "../../../../lib/search/compare/suspect.ts";
-import { Together, WAYS, type Way } from "../../../../lib/search/compare/together.ts";
+import type { NodeKind } from "../../../../lib/model/node/node-kind.ts";
+import type { WrittenDocument } from "../../../../lib/plan/written.ts";
+import { rankOf } from "../../../../lib/search/compare/decider.ts";
+import { WAYS, type Way } from "../../../../lib/search/compare/entry.ts";
+import type { Case, Wanted } from "../../../../lib/search/compare/question.ts";
+import { Compatibility } from "../../../../lib/search/compare/rules/compatibility.ts";
+import { ObservationQuestion, observationKey } from "../../../../lib/search/compare/rules/observation.ts";
+import { Seen } from "../../../../lib/search/compare/seen.ts";
 import type { Side } from "../../../../lib/search/runs/entries.ts";
 import type { Scenario } from "../../../../lib/search/runs/table.ts";
 import type { Lead } from "../../../../lib/search/triage/lead.ts";
@@ -45,25 +50,28 @@ function results() {
   };
 }
 
-/** Creates a suspect for the bug in the trial that `showing` returns. A scenario with a higher number is longer. */
-function suspecting(showing: () => Trial, { side = "new" as Side, isPresumedOld = false } = {}) {
+/** Creates a question for the bug in the trial that `showing` returns. A scenario with a higher number is longer. */
+function asking(showing: () => Trial, { side = "new" as Side, isPresumedOld = false } = {}) {
   const table = results();
-  const shown = { new: new Shown(), old: new Shown(), mixed: new Shown() };
-  const sample: FirstRun[] = [];
+  const seen = Object.assign(new Seen({} as WrittenDocument, { program: {} } as NodeKind), {
+    isPresumedOld: () => isPresumedOld,
+  });
+  const shown = seen.by;
+  const sample: Case[] = [];
   const [observation] = observationsOf(showing());
   assert.ok(observation);
-  const suspect = new Suspect(observation, side, {
+  const question = new ObservationQuestion(observation, side, {
     table,
     sample,
-    hasShown: (one, what) => shown[one].has(what),
-    isPresumedOld: () => isPresumedOld,
+    seen,
+    smaller: () => [],
     isExplained: () => false,
   });
   const see = (number: number, first = showing()) => {
-    const sighting = { scenario: scenarioNamed(`${number}`), first, seconds: number };
+    const found = { scenario: scenarioNamed(`${number}`), first, seconds: number };
     shown[side].add(first);
-    if (new Shown().add(first).has(observation)) suspect.add(sighting);
-    return sighting;
+    if (new Shown().add(first).has(observation)) question.add(found);
+    return found;
   };
   const run = (number: number, on: Side, make: () => Trial, count = 1) => {
     for (const trial of Array.from({ length: count }, make)) {
@@ -71,13 +79,12 @@ function suspecting(showing: () => Trial, { side = "new" as Side, isPresumedOld 
       shown[on].add(trial);
     }
   };
-  /** Makes the runs that the suspect wants, one at a time, and returns their number. */
+  /** Makes the runs that the question wants, one at a time, and returns their number. */
   const decide = (make: (on: Side) => Trial) => {
     let runs = 0;
-    for (let round = suspect.nextRound; round; round = suspect.nextRound, runs++) {
-      const { scenario } = round.sighting;
-      const lacks = (on: Side, wanted: number) => wanted - table.resultsOf(scenario, on).length;
-      const on = lacks(side, round.runs.own) > lacks(suspect.otherSide, round.runs.other) ? side : suspect.otherSide;
+    for (let round = question.rule().next; round; round = question.rule().next, runs++) {
+      const lacks = (one: Wanted) => one.runs - table.resultsOf(one.scenario, one.side).length;
+      const { scenario, side: on } = round.wanted.reduce((most, one) => (lacks(one) > lacks(most) ? one : most));
       run(Number(scenario.id), on, () => make(on));
     }
     return runs;
@@ -89,17 +96,17 @@ function suspecting(showing: () => Trial, { side = "new" as Side, isPresumedOld 
       sample.push(see(number, mine ? showing() : clean()));
       if (old !== null) run(number, "old", old ? showing : clean);
     }
-    return suspect;
+    return question;
   };
   see(1);
-  const next = () => Number(suspect.nextRound?.sighting.scenario.id);
-  return { suspect, see, run, decide, addTrials, next };
+  const next = () => Number(question.rule().next?.wanted[0]?.scenario.id);
+  return { question, see, run, decide, addTrials, next };
 }
 
 function decided(make: (side: Side) => Trial, showing = bug, options = {}) {
-  const { suspect, decide } = suspecting(showing, options);
+  const { question, decide } = asking(showing, options);
   const runs = decide(make);
-  return { state: suspect.state, runs };
+  return { state: question.state, runs };
 }
 
 const shareOf = (rounds: number, holds: () => boolean) => Array.from({ length: rounds }).filter(holds).length / rounds;
@@ -141,9 +148,9 @@ test(
   "a bug that most trials show only on the new build is new without a repeat, if the old build ran those trials",
   SLOW,
   () => {
-    const after = (...pairs: (readonly [boolean, boolean | null])[]) => suspecting(bug).addTrials(pairs);
+    const after = (...pairs: (readonly [boolean, boolean | null])[]) => asking(bug).addTrials(pairs);
     const frequent = after(...times(7, true, false), ...times(2, false, false));
-    assert.deepEqual([frequent.state, frequent.nextRound], ["new", undefined]);
+    assert.deepEqual([frequent.state, frequent.rule().next], ["new", undefined]);
     assert.equal(after(...times(7, true, null), ...times(9, false, false)).state, "undecided");
     assert.equal(after(...times(9, true, false), ...times(1, false, true)).state, "in both");
     assert.equal(after(...times(5, true, false), [true, null]).state, "new", "a later trial undoes no proof");
@@ -157,7 +164,7 @@ test(
     const random = randomStream("equal trials");
     for (const rate of [0.1, 0.3, 0.5]) {
       const pair = () => (random.float() < rate ? ([true, random.float() < rate] as const) : ([false, null] as const));
-      const share = shareOf(1_000, () => suspecting(bug).addTrials(Array.from({ length: 11 }, pair)).state === "new");
+      const share = shareOf(1_000, () => asking(bug).addTrials(Array.from({ length: 11 }, pair)).state === "new");
       assert.ok(share < 0.005, `${share} at the rate ${rate}`);
     }
   },
@@ -165,9 +172,11 @@ test(
 
 test("a frequent bug or a rule violation gets all its repeats at once, after one run of the old build", SLOW, () => {
   const afterControl = (showing: () => Trial, isFrequent: boolean) => {
-    const { run, addTrials } = suspecting(showing);
+    const { run, addTrials } = asking(showing);
     run(1, "old", clean);
-    return addTrials(times(3, isFrequent, null)).nextRound?.runs.own;
+    return addTrials(times(3, isFrequent, null))
+      .rule()
+      .next?.wanted.find(({ side }) => side === "new")?.runs;
   };
   assert.deepEqual([afterControl(known, false), afterControl(known, true), afterControl(bug, false)], [1, 4, 4]);
 });
@@ -197,21 +206,21 @@ test(
   "an anomaly in a comparison stays open until it repeats, and undecided until enough runs confirm it as new",
   SLOW,
   () => {
-    const { suspect, run, decide } = suspecting(lead);
+    const { question, run, decide } = asking(lead);
     run(1, "old", clean);
-    assert.equal(suspect.state, "open lead");
+    assert.equal(question.state, "open lead");
     run(1, "new", lead);
-    assert.equal(suspect.state, "undecided");
+    assert.equal(question.state, "undecided");
     let repeats = 1;
     decide((side) => (side === "new" && repeats++ % 5 !== 3 ? lead() : clean()));
-    assert.equal(suspect.state, "new");
+    assert.equal(question.state, "new");
   },
 );
 
 test("an anomaly that most trials show is undecided, unless the old build has shown it in one of them", SLOW, () => {
   const delay = () => lead("tolerance");
   assert.equal(
-    suspecting(delay).addTrials([
+    asking(delay).addTrials([
       [true, null],
       [false, null],
       [true, null],
@@ -219,7 +228,7 @@ test("an anomaly that most trials show is undecided, unless the old build has sh
     "undecided",
   );
   assert.equal(
-    suspecting(delay).addTrials([
+    asking(delay).addTrials([
       [true, true],
       [true, null],
     ]).state,
@@ -248,7 +257,7 @@ test(
   () => {
     const keysAt = (line: number) =>
       observationsOf(runWith([`panic in a/lib.rs:${line}:5: index out of bounds`], {}, "log-errors", "crash")).map(
-        (one) => keyOf("new", one),
+        (one) => observationKey("new", one),
       );
     assert.notDeepEqual(keysAt(10), keysAt(200));
   },
@@ -299,10 +308,10 @@ test(
   SLOW,
   () => {
     const after = (mine: () => Trial, old: () => Trial) => {
-      const { suspect, run, decide } = suspecting(missed);
+      const { question, run, decide } = asking(missed);
       run(9, "old", missed);
       decide((side) => (side === "new" ? mine() : old()));
-      return [suspect.state, suspect.isShared];
+      return [question.state, question.isShared];
     };
     assert.deepEqual(after(missed, taken), ["new", false]);
     assert.deepEqual(after(taken, taken), ["in both", false]);
@@ -311,69 +320,69 @@ test(
 );
 
 test("if a lost operation doesn't repeat in one scenario, a comparison tries the others, shortest first", SLOW, () => {
-  const { suspect, see, run, next } = suspecting(missed);
+  const { question, see, run, next } = asking(missed);
   run(9, "old", missed);
   for (const number of [5, 4, 3, 2]) see(number);
   for (const number of [1, 2, 3, 4, 5]) {
-    assert.deepEqual([suspect.state, next()], ["undecided", number]);
+    assert.deepEqual([question.state, next()], ["undecided", number]);
     run(number, "new", taken, 3);
   }
-  assert.equal(suspect.state, "in both");
+  assert.equal(question.state, "in both");
   run(1, "new", missed);
-  assert.equal(suspect.state, "undecided", "a late repeat counts");
+  assert.equal(question.state, "undecided", "a late repeat counts");
 });
 
 test("an operation that both builds lose doesn't excuse a scenario that the old build couldn't run", SLOW, () => {
-  const { suspect, see, run, next } = suspecting(missed);
+  const { question, see, run, next } = asking(missed);
   run(1, "old", clean, 3);
   see(2);
   assert.equal(next(), 2);
   run(2, "old", missed);
-  assert.deepEqual([suspect.state, suspect.nextRound], ["undecided", undefined]);
+  assert.deepEqual([question.state, question.rule().next], ["undecided", undefined]);
 });
 
 test(
   "a lost operation counts as an old bug everywhere only after both builds have shown it in three scenarios",
   SLOW,
   () => {
-    const { suspect, see, run } = suspecting(missed);
+    const { question, see, run } = asking(missed);
     for (const number of [1, 2, 3, 4]) see(number);
     for (const number of [1, 2, 3]) {
-      assert.equal(suspect.state, "undecided");
+      assert.equal(question.state, "undecided");
       run(number, "old", missed, 2);
     }
-    assert.equal(suspect.state, "in both");
+    assert.equal(question.state, "in both");
   },
 );
 
 test("deposits that both builds miss don't excuse a scenario in which only the new build misses one", SLOW, () => {
-  const { suspect, see, run, decide } = suspecting(missed);
+  const { question, see, run, decide } = asking(missed);
   decide((side) => (side === "new" ? missed() : taken()));
   for (const number of [2, 3, 4]) {
     see(number);
     run(number, "old", missed);
   }
-  assert.equal(suspect.state, "new");
+  assert.equal(question.state, "new");
 });
 
 const split = () => runWith(["exit"], { isCut: true }, "compatibility");
 const joined = () => runWith([], { sometimes: { compatibility: true } });
 
 /** Tests every way in which two builds can run together: mixed networks, upgrade and rollback. */
-async function together(make: (way: Way, side: Side) => Trial, isOld = () => false) {
+function together(make: (way: Way, side: Side) => Trial, isOld = () => false) {
   const table = results();
   const scenarios = {
     mixed: () => scenarioNamed("mixed network"),
     acrossEpochs: () => scenarioNamed("mixed network across epochs"),
     upgradeOfAll: (back: boolean) => scenarioNamed(back ? "rollback" : "upgrade"),
   };
-  const tested = new Together(scenarios, table, isOld);
+  const tested = new Compatibility(scenarios, table, isOld, true);
   let runs = 0;
-  const runAgain = async (scenario: Scenario, side: Side) => {
-    table.resultsOf(scenario, side).push(make(scenario.id as Way, side));
-    return ++runs > 0;
-  };
-  await Promise.all([tested.testMixing(runAgain), tested.testUpgrades(runAgain)]);
+  const wantedNow = () => tested.questions.flatMap((question) => question.rule().next?.wanted ?? []);
+  for (let wanted = wantedNow(); wanted.length > 0; wanted = wantedNow()) {
+    for (const { scenario, side } of wanted) table.resultsOf(scenario, side).push(make(scenario.id as Way, side));
+    runs += wanted.length;
+  }
   const mixed = scenarios.mixed();
   const isExplained = table.resultsOf(mixed, "mixed").some((trial) => tested.speaksFor(mixed, trial));
   return { summary: [...WAYS.map((way) => tested.resultOf(way).is), runs].join(" "), isExplained };
@@ -382,7 +391,7 @@ async function together(make: (way: Way, side: Side) => Trial, isOld = () => fal
 test("a split across epochs stays open while the plain mixed network may still turn out to split", SLOW, () => {
   const table = results();
   const [mixed, acrossEpochs] = [() => scenarioNamed("plain"), () => scenarioNamed("epochs")];
-  const ways = new Together({ mixed, acrossEpochs, upgradeOfAll: () => null }, table, () => false);
+  const ways = new Compatibility({ mixed, acrossEpochs, upgradeOfAll: () => null }, table, () => false, true);
   table.resultsOf(acrossEpochs(), "mixed").push(split(), split());
   table.resultsOf(acrossEpochs(), "old").push(joined());
   assert.equal(ways.resultOf("mixed network across epochs").is, "open");
@@ -390,48 +399,48 @@ test("a split across epochs stays open while the plain mixed network may still t
   assert.equal(ways.resultOf("mixed network across epochs").is, "broken");
 });
 
-test("an incompatibility needs two runs and a control run, and only its simplest form is reported", async () => {
-  const breaking = async (...broken: Way[]) =>
-    (await together((way, side) => (side === "mixed" && broken.includes(way) ? split() : joined()))).summary;
-  assert.equal(await breaking(), "working working working working 3");
-  assert.equal(await breaking("mixed network"), "broken working working needless 5");
-  assert.equal(await breaking("mixed network across epochs"), "working working working broken 5");
-  assert.equal(await breaking("rollback"), "working working broken working 6");
-  assert.equal(await breaking("upgrade", "rollback"), "working broken needless working 6");
+test("an incompatibility needs two runs and a control run, and only its simplest form is reported", () => {
+  const breaking = (...broken: Way[]) =>
+    together((way, side) => (side === "mixed" && broken.includes(way) ? split() : joined())).summary;
+  assert.equal(breaking(), "working working working working 3");
+  assert.equal(breaking("mixed network"), "broken working working needless 5");
+  assert.equal(breaking("mixed network across epochs"), "working working working broken 5");
+  assert.equal(breaking("rollback"), "working working broken working 6");
+  assert.equal(breaking("upgrade", "rollback"), "working broken needless working 6");
 });
 
 test(
   "an incompatibility of builds explains its run's failures only if it repeats, and is new only if the old build alone passes",
   SLOW,
-  async () => {
+  () => {
     assert.match(
-      (await together((_, side) => (side === "old" ? runWith(["exit"], { isCut: true }) : split()))).summary,
+      together((_, side) => (side === "old" ? runWith(["exit"], { isCut: true }) : split())).summary,
       /^open/,
     );
-    assert.equal((await together((_, side) => (side === "old" ? clean() : split()))).isExplained, true);
+    assert.equal(together((_, side) => (side === "old" ? clean() : split())).isExplained, true);
     let runs = 0;
-    assert.equal((await together(() => (runs++ === 0 ? split() : joined()))).isExplained, false);
+    assert.equal(together(() => (runs++ === 0 ? split() : joined())).isExplained, false);
   },
 );
 
-test("a crash that the old build has shown in another scenario proves no incompatibility", SLOW, async () => {
+test("a crash that the old build has shown in another scenario proves no incompatibility", SLOW, () => {
   const make = (_: Way, side: Side) => (side === "old" ? clean() : runWith(["exit"], {}, "compatibility", "crash"));
-  assert.match((await together(make)).summary, /^broken/);
-  assert.match((await together(make, () => true)).summary, /^open/);
+  assert.match(together(make).summary, /^broken/);
+  assert.match(together(make, () => true).summary, /^open/);
 });
 
 test(
   "a difference seen in only some runs gets a lower priority, and no more runs once it can't be confirmed",
   SLOW,
   () => {
-    const { suspect, run } = suspecting(answering("5"));
+    const { question, run } = asking(answering("5"));
     run(1, "old", answering("6"), 2);
     run(1, "new", answering("5"));
-    assert.equal(suspect.nextRound?.purpose, "confirm");
+    assert.equal(question.rule().next?.purpose, "confirm");
     run(1, "new", clean);
-    assert.equal(suspect.nextRound?.purpose, "difference");
+    assert.equal(question.rule().next?.purpose, "difference");
     run(1, "new", clean, 3);
-    assert.deepEqual([suspect.nextRound, suspect.state], [undefined, "unconfirmed"]);
+    assert.deepEqual([question.rule().next, question.state], [undefined, "unconfirmed"]);
   },
 );
 
@@ -443,14 +452,18 @@ test("missed blocks are no incompatibility if a bug of the old build breaks a no
   assert.deepEqual([stateWith(bug), stateWith(clean)], ["in both", "new"]);
 });
 
-test(
-  "a suspect's first proof goes before a quicker suspect's tenth repeat, and a very slow one goes last",
-  SLOW,
-  () => {
-    const inOrder = [rankOfRound(10, 8), rankOfRound(54, 1), rankOfRound(18, 20), rankOfRound(220, 1)];
-    assert.deepEqual(
-      inOrder,
-      inOrder.toSorted((a, b) => a - b),
-    );
-  },
-);
+test("a question's first proof goes before a quicker one's tenth repeat, and a very slow one goes last", SLOW, () => {
+  const inOrder = (
+    [
+      [30, 2],
+      [10, 8],
+      [54, 8],
+      [18, 20],
+      [220, 8],
+    ] as const
+  ).map(([seconds, proofRuns]) => rankOf({ seconds, proofRuns }));
+  assert.deepEqual(
+    inOrder,
+    inOrder.toSorted((a, b) => a - b),
+  );
+});

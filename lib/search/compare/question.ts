@@ -1,0 +1,59 @@
+/** The terms in which a comparison asks whether something is new. `decider.ts` has the procedure. */
+
+import type { Side } from "../runs/entries.ts";
+import type { Scenario } from "../runs/table.ts";
+import type { Observation } from "../triage/observations.ts";
+import type { Trial } from "../trial.ts";
+import type { Entry, State } from "./entry.ts";
+
+/** A scenario, with its first run that has shown something. */
+export interface Case {
+  readonly scenario: Scenario;
+  readonly first: Trial;
+  /** The length of that run. */
+  readonly seconds: number;
+}
+
+/** The number of runs that the table is to have of a scenario on one side. */
+export interface Wanted {
+  readonly scenario: Scenario;
+  readonly side: Side;
+  readonly runs: number;
+}
+
+/** The runs that a question wants next. */
+export interface Round {
+  /** `confirm` if the verdict depends on these runs. */
+  readonly purpose: "confirm" | "difference";
+  readonly wanted: readonly Wanted[];
+  /** The length of one run. It is 0 for runs that others wait for. */
+  readonly seconds: number;
+  /** The number of runs that the whole proof takes, as far as is known now. */
+  readonly proofRuns: number;
+}
+
+export interface Ruling {
+  /** The state to report if no further run is made. Null if the runs explain all that was seen. */
+  readonly state: State | null;
+  /** Absent if the question is decided, or if more runs can't help. */
+  readonly next?: Round | undefined;
+}
+
+/** A ruling's evidence, in words and numbers. */
+export interface Description extends Pick<Entry, "title" | "counts" | "route" | "what" | "evidence" | "isWeak"> {
+  /** The case with the strongest evidence, and the side on which it ran. */
+  readonly best?: (Case & { readonly side: Side }) | undefined;
+  readonly observation?: Observation;
+}
+
+export interface Question {
+  /** The name of its entry. Questions about one thing on different sides share it. */
+  readonly name: string;
+  /** True if the answer can fail the comparison. */
+  readonly mayFail: boolean;
+  /** Reads the table of runs, and changes nothing. */
+  rule(): Ruling;
+  describe(): Description;
+}
+
+export const isSaved = ({ renamed }: Scenario) => renamed !== undefined;

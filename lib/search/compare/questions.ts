@@ -1,0 +1,145 @@
+/** Opens the questions of a comparison, and gives each the cases that its runs have shown. */
+
+import { getOrMake } from "../../core/get-or-make.ts";
+import { coverage } from "../../expectations/coverage.ts";
+import type { Side } from "../runs/entries.ts";
+import type { Table } from "../runs/table.ts";
+import type { Failure } from "../triage/failure.ts";
+import {
+  findingOf,
+  hasManyCauses,
+  isAccepted,
+  isFault,
+  type Observation,
+  observationsOf,
+} from "../triage/observations.ts";
+import { Decider, type DeciderOptions } from "./decider.ts";
+import { type Case, isSaved } from "./question.ts";
+import { Compatibility, type WayScenarios } from "./rules/compatibility.ts";
+import { DisagreementQuestion, disagreementKey, disagreementsOf } from "./rules/disagreement.ts";
+import { type Background, ObservationQuestion, observationKey } from "./rules/observation.ts";
+import { swapOf } from "./scenarios.ts";
+import type { Seen } from "./seen.ts";
+import { followsSplit, SPLIT, splitIn } from "./split.ts";
+import { Symptoms } from "./symptoms.ts";
+
+interface Options extends DeciderOptions, Pick<Background, "smaller"> {
+  readonly seen: Seen;
+  /** False if some trials have only one validator. Only the answers of validators are compared. */
+  readonly hasTwoValidators: boolean;
+}
+
+export class Questions {
+  readonly seen: Seen;
+  readonly symptoms = new Symptoms();
+  readonly decider: Decider;
+  /** The first trials that ran to their end. */
+  readonly sample: Case[] = [];
+  /** Null if the builds are identical. */
+  compatibility: Compatibility | null = null;
+  /** The first split of the builds, if `--accept` takes it. The builds then run apart, so that the rest is judged. */
+  acceptedSplit: Failure | undefined;
+  readonly #options: Options;
+  readonly #table: Table;
+  readonly #background: Background;
+  readonly #observations = new Map<string, ObservationQuestion>();
+  readonly #disagreements = new Map<string, DisagreementQuestion>();
+
+  constructor(options: Options) {
+    const { seen, queue, smaller } = options;
+    this.seen = seen;
+    this.decider = new Decider(this.symptoms, options);
+    this.#options = options;
+    this.#table = queue.table;
+    const isExplained = (found: Case, observation: Observation) => this.#isExplained(found, observation);
+    this.#background = { table: queue.table, sample: this.sample, seen, smaller, isExplained };
+  }
+
+  get observations(): readonly ObservationQuestion[] {
+    return [...this.#observations.values()];
+  }
+
+  get disagreements(): readonly DisagreementQuestion[] {
+    return [...this.#disagreements.values()];
+  }
+
+  /** False if the builds can't share a network, so that each must run alone. */
+  get sharesChain(): boolean {
+    return this.#options.hasTwoValidators && this.compatibility?.canMix !== false && !this.acceptedSplit;
+  }
+
+  /** Asks whether two different builds can work together. */
+  openCompatibility(scenarios: WayScenarios, isFirstShard: boolean): void {
+    const isOld = (observation: Observation) => this.seen.has("old", observation);
+    this.compatibility = new Compatibility(scenarios, this.#table, isOld, isFirstShard);
+    this.decider.questions.push(...this.compatibility.questions);
+  }
+
+  /** Takes in a run that has ended. */
+  take(found: Case, side: Side): void {
+    const { scenario, first: trial } = found;
+    this.seen.add(found, side);
+    this.symptoms.add(scenario.id, side, trial);
+    if (side === "mixed" && swapOf(scenario) && this.compatibility && isAccepted(SPLIT, this.#options.accept))
+      this.acceptedSplit ??= splitIn(trial);
+    for (const observation of observationsOf(trial)) {
+      if (!this.#raisesQuestion(observation, found, side)) continue;
+      const open = () => this.#opened(new ObservationQuestion(observation, side, this.#background));
+      getOrMake(this.#observations, observationKey(side, observation), open).add(found);
+    }
+    this.takeDisagreements(found);
+  }
+
+  /** Takes in only the disagreements of a run. They count even if the budget has cut the run off. */
+  takeDisagreements(found: Case): void {
+    for (const disagreement of disagreementsOf(found.first)) {
+      const open = () => this.#opened(new DisagreementQuestion(disagreement, this.#table));
+      const question = getOrMake(this.#disagreements, disagreementKey(disagreement), open);
+      question.add({ ...found, disagreement, swapped: swapOf(found.scenario) });
+    }
+    this.decider.review();
+  }
+
+  #opened<Opened extends ObservationQuestion | DisagreementQuestion>(question: Opened): Opened {
+    this.decider.questions.push(question);
+    return question;
+  }
+
+  #raisesQuestion(observation: Observation, { scenario }: Case, side: Side): boolean {
+    // Comparing answers on a shared chain finds more than comparing separate runs does, and needs fewer runs.
+    if (!isFault(observation) && (this.sharesChain || side === "mixed")) return false;
+    if (side === "new") return true;
+    // An upgrade's control run has different faults, so it can't show whether the old build would skip these too.
+    if (side === "mixed") return swapOf(scenario) !== undefined || observation.lead?.expectation !== coverage.kind;
+    // The new build never runs the control of an upgrade.
+    if (scenario.trial === undefined && this.#table.resultsOf(scenario, "mixed").length > 0) return false;
+    // The question about the new build's value already covers the change.
+    if (observation.value !== "") return false;
+    // A lead that only the old build shows doesn't count as a fixed bug, so checking it would only delay the trials.
+    return !(observation.lead && this.sharesChain);
+  }
+
+  /** Returns true if an incompatibility, or a run of the new build alone, explains what a mixed network has shown. */
+  #isExplained(found: Case, observation: Observation): boolean {
+    if (this.compatibility?.speaksFor(found.scenario, found.first)) return true;
+    if (this.acceptedSplit && followsSplit(found, observation)) return true;
+    if (!hasManyCauses(observation)) return this.seen.by.new.has(observation);
+    const state = this.#observations.get(observationKey("new", observation))?.state;
+    return state === "new" || state === "undecided";
+  }
+
+  /** Waits until a failure is decided or the budget ends. Returns true if it is old, or a symptom of another new bug. */
+  async needsNoShrinking(failure: Failure): Promise<boolean> {
+    const observation = findingOf(failure);
+    // The run that shows the failure may not have been processed yet.
+    await Promise.resolve();
+    const question = this.#observations.get(observationKey("new", observation));
+    if (!question) return this.seen.has("old", observation);
+    // Shrinking may rewrite a saved file that other questions still run.
+    const files = question.openCases.map(({ scenario }) => scenario).filter(isSaved);
+    const sharesFile = (other: ObservationQuestion) =>
+      files.length > 0 && other.openCases.some(({ scenario }) => files.includes(scenario));
+    await this.decider.settled([question, ...this.observations.filter(sharesFile)]);
+    return question.isShared || this.decider.isSymptom(question);
+  }
+}

@@ -1,0 +1,438 @@
+/**
+ * Rules on something that one side has shown and the other may lack: a failure, a known bug, a lead or an answer.
+ *
+ * 1. It is shared if the other build has shown it too. A symptom with many causes must show in the same scenario.
+ * 2. Otherwise the other build runs the scenario once, which decides most questions.
+ * 3. Then both sides repeat the scenario, or a smaller one with the same failure, until the counts are beyond chance.
+ *    The first trials can prove a frequent bug without any repeat.
+ * 4. Until then a bug is undecided. But a lead is only open unless it repeats, and a bug that the old build is
+ *    presumed to have is old unless it repeats on the new build alone.
+ */
+import { compatibility } from "../../../expectations/compatibility.ts";
+import { counted, names, wholeWords } from "../../../model/evidence/text.ts";
+import type { Side } from "../../runs/entries.ts";
+import type { Scenario, Table } from "../../runs/table.ts";
+import { bugOf, type Failure } from "../../triage/failure.ts";
+import {
+  findingOf,
+  hasManyCauses,
+  isFault,
+  nameOf,
+  type Observation,
+  showing,
+  shownIn,
+} from "../../triage/observations.ts";
+import { type Trial, tallyOf } from "../../trial.ts";
+import { FIELD_SEPARATOR, routeIn } from "../answers.ts";
+import type { State } from "../entry.ts";
+import { type Case, type Description, isSaved, type Question, type Round, type Ruling } from "../question.ts";
+import { ALONE } from "../scenarios.ts";
+import type { Seen } from "../seen.ts";
+import { observationTitle, REASON_CHARACTERS } from "../titles.ts";
+import { answersAlike, isAlikeButForWords } from "../wording.ts";
+import { type Counts, isBeyondChance, LOOKS, MAX_CHANCE, USUAL_PROOF_RUNS } from "./chance.ts";
+
+/** The evidence of a comparison beyond a question's own cases. */
+export interface Background {
+  readonly table: Pick<Table, "resultsOf">;
+  /** The first trials that ran to their end. The list grows. */
+  readonly sample: readonly Case[];
+  readonly seen: Seen;
+  /** Returns small scenarios that may show the failure of a case too. */
+  smaller(found: Case, failure: Failure): readonly Scenario[];
+  /** Returns true if a run of both builds is reported in another way. */
+  isExplained(found: Case, observation: Observation): boolean;
+}
+
+/** A case with the counts of its runs on both sides. */
+interface CountedCase extends Case, Counts {
+  /** All further runs of each side, including those that had no chance to show the observation. */
+  readonly tries: { readonly own: number; readonly other: number };
+  /** True if the other build has shown the observation in this scenario too. */
+  readonly isShared: boolean;
+}
+
+/** A difference that is no failure is left unconfirmed after this many runs of each build. */
+const MAX_RUNS_OF_DIFFERENCE = 6;
+/** A build that had no chance to show an observation in this many runs probably can't run the scenario. */
+const MAX_BLIND = 3;
+/** A failure counts as too rare to reproduce after this many repeats without it. */
+const MISSED_REPEATS = 3;
+/** A symptom with many causes counts as old once both builds have shown it in this many scenarios. */
+const ENOUGH_SHARED = 3;
+/** A question keeps at most this many cases, to limit the memory of a long search. One case can decide for all. */
+const MAX_CASES = 4;
+
+/** A split of a network without faults is proved by this many repeats, and as many runs of the old build. */
+const SPLIT_RUNS = 2;
+
+/** Names the question about an observation. Within one build, the line tells two generic panics of a file apart. */
+export function observationKey(side: Side, observation: Observation): string {
+  const { failure, value } = observation;
+  const place = failure?.trace?.role === "crash" && hasManyCauses(observation) ? bugOf(failure) : "";
+  return JSON.stringify([side, nameOf(observation), value, place]);
+}
+
+const WHERE: Readonly<Record<Side, string>> = { new: "", old: " of the old build", mixed: " with both builds" };
+
+/** Returns true if the observation has repeated on its side, and the other side has had a run without it. */
+const isUneven = ({ hits, controls }: Counts) => hits > 0 && controls > 0;
+const isPromising = ({ hits, repeats }: Counts) => 2 * hits >= repeats;
+
+/**
+ * Returns true if the old build's control run shows a bug that explains a failure of `compatibility`. One build alone
+ * can't fail that check, but a node that an old bug has broken also misses the other build's blocks.
+ */
+function breaksNodeAlike({ failure }: Observation, first: Trial, control: Trial): boolean {
+  return (
+    failure?.expectation === compatibility.kind && control.failures.some((own) => shownIn(first).has(findingOf(own)))
+  );
+}
+
+export class ObservationQuestion implements Question {
+  readonly name: string;
+  readonly mayFail: boolean;
+  /** It comes from the first case. */
+  readonly observation: Observation;
+  /** The side that showed the observation, and the build that it is compared with. */
+  readonly side: Side;
+  readonly otherSide: Side;
+  readonly #cases: Case[] = [];
+  readonly #background: Background;
+  /** The number of scenarios that have shown the observation on this side. */
+  #scenarios = 0;
+  #smaller: readonly Scenario[] | undefined;
+
+  constructor(observation: Observation, side: Side, background: Background) {
+    this.name = nameOf(observation);
+    this.mayFail = side !== "old" && isFault(observation);
+    this.observation = observation;
+    this.side = side;
+    this.otherSide = side === "old" ? "new" : "old";
+    this.#background = background;
+  }
+
+  add(found: Case): void {
+    if (this.#cases.some(({ scenario }) => scenario.id === found.scenario.id)) return;
+    this.#scenarios++;
+    // Saved files don't count towards the limit, because their results don't apply to other scenarios.
+    const general = this.#cases.filter(({ scenario }) => !isSaved(scenario));
+    const isNeeded = this.#isPerScenario
+      ? this.#sharedCases < this.#enoughShared
+      : general.length < MAX_CASES || general.every(({ seconds }) => found.seconds < seconds);
+    if (isNeeded) this.#cases.push(found);
+  }
+
+  get cases(): readonly Case[] {
+    return this.#cases;
+  }
+
+  rule(): Ruling {
+    const { observation, side, mayFail } = this;
+    if (this.isShared) return { state: mayFail ? "in both" : null };
+    const open = this.openCases;
+    const [best] = open;
+    if (!best) return { state: null };
+    if (this.#proves(best) || this.#provingTrials) {
+      if (!isFault(observation)) return { state: "differs" };
+      return { state: side === "old" ? "fixed" : "new" };
+    }
+    const next = this.#nextRound(open);
+    if (open.some((one) => this.#isDecisive(one))) return { state: "undecided", next };
+    if (mayFail) return { state: observation.lead ? "open lead" : "in both", next };
+    const isLikely = observation.failure || (best.hits > 0 && best.hits === best.repeats);
+    return { state: isLikely && best.controls > 0 ? "unconfirmed" : null, next };
+  }
+
+  get state(): State | null {
+    return this.rule().state;
+  }
+
+  /** True if the other build has shown the observation too. */
+  get isShared(): boolean {
+    if (this.isReworded) return true;
+    if (!this.#isPerScenario)
+      return this.#background.seen.has(this.otherSide, this.observation) || this.#sharedCases === this.#cases.length;
+    // If the observation repeats only on this side in one scenario, results of other scenarios don't make it shared.
+    if (this.#counted.some((one) => !one.isShared && isUneven(one))) return false;
+    return this.#sharedCases >= Math.min(this.#enoughShared, this.#cases.length);
+  }
+
+  /** True if the observation is a logged error that the other build has in other words. */
+  get isReworded(): boolean {
+    const { table, seen } = this.#background;
+    const runsOf = ({ scenario, first }: Case) => [
+      first,
+      ...[this.side, this.otherSide].flatMap((side) => table.resultsOf(scenario, side)),
+    ];
+    return seen.wording.isReworded(this.observation, this.side, () => this.#cases.flatMap(runsOf));
+  }
+
+  /** The cases in which only this side has shown the observation, the strongest evidence first. */
+  get openCases(): CountedCase[] {
+    if (this.isShared) return [];
+    const isExplained = (one: Case) => this.side === "mixed" && this.#background.isExplained(one, this.observation);
+    const rankOf = (one: CountedCase) => {
+      if (this.#proves(one)) return 0;
+      if (one.hits > 0) return 1;
+      return one.repeats < MISSED_REPEATS ? 2 : 3;
+    };
+    return this.#counted
+      .filter((one) => !one.isShared && !isExplained(one))
+      .sort((a, b) => rankOf(a) - rankOf(b) || a.seconds - b.seconds);
+  }
+
+  /** True if each case must be decided by itself, because the observation can have another cause in each. */
+  get #isPerScenario(): boolean {
+    return this.side !== "old" && hasManyCauses(this.observation);
+  }
+
+  get #enoughShared(): number {
+    return this.observation.lead ? 1 : ENOUGH_SHARED;
+  }
+
+  get #sharedCases(): number {
+    return this.#counted.filter(({ isShared }) => isShared).length;
+  }
+
+  get #counted(): CountedCase[] {
+    const { observation, side, otherSide } = this;
+    const { table } = this.#background;
+    return this.#cases.map((found) => {
+      const { scenario, first } = found;
+      const shows = showing(observation, first);
+      // If a file has two generic panics, the one that the other build also has on the same line isn't new.
+      const showsAlike = (trial: Trial) =>
+        breaksNodeAlike(observation, first, trial) ||
+        trial.failures.some((one) => observationKey(side, findingOf(one)) === observationKey(side, observation)) ||
+        trial.failures.some((one) => isAlikeButForWords(one, observation.failure)) ||
+        answersAlike(trial, otherSide, observation) ||
+        shows(trial);
+      const repeats = table.resultsOf(scenario, side).filter((trial) => trial !== first);
+      const own = tallyOf(repeats, shows);
+      const other = tallyOf(table.resultsOf(scenario, otherSide), showsAlike);
+      const counts = { repeats: own.runs, hits: own.failed, controls: other.runs - other.failed };
+      return { ...found, ...counts, tries: { own: own.tries, other: other.tries }, isShared: other.failed > 0 };
+    });
+  }
+
+  /** For each other trial of the sample, whether the new build showed it, and whether the old one did. */
+  get #paired(): { readonly mine: boolean; readonly old: boolean | undefined }[] {
+    const { observation } = this;
+    const { sample, table } = this.#background;
+    const others = this.side !== "old" ? sample.filter(({ first }) => first !== this.#cases[0]?.first) : [];
+    return others.map(({ scenario, first }) => {
+      const answers = table.resultsOf(scenario, "old").map(showing(observation, first));
+      return { mine: shownIn(first).has(observation), old: answers.includes(true) || answers[0] };
+    });
+  }
+
+  /**
+   * The counts of the sample's other trials, if they prove the difference. A frequent bug then needs no repeats. A trial
+   * is a hit only if the old build has run it too, because some scenarios can't show the bug at all.
+   */
+  get #provingTrials(): Counts | undefined {
+    const paired = this.#paired;
+    if (paired.some(({ old }) => old)) return undefined;
+    // Test each prefix of the sample: a later trial is a miss until the old build runs it, and must not undo a proof.
+    const counts = paired.map((_, last) => {
+      const controlled = paired.slice(0, last + 1).filter(({ old }) => old === false);
+      return { repeats: last + 1, hits: controlled.filter(({ mine }) => mine).length, controls: controlled.length };
+    });
+    return counts.findLast((some) => isBeyondChance(some, MAX_CHANCE.sometimes));
+  }
+
+  /** True if at least half of the sample's other trials showed the observation too, and only on the new build. */
+  get #isFrequent(): boolean {
+    const paired = this.#paired;
+    const hits = paired.filter(({ mine }) => mine).length;
+    return hits > 1 && 2 * hits >= paired.length && !paired.some(({ old }) => old);
+  }
+
+  /**
+   * Returns true if the builds have split in each run of a scenario without faults. Chance seldom causes that, and such
+   * a run takes long, because it waits for the nodes to meet again.
+   */
+  #isSteadySplit({ first, hits, repeats }: CountedCase): boolean {
+    const isSplit = this.observation.failure?.expectation === compatibility.kind;
+    return isSplit && first.run?.coverage.faults.length === 0 && hits === repeats;
+  }
+
+  #proves(one: CountedCase): boolean {
+    return isBeyondChance(one) || (this.#isSteadySplit(one) && Math.min(one.hits, one.controls) >= SPLIT_RUNS);
+  }
+
+  /** Returns true if the verdict depends on a case. */
+  #isDecisive(one: CountedCase): boolean {
+    const { observation } = this;
+    const { seen } = this.#background;
+    if (!this.mayFail) return false;
+    if (this.#isFrequent) return true;
+    // Healthy nodes give many rare leads.
+    if (observation.lead) return isUneven(one) && isPromising(one);
+    // Runs can overrule this presumption: a fix may not change the version, and a saved file has its own settings.
+    if (seen.isPresumedOld(observation)) return isUneven(one);
+    const isRare = one.hits === 0 && one.repeats >= MISSED_REPEATS;
+    return !isRare || !seen.has("old", observation);
+  }
+
+  /** Returns the runs of the strongest case that more runs can help. A case that decides the verdict goes first. */
+  #nextRound(open: readonly CountedCase[]): Round | undefined {
+    const helped = open.flatMap((one) => {
+      const tries = this.#triesFor(one);
+      return tries ? { one, tries } : [];
+    });
+    const chosen = helped.find(({ one }) => this.#isUrgent(one)) ?? helped[0];
+    if (!chosen) return undefined;
+    const { one, tries } = chosen;
+    const { scenario, first, seconds } = one;
+    // The run that first showed the observation doesn't count as a repeat.
+    const own = tries.own + Number(this.#background.table.resultsOf(scenario, this.side).includes(first));
+    const round: Round = {
+      purpose: this.#isUrgent(one) ? "confirm" : "difference",
+      wanted: [
+        { scenario, side: this.otherSide, runs: tries.other },
+        { scenario, side: this.side, runs: own },
+      ],
+      seconds,
+      proofRuns: Math.max(USUAL_PROOF_RUNS, tries.own + tries.other),
+    };
+    return { ...round, ...(this.#aloneFirst(one) ?? this.#smallerFirst(one)) };
+  }
+
+  #isUrgent(one: CountedCase): boolean {
+    const { repeats, hits, controls, tries } = one;
+    if (this.#isDecisive(one)) return isPromising(one) || repeats < MISSED_REPEATS;
+    // Healthy builds have dozens of intermittent answers, which must not delay the test of a consistent difference.
+    return this.observation.value !== "" && controls > 0 && controls === tries.other && hits === tries.own;
+  }
+
+  /** Returns the number of further runs that each side is to have in all; undefined if more runs can't help. */
+  #triesFor(one: CountedCase): CountedCase["tries"] | undefined {
+    const { observation } = this;
+    const { tries, repeats, controls } = one;
+    const isDecisive = this.#isDecisive(one);
+    const isOtherBlind = controls === 0 && tries.other >= (isDecisive ? MAX_BLIND : 1);
+    const isOwnBlind = repeats === 0 && tries.own >= MAX_BLIND;
+    if (isOtherBlind || isOwnBlind) return undefined;
+    if (observation.value !== "" && !isFault(observation) && !mayStillDiffer(one)) return undefined;
+    // One run of the other build decides most questions.
+    if (controls === 0) return { own: 0, other: tries.other + 1 };
+    const fewest = Math.min(tries.own, tries.other);
+    if (this.#isSteadySplit(one) && fewest < SPLIT_RUNS) return { own: SPLIT_RUNS, other: SPLIT_RUNS };
+    // One repeat decides most of the rest. But a crash or a broken rule depends less on luck than a delay does.
+    const willRepeat = this.side !== "mixed" && observation.failure && observation.failure.trace?.role !== "symptom";
+    if (repeats === 0 && !(isDecisive && (willRepeat || this.#isFrequent))) return { own: tries.own + 1, other: 0 };
+    // A bug that is only presumed to be old still gets a few repeats, which may disprove that.
+    if (!isDecisive && !isPromising(one)) {
+      const isUntested = this.#background.seen.isPresumedOld(observation) && tries.own < MISSED_REPEATS;
+      return isUntested ? { own: MISSED_REPEATS, other: 0 } : undefined;
+    }
+    const runs = LOOKS.find((count) => count > fewest);
+    // A failure of the old build deserves more runs than a difference, because it may have been fixed.
+    const isWorthMore = isDecisive || observation.failure !== undefined;
+    return runs && (isWorthMore || runs <= MAX_RUNS_OF_DIFFERENCE) ? { own: runs, other: runs } : undefined;
+  }
+
+  /** A run of each build alone shows which one causes a mixed network's failure, and provides the finding's file. */
+  #aloneFirst({ scenario }: Case): Partial<Round> | undefined {
+    if (this.side !== "mixed" || !this.observation.failure || scenario.trial === undefined) return undefined;
+    const untried = ALONE.filter((side) => this.#background.table.resultsOf(scenario, side).length === 0);
+    return untried.length > 0 ? { wanted: untried.map((side) => ({ scenario, side, runs: 1 })) } : undefined;
+  }
+
+  /** Looks for a smaller scenario with the same failure. That pays off, because a proof takes at least eight runs. */
+  #smallerFirst(chosen: Case): Partial<Round> | undefined {
+    const { observation, side } = this;
+    const { table, smaller } = this.#background;
+    const [original] = this.#cases;
+    if (side === "old" || !observation.failure || hasManyCauses(observation) || !original) return undefined;
+    // The small scenario of another failure may have shown this one too.
+    const small = this.#cases.find(({ scenario }) => scenario.isShort);
+    if (!small) {
+      this.#smaller ??= smaller(original, observation.failure);
+      const untried = this.#smaller.find((scenario) => table.resultsOf(scenario, side).length === 0);
+      return untried && { wanted: [{ scenario: untried, side, runs: 1 }], seconds: 0 };
+    }
+    // The small scenario needs a repeat, because a case in which the failure has repeated goes before it.
+    const { scenario, seconds } = small;
+    if (seconds > chosen.seconds || table.resultsOf(scenario, side).length > 1) return undefined;
+    const wanted = [
+      { scenario, side, runs: 2 },
+      { scenario, side: this.otherSide, runs: 1 },
+    ];
+    return { wanted, seconds, proofRuns: USUAL_PROOF_RUNS };
+  }
+
+  /** True if a mixed network has shown something that neither its new nodes nor the new build alone have shown. */
+  get isUnseenOnNew(): boolean {
+    const hitsNewNode = ({ failures, run }: Trial) =>
+      failures.some(
+        (one) => nameOf(findingOf(one)) === this.name && run?.observed?.newNodes.includes(one.trace?.node ?? ""),
+      );
+    if (this.side !== "mixed" || this.#background.seen.has("new", this.observation)) return false;
+    return !this.#cases.some(({ first }) => hitsNewNode(first));
+  }
+
+  describe(): Description {
+    const { observation, side } = this;
+    const { topic, subject, value, failure, lead } = observation;
+    const { seen } = this.#background;
+    const [best] = this.openCases;
+    const known = topic === "known bug" ? seen.knownFaults.find(({ id }) => id === subject)?.title : undefined;
+    const counts = side === "old" ? undefined : (this.#provingTrials ?? best);
+    const common = {
+      observation,
+      best: best && { ...best, side },
+      title: isFault(observation) ? observationTitle(observation, known) : undefined,
+      counts: counts && { hits: counts.hits, repeats: counts.repeats, controls: counts.controls },
+      route: value === "" ? undefined : routeIn(subject),
+    };
+    const evidence = best && this.#evidenceOf(best);
+    if (this.state === "in both") {
+      const doubt = evidence ?? (this.isUnseenOnNew ? "no run of the new build alone has shown it" : undefined);
+      const isWeak = hasManyCauses(observation) || !seen.has("old", observation);
+      return { ...common, what: value || known, evidence: doubt && `presumed: ${doubt}`, isWeak: isWeak || undefined };
+    }
+    const logged = topic === "error" ? `only in the logs${WHERE[side] || " of the new build"}` : lead?.text;
+    return { ...common, what: value === "" ? (known ?? logged ?? failure?.summary) : this.#changeIn(best), evidence };
+  }
+
+  #evidenceOf(best: CountedCase): string {
+    const { side, otherSide } = this;
+    const trials = this.#provingTrials;
+    const { hits, repeats, controls } = trials ?? best;
+    const seen = this.#scenarios > 1 ? `seen in ${this.#scenarios} scenarios` : "seen once";
+    const tries = trials ? counted(controls, "other trial") : counted(repeats, "repeat");
+    const own = `${repeats > 0 ? `in ${hits} of ${tries}` : seen}${WHERE[side]}`;
+    if (controls > 0) return `${own}, and in 0 of ${counted(controls, "run")} of the ${otherSide} build`;
+    const why = this.#background.table.resultsOf(best.scenario, otherSide).at(-1)?.why;
+    if (!why) return `${own}, and not tried on the ${otherSide} build`;
+    return `${own}, and the ${otherSide} build's run couldn't decide it: ${wholeWords(why, REASON_CHARACTERS)}`;
+  }
+
+  /** Returns the observed value, with the old build's. */
+  #changeIn(best: Case | undefined): string {
+    const { observation } = this;
+    const { topic, value } = observation;
+    const { table, seen } = this.#background;
+    const controls = best ? table.resultsOf(best.scenario, "old") : [];
+    const here = [...new Set(controls.flatMap((trial) => shownIn(trial).of(observation)))];
+    const old = (here.length > 0 ? here : seen.by.old.of(observation)).filter((one) => one !== value);
+    if (old.length === 0) return value;
+    const [mine, theirs] = [value.split(FIELD_SEPARATOR), old.flatMap((one) => one.split(FIELD_SEPARATOR))];
+    const [lost, gained] = [theirs.filter((one) => !mine.includes(one)), mine.filter((one) => !theirs.includes(one))];
+    if (topic !== "fields" || lost.length + gained.length === 0)
+      return `${value}, but ${old.join(" or ")} on the old build`;
+    return [lost.length > 0 && `lacks ${names(lost)}`, gained.length > 0 && `adds ${names(gained)}`]
+      .filter(Boolean)
+      .join("; ");
+  }
+}
+
+/** Returns true if the remaining runs could still prove a difference that is no failure. */
+function mayStillDiffer({ tries, repeats, hits, controls }: CountedCase): boolean {
+  const left = (runs: number) => Math.max(0, MAX_RUNS_OF_DIFFERENCE - runs);
+  const own = left(tries.own);
+  return isBeyondChance({ repeats: repeats + own, hits: hits + own, controls: controls + left(tries.other) });
+}
