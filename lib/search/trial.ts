@@ -4,6 +4,7 @@ import type { ExpectedFailure, MarkedEnd } from "../scenario/suite/outcome.ts";
 import type { Coverage } from "./generate/coverage.ts";
 import type { Observed } from "./observed.ts";
 import { type Failure, isSame } from "./triage/failure.ts";
+import { roleOf } from "./triage/identity.ts";
 import type { Lead } from "./triage/lead.ts";
 
 /** The result of one run of a search. */
@@ -106,7 +107,7 @@ export function isCutByItsTheme(trial: Trial): boolean {
   return isCutAfterDrive === true && themes?.length === 1 && !hasCrash(trial);
 }
 
-const hasCrash = ({ failures }: Trial) => failures.some(({ trace }) => trace?.role === "crash");
+const hasCrash = ({ failures }: Trial) => failures.some((one) => roleOf(one) === "crash");
 
 /** Returns how many runs must pass to rule out a failure that a run shows with probability `rate`. */
 export function runsToRuleOut(rate: number, confidence = 0.95): number {

@@ -7,7 +7,7 @@ import { printable } from "../../report/printable.ts";
 import { markedText } from "../../scenario/suite/outcome.ts";
 import { rowsText } from "../../search/explore/results.ts";
 import { clockInHeading } from "../../search/store/failure-file.ts";
-import { identityOf } from "../../search/triage/failure.ts";
+import { checkOf } from "../../search/triage/identity.ts";
 import { asError, inParallel, runsToRuleOut, type Trial } from "../../search/trial.ts";
 import type { Job } from "../../search/workers/protocol.ts";
 import type { Arguments } from "../arguments.ts";
@@ -92,9 +92,7 @@ export const bisectCommand: CommandDetail = {
         ],
         context.output,
       );
-      session.finish(
-        `BAD  run ${trials.indexOf(bad) + 1} failed ${printable(identityOf(failure))}${manner}\n${details}`,
-      );
+      session.finish(`BAD  run ${trials.indexOf(bad) + 1} failed ${printable(checkOf(failure))}${manner}\n${details}`);
       return EXIT.failed;
     }
     if (bad?.marked) {

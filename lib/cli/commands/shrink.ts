@@ -17,7 +17,8 @@ import { Queue } from "../../search/runs/queue.ts";
 import { Table } from "../../search/runs/table.ts";
 import { withPlannedRestart } from "../../search/shrink/planned-restart.ts";
 import { evidenceIn, FailureFile, freePath } from "../../search/store/failure-file.ts";
-import { bugOf, type Failure, failuresOf, identityOf } from "../../search/triage/failure.ts";
+import { type Failure, failuresOf, published } from "../../search/triage/failure.ts";
+import { bugOf, checkOf } from "../../search/triage/identity.ts";
 import { testedBuild, tracedFailures } from "../../search/workers/remains.ts";
 import { type RecordedRun, readRecordedRun } from "../../suites/recorded/recorded-run.ts";
 import type { Arguments } from "../arguments.ts";
@@ -106,7 +107,7 @@ export const shrinkCommand: CommandDetail = {
     await using session = new Session({ ...common, clock }, args, context, pace);
     const file = new FailureFile(path, failure, setting, session);
     file.evidence = evidenceIn(withTraces, failure, session.shown(folder));
-    session.note(`shrinking ${identityOf(failure)} into ${file.shown}, for up to ${duration(budgetMs)}`);
+    session.note(`shrinking ${checkOf(failure)} into ${file.shown}, for up to ${duration(budgetMs)}`);
     const queue = new Queue({ session, table: new Table(), jobs: pace.jobs, budgetMs, isSimulated });
     const onStatus = (status: () => string) => (session.status = status);
     const smallest = await shrinkInto(file, document, { session, setting, queue, jobs: pace.jobs, onStatus });
@@ -117,7 +118,7 @@ export const shrinkCommand: CommandDetail = {
     if (queue.table.replaced) session.note(`warning: ${queue.table.replaced}, so the shrinking has ended`);
     const result = {
       v: 1,
-      ...failure,
+      ...published(failure),
       file: file.shown,
       page: file.page,
       command: file.command,
@@ -133,7 +134,7 @@ export const shrinkCommand: CommandDetail = {
 
 /** @throws CodedError NR-CLI-VALUE */
 function chosenAmong(failures: readonly Failure[], wanted: string | undefined): Failure {
-  const namesOf = (one: Failure) => [one.expectation, identityOf(one), bugOf(one)];
+  const namesOf = (one: Failure) => [one.expectation, checkOf(one), bugOf(one)];
   const having = (name: string) => failures.filter((one) => namesOf(one).includes(name));
   const [chosen] = wanted === undefined ? failures : having(wanted);
   if (chosen) return chosen;
@@ -195,6 +196,6 @@ function resultText(
     ["repeat", command, "whole"],
   ];
   const did = shrunk.rateBefore.failed > 0 ? "Shrank" : UNSHRUNK[shrunk.end];
-  const title = `${did} ${identityOf(failure)} in ${counted(workers.runs, "run")} and ${duration(1_000 * seconds)}`;
+  const title = `${did} ${checkOf(failure)} in ${counted(workers.runs, "run")} and ${duration(1_000 * seconds)}`;
   return `\n${printable(title)}\n${rowsText(rows, context.output)}`;
 }

@@ -18,7 +18,7 @@ import { comparedVerdict, type Outcome } from "../../search/compare/outcome.ts";
 import { outcomeOf } from "../../search/compare/summary.ts";
 import type { Exploration } from "../../search/explore/exploring.ts";
 import { type ExploreResult, exploreResult } from "../../search/explore/results.ts";
-import { portable } from "../../search/triage/failure.ts";
+import { portable } from "../../search/triage/identity.ts";
 import { isUnedited, sealed } from "../../search/triage/markdown.ts";
 import type { SearchClock } from "../../search/workers/protocol.ts";
 import type { Arguments } from "../arguments.ts";

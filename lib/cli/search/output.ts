@@ -17,8 +17,8 @@ import {
   worstFirst,
 } from "../../search/explore/results.ts";
 import { neverReached } from "../../search/generate/coverage.ts";
-import { identityOf } from "../../search/triage/failure.ts";
 import { isPrivate } from "../../search/triage/harm.ts";
+import { checkOf } from "../../search/triage/identity.ts";
 import { findingNamed, isAccepted, nameOf } from "../../search/triage/observations.ts";
 import { isVerbose } from "../notes.ts";
 import type { SearchResult } from "./against.ts";
@@ -59,7 +59,7 @@ function heading({ name, seconds, seed, clock, proofs, comparison }: SearchResul
 function listed(failure: ExploreResult["failures"][number]): ListedBug {
   const { title, runs, shrunk, symptoms, harm, page, file } = failure;
   const { failed = 0, runs: repeats = 0 } = shrunk?.rate ?? {};
-  const others = new Set(symptoms.filter((name) => name !== identityOf(failure)));
+  const others = new Set(symptoms.filter((name) => name !== checkOf(failure)));
   const rate = repeats > 0 ? `${failed} of ${counted(repeats, "run")}` : `seen in ${counted(runs, "run")}`;
   const doubt = shrunk?.withRealProofs === "not shown" && "only seen with dev proofs";
   return {

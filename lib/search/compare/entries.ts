@@ -4,8 +4,9 @@ import { few, names } from "../../model/evidence/text.ts";
 import { LOG_LINES } from "../../nodes/logos/log-lines.ts";
 import type { ExploreResult } from "../explore/results.ts";
 import { isFinished } from "../store/failure-file.ts";
-import { bugOf, type Failure } from "../triage/failure.ts";
+import type { Failure } from "../triage/failure.ts";
 import { harmOf, isPrivate, mayBecomeAttack } from "../triage/harm.ts";
+import { bugOf, panicOf, roleOf } from "../triage/identity.ts";
 import { findingNamed, isAccepted, nameOf, type Observation } from "../triage/observations.ts";
 import type { Entry, State } from "./entry.ts";
 import { distinct } from "./outcome.ts";
@@ -80,7 +81,9 @@ function entryOf(question: Question, findings: readonly Finding[], { shown }: Su
 function findingOf({ failure, subject, rest }: Observation, findings: readonly Finding[]): Finding | undefined {
   if (!failure) return undefined;
   const alike = findings.filter(({ bug }) => findingNamed(bug).subject === subject);
-  return alike.find(({ bug }) => bug === bugOf(failure)) ?? alike.find(({ trace }) => trace?.rest === rest) ?? alike[0];
+  return (
+    alike.find(({ bug }) => bug === bugOf(failure)) ?? alike.find((one) => panicOf(one)?.rest === rest) ?? alike[0]
+  );
 }
 
 /** Returns true if an attacker might trigger a failure. That is assumed for a crash, fork or standstill until it is shrunk. */
@@ -103,7 +106,7 @@ function sharedEntry(
   // Some routes have nothing to say, so an empty answer of both builds is no bug.
   if (observation.topic === "answer") return undefined;
   // A crash belongs to one node, so the crash of an old node says nothing about the new build.
-  if (observation.failure?.trace?.role !== "crash" || !question.isUnseenOnNew) return entry;
+  if (roleOf(observation.failure) !== "crash" || !question.isUnseenOnNew) return entry;
   const evidence = "only old nodes have shown it, so the new build may have fixed it";
   return { state: "unconfirmed", name, evidence, isPrivate: true };
 }
@@ -172,7 +175,7 @@ function untriedCrashes({ observations, seen }: Questions, findings: readonly Fi
   return findings.flatMap((failure) => {
     const crash = { ...findingNamed(failure.bug, failure.rest), failure };
     const isAsked = observations.some(({ observation }) => observation.subject === crash.subject);
-    if (failure.trace?.role !== "crash" || isAsked || seen.has("old", crash)) return [];
+    if (roleOf(failure) !== "crash" || isAsked || seen.has("old", crash)) return [];
     const evidence = "only shrinking met it, and the old build hasn't run that scenario";
     return { state: "undecided", name: nameOf(crash), evidence, path: failure.page ?? failure.file, isPrivate: true };
   });

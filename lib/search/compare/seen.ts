@@ -6,6 +6,7 @@ import type { NodeKind } from "../../model/node/node-kind.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import type { Side } from "../runs/entries.ts";
 import type { Table } from "../runs/table.ts";
+import { roleOf } from "../triage/identity.ts";
 import {
   currentName,
   hasManyCauses,
@@ -66,7 +67,7 @@ export class Seen {
   has(side: Side, observation: Observation): boolean {
     const { failure, lead } = observation;
     // The machine may have caused an earlier search's delays and undecided checks.
-    const lasts = isFault(observation) && failure?.trace?.role !== "symptom" && (lead?.kind ?? "error") === "error";
+    const lasts = isFault(observation) && roleOf(failure) !== "symptom" && (lead?.kind ?? "error") === "error";
     if (this.wording.hasAnswered(side, observation)) return true;
     return this.by[side].has(observation) || (side === "old" && lasts && this.#recalled.has(nameOf(observation)));
   }

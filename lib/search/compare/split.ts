@@ -2,7 +2,8 @@
 
 import { compatibility } from "../../expectations/compatibility.ts";
 import { isExpectationThat } from "../../model/traits.ts";
-import { type Failure, GOES_ASTRAY, mainFailures } from "../triage/failure.ts";
+import { type Failure, mainFailures } from "../triage/failure.ts";
+import { roleOf, troubleOf } from "../triage/identity.ts";
 import { isAccepted, nameOf, type Observation } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
 import type { Way } from "./entry.ts";
@@ -13,8 +14,11 @@ import { swapOf } from "./scenarios.ts";
 /** The name of the entry, which a split in a calm network has too. */
 export const SPLIT: Way = "mixed network";
 
-function isSplit({ expectation: kind, trace }: Failure): boolean {
-  return kind === compatibility.kind || isExpectationThat("forbidsForks")({ kind }) || trace?.key === GOES_ASTRAY;
+function isSplit(failure: Failure): boolean {
+  const kind = failure.expectation;
+  return (
+    kind === compatibility.kind || isExpectationThat("forbidsForks")({ kind }) || troubleOf(failure)?.isAstray === true
+  );
 }
 
 /** Returns the failure that shows that a run's nodes left each other, unless a crash explains it. */
@@ -24,7 +28,7 @@ export function splitIn({ failures }: Trial): Failure | undefined {
 
 /** Returns true if a split in the same run can explain an observation. No node may crash, whatever its peers send. */
 export function followsSplit({ first }: Case, { failure }: Observation): boolean {
-  return failure?.trace?.role !== "crash" && splitIn(first) !== undefined;
+  return roleOf(failure) !== "crash" && splitIn(first) !== undefined;
 }
 
 /**

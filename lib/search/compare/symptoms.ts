@@ -11,6 +11,7 @@
 
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { Side } from "../runs/entries.ts";
+import { roleOf } from "../triage/identity.ts";
 import { findingOf, isFault, nameOf, type Observation, observationsOf, wasJudged } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
 import { routeIn } from "./answers.ts";
@@ -32,7 +33,7 @@ interface Symptom {
   readonly runs: Set<Run>;
 }
 
-const roleOf = ({ failure, lead }: Observation): Symptom["role"] => failure?.trace?.role ?? (lead ? "lead" : "proof");
+const roleIn = ({ failure, lead }: Observation): Symptom["role"] => (lead && !failure ? "lead" : roleOf(failure));
 
 export class Symptoms {
   /** In the order in which they were first seen. */
@@ -47,7 +48,7 @@ export class Symptoms {
     const note = (name: string, role: Symptom["role"], route?: string) =>
       getOrMake(this.#all, name, () => ({ name, role, route, runs: new Set<Run>() })).runs.add(run);
     for (const one of [...observationsOf(trial).filter(isFault), ...trial.failures.map(findingOf)])
-      note(nameOf(one), roleOf(one));
+      note(nameOf(one), roleIn(one));
     for (const one of disagreementsOf(trial).filter(({ fails, isNoise }) => fails && !isNoise))
       note(nameOf(one), "answer", routeIn(one.subject));
   }

@@ -4,6 +4,7 @@ import type { RunEvent } from "../../model/events/events.ts";
 import type { LoggedError, Observed } from "../observed.ts";
 import type { Side } from "../runs/entries.ts";
 import { answerName, type Failure } from "../triage/failure.ts";
+import { keyOf, troubleOf } from "../triage/identity.ts";
 import type { Observation } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
 import { OLD_NAME } from "./old-build.ts";
@@ -39,9 +40,10 @@ export const stemIn = ({ lead, failure }: Observation) => lead?.stem ?? failure?
  * Returns true if two runs of a scenario have the same symptom, and each is named after a warning that the other node
  * never logged. Such warnings may be one line in two wordings, so they don't tell the bugs apart.
  */
-export function isAlikeButForWords({ trace: one }: Failure, { trace: other }: Partial<Failure> = {}): boolean {
-  if (one?.warning === undefined || other?.warning === undefined || one.key !== other.key) return false;
-  return !one.signs?.includes(other.warning) && !other.signs?.includes(one.warning);
+export function isAlikeButForWords(one: Failure, other?: Failure): boolean {
+  const [own, its] = [troubleOf(one)?.warning, troubleOf(other)?.warning];
+  if (own === undefined || its === undefined || !other || keyOf(one) !== keyOf(other)) return false;
+  return !one.trace?.signs?.includes(its) && !other.trace?.signs?.includes(own);
 }
 
 const errorsOf = ({ run }: Trial) => run?.observed?.errors ?? [];

@@ -1,7 +1,8 @@
 /** The findings of earlier searches: the names that they gave to failures, and what their `.fail` marks cover. */
 import { basename, relative } from "node:path";
 import type { StoredFinding } from "../store/memory.ts";
-import { APART, bugOf, type Failure, keyOf, withFormerName } from "../triage/failure.ts";
+import type { Failure } from "../triage/failure.ts";
+import { bugOf, keyOf, panicOf, withFormerName } from "../triage/identity.ts";
 import type { FindingsOptions, SavedRun } from "./saved-scenarios.ts";
 
 export class EarlierFindings {
@@ -29,7 +30,7 @@ export class EarlierFindings {
       for (const bug of bugs) this.records.set(bug, stored);
       for (const bug of known) {
         this.known.set(bug, basename(path).replace(/(\.scenario)?\.\w+$/, ""));
-        const shown = trial.failures.filter((one) => bugOf(one) === bug).flatMap(({ trace }) => trace?.rest ?? []);
+        const shown = trial.failures.filter((one) => bugOf(one) === bug).flatMap((one) => panicOf(one)?.rest ?? []);
         this.#markedRests.set(bug, [...(this.#markedRests.get(bug) ?? []), stored?.rest, ...session.hide(shown)]);
       }
       if (stored?.needsRestart) this.#needRestart.add(stored.bug);
@@ -53,17 +54,14 @@ export class EarlierFindings {
 
   /** Renames a failure that occurred without a restart, if an earlier version found that its bug needs one. */
   toldApart(failure: Failure): Failure {
-    const { trace } = failure;
-    const bug = bugOf(failure) + APART;
-    const isOther = this.#needRestart.has(bugOf(failure)) || this.records.has(bug);
-    return isOther && trace?.story?.isAfterRestart === false
-      ? { ...failure, trace: { ...trace, bug, key: bug } }
-      : failure;
+    const apart = { ...failure, isWithoutRestart: true } as const;
+    const isOther = this.#needRestart.has(bugOf(failure)) || this.records.has(bugOf(apart));
+    return isOther && failure.trace?.story?.isAfterRestart === false ? apart : failure;
   }
 
   /** Returns the name of the saved scenario whose `.fail` mark covers this failure. */
   markOf(failure: Failure): string | undefined {
-    const rest = this.#options.session.hide(failure.trace?.rest);
+    const rest = this.#options.session.hide(panicOf(failure)?.rest);
     // One line can panic for several reasons, and a bug's name has only the start of the message.
     if (this.#markedRests.get(bugOf(failure))?.every((marked) => (marked ?? rest) !== rest)) return undefined;
     const names = [...withFormerName(this.toldApart(failure)).map(bugOf), ...this.listing(failure)];

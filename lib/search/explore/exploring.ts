@@ -13,7 +13,8 @@ import { Queue, type Turn } from "../runs/queue.ts";
 import { type EndedRun, Table } from "../runs/table.ts";
 import { TableFile } from "../runs/table-file.ts";
 import { FailureFile, freePath } from "../store/failure-file.ts";
-import { bugOf, mainFailures } from "../triage/failure.ts";
+import { mainFailures } from "../triage/failure.ts";
+import { bugOf } from "../triage/identity.ts";
 import { asStartError, failedToStart, hasStarted } from "../triage/start-failure.ts";
 import { hasEndedEarly, inParallel, isCutByItsTheme, isDecided, type Trial } from "../trial.ts";
 import type { BothBuilds, TrialJob } from "../workers/protocol.ts";
@@ -374,7 +375,7 @@ export class Exploration {
   #withoutKnown(trial: Trial): Trial {
     if (trial.failures.length === 0 || this.findings.mainFailures(trial).length > 0) return trial;
     // A symptom can hide another symptom of the same node.
-    const isWhole = !hasEndedEarly(trial) && trial.failures.every(({ trace }) => trace?.role === "proof");
+    const isWhole = !hasEndedEarly(trial) && trial.failures.every((one) => one.identity?.kind === "rule");
     if (isWhole && trial.run?.coverage.undecided.length === 0) return { ...trial, verdict: "passed" };
     const why = isWhole ? "a check stayed undecided, beside a known bug" : "a known bug spoiled the trial";
     return { ...trial, verdict: "inconclusive", why };

@@ -2,8 +2,9 @@ import { rmSync } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
 import { withPlannedRestart } from "../shrink/planned-restart.ts";
 import { evidenceIn, FailureFile, freePath, isFinished, pageOf } from "../store/failure-file.ts";
-import { APART, bugOf, type Failure, identityOf, keyOf } from "../triage/failure.ts";
+import type { Failure } from "../triage/failure.ts";
 import { type Harm, isPrivate } from "../triage/harm.ts";
+import { bugOf, checkOf, keyOf, nameInRuns, panicOf, roleOf, sharedKeyOf, troubleOf } from "../triage/identity.ts";
 import type { LeadResult } from "../triage/lead.ts";
 import { failedToStart } from "../triage/start-failure.ts";
 import { type Bundle, beginsWith, bundlesOf, distanceOf, isSymptomOf } from "../triage/symptoms.ts";
@@ -209,7 +210,7 @@ export class Findings {
       group.companions = companionsIn(run.document, failures);
     if (group !== old) group.file.evidence = evidenceIn(failures, failure, run.folder);
     if (!old && !this.#openedBy.has(trial)) this.#openedBy.set(trial, bugOf(failure));
-    if ("number" in origin && failure.trace?.warning && !group.byError.has(bugOf(failure)))
+    if ("number" in origin && troubleOf(failure)?.warning && !group.byError.has(bugOf(failure)))
       group.byError.set(bugOf(failure), { bundle, trial, number: origin.number });
     const before = { kept: group.kept, symptoms: group.symptoms.size };
     // One run can show the same finding under two names, and must count only once.
@@ -255,7 +256,7 @@ export class Findings {
     const bug = bugOf(failure);
     const trial = "number" in origin ? origin.number : null;
     const earlier = "path" in origin && origin.isOwn ? origin.path : undefined;
-    const path = earlier ?? freePath(saved, identityOf(failure));
+    const path = earlier ?? freePath(saved, checkOf(failure));
     // A saved scenario may have failed only in real time. The fast clock can't repeat or shrink that failure.
     const clock = "path" in origin && !run.clock ? "real" : session.workers.clock;
     const file = new FailureFile(path, failure, setting, session, clock, run.document);
@@ -272,7 +273,7 @@ export class Findings {
       this.#remember(file, false);
     }
     const who = "path" in origin ? `${session.shown(origin.path)} ${origin.isOwn ? "still" : "now"}` : `trial ${trial}`;
-    session.note(`${who} fails ${bug.startsWith(identityOf(failure)) ? bug : `${identityOf(failure)}: ${bug}`}`);
+    session.note(`${who} fails ${bug.startsWith(checkOf(failure)) ? bug : `${checkOf(failure)}: ${bug}`}`);
     return group;
   }
 
@@ -280,7 +281,7 @@ export class Findings {
    * Stores a finding for later searches.
    * @param alias the bug's name in a run of the saved file
    */
-  #remember({ path, failure }: FailureFile, isShrunk: boolean, alias = bugOf(failure).replace(APART, "")): void {
+  #remember({ path, failure }: FailureFile, isShrunk: boolean, alias = nameInRuns(bugOf(failure))): void {
     const { memory, saved } = this.#options;
     memory?.addFinding(relative(saved, path), bugOf(failure), isShrunk, alias);
   }
@@ -316,8 +317,8 @@ export class Findings {
     file.writePage({ ...pageFacts(group), joined: { ...group.joined, ...Object.fromEntries(sources) }, linkTo });
     memory?.describeFinding(relative(saved, file.path), {
       ...this.summaryOf(group),
-      key: file.failure.trace?.key,
-      rest: session.hide(file.failure.trace?.rest),
+      key: sharedKeyOf(file.failure),
+      rest: session.hide(panicOf(file.failure)?.rest),
       ...(file.mayWritePage && { symptoms: [...symptoms.keys()].sort() }),
     });
   }
@@ -363,7 +364,7 @@ export class Findings {
     const { shrunk, withRealTime } = await shrinkInto(file, group.document, all, onWritten);
     group.shrunk = shrunk;
     const isDone = isFinished(shrunk) || shrunk.end === "lost" || file.isEdited;
-    this.#remember(file, isDone, bugOf(file.evidence.failure).replace(APART, ""));
+    this.#remember(file, isDone, nameInRuns(bugOf(file.evidence.failure)));
     const { symptoms, failures = [] } = file.evidence;
     if (isFinished(shrunk) && shrunk.rate.failed > 0 && file.written)
       group.companions = this.#company.steady(file.failure, companionsIn(file.written.document, failures));
@@ -389,7 +390,7 @@ export class Findings {
    */
   #metWhileShrinking(trial: Trial): readonly Bundle[] {
     return (failedToStart(trial) ? [] : this.bundlesOf(trial)).filter(({ main }) => {
-      const [group, role] = [this.#groupOf(main), main.trace?.role];
+      const [group, role] = [this.#groupOf(main), roleOf(main)];
       return group ? role !== "symptom" && isBetterStart(trial, Infinity, group, this.#options) : role === "crash";
     });
   }

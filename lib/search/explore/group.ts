@@ -4,8 +4,9 @@ import type { WrittenDocument } from "../../plan/written.ts";
 import { type FixedFault, faultsOf } from "../generate/document.ts";
 import { resolvedIfValid } from "../generate/planner.ts";
 import { type FailureFile, isFinished, type PageFacts } from "../store/failure-file.ts";
-import { bugOf, type Failure, keyOf } from "../triage/failure.ts";
+import type { Failure } from "../triage/failure.ts";
 import { type Harm, WORST_FIRST } from "../triage/harm.ts";
+import { bugOf, keyOf, roleOf } from "../triage/identity.ts";
 import { type Bundle, distanceOf } from "../triage/symptoms.ts";
 import { hasEndedEarly, type Trial } from "../trial.ts";
 import type { Means } from "./context.ts";
@@ -64,7 +65,7 @@ function costOf({ topology, durationMs }: WrittenDocument, { trace }: Failure): 
 
 /** Returns true if another bug has crashed a node in a run. In a repeat, that crash may come before the failure. */
 export function hasOtherCrash(failures: readonly Failure[], own: Failure): boolean {
-  return failures.some((one) => one.trace?.role === "crash" && keyOf(one) !== keyOf(own));
+  return failures.some((one) => roleOf(one) === "crash" && keyOf(one) !== keyOf(own));
 }
 
 /**

@@ -5,7 +5,7 @@ import { withMoreBefore, withSeed } from "../generate/variations.ts";
 import { resultsOf } from "../runs/measure.ts";
 import type { Queue } from "../runs/queue.ts";
 import { idOf, type Scenario } from "../runs/table.ts";
-import { bugOf, type Failure } from "../triage/failure.ts";
+import type { Failure } from "../triage/failure.ts";
 import {
   belongsTo,
   type Conclusion,
@@ -14,6 +14,7 @@ import {
   type Repeated,
   type Repeating,
 } from "../triage/follow-ups.ts";
+import { bugOf } from "../triage/identity.ts";
 import { isHarm, type Lead, showHarm } from "../triage/lead.ts";
 import { leadNamed, nameOf } from "../triage/observations.ts";
 import { troubleAmong } from "../triage/symptoms.ts";

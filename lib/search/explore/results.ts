@@ -11,9 +11,10 @@ import { clamp, shortIds } from "../../report/shorten.ts";
 import { neverReached, pairsOf } from "../generate/coverage.ts";
 import { FINISHING } from "../runs/queue.ts";
 import { sizeOf, sizeText } from "../store/failure-file.ts";
-import { bugOf, identityOf } from "../triage/failure.ts";
+import { published } from "../triage/failure.ts";
 import { IN_REAL_TIME, WITH_REAL_PROOFS } from "../triage/finding-page.ts";
 import { HARMS, isPrivate, WORST_FIRST } from "../triage/harm.ts";
+import { bugOf, checkOf, panicOf } from "../triage/identity.ts";
 import { type LeadResult, openLeadsText } from "../triage/lead.ts";
 import { stepsInWords } from "../triage/steps-in-words.ts";
 import { leastRate, type Rate } from "../trial.ts";
@@ -164,14 +165,14 @@ function groupResult(group: Group, findings: Findings) {
   const { title, harm } = findings.summaryOf(group);
   const linked = file.evidence.otherBugs.filter((bug) => findings.groups.has(bug));
   const joined = findings.joinedTo(group).map((other) => other.file);
-  const symptoms = [...group.symptoms.values(), ...joined.map(({ failure }) => failure)].map(identityOf);
+  const symptoms = [...group.symptoms.values(), ...joined.map(({ failure }) => failure)].map(checkOf);
   const found = { trial, isNew, seconds, runs, naturalConflict, size: sizeOf(document), shrunk: shrunk ?? null };
   return {
-    ...file.failure,
+    ...published(file.failure),
     folder,
     ...shrunk?.shownBy,
     bug: bugOf(file.failure),
-    rest: file.failure.trace?.rest,
+    rest: panicOf(file.failure)?.rest,
     title,
     harm,
     symptoms,
@@ -312,10 +313,10 @@ function failureText(failure: ExploreResult["failures"][number], screen: Screen)
   const rows: Row[] = [
     ["finding", failure.title],
     ["seen", summary],
-    ["also fails", [...new Set(failure.symptoms)].filter((name) => name !== identityOf(failure)).join(", ")],
+    ["also fails", [...new Set(failure.symptoms)].filter((name) => name !== checkOf(failure)).join(", ")],
     ["other files", failure.otherFiles?.join(" "), "whole"],
     ["private", isPrivate(harm) ? `${HARMS[harm]}, so don't publish it` : null],
-    ["cause", bug === identityOf(failure) ? null : bug],
+    ["cause", bug === checkOf(failure) ? null : bug],
     ...(shrunk ? shrunkRows(shrunk) : [["size", sizeText(size)] as const]),
     [
       "by chance",
@@ -325,7 +326,7 @@ function failureText(failure: ExploreResult["failures"][number], screen: Screen)
     ["evidence", folder, "whole"],
     ["repeat", command, "whole"],
   ];
-  const title = paintFor(screen)("bold", printable(identityOf(failure)));
+  const title = paintFor(screen)("bold", printable(checkOf(failure)));
   return `${title}: ${counted(runs, "run")}, first in ${first}\n${rowsText(rows, screen)}`;
 }
 

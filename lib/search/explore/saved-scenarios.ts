@@ -12,16 +12,9 @@ import { folderContent } from "../../scenario/loader/folder.ts";
 import type { Queue } from "../runs/queue.ts";
 import { idOf } from "../runs/table.ts";
 import { clockInHeading, namedInHeading, wordsInHeading } from "../store/failure-file.ts";
-import type { Memory, StoredFinding } from "../store/memory.ts";
-import {
-  bugOf,
-  type Failure,
-  GENERIC_PANIC,
-  identityOf,
-  mainFailures,
-  portable,
-  withFormerName,
-} from "../triage/failure.ts";
+import type { Memory } from "../store/memory.ts";
+import { mainFailures } from "../triage/failure.ts";
+import { bugOf, STORED_MATCHES, withFormerName } from "../triage/identity.ts";
 import { asStartError, failedToStart } from "../triage/start-failure.ts";
 import { asError, isDecided, type Trial } from "../trial.ts";
 import type { Job } from "../workers/protocol.ts";
@@ -119,8 +112,8 @@ function hasOtherNodes(found: readonly string[], now: readonly string[]): boolea
 export function savedRun(path: string, ran: Trial, options: FindingsOptions): SavedRun {
   const own = findingOf(path, ran, options);
   const failures = ran.failures.map((one) =>
-    own && one.trace && withFormerName(one).some((named) => bugOf(named) === own.alias)
-      ? { ...one, trace: { ...one.trace, bug: own.bug } }
+    own && one.identity && withFormerName(one).some((named) => bugOf(named) === own.alias)
+      ? { ...one, savedName: own.bug }
       : one,
   );
   const isError = failedToStart(ran) && !failures.some((one) => bugOf(one) === own?.bug);
@@ -142,31 +135,15 @@ export function savedRun(path: string, ran: Trial, options: FindingsOptions): Sa
 function findingOf(path: string, { failures }: Trial, { saved, memory, session }: FindingsOptions) {
   const name = relative(saved, path);
   const stored = memory?.findingIn(name);
-  const formerNames = stored?.knowsVariants ? [] : [stored?.bug, stored?.alias];
+  if (!memory || !stored) return stored;
   const mainFirst = [...mainFailures(failures), ...failures];
-  const same =
-    failures.find((failure) => withFormerName(failure).some((one) => bugOf(one) === stored?.bug)) ??
-    failures.find((failure) => failure.trace?.variant !== undefined && formerNames.includes(identityOf(failure))) ??
-    mainFirst.find((failure) => stored && wasSymptomNamed(stored.bug, failure)) ??
-    failures.find((failure) => stored && hasMoved(stored, session.hide(failure)));
-  if (!memory || !stored || !same || bugOf(same) === stored.bug) return stored;
+  const [same] = STORED_MATCHES.flatMap((matches) =>
+    mainFirst.filter((one) => matches(stored, one) || matches(stored, session.hide(one))),
+  );
+  if (!same || bugOf(same) === stored.bug) return stored;
   session.note(`the bug of ${session.shown(path)}, ${stored.bug}, is now called ${bugOf(same)}`);
   memory.addFinding(name, bugOf(same), !memory.awaitsShrinking(name));
   return memory.findingIn(name);
-}
-
-/** Earlier versions named a symptom after its check if they found no node at fault, or else after another warning. */
-function wasSymptomNamed(stored: string, failure: Failure): boolean {
-  const { role, formerBug } = failure.trace ?? {};
-  if (role !== "symptom") return false;
-  const [, what] = /^(.*) after "failed to fetch tip/.exec(stored) ?? [];
-  return [identityOf(failure), formerBug].includes(stored) || (what !== undefined && bugOf(failure).startsWith(what));
-}
-
-/** Returns true if a finding and a failure are the same panic, which an edit of the node's source has moved. */
-function hasMoved({ bug, rest }: StoredFinding, now: Failure): boolean {
-  const endsAlike = rest === undefined || rest === now.trace?.rest;
-  return endsAlike && portable(bug) === portable(bugOf(now)) && !GENERIC_PANIC.test(bug);
 }
 
 /** Handles a refused saved file. A finding whose snapshot doesn't suit these nodes is skipped, and isn't an error. */

@@ -11,8 +11,9 @@ import { idOf, type Scenario } from "../runs/table.ts";
 import { ENOUGH_FAILURES, forRate, rateOf, Shrinker, type ShrinkOptions } from "../shrink/shrink.ts";
 import { needsItsSeed, steadierForm } from "../shrink/steadier.ts";
 import { evidenceIn, type FailureFile, type ShrinkingEnd, type Size, sizeOf, sizeText } from "../store/failure-file.ts";
-import type { Failure } from "../triage/failure.ts";
+import { type Failure, published } from "../triage/failure.ts";
 import type { RealTimeOutcome } from "../triage/finding-page.ts";
+import { roleOf, variantOf } from "../triage/identity.ts";
 import { hasEndedEarly, isDecided, type Rate, shows, symptomOf, type Trial } from "../trial.ts";
 import type { Means } from "./context.ts";
 
@@ -26,9 +27,7 @@ export interface Shrunk {
   /** The failure rate of the written file with other seeds, which is what `bisect` needs. */
   readonly rateOverSeeds: Rate;
   /** The failure's summary and the folder of a run of the written file; null if none has failed. */
-  readonly shownBy:
-    | (Pick<Failure, "finding" | "summary"> & { readonly folder: string; readonly trace: Failure["trace"] })
-    | null;
+  readonly shownBy: (Pick<Failure, "finding" | "summary" | "identity" | "trace"> & { readonly folder: string }) | null;
   /** The reason of the last run that neither passed nor failed. */
   readonly undecided: string | null;
   /** The outcome of a repeat in real time. Set if the other runs used the fast clock. */
@@ -246,9 +245,9 @@ class Shrinking {
     this.#share(scenario);
     const failed = this.#failedRunOf(scenario);
     if (failed) this.#describe(failed);
-    const { finding, summary, trace } = file.evidence.failure;
+    const { finding, summary, identity, trace } = published(file.evidence.failure);
     const { folder } = file.evidence;
-    return { rate, shownBy: failed && folder ? { finding, summary, trace, folder } : null };
+    return { rate, shownBy: failed && folder ? { finding, summary, identity, trace, folder } : null };
   }
 
   #writtenFile(seeds: "own seed" | "other seeds", roundOf: (round: number) => number): Scenario {
@@ -328,12 +327,14 @@ class Shrinking {
 }
 
 /** Returns the failure at which a run may end. */
-function earlyEndFor({ expectation, finding, trace }: Failure): SoughtFailure | undefined {
+function earlyEndFor(failure: Failure): SoughtFailure | undefined {
+  const { expectation, finding, identity } = failure;
   // A symptom, such as a late transaction, may still pass, and growth may level off.
   const isCertain =
-    (trace?.role !== "symptom" && expectation !== growth.kind) ||
+    (roleOf(failure) !== "symptom" && expectation !== growth.kind) ||
     (expectation === keepUp.kind && finding === NODE_BEHIND);
   // A run can't distinguish a node's error messages, so it might end at a different variant of the failure.
-  const isDistinct = trace?.variant === undefined || trace.way !== undefined;
-  return trace && isCertain && isDistinct ? { expectation, finding, way: trace.way } : undefined;
+  const variant = variantOf(failure);
+  if (!identity || !isCertain || (variant && variant.by !== "way")) return undefined;
+  return { expectation, finding, way: variant?.way };
 }

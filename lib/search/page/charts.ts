@@ -1,7 +1,7 @@
 /** The trials of a search and its coverage, on one time axis. Their size doesn't grow with the number of trials. */
 import { counted, longDuration } from "../../model/evidence/text.ts";
 import { type Content, html } from "../../report/page/markup.ts";
-import { APART } from "../triage/failure.ts";
+import { nameInRuns } from "../triage/identity.ts";
 import { badge, type Finding } from "./findings.ts";
 import type { History } from "./history.ts";
 
@@ -27,7 +27,7 @@ export function charts({ trials, bugs }: History, findings: readonly Finding[], 
   };
   const explained = new Set<number>();
   const ofFindings = findings.map(({ bug, number, title, seconds: first }) => {
-    const numbers = new Set(bugs.flatMap(([name, own]) => (name === bug.replace(APART, "") ? own : [])));
+    const numbers = new Set(bugs.flatMap(([name, own]) => (name === nameInRuns(bug) ? own : [])));
     for (const one of numbers) explained.add(one);
     const own = trials.filter(([one]) => numbers.has(one));
     const mark = html`<span class="first" style="left:${percent(first)}%" title="first after ${timeText(first)}: ${title}">${badge(number)}</span>`;

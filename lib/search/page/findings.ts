@@ -6,8 +6,8 @@ import { type Content, html, state } from "../../report/page/markup.ts";
 import { entriesOf, type State } from "../compare/outcome.ts";
 import { isFinished } from "../store/failure-file.ts";
 import type { JoinedSearch } from "../store/shard-results.ts";
-import { identityOf } from "../triage/failure.ts";
 import { HARMS, isPrivate, WORST_FIRST } from "../triage/harm.ts";
+import { checkOf } from "../triage/identity.ts";
 import { findingNamed, isAccepted, nameOf } from "../triage/observations.ts";
 
 /** Returns the address of a run's report; undefined if there is none. */
@@ -32,7 +32,7 @@ export function findingsOf({ failures, comparison }: JoinedSearch) {
   const entries = Object.entries(comparison ? entriesOf(comparison) : {}).flatMap(([shown, same]) =>
     same.map((entry) => ({ ...entry, state: shown as State })),
   );
-  const all = [...Map.groupBy(failures, (one) => one.bug ?? identityOf(one))].flatMap(([bug, same]) => {
+  const all = [...Map.groupBy(failures, (one) => one.bug ?? checkOf(one))].flatMap(([bug, same]) => {
     const effort = ({ shrunk }: (typeof same)[number]) => Number(Boolean(shrunk)) + Number(isFinished(shrunk));
     const [best] = same.toSorted((a, b) => effort(b) - effort(a) || a.steps.length - b.steps.length);
     const [first] = same.toSorted((a, b) => a.seconds - b.seconds);

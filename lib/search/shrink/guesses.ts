@@ -9,6 +9,7 @@ import { type FixedFault, faultsOf, withFaults } from "../generate/document.ts";
 import { driveFor } from "../generate/episodes.ts";
 import { checked, type Planner } from "../generate/planner.ts";
 import type { Failure } from "../triage/failure.ts";
+import { roleOf } from "../triage/identity.ts";
 import { isOfStart } from "../triage/start-failure.ts";
 import { drivesFor, FEW_ACTIONS, namedAction, plainest, withoutPeriod } from "./action-cuts.ts";
 import type { Candidate, Cut } from "./candidate.ts";
@@ -45,7 +46,8 @@ const byTime = (a: Listed, b: Listed) => (a.action.atMs ?? 0) - (b.action.atMs ?
 
 /** Returns the guesses, the boldest first. There are none if the failure occurred at an unknown time of the drive. */
 export function guesses(document: WrittenDocument, failure: Failure, accept: Accept): Candidate[] {
-  const { node, atMs: seenMs, driveAtMs = 0, role } = failure.trace ?? {};
+  const { node, atMs: seenMs, driveAtMs = 0 } = failure.trace ?? {};
+  const role = roleOf(failure);
   const original = accept(document);
   if (!original || hasSteps(document)) return [];
   if (isOfStart(failure)) {

@@ -21,10 +21,11 @@ import { resolvedIfValid } from "../generate/planner.ts";
 import { type Lender, scenarioSource } from "../generate/print.ts";
 import { comment } from "../generate/source-text.ts";
 import { Experiments } from "../shrink/experiments.ts";
-import { bugOf, type Failure, identityOf, isSame, withFormerName } from "../triage/failure.ts";
+import { type Failure, isSame } from "../triage/failure.ts";
 import { type FindingFacts, findingPage, type RealTimeOutcome } from "../triage/finding-page.ts";
 import { titleOf } from "../triage/finding-title.ts";
 import { harmOf } from "../triage/harm.ts";
+import { bugOf, checkOf, type Identified, variantName, variantOf, withFormerName } from "../triage/identity.ts";
 import { isUnedited } from "../triage/markdown.ts";
 import type { Move } from "../triage/requests.ts";
 import { stepsInWords } from "../triage/steps-in-words.ts";
@@ -120,14 +121,11 @@ export function clockInHeading(path: string): ClockName | undefined {
 }
 
 /** Returns the heading that a search writes, and the one that earlier versions wrote. */
-function headingsOf(failure: Failure): readonly [string, string] {
-  const variant = failure.trace?.variant;
-  const plain = `Fails ${identityOf(failure)}:`;
-  if (variant === undefined) return [plain, plain];
-  return [
-    variant.startsWith(failure.expectation) ? `Fails ${variant}:` : `Fails ${failure.expectation} with ${variant}:`,
-    plain,
-  ];
+function headingsOf(failure: Identified): readonly [string, string] {
+  const plain = `Fails ${checkOf(failure)}:`;
+  const variant = variantOf(failure);
+  if (!variant) return [plain, plain];
+  return [`Fails ${variant.by === "answer" ? `${failure.expectation} with ` : ""}${variantName(failure)}:`, plain];
 }
 
 /**

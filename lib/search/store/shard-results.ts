@@ -27,8 +27,8 @@ import { coverageRows, type ExploreResult, leadsText, type Row, rowsText, verdic
 import { gapsOf } from "../explore/verdict.ts";
 import { neverReached } from "../generate/coverage.ts";
 import { type History, HistorySchema, joinHistories, sumOfCounts } from "../page/history.ts";
-import { identityOf } from "../triage/failure.ts";
 import { WORST_FIRST } from "../triage/harm.ts";
+import { checkOf } from "../triage/identity.ts";
 import { LEAD_KINDS, LEAD_STATES, type LeadResult, openLeadsText } from "../triage/lead.ts";
 
 const counts = v.record(v.string(), v.number());
@@ -180,7 +180,7 @@ export function joinSearches(paths: readonly string[], screen: Screen, folder: s
     if (totals.comparison) return joinedComparison(shards, totals, totals.comparison, lines, screen);
     const { verdict, why } = totals;
     const failures = shards.flatMap(({ shard, failures }) =>
-      failures.map((one): Row => [`shard ${shard.index}`, `${one.bug ?? identityOf(one)}: ${one.file}`, "whole"]),
+      failures.map((one): Row => [`shard ${shard.index}`, `${one.bug ?? checkOf(one)}: ${one.file}`, "whole"]),
     );
     const title = titleOf(name, shards);
     const leads = totals.leads.length > 0 ? `\n${leadsText(totals.leads, screen)}` : "";
@@ -319,7 +319,7 @@ function verdictOf(
   const verdict = worstVerdict(shards.map((one) => one.verdict));
   const alike = shards.filter((one) => one.verdict === verdict);
   if (verdict === "failed" && alike.length > 1) {
-    const { size } = new Set(failures.map((one) => one.bug ?? identityOf(one)));
+    const { size } = new Set(failures.map((one) => one.bug ?? checkOf(one)));
     return { verdict, why: `${counted(size, "finding")} in ${alike.length} shards${openLeadsText(leads)}` };
   }
   const worst = must(alike[0], "the worst shard");

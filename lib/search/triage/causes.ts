@@ -1,4 +1,15 @@
-/** Looks for the cause of each failure of a run, so that a search can tell bugs apart that fail the same expectation. */
+/**
+ * Looks for the cause of each failure of a run, so that a search can tell bugs apart that fail the same check.
+ *
+ * The first of these steps that applies gives a failure its identity:
+ *
+ * 1. An exit is the panic that ended the node's process, or else an exit of its own.
+ * 2. A logged panic is that panic.
+ * 3. Lateness is a symptom. It belongs to the node at fault, with the warning or the fault that came before.
+ * 4. Anything else is a broken rule, with one failure for each variant.
+ *
+ * Each failure then gets the evidence for its page, from the violation that shows it best.
+ */
 import { getOrMake } from "../../core/get-or-make.ts";
 import { BUILT_IN_EXPECTATIONS, hasTrait } from "../../expectations/built-in.ts";
 import { type Culprit, talliesOf } from "../../expectations/diagnosis/culprits.ts";
@@ -16,7 +27,8 @@ import type { Violation } from "../../model/verdict.ts";
 import { brokenEnd, labelOf } from "../../report/metrics.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { busyBefore, cluesOf } from "../generate/actions.ts";
-import { answerName, type Failure, GOES_ASTRAY, identityOf, type Trace, violationsOf } from "./failure.ts";
+import { answerName, type Failure, type Trace, violationsOf } from "./failure.ts";
+import { bugOf, checkOf, type Identity, panicOf, roleOf, type Variant, variantName, variantOf } from "./identity.ts";
 import { storyOf } from "./story.ts";
 
 /** The evidence from a failed run. */
@@ -51,106 +63,47 @@ const ASTRAY: readonly Cause[] = ["forked", "behind", "unheard"];
 /** These causes name a node only because a fault hit it. */
 const INNOCENT: readonly Cause[] = ["fault", "away", "ahead", "not-joined"];
 
-type Panic = EventOf<"log.panicked">;
+type LoggedPanic = EventOf<"log.panicked">;
 
-/** Adds a `Trace` to each failure. A failure with several causes is split into one failure per cause. */
+/** One cause of a failure, with the evidence that was found on the way to it. */
+interface Traced extends Trace {
+  readonly identity: Identity;
+}
+
+/** A failure, and the judgement that it comes from. */
+interface Case {
+  readonly failure: Failure;
+  readonly judged: JudgedExpectation;
+  /** The violations that show the failure. */
+  readonly violations: readonly Violation[];
+  readonly remains: Remains;
+}
+
+/** Gives each failure its identity and its trace. A failure with several causes is split into one failure per cause. */
 export function traced(failures: readonly Failure[], remains: Remains): readonly Failure[] {
   let unusual: ReturnType<typeof unusualWarnings> | undefined;
   const warningsOf = (node: string) => (unusual ??= unusualWarnings(remains))(node);
-  const known = remains.expectations.flatMap((one) => one.known ?? []);
-  const knownFaults = [...new Set(known.map(({ id, title }) => `${id}: ${title}`))];
-  const began = remains.events.find((event) => event.type === "run.started")?.wallTime ?? undefined;
-  const driveAtMs = remains.events.find((event) => event.type === "window.opened")?.t;
-  const all = failures.flatMap((failure): Failure[] => {
+  const all = failures.flatMap((failure) => {
     const judged = remains.expectations.find(({ expectation }) => expectation === failure.expectation);
-    if (!judged) {
-      const ended = remains.events.filter((event) => event.type === "workload.ended");
-      const { unplaced = failure.summary } = ended.find(({ why }) => why === failure.summary) ?? {};
-      const title = `the workload ${failure.expectation} fails with ${quoted(unplaced)}`;
-      return [{ ...failure, trace: { bug: identityOf(failure), title, role: "proof" } }];
-    }
-    const violations = violationsOf(judged, failure.finding, remains);
-    const texts = judged.violations ? violations.map(({ text }) => text) : judged.findings;
-    const details = texts.filter((text) => !failure.summary.includes(text)).slice(0, MAX_DETAILS);
-    // Use the first finding as the symptom, because the summary of a check without violations only has counts.
-    const found = judged.findings.find((line) => !judged.details?.some(({ text }) => text === line));
-    const nameOf = (violation: Violation | undefined) => named(violation, failure, judged, remains.events);
-    return tracesOf(failure, judged, remains, warningsOf).map((trace) => {
-      const hasVariant = (one: Violation) => nameOf(one).variant === trace.variant;
-      const alike = violations.filter((one) => trace.role !== "proof" || hasVariant(one));
-      const violation = alike.find(({ node }) => node === trace.node) ?? alike[0];
-      const { title, way, isPeriodic } = nameOf(violation);
-      const flaw = violation?.fields["flaw"];
-      const isNamed = trace.role === "proof" && trace.node !== undefined && found?.startsWith(trace.node);
-      // `failure.actions` describes only the first variant, so later variants need their own hints.
-      const isLater = violation !== undefined && !alike.includes(violations[0] ?? violation);
-      const actions = isLater ? cluesOf(failure.expectation, violation, remains) : failure.actions;
-      const siblings = (judged.violations ?? []).filter(
-        (one) => one !== violation && trace.variant !== undefined && hasVariant(one),
-      );
-      const others = siblings.flatMap((one) => cluesOf(failure.expectation, one, remains)?.named ?? []);
-      const busy = busyBefore(trace.atMs ?? Infinity, remains.events);
-      return {
-        ...failure,
-        ...(way !== undefined && trace.variant !== undefined && { formerly: failure.finding }),
-        ...(isLater && { summary: violation.text }),
-        ...((actions || busy.length > 0) && { actions: { ...actions, alike: others, busy } }),
-        trace: {
-          ...trace,
-          ...(way !== undefined && trace.variant !== undefined && { way }),
-          ...(way !== undefined &&
-            trace.variant !== undefined &&
-            isOneRule(violation, failure) && { key: identityOf(failure) }),
-          ...(trace.role === "proof" &&
-            Number(violation?.fields["status"]) >= 400 && { answers: alike.map(answerName) }),
-          ...(violation?.kind === "log-error" && { stem: stemOf(String(violation.fields["template"])) }),
-          ...(typeof flaw === "string" && { flaw }),
-          ...(violation?.fields["endsService"] === true && { endsService: true as const }),
-          title: trace.title ?? title,
-          rule: violation?.kind,
-          symptom: trace.symptom ?? violation?.text ?? (isNamed ? found : undefined),
-          story: storyOf({ ...trace, isPeriodic }, violation, remains.events, remains.history),
-          details,
-          began,
-          driveAtMs,
-          knownFaults,
-        },
-      };
-    });
+    if (!judged) return ofWorkload(failure, remains);
+    const own = { failure, judged, violations: violationsOf(judged, failure.finding, remains), remains };
+    return causesOf(own, warningsOf).map((cause) => withEvidence(cause, own));
   });
-  return [
-    ...new Map(
-      all.map((one) => [`${identityOf(one)} ${one.trace?.bug} ${one.trace?.rest} ${one.trace?.known}`, one]),
-    ).values(),
-  ];
+  const idOf = (one: Failure) => `${checkOf(one)} ${bugOf(one)} ${panicOf(one)?.rest} ${one.trace?.known}`;
+  return [...new Map(all.map((one) => [idOf(one), one])).values()];
 }
 
-/** Returns true if a failure's identity already names the broken rule. Each panic or route is a separate bug. */
-function isOneRule(violation: Violation | undefined, { finding }: Failure): boolean {
-  return violation?.kind === finding && !["location", "message", "route"].some((field) => field in violation.fields);
+function ofWorkload(failure: Failure, { events }: Remains): Failure {
+  const ended = events.filter((event) => event.type === "workload.ended");
+  const { unplaced = failure.summary } = ended.find(({ why }) => why === failure.summary) ?? {};
+  const title = `the workload ${failure.expectation} fails with ${quoted(unplaced)}`;
+  return { ...failure, identity: { kind: "rule" }, trace: { title } };
 }
 
-function tracesOf(
-  failure: Failure,
-  judged: JudgedExpectation,
-  remains: Remains,
-  warningsOf: (node: string) => Warnings,
-): readonly Trace[] {
-  const bug = identityOf(failure);
-  const own = BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.kindsOfViolation;
-  const violations = violationsOf(judged, failure.finding, remains);
-  if (hasTrait("forbidsExits")(judged)) {
-    const exits = remains.events.filter((event) => event.type === "node.ended").filter(({ expected }) => !expected);
-    const ofKind = exits.filter((exit) =>
-      own?.(judged, { plan: remains.plan, events: [exit] }).includes(failure.finding),
-    );
-    const traces = ofKind.map((exit) => exitTrace(bug, exit, remains));
-    // A node can exit before it has logged its panic. The panic of a node that exited at the same time then explains
-    // both.
-    const isEcho = ({ atMs = 0 }: Trace) =>
-      traces.some((other) => other.bug !== bug && !other.known && Math.abs((other.atMs ?? 0) - atMs) <= DYING_MS);
-    if (traces.length > 0) return traces.filter((trace) => trace.bug !== bug || !isEcho(trace));
-  }
+function causesOf(own: Case, warningsOf: (node: string) => Warnings): readonly Traced[] {
+  const { judged, violations } = own;
+  const exits = hasTrait("forbidsExits")(judged) ? exitsOf(own) : [];
+  if (exits.length > 0) return exits;
   const panics = violations.filter(({ kind }) => kind === "panic");
   if (panics.length > 0) {
     return panics.map(({ node, atMs, fields: { location, message } }) =>
@@ -158,55 +111,143 @@ function tracesOf(
     );
   }
   const [first] = violations;
-  const variantOf = (violation?: Violation) => named(violation, failure, judged, remains.events).variant;
-  const proof = (variant: string | undefined, node?: string, atMs?: number): Trace => ({
-    ...(variant === undefined ? { bug } : { bug: variant, variant }),
-    role: "proof",
-    node,
-    atMs,
-  });
-  const proofsOf = (some: readonly Violation[]) =>
-    [...Map.groupBy(some, variantOf)].map(([variant, [one]]) => proof(variant, one?.node, one?.atMs));
   if (hasTrait("seesSymptoms")(judged) && (first?.lateSinceMs !== undefined || !first)) {
     // Lateness must not hide a broken rule that the same check has seen.
-    const broken = violations.filter((one) => one.lateSinceMs === undefined && variantOf(one) !== undefined);
-    return [symptomTrace(bug, judged, first, remains, warningsOf), ...proofsOf(broken)];
+    const broken = violations.filter((one) => one.lateSinceMs === undefined && named(one, own).variant !== undefined);
+    return [symptomTrace(own, warningsOf), ...brokenRules(broken, own)];
   }
-  if (first) return proofsOf(violations);
-  // Some checks report no structured violations, so take the node from the diagnosis of causes.
+  return first ? brokenRules(violations, own) : [brokenLimit(own)];
+}
+
+function exitsOf({ failure, judged, remains }: Case): readonly Traced[] {
+  const kindsOf = BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.kindsOfViolation;
+  const exits = remains.events
+    .filter((event) => event.type === "node.ended")
+    .filter(({ expected }) => !expected)
+    .filter((exit) => kindsOf?.(judged, { plan: remains.plan, events: [exit] }).includes(failure.finding))
+    .map((exit) => exitTrace(exit, remains));
+  // A node can exit before it has logged its panic. The panic of a node that exited at the same time then explains both.
+  const panics = exits.filter((one) => panicOf(one) && !one.known);
+  const isEcho = ({ atMs = 0 }: Traced) => panics.some((panic) => Math.abs((panic.atMs ?? 0) - atMs) <= DYING_MS);
+  return exits.filter((one) => panicOf(one) || !isEcho(one));
+}
+
+/** Returns one cause for each variant among the violations. */
+function brokenRules(violations: readonly Violation[], own: Case): readonly Traced[] {
+  const byVariant = Map.groupBy(violations, (one) => variantNameOf(one, own));
+  return [...byVariant.values()].map(([first]) => ({
+    identity: { kind: "rule", variant: named(first, own).variant },
+    node: first?.node,
+    atMs: first?.atMs,
+  }));
+}
+
+/** Some checks report no structured violations, so the node comes from the diagnosis of causes. */
+function brokenLimit(own: Case): Traced {
+  const { failure, judged, remains } = own;
   const culprits = talliesOf(judged, () => remains.history)
     .filter(({ broken }) => !broken || labelOf(broken.limit.subject, judged).name === failure.finding)
     .flatMap(({ topic, culprits }) => culprits.map((one) => ({ ...one, topic })));
   const culprit = culprits.find(isNodeAtFault);
   // No fault after the last bad sample can be the trigger.
   const badAt = culprits.flatMap(({ topic, lastAt }) => (topic === "samples" ? lastAt : []));
-  const atMs = culprit?.firstAt ?? (badAt.length > 0 ? Math.max(...badAt) : undefined);
-  return [proof(variantOf(), culprit?.node ?? undefined, atMs)];
+  return {
+    identity: { kind: "rule", variant: named(undefined, own).variant },
+    node: culprit?.node ?? undefined,
+    atMs: culprit?.firstAt ?? (badAt.length > 0 ? Math.max(...badAt) : undefined),
+  };
 }
 
-/** Returns the title of a violation, or of a failure without one. Adds a bug name if the identity covers several. */
+/** Returns the failure for one cause, with all that its page and its shrinking need. */
+function withEvidence({ identity, ...found }: Traced, own: Case): Failure {
+  const { judged, violations, remains } = own;
+  const failure = { ...own.failure, identity };
+  const role = roleOf(failure);
+  const hasVariant = (one: Violation) => variantNameOf(one, own) === variantName(failure);
+  const alike = role === "proof" ? violations.filter(hasVariant) : violations;
+  const violation = alike.find(({ node }) => node === found.node) ?? alike[0];
+  const { title, isPeriodic } = named(violation, own);
+
+  // The failure's own summary and actions describe only its first variant.
+  const isLater = violation !== undefined && !alike.includes(violations[0] ?? violation);
+  const actions = isLater ? cluesOf(failure.expectation, violation, remains) : failure.actions;
+  const siblings = variantOf(failure) ? (judged.violations ?? []).filter(hasVariant) : [];
+  const ofSiblings = siblings
+    .filter((one) => one !== violation)
+    .flatMap((one) => cluesOf(failure.expectation, one, remains)?.named ?? []);
+  const busy = busyBefore(found.atMs ?? Infinity, remains.events);
+
+  const isAnswer = role === "proof" && Number(violation?.fields["status"]) >= 400;
+  const texts = judged.violations ? violations.map(({ text }) => text) : judged.findings;
+  return {
+    ...failure,
+    ...(isLater && { summary: violation.text }),
+    ...((actions || busy.length > 0) && { actions: { ...actions, alike: ofSiblings, busy } }),
+    trace: {
+      ...found,
+      ...(violation && factsOf(violation)),
+      ...(isAnswer && { answers: alike.map(answerName) }),
+      title: found.title ?? title,
+      symptom: found.symptom ?? violation?.text ?? (role === "proof" ? lineAbout(found.node, judged) : undefined),
+      story: storyOf({ ...found, role, isPeriodic }, violation, remains.events, remains.history),
+      details: texts.filter((text) => !failure.summary.includes(text)).slice(0, MAX_DETAILS),
+      ...factsOfRun(remains),
+    },
+  };
+}
+
+function factsOf({ kind, fields: { template, flaw, endsService } }: Violation): Trace {
+  return {
+    rule: kind,
+    ...(kind === "log-error" && { stem: stemOf(String(template)) }),
+    ...(typeof flaw === "string" && { flaw }),
+    ...(endsService === true && { endsService }),
+  };
+}
+
+function factsOfRun({ expectations, events }: Remains): Trace {
+  const known = expectations.flatMap((one) => one.known ?? []);
+  return {
+    began: events.find((event) => event.type === "run.started")?.wallTime ?? undefined,
+    driveAtMs: events.find((event) => event.type === "window.opened")?.t,
+    knownFaults: [...new Set(known.map(({ id, title }) => `${id}: ${title}`))],
+  };
+}
+
+/** Returns a check's first finding if it is about this node. The summary of a check without violations has only counts. */
+function lineAbout(node: string | undefined, { findings, details }: JudgedExpectation): string | undefined {
+  const first = findings.find((line) => !details?.some(({ text }) => text === line));
+  return node !== undefined && first?.startsWith(node) ? first : undefined;
+}
+
+/** Returns the title of a violation, or of a failure without one. Adds a variant if the finding covers several bugs. */
 function named(
   violation: Violation | undefined,
-  failure: Failure,
-  judged: JudgedExpectation,
-  events: readonly RunEvent[],
-): Named & Pick<Trace, "variant"> {
-  const { expectation, finding, summary } = failure;
-  const check = judged.kind;
-  if (!BUILT_IN_EXPECTATIONS.has(check)) {
+  { failure: { expectation, finding, summary }, judged, remains }: Case,
+): Omit<Named, "way"> & { readonly variant?: Variant | undefined } {
+  if (!BUILT_IN_EXPECTATIONS.has(judged.kind)) {
     if (!violation) return { title: `the check ${expectation} fails with ${quoted(summary)}` };
     const { kind, title = `the check ${expectation} finds ${kind}` } = violation;
-    return { title, variant: kind === finding ? undefined : `${identityOf(failure)}: ${kind}` };
+    return kind === finding ? { title } : { title, variant: { by: "custom rule", rule: kind } };
   }
   const end = brokenEnd(judged, finding);
   const ofRange: Named | undefined = end && { title: `the figure "${finding}" is ${end}`, way: end };
-  const { way, ...words } = (violation && nameViolation(violation)) ?? ofRange ?? nameFailure(check, finding, events);
-  // A node's error message points to one place in its code, whichever request has triggered it.
+  const { way, ...words } =
+    (violation && nameViolation(violation)) ?? ofRange ?? nameFailure(judged.kind, finding, remains.events);
   const refusal = violation && refusalIn(violation.fields);
   if (refusal !== undefined) {
-    return { ...words, variant: `the answer ${violation?.fields["status"]} "${wholeWords(refusal, NAME_CHARACTERS)}"` };
+    const status = Number(violation?.fields["status"]);
+    return { ...words, variant: { by: "answer", status, message: wholeWords(refusal, NAME_CHARACTERS) } };
   }
-  return way === undefined ? words : { ...words, way, variant: `${identityOf(failure)}: ${way}` };
+  if (way === undefined) return words;
+  // Each panic or route is a separate bug, even if it breaks the same rule.
+  const isOneRule =
+    violation?.kind === finding && !["location", "message", "route"].some((field) => field in violation.fields);
+  return { ...words, variant: { by: "way", way, isOneRule } };
+}
+
+function variantNameOf(violation: Violation, own: Case): string | undefined {
+  return variantName({ ...own.failure, identity: { kind: "rule", variant: named(violation, own).variant } });
 }
 
 function culpritOf(judged: JudgedExpectation, { history }: Pick<Remains, "history">) {
@@ -238,15 +279,12 @@ function panicTrace(node: string | undefined, atMs: number | undefined, location
   const last = message.endsWith("...") ? [] : further.slice(REST_WORDS.first).slice(-REST_WORDS.last);
   const rest = [...further.slice(0, REST_WORDS.first), ...last].join(" ");
   return {
-    bug: `panic${place}: ${start}`,
-    ...(rest !== "" && { rest }),
-    location,
+    identity: { kind: "panic", location, start, ...(rest !== "" && { rest }) },
     title: panicTitle({ location: location ?? null, message }),
     symptom: `${node ?? "a node"} panicked${place}: ${message}`,
-    role: "crash",
     node,
     atMs,
-  } satisfies Trace;
+  } satisfies Traced;
 }
 
 /**
@@ -259,21 +297,22 @@ function plainWords(message: string): readonly string[] {
 }
 
 /** An exit is named after the panic that ended the node's process. It counts as a known bug if that panic does. */
-function exitTrace(bug: string, exit: EventOf<"node.ended">, { events, expectations }: Remains): Trace {
+function exitTrace(exit: EventOf<"node.ended">, { events, expectations }: Remains): Traced {
   const { node, t: atMs } = exit;
   const born = events.find((one) => one.type === "node.started" && one.node === node && one.start === exit.start);
   const from = Math.max(born?.t ?? 0, atMs - DYING_MS);
-  const isFatal = ({ at, lastAt = at, message }: Panic) =>
+  const isFatal = ({ at, lastAt = at, message }: LoggedPanic) =>
     at === undefined ? exit.why.includes(message) : [at, lastAt].some((t = at) => t >= from && t <= atMs);
   const panics = events.filter((event) => event.type === "log.panicked").filter((one) => one.node === node);
   const fatal = panics.filter(isFatal).sort((a, b) => (a.at ?? Infinity) - (b.at ?? Infinity));
   const logs = expectations.find(hasTrait("readsPanics"));
-  const isNew = ({ message }: Panic) =>
+  const isNew = ({ message }: LoggedPanic) =>
     !logs?.known || logs.violations?.some((one) => one.node === node && one.fields["message"] === message);
   const panic = fatal.find(isNew) ?? fatal[0];
   // A node's other threads can crash while a panic ends it.
   const isAtOnce = fatal.some(({ at = atMs, lastAt = at }) => atMs - lastAt < GRACES.exit.ms);
-  if (!panic || (OTHER_SIGNALS.includes(exit.signal ?? "") && !isAtOnce)) return { bug, role: "crash", node, atMs };
+  if (!panic || (OTHER_SIGNALS.includes(exit.signal ?? "") && !isAtOnce))
+    return { identity: { kind: "exit" }, node, atMs };
   return {
     ...panicTrace(node, atMs, panic.location, panic.message),
     isFatal: true,
@@ -281,20 +320,21 @@ function exitTrace(bug: string, exit: EventOf<"node.ended">, { events, expectati
   };
 }
 
-function symptomTrace(
-  bug: string,
-  judged: JudgedExpectation,
-  violation: Violation | undefined,
-  { history }: Remains,
-  warningsOf: (node: string) => Warnings,
-): Trace {
+function symptomTrace(own: Case, warningsOf: (node: string) => Warnings): Traced {
+  const {
+    judged,
+    violations: [violation],
+    remains: { history },
+  } = own;
   const isNodeBehind = hasTrait("limitsLag")(judged) && !violation;
   const culprit = culpritOf(judged, { history }) ?? (isNodeBehind ? leftBehind(history) : undefined);
   const node = violation?.node ?? culprit?.node ?? undefined;
-  if (node === undefined) return { bug, role: "symptom", atMs: violation?.lateSinceMs };
+  if (node === undefined) return { identity: { kind: "symptom" }, atMs: violation?.lateSinceMs };
+
   const ofNode = culprit?.node === node ? culprit : undefined;
   const fork = history.nodes.find(({ name }) => name === node)?.fork;
   const atMs = fork?.t ?? ofNode?.firstAt ?? violation?.lateSinceMs ?? history.end;
+  const isAstray = Boolean(fork) || (ofNode !== undefined && ASTRAY.includes(ofNode.cause));
   const warnings = warningsOf(node);
   const { near, looping, earlier } = tellingWarnings(warnings, atMs);
   const warning = near ?? looping ?? earlier;
@@ -302,35 +342,10 @@ function symptomTrace(
   const fault = history.faults.findLast(
     ({ by, targets, inForce }) => by === undefined && inForce && inForce.from <= atMs && targets.includes(node),
   );
-  const what = fork || (ofNode && ASTRAY.includes(ofNode.cause)) ? GOES_ASTRAY : bug;
-  const nameWith = (logged: string | undefined) => {
-    const after = logged === undefined ? fault && AFTER[fault.harm.effect] : `"${logged}"`;
-    return after ? `${what} after ${after}` : what;
-  };
+  const trouble = { isAstray, warning, formerWarning: near ?? earlier, fault: fault?.harm.effect };
   const signs = [...new Set([warning ?? [], ...warnings.keys()].flat())].slice(0, MAX_SIGNS);
-  return {
-    bug: nameWith(warning),
-    key: what,
-    formerBug: nameWith(near ?? earlier),
-    role: "symptom",
-    node,
-    atMs,
-    warning,
-    signs,
-  };
+  return { identity: { kind: "symptom", ofNode: trouble }, node, atMs, signs };
 }
-
-const AFTER: Readonly<Partial<Record<History["faults"][number]["harm"]["effect"], string>>> = {
-  down: "a restart",
-  wiped: "a fresh start",
-  joining: "a fresh start",
-  paused: "a pause",
-  clock: "a wrong clock",
-  cut: "trouble on its links",
-  loss: "trouble on its links",
-  delay: "trouble on its links",
-  bandwidth: "trouble on its links",
-};
 
 /** The times at which a node logged each of its unusual warnings, by the message without numbers and ids. */
 type Warnings = ReadonlyMap<string, readonly number[]>;

@@ -10,17 +10,24 @@ import { brokenLimits, unequalMetrics } from "../../report/metrics.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import type { RunReport } from "../../runner/record/run-report.ts";
 import { type ActionClues, cluesOf } from "../generate/actions.ts";
+import {
+  bugOf,
+  checkOf,
+  type Identified,
+  isSameBug,
+  panicOf,
+  roleOf,
+  sharedKeyOf,
+  troubleOf,
+  variantName,
+  variantOf,
+  withFormerName,
+} from "./identity.ts";
 import type { LogClues } from "./log-clues.ts";
 import { NOTICE_MS, type Story } from "./story.ts";
 
-/** One way in which a run failed. The expectation and the kind of finding are its identity. */
-export interface Failure {
-  /** The name of the expectation, or of a workload that threw. */
-  readonly expectation: string;
-  /** The kind of finding, such as the metric that broke its limit. Empty if the expectation has only one. */
-  readonly finding: string;
-  /** The finding's name in earlier versions, which knew no variants of it. Their runs and saved scenarios still use it. */
-  readonly formerly?: string | undefined;
+/** One way in which a run failed. */
+export interface Failure extends Identified {
   readonly summary: string;
   /** Tells `shrink` which actions to try first. Absent if the run says nothing about them. */
   readonly actions?: ActionClues | undefined;
@@ -28,39 +35,23 @@ export interface Failure {
   readonly trace?: Trace | undefined;
 }
 
-/** Where a failure comes from. */
+/** The evidence of one failure in one run. No part of it decides which bug the failure is. */
 export interface Trace {
-  /** Names the bug with its circumstances. Marks, comparisons and stored records use this name. */
-  readonly bug: string;
-  /** The bug's name without its warning, fault or `way`, if it has one. Failures with the same key are one finding. */
-  readonly key?: string;
-  /** The name under which earlier versions stored a symptom. */
-  readonly formerBug?: string;
   /** The failure in one sentence that is the same in every run. */
   readonly title?: string | undefined;
-  /** The words of a panic that its shortened name omits. They distinguish panics where line numbers can't. */
-  readonly rest?: string | undefined;
-  /** A proof is a broken rule. A symptom, such as a late node, can follow from a crash or from another symptom. */
-  readonly role: "crash" | "proof" | "symptom";
-  /** The source location of a panic, and whether the panic ended its node. */
-  readonly location?: string | undefined;
+  /** Set if a panic ended its node. */
   readonly isFatal?: true;
   /** Set for the exit that a known panic caused. */
   readonly known?: true;
   /** The node at fault, and when its trouble began. */
   readonly node?: string | undefined;
   readonly atMs?: number | undefined;
-  /** The unusual warning that the node logged then, and all that it logged in the run, without numbers and ids. */
-  readonly warning?: string | undefined;
+  /** The unusual warnings that the node logged in the run, without numbers and ids. */
   readonly signs?: readonly string[];
-  /** Distinguishes bugs with the same identity: the node's error message, the way of a breach, or a custom check's rule. */
-  readonly variant?: string | undefined;
   /** The requests and statuses behind a failure that is a node's answer. */
   readonly answers?: readonly string[];
   /** The start of the logged error that is the failure. */
   readonly stem?: string;
-  /** The way in which the rule was broken, if that is what `variant` holds. */
-  readonly way?: string | undefined;
   /** The flaw of the invalid transaction that caused the failure. */
   readonly flaw?: string | undefined;
   /** Set if the failure is a service that ended while its node ran on. */
@@ -84,42 +75,27 @@ export interface Trace {
   readonly driveAtMs?: number | undefined;
 }
 
-/** Earlier versions gave this suffix to a bug that needs no restart, if another with the same name did need one. */
-export const APART = ", without a restart";
-
-export function bugOf(failure: Failure): string {
-  return failure.trace?.bug ?? identityOf(failure);
-}
-
-export function keyOf(failure: Failure): string {
-  return failure.trace?.key ?? bugOf(failure);
-}
-
-/** Returns a failure under its current name and, if it had one, under its name in earlier versions. */
-export function withFormerName(failure: Failure): readonly Failure[] {
-  const { formerly, trace } = failure;
-  if (formerly === undefined) return [failure];
-  const former = { ...failure, finding: formerly };
-  if (!trace) return [failure, former];
-  const bug = trace.variant === undefined ? trace.bug : trace.bug.replace(trace.variant, identityOf(failure));
-  return [
-    failure,
-    {
-      ...former,
-      trace: { ...trace, bug: bug.replace(identityOf(failure), () => identityOf(former)), variant: undefined },
-    },
-  ];
+/** Returns a failure as `--json` prints it. Programs read the names of its bug from its trace. */
+export function published<One extends Failure>(failure: One) {
+  const { location, rest } = panicOf(failure) ?? {};
+  const variant = variantOf(failure);
+  const names = { bug: bugOf(failure), key: sharedKeyOf(failure), rest, variant: variantName(failure) };
+  const parts = {
+    location,
+    warning: troubleOf(failure)?.warning,
+    way: variant?.by === "way" ? variant.way : undefined,
+  };
+  return { ...failure, trace: failure.trace && { ...names, role: roleOf(failure), ...parts, ...failure.trace } };
 }
 
 /** Returns true if a failure reproduces the wanted one. The crash, the variant and the typical warning must match. */
 export function isSame(failure: Failure, wanted: Failure): boolean {
-  if (wanted.trace && failure.trace?.variant !== wanted.trace.variant) return false;
+  if (wanted.identity && variantName(failure) !== variantName(wanted)) return false;
   // The same error message means the same bug, even if another request triggered it.
-  if (wanted.trace?.variant !== undefined) return failure.expectation === wanted.expectation;
-  if (!withFormerName(failure).map(identityOf).includes(identityOf(wanted))) return false;
-  if (wanted.trace?.role === "crash")
-    return bugOf(failure) === bugOf(wanted) && failure.trace?.rest === wanted.trace.rest;
-  const warning = wanted.trace?.warning;
+  if (variantOf(wanted)) return failure.expectation === wanted.expectation;
+  if (!withFormerName(failure).map(checkOf).includes(checkOf(wanted))) return false;
+  if (roleOf(wanted) === "crash") return isSameBug(failure, wanted);
+  const warning = troubleOf(wanted)?.warning;
   return warning === undefined || failure.trace?.signs?.includes(warning) === true;
 }
 
@@ -135,9 +111,17 @@ function explains({ trace: crash }: Failure, { trace: symptom }: Failure): boole
   return atMs >= crash.atMs - NOTICE_MS && (isStillBroken || atMs <= crash.atMs + AFTERMATH_MS);
 }
 
-/** Returns one failure for each new bug of a run. It leaves out known crashes, and symptoms that another failure explains. */
+/**
+ * Returns one failure for each new bug of a run:
+ *
+ * 1. Each crash and each broken rule counts, unless it is the exit that a known panic caused.
+ * 2. Each disagreement about a final block counts.
+ * 3. Any other symptom counts only if no crash explains it. Then the first symptom of each node counts, and the first
+ *    one of the whole network that began well before all of those.
+ * 4. If several failures are the same bug, the one that ended its node stands for them.
+ */
 export function mainFailures(failures: readonly Failure[]): readonly Failure[] {
-  const { symptom = [], crash = [] } = Object.groupBy(failures, ({ trace }) => trace?.role ?? "proof");
+  const { symptom = [], crash = [] } = Object.groupBy(failures, roleOf);
   const forks = symptom.filter(({ expectation: kind }) => isExpectationThat("forbidsForks")({ kind }));
   const followsCrash = (failure: Failure) => crash.some((other) => explains(other, failure));
   // No crash makes nodes disagree about a final block.
@@ -149,52 +133,14 @@ export function mainFailures(failures: readonly Failure[]): readonly Failure[] {
     placed.every((other) => (trace?.atMs ?? Infinity) < (other.trace?.atMs ?? 0) - NOTICE_MS);
   const kept = [...ofNodes, open.find(comesFirst), ...forks];
   const main = failures.filter((one) => (symptom.includes(one) ? kept.includes(one) : !one.trace?.known));
-  const isAlike = (a: Failure, b: Failure) => bugOf(a) === bugOf(b) && a.trace?.rest === b.trace?.rest;
   const fatalFirst = [...main.filter(({ trace }) => trace?.isFatal), ...main];
-  return main.filter((one) => fatalFirst.find((other) => isAlike(one, other)) === one);
-}
-
-/** The key of a failure whose node has fallen out of step with the others. */
-export const GOES_ASTRAY = "a node goes astray";
-
-/** Rust has these messages for a panic on any line, so only the line tells two such bugs apart. */
-export const GENERIC_PANIC =
-  /::unwrap\(|index out of bounds|range \w+ index|: attempt to |entered unreachable|assertion .left|explicit panic|not (yet )?implemented/;
-
-const PORTABLE_PARTS = 3;
-
-/** Removes line numbers, library versions and leading folders from a bug's name, because they differ between builds. */
-export function portable(bug: string): string {
-  return bug.replace(/[\w./@+-]+\.\w+(?::\d+){1,2}/g, (place) =>
-    place
-      .replace(/(:\d+)+$/, "")
-      .replace(/-\d[^/]*/g, "")
-      .split("/")
-      .slice(-PORTABLE_PARTS)
-      .join("/"),
-  );
-}
-
-/** Returns the folders of a place that `portable` removes, although they are the same in every checkout. */
-export function leadingFolders(location: string): string {
-  // Rust names a workspace's files from its root. In any other path, only a library's own folder stays the same.
-  const own = /^\w/.test(location) ? location : (/[^/]+-\d+\.\d+[^/]*\/src\/.*/.exec(location)?.[0] ?? "");
-  return own
-    .replace(/-\d[^/]*/g, "")
-    .split("/")
-    .slice(0, -PORTABLE_PARTS)
-    .join("/");
+  return main.filter((one) => fatalFirst.find((other) => isSameBug(one, other)) === one);
 }
 
 /** Names a wrong answer by its request and its status, which stay the same if a build rewords the message. */
 export function answerName({ kind, fields }: Pick<Violation, "kind" | "fields">): string {
   const request = fields["flaw"] ? ["flaw", "in"] : ["route", "field", "oddity", "operation"];
   return [kind, ...[...request, "status"].map((name) => fields[name])].filter(Boolean).join(" ");
-}
-
-/** Returns the identity of a failure, in words. */
-export function identityOf({ expectation, finding }: Failure): string {
-  return finding === "" ? expectation : `${expectation} (${finding})`;
 }
 
 /** Returns the failures of a run. Proofs such as a crash come first, because late nodes often only follow from them. */
@@ -221,8 +167,8 @@ export function failuresOf(
             expectation: one.expectation,
             finding,
             summary,
-            ...(brokenLimits(one).length === 0 && unequalMetrics(one).includes(finding) && { formerly: "" }),
-            ...(finding === check?.name && { formerly: check.byLine }),
+            ...(brokenLimits(one).length === 0 && unequalMetrics(one).includes(finding) && { formerFinding: "" }),
+            ...(finding === check?.name && { formerFinding: check.byLine }),
           };
         },
       ),
@@ -236,7 +182,7 @@ export function failuresOf(
       expectation: workload,
       // The path of the file that threw differs between machines.
       finding: ownFingerprint(unplaced ?? why),
-      ...(unplaced !== undefined && { formerly: ownFingerprint(why) }),
+      ...(unplaced !== undefined && { formerFinding: ownFingerprint(why) }),
       summary: why,
     }));
   return [...judged, ...thrown];

@@ -3,8 +3,9 @@ import { shortIds } from "../../expectations/diagnosis/words.ts";
 import { counted, few, seconds } from "../../model/evidence/text.ts";
 import type { Need } from "../shrink/experiments.ts";
 import type { Rate } from "../trial.ts";
-import { bugOf, type Failure, identityOf, type Trace } from "./failure.ts";
+import type { Failure, Trace } from "./failure.ts";
 import { HARMS, type Harm, isPrivate, mayBecomeAttack } from "./harm.ts";
+import { bugOf, checkOf, type Role, roleOf } from "./identity.ts";
 import type { Quote } from "./log-clues.ts";
 import { block, code, link, prose, sealed } from "./markdown.ts";
 
@@ -89,10 +90,10 @@ export function findingPage(facts: FindingFacts): string {
       ...clockLines(facts),
       ...proofLines(facts),
       ...needLines(shrunk),
-      `- Check that failed: ${code(identityOf(failure))}`,
+      `- Check that failed: ${code(checkOf(failure))}`,
       `- Build: ${code(build)}`,
     ].join("\n"),
-    ...(trace ? [...backtrace(trace), ...timeline(trace), ...logs(trace)] : []),
+    ...(trace ? [...backtrace(trace), ...timeline(trace, roleOf(failure)), ...logs(trace, roleOf(failure))] : []),
     ...symptoms(facts),
     ...linkedFindings(facts),
     ...repeating(facts),
@@ -169,7 +170,7 @@ function timed(t: number, text: string): string {
   return `${`${(Math.max(0, t) / 1_000).toFixed(1)}s`.padStart(7)}  ${text}`;
 }
 
-function timeline({ story, atMs, node, role, began, driveAtMs }: Trace): string[] {
+function timeline({ story, atMs, node, began, driveAtMs }: Trace, role: Role): string[] {
   if (!story || story.timeline.length === 0) return [];
   const place = node ? ` at ${node}` : "";
   const text = role === "symptom" ? `>> the trouble${place} begins here or soon after` : `>> the trouble shows${place}`;
@@ -184,7 +185,7 @@ function timeline({ story, atMs, node, role, began, driveAtMs }: Trace): string[
   ];
 }
 
-function logs({ node, knownFaults = [], clues, logLines = [], atMs, role }: Trace): string[] {
+function logs({ node, knownFaults = [], clues, logLines = [], atMs }: Trace, role: Role): string[] {
   const name = code(node ?? "");
   const quoted = (quotes: readonly Quote[] = [], isNamed = false) =>
     quotes.map(({ t, text, nodes, count }) => {
@@ -215,7 +216,7 @@ function logs({ node, knownFaults = [], clues, logLines = [], atMs, role }: Trac
 
 function symptoms(facts: FindingFacts): string[] {
   const all = facts.symptoms.filter((failure) => bugOf(failure) !== bugOf(facts.failure));
-  const lines = all.map((failure) => `${identityOf(failure)}: ${failure.trace?.symptom ?? failure.summary}`);
+  const lines = all.map((failure) => `${checkOf(failure)}: ${failure.trace?.symptom ?? failure.summary}`);
   const scenarios = Object.entries(facts.joined ?? {}).flatMap(([bug, source]) => [
     `This scenario shows ${code(bug)}:`,
     block(source, "ts"),

@@ -4,6 +4,7 @@ import { isExpectationThat } from "../../model/traits.ts";
 import type { Flaw } from "../../workloads/traffic/operations/flaws.ts";
 import type { Need } from "../shrink/experiments.ts";
 import type { Failure } from "./failure.ts";
+import { roleOf } from "./identity.ts";
 
 /** The kinds of harm with their descriptions, worst first. */
 export const HARMS = {
@@ -57,8 +58,9 @@ const STANDSTILL = ["chain-stalled", "chain-stood-still", "gap-too-long"];
  */
 export function harmOf(symptoms: readonly Failure[], needs: readonly Need[], hasFaults: boolean): Harm {
   const isSent = !hasFaults && needs.some(({ type }) => type === "traffic");
-  const harms = symptoms.map(({ expectation: kind, trace }): Harm => {
-    const { role = "proof", rule = "", flaw = "", story } = trace ?? {};
+  const harms = symptoms.map(({ expectation: kind, identity, trace }): Harm => {
+    const role = roleOf({ identity });
+    const { rule = "", flaw = "", story } = trace ?? {};
     const stops = role === "crash" || STANDSTILL.includes(rule);
     if (MONEY.includes(rule) && !FLAWS_OF_FORM.includes(flaw)) return "money";
     if (FATAL_REQUEST.includes(rule) || (stops && (isSent || story?.isAfterRequest))) return "attack";

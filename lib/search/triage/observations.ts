@@ -3,7 +3,8 @@
 import { wholeWords } from "../../model/evidence/text.ts";
 import { BROKEN, type Disagreement, type Fact } from "../observed.ts";
 import { hasEndedEarly, type Symptom, type Trial } from "../trial.ts";
-import { APART, bugOf, type Failure, GENERIC_PANIC, leadingFolders, mainFailures, portable } from "./failure.ts";
+import { type Failure, mainFailures } from "./failure.ts";
+import { bugOf, GENERIC_PANIC, leadingFolders, nameInRuns, panicOf, portable, roleOf } from "./identity.ts";
 import type { Lead } from "./lead.ts";
 
 export interface Observation {
@@ -22,9 +23,8 @@ const SUBJECT_CHARACTERS = 120;
 
 /** Returns the name that the table stores for an observation, and that `--accept` takes. */
 export function nameOf({ topic, subject, rest, failure }: Omit<Observation, "value">): string {
-  const { location = "", isFatal } = failure?.trace ?? {};
-  const folders = leadingFolders(location);
-  const details = `${folders && ` [in ${folders}]`}${isFatal ? " [fatal]" : ""}`;
+  const folders = leadingFolders(panicOf(failure)?.location ?? "");
+  const details = `${folders && ` [in ${folders}]`}${failure?.trace?.isFatal ? " [fatal]" : ""}`;
   return `${topic} ${wholeWords(subject, SUBJECT_CHARACTERS)}${rest ? ` ${rest}` : ""}${details}`;
 }
 
@@ -37,7 +37,7 @@ export function isFault({ topic, value }: Observation): boolean {
 /** Returns true for a symptom with many possible causes. Seeing it in another scenario doesn't prove the same bug. */
 export function hasManyCauses(observation: Observation): boolean {
   const { topic, subject, failure, lead } = observation;
-  const isDelay = failure?.trace?.role === "symptom" || lead?.kind === "tolerance";
+  const isDelay = roleOf(failure) === "symptom" || lead?.kind === "tolerance";
   return isFault(observation) && (topic === "operation" || isDelay || GENERIC_PANIC.test(subject));
 }
 
@@ -59,11 +59,11 @@ export function isAccepted(written: string, accept: readonly string[]): boolean 
 }
 
 export function findingNamed(bug: string, rest?: string): Observation {
-  return { topic: "finding", subject: portable(bug.replace(APART, "")), rest, value: "" };
+  return { topic: "finding", subject: portable(nameInRuns(bug)), rest, value: "" };
 }
 
 export function findingOf(failure: Failure): Observation {
-  return { ...findingNamed(bugOf(failure), failure.trace?.rest), failure };
+  return { ...findingNamed(bugOf(failure), panicOf(failure)?.rest), failure };
 }
 
 export function leadNamed(lead: Lead): Observation {
@@ -86,7 +86,7 @@ export function observationsOf({ failures, leads = [], run }: Trial): readonly O
 
 /** Returns a run's bugs and leads, for later comparisons to reuse. A fatal panic also counts as a harmless one. */
 export function recallable(trial: Trial): readonly Observation[] {
-  const crashes = trial.failures.filter(({ trace }) => trace?.role === "crash" && !trace.known);
+  const crashes = trial.failures.filter((one) => roleOf(one) === "crash" && !one.trace?.known);
   return [...observationsOf(trial).filter(isFault), ...crashes.map(findingOf)];
 }
 

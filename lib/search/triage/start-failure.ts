@@ -7,7 +7,7 @@ import { foldMachineTrouble } from "../../model/evidence/folds/machine-trouble.t
 import { fingerprint } from "../../model/evidence/text.ts";
 import type { RunReport } from "../../runner/record/run-report.ts";
 import { isDecided, type Trial } from "../trial.ts";
-import { type Failure, identityOf } from "./failure.ts";
+import type { Failure } from "./failure.ts";
 
 const START = "start";
 
@@ -32,14 +32,13 @@ export function startFailure(
   if (!exit && foldMachineTrouble(events).length > 0) return null;
   const [finding, symptom] = named;
   const failure = { expectation: START, finding, summary: error.message };
-  const bug = exit ? `a node ends at its start: ${fingerprint(exit.why)}` : identityOf(failure);
+  const identity = { kind: "exit", atStart: exit && fingerprint(exit.why) } as const;
   const title = exit ? `a node ends at its start with ${quoted(exit.why)}` : symptom;
-  const trace = { bug, title, role: "crash", node: exit?.node, atMs: exit?.t } as const;
-  return { ...failure, trace };
+  return { ...failure, identity, trace: { title, node: exit?.node, atMs: exit?.t } };
 }
 
-export function isOfStart({ expectation, trace }: Failure): boolean {
-  return expectation === START && trace?.role === "crash";
+export function isOfStart({ expectation, identity }: Failure): boolean {
+  return expectation === START && identity?.kind === "exit";
 }
 
 export function failedToStart({ failures }: Trial): boolean {

@@ -6,6 +6,7 @@ import { findWindow } from "../../model/evidence/folds/window.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { Violation } from "../../model/verdict.ts";
 import { faultHas } from "../../workloads/faults/kinds.ts";
+import type { Role } from "./identity.ts";
 import { type Move, movesOf } from "./requests.ts";
 
 /** An event before a failure: something that happened to the node at fault or to another node, or some traffic. */
@@ -43,7 +44,7 @@ export interface Story {
 }
 
 interface Trouble {
-  readonly role: "crash" | "proof" | "symptom";
+  readonly role: Role;
   readonly node?: string | undefined;
   readonly atMs?: number | undefined;
   /**

@@ -1,8 +1,9 @@
 /** Groups the failures of a run by their cause, because one bug often fails several checks. */
 
 import { hasTrait } from "../../expectations/built-in.ts";
-import { bugOf, type Failure, mainFailures } from "./failure.ts";
+import { type Failure, mainFailures } from "./failure.ts";
 import { harmOf } from "./harm.ts";
+import { bugOf, roleOf } from "./identity.ts";
 import { NOTICE_MS } from "./story.ts";
 
 /** The failures of one bug in one run. */
@@ -21,7 +22,7 @@ const ONE_ANSWER_MS = 1_000;
 
 /** Ranks a failure by how directly it shows its cause. Panics and logged errors rank first, as they point to code. */
 export function distanceOf(failure: Failure): number {
-  const role = failure.trace?.role ?? "proof";
+  const role = roleOf(failure);
   return role === "crash" ? 0 : isLogged(failure) ? 1 : role === "proof" ? 2 : 3;
 }
 
@@ -45,7 +46,7 @@ function waitsForService(failure: Failure, { trace: other }: Failure): boolean {
 /** Returns true if a single run shows that a failure has the same cause as the more direct failure `main`. */
 export function beginsWith(failure: Failure, main: Failure): boolean {
   const [own, other] = [failure.trace, main.trace];
-  if (own?.atMs === undefined || other?.atMs === undefined || own.role === "crash") return false;
+  if (own?.atMs === undefined || other?.atMs === undefined || roleOf(failure) === "crash") return false;
   // A bug that creates money must not be listed as a mere symptom of a lesser bug.
   if (harmOf([failure], [], true) === "money" && harmOf([main], [], true) !== "money") return false;
   // A block can take a wrong transaction only after a node has accepted it.
@@ -54,8 +55,8 @@ export function beginsWith(failure: Failure, main: Failure): boolean {
   if (own.rule === "too-few-blocks" && other.rule === "stopped-leading") return true;
   const apartMs = Math.abs(own.atMs - other.atMs);
   // The nodes may differ here, because one node can log an error that delays another.
-  if (isLogged(main) && other.role === "proof" && own.role === "symptom") return apartMs <= NOTICE_MS;
-  if (other.role === "crash") return (own.node ?? other.node) === other.node && apartMs <= EXIT_MS;
+  if (isLogged(main) && roleOf(main) === "proof" && roleOf(failure) === "symptom") return apartMs <= NOTICE_MS;
+  if (roleOf(main) === "crash") return (own.node ?? other.node) === other.node && apartMs <= EXIT_MS;
   if (own.node === undefined || own.node !== other.node) return false;
   if (waitsForService(failure, main)) return true;
   // Require a common trigger, because two unrelated bugs can both show at the start of a run.
@@ -96,7 +97,7 @@ export function bundlesOf(
   const hasKnownCrash = failures.some(({ trace }) => trace?.known);
   for (const failure of failures.filter((one) => !own.includes(one) && !one.trace?.known)) {
     const node = failure.trace?.node;
-    const explains = ({ trace }: Failure) => trace?.role !== "proof" && (node ?? trace?.node) === trace?.node;
+    const explains = (one: Failure) => roleOf(one) !== "proof" && (node ?? one.trace?.node) === one.trace?.node;
     const home =
       bundles.find(({ main }) => bugOf(main) === bugOf(failure)) ??
       bundles.find(({ main, symptoms }) => !hasKnownCrash && [main, ...symptoms].some(explains));
@@ -107,7 +108,7 @@ export function bundlesOf(
 
 /** Returns the bug that has disturbed a run. A broken rule counts only if it has a symptom, or has ended the run. */
 export function troubleAmong(bundles: readonly Bundle[], hasEndedEarly: boolean): Failure | undefined {
-  const isHarmful = ({ main, symptoms }: Bundle) => [main, ...symptoms].some(({ trace }) => trace?.role !== "proof");
+  const isHarmful = ({ main, symptoms }: Bundle) => [main, ...symptoms].some((one) => roleOf(one) !== "proof");
   const [latest] = bundles.toSorted((a, b) => (b.main.trace?.atMs ?? 0) - (a.main.trace?.atMs ?? 0));
   return (bundles.find(isHarmful) ?? (hasEndedEarly ? latest : undefined))?.main;
 }

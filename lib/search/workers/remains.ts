@@ -21,6 +21,7 @@ import { complaintsIn } from "../../suites/recorded/culprit-warnings.ts";
 import { logSignals } from "../generate/signals.ts";
 import { traced } from "../triage/causes.ts";
 import { type Failure, failuresOf, type Trace } from "../triage/failure.ts";
+import { type Role, roleOf } from "../triage/identity.ts";
 import { isFrequentError, type Lead } from "../triage/lead.ts";
 import { type Logs, lastWords, logClues } from "../triage/log-clues.ts";
 import type { TestedProgram } from "../trial.ts";
@@ -47,7 +48,9 @@ export function tracedFailures(
   const remains = { plan, events, expectations: report.expectations, history, complaints, usualErrors };
   const all = unstarted ? failures : traced(failures, remains);
   const logs = logsOf(folder, events, usualErrors);
-  return all.map(({ trace, ...failure }) => (trace ? { ...failure, trace: withLogs(trace, all, logs) } : failure));
+  return all.map(({ trace, ...failure }) =>
+    trace ? { ...failure, trace: withLogs(trace, roleOf(failure), all, logs) } : failure,
+  );
 }
 
 /** Judges a run again, with a check that fails on its frequent errors. That saves a repeat of the whole trial. */
@@ -82,8 +85,8 @@ function logsOf(folder: string, events: readonly RunEvent[], usualErrors: Logs["
 /** The tolerance for log timestamps, because a node on another machine has a different clock. */
 const CLOCK_SLACK_MS = 2_000;
 
-function withLogs(trace: Trace, all: readonly Failure[], logs: Logs): Trace {
-  const { node, role, atMs = logs.closedAt, story } = trace;
+function withLogs(trace: Trace, role: Role, all: readonly Failure[], logs: Logs): Trace {
+  const { node, atMs = logs.closedAt, story } = trace;
   const others = logs.nodes.filter((name) => name !== node);
   const unblamed = others.filter((name) => !all.some((one) => one.trace?.node === name));
   // A delay can last until the end of the run, so later log lines may explain it too.

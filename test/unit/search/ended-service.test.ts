@@ -1,15 +1,16 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { Failure, Trace } from "../../../lib/search/triage/failure.ts";
+import type { Failure } from "../../../lib/search/triage/failure.ts";
 import { bundlesOf } from "../../../lib/search/triage/symptoms.ts";
+import { caused, type Script } from "../../support/failures.ts";
 
-function failure(expectation: string, trace: Partial<Trace>, restartedAt = 300_000): Failure {
+function failure(expectation: string, trace: Script, restartedAt = 300_000): Failure {
   const story = { triggers: [], timeline: [], isAfterRestart: true, restartedAt };
   return {
     expectation,
     finding: "",
     summary: "",
-    trace: { bug: expectation, role: "proof", node: "validator-1", story, ...trace },
+    ...caused({ bug: expectation, node: "validator-1", story, ...trace }),
   };
 }
 

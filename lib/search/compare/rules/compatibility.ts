@@ -12,6 +12,7 @@ import { wholeWords } from "../../../model/evidence/text.ts";
 import { isExpectationThat } from "../../../model/traits.ts";
 import type { Side } from "../../runs/entries.ts";
 import type { Scenario, Table } from "../../runs/table.ts";
+import { roleOf } from "../../triage/identity.ts";
 import { hasManyCauses, type Observation, observationsOf, shownIn, wasJudged } from "../../triage/observations.ts";
 import { failedToStart } from "../../triage/start-failure.ts";
 import { hasEndedEarly, type Trial } from "../../trial.ts";
@@ -179,7 +180,7 @@ export class Compatibility {
 
   /** Returns the mixed runs that show an incompatibility. A run with a crash of the old build proves none. */
   #breaksOf(scenario: Scenario): Trial[] {
-    const isOld = (one: Observation) => one.failure?.trace?.role === "crash" && !hasManyCauses(one) && this.#isOld(one);
+    const isOld = (one: Observation) => roleOf(one.failure) === "crash" && !hasManyCauses(one) && this.#isOld(one);
     return this.#table.resultsOf(scenario, "mixed").filter((one) => breakIn(one) && !observationsOf(one).some(isOld));
   }
 

@@ -12,7 +12,8 @@ import { compatibility } from "../../../expectations/compatibility.ts";
 import { counted, names, wholeWords } from "../../../model/evidence/text.ts";
 import type { Side } from "../../runs/entries.ts";
 import type { Scenario, Table } from "../../runs/table.ts";
-import { bugOf, type Failure } from "../../triage/failure.ts";
+import type { Failure } from "../../triage/failure.ts";
+import { bugOf, roleOf } from "../../triage/identity.ts";
 import {
   findingOf,
   hasManyCauses,
@@ -69,7 +70,7 @@ const SPLIT_RUNS = 2;
 /** Names the question about an observation. Within one build, the line tells two generic panics of a file apart. */
 export function observationKey(side: Side, observation: Observation): string {
   const { failure, value } = observation;
-  const place = failure?.trace?.role === "crash" && hasManyCauses(observation) ? bugOf(failure) : "";
+  const place = failure && roleOf(failure) === "crash" && hasManyCauses(observation) ? bugOf(failure) : "";
   return JSON.stringify([side, nameOf(observation), value, place]);
 }
 
@@ -321,7 +322,7 @@ export class ObservationQuestion implements Question {
     const fewest = Math.min(tries.own, tries.other);
     if (this.#isSteadySplit(one) && fewest < SPLIT_RUNS) return { own: SPLIT_RUNS, other: SPLIT_RUNS };
     // One repeat decides most of the rest. But a crash or a broken rule depends less on luck than a delay does.
-    const willRepeat = this.side !== "mixed" && observation.failure && observation.failure.trace?.role !== "symptom";
+    const willRepeat = this.side !== "mixed" && observation.failure && roleOf(observation.failure) !== "symptom";
     if (repeats === 0 && !(isDecisive && (willRepeat || this.#isFrequent))) return { own: tries.own + 1, other: 0 };
     // A bug that is only presumed to be old still gets a few repeats, which may disprove that.
     if (!isDecisive && !isPromising(one)) {

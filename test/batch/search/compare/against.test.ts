@@ -24,7 +24,9 @@ import { transfers } from "../../../../lib/search/generate/themes/basic.ts";
 import { placed } from "../../../../lib/search/generate/themes/opening.ts";
 import { invalidBlocks } from "../../../../lib/search/generate/themes/peer.ts";
 import { Memory } from "../../../../lib/search/store/memory.ts";
+import { roleOf } from "../../../../lib/search/triage/identity.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
+import { caused, panicked } from "../../../support/failures.ts";
 import { MAIN_PATH } from "../../../support/marks.ts";
 import { scratch } from "../../../support/program.ts";
 import { variants } from "../../../support/repeats.ts";
@@ -156,10 +158,10 @@ test("each shard of a comparison reports a chain split between the builds from i
 function splitInTrials(t: TestContext): void {
   const { workers } = shared.session;
   const run = workers.run.bind(workers);
-  const astray = { bug: "a node goes astray after a restart", key: "a node goes astray", role: "symptom", node: "a" };
+  const behind = caused({ identity: { kind: "symptom", ofNode: { isAstray: true, fault: "down" } }, node: "a" });
   const failures = [
     { expectation: "compatibility", finding: "", summary: "old doesn't accept the blocks of new" },
-    { expectation: "keep-up", finding: "", summary: "a fell behind", trace: astray },
+    { expectation: "keep-up", finding: "", summary: "a fell behind", ...behind },
   ];
   t.mock.method(workers, "run", async (...given: Parameters<typeof run>) => {
     const trial = await run(...given);
@@ -234,7 +236,7 @@ test("a comparison passes if a bug of both builds ends each trial of one theme, 
   await comparison.begin();
   const { workers } = shared.session;
   const run = workers.run.bind(workers);
-  const failures = [{ expectation: "ledger", finding: "lost", summary: "", trace: { bug: "lost", role: "proof" } }];
+  const failures = [{ expectation: "ledger", finding: "lost", summary: "", ...caused({ bug: "lost" }) }];
   t.mock.method(workers, "run", async (...given: Parameters<typeof run>) => {
     const trial = await run(...given);
     const coverage = { ...trial.run?.coverage, isCut: true, isCutAfterDrive: true };
@@ -279,7 +281,7 @@ test("a crash that appeared only during shrinking is undecided, because the old 
     expectation: "log-errors",
     finding: "",
     summary: "",
-    trace: { bug: "panic: odd", role: "crash" },
+    ...caused({ identity: panicked("odd") }),
   } as const;
   search.findings.add({ ...calm, failures: [crash] }, 2);
   assert.deepEqual(namesIn(outcomeOf(comparison, exploreResult(search), GIVEN)), { undecided: ["finding panic: odd"] });
@@ -492,9 +494,9 @@ test("a failure that shares the page of an accepted one still fails a comparison
   const run = workers.run.bind(workers);
   t.mock.method(workers, "run", async (...given: Parameters<typeof run>) => {
     const trial = await run(...given);
-    const { node, atMs } = trial.failures.find(({ trace }) => trace?.role === "crash")?.trace ?? {};
-    const trace = { bug: "sequel", role: "proof", node, atMs };
-    const sequel = { expectation: "chain-rules", finding: "sequel", summary: "sequel", trace };
+    const { node, atMs } = trial.failures.find((one) => roleOf(one) === "crash")?.trace ?? {};
+    const cause = caused({ bug: "sequel", node, atMs });
+    const sequel = { expectation: "chain-rules", finding: "sequel", summary: "sequel", ...cause };
     return node ? ({ ...trial, failures: [...trial.failures, sequel] } as Trial) : trial;
   });
   const { names, search, comparison } = await comparing(t)(buggy("panic-in-task"), HEALTHY, SECOND_SHARD);

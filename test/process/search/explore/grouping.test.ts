@@ -11,8 +11,9 @@ import { savedRun } from "../../../../lib/search/explore/saved-scenarios.ts";
 import { coverageOf } from "../../../../lib/search/generate/coverage.ts";
 import { faultsOf, withFaults } from "../../../../lib/search/generate/document.ts";
 import { Memory } from "../../../../lib/search/store/memory.ts";
-import type { Failure, Trace } from "../../../../lib/search/triage/failure.ts";
+import type { Failure } from "../../../../lib/search/triage/failure.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
+import { astray, caused, type Script } from "../../../support/failures.ts";
 import { scriptedQueue } from "../../../support/scripted-queue.ts";
 import { openSearch } from "../../../support/search-session.ts";
 import { plannerOf } from "../../../unit/search/support.ts";
@@ -27,8 +28,8 @@ const written = scenario("two-faults")
   .build();
 const { plan, customs } = plannerOf(written).resolve(written.document);
 
-function failure(bug: string, more: Partial<Trace> = {}): Failure {
-  return { expectation: "keep-up", finding: bug, summary: bug, trace: { bug, role: "proof", ...more } };
+function failure(bug: string, more: Script = {}): Failure {
+  return { expectation: "keep-up", finding: bug, summary: bug, ...caused({ bug, ...more }) };
 }
 
 function ran(failures: readonly Failure[], document = written.document): Trial {
@@ -63,7 +64,7 @@ async function search(t: TestContext) {
 test("failures with the same grouping key form one finding, which uses the cheapest trial and keeps all their names", async (t) => {
   const { findings, names } = await search(t);
   for (const [i, durationMs] of [240_000, 120_000, 180_000].entries())
-    findings.add(ran([failure(`late ${i}`, { key: "late" })], { ...written.document, durationMs }), i + 1);
+    findings.add(ran([failure(`late ${i}`, { identity: astray() })], { ...written.document, durationMs }), i + 1);
   const { trial, runs, file } = must(findings.named("late 0"), "the finding");
   assert.deepEqual([names(), trial, runs, file.written?.document.durationMs], [["late 1"], 1, 3, 120_000]);
   assert.ok(findings.has("late 2"));
@@ -132,7 +133,7 @@ test("a crash that appears only during shrinking becomes a finding, but a rule v
 
 test("a .fail mark covers the bugs listed on its finding's page, and no other bug of the same group", async (t) => {
   const { findings, options } = await search(t);
-  const late = (name: string) => ran([failure(name, { key: "late" })]);
+  const late = (name: string) => ran([failure(name, { identity: astray() })]);
   findings.add(late("a"), 1);
   findings.add(late("b"), 2);
   const next = new Findings(options);
@@ -154,14 +155,14 @@ test("work on a finding gets only what remains of the search's time budget", asy
 
 test("a symptom with another error gets its own finding if its trial lacks a fault that the shrunk scenario needs", async (t) => {
   const { findings, finish, names } = await search(t);
-  const astray = (warning: string) =>
-    failure(`astray after ${warning}`, { key: "astray", role: "symptom", warning, signs: [warning] });
+  const behind = (warning: string) =>
+    failure(`astray after ${warning}`, { identity: astray(warning), signs: [warning] });
   const paused = withFaults(written.document, faultsOf(written.document).slice(1));
-  findings.add(ran([astray("a")]), 1);
-  findings.add(ran([astray("b")], paused), 2);
+  findings.add(ran([behind("a")]), 1);
+  findings.add(ran([behind("b")], paused), 2);
   assert.equal(names().length, 1);
-  await finish((document) => (has(document, "kill") ? [astray("a")] : []));
+  await finish((document) => (has(document, "kill") ? [behind("a")] : []));
   assert.deepEqual(names(), ["astray after a", "astray after b"]);
-  findings.add(ran([astray("c")]), 3);
+  findings.add(ran([behind("c")]), 3);
   assert.equal(names().length, 2, "a trial that has the fault may show the same bug");
 });

@@ -4,8 +4,9 @@ import { scenario } from "../../../../lib/index.ts";
 import { Findings } from "../../../../lib/search/explore/findings.ts";
 import { Inquirer } from "../../../../lib/search/explore/inquirer.ts";
 import { coverageOf } from "../../../../lib/search/generate/coverage.ts";
-import type { Trace } from "../../../../lib/search/triage/failure.ts";
+import type { Role } from "../../../../lib/search/triage/identity.ts";
 import type { Lead } from "../../../../lib/search/triage/lead.ts";
+import { caused } from "../../../support/failures.ts";
 import { scriptedQueue } from "../../../support/scripted-queue.ts";
 import { openSearch } from "../../../support/search-session.ts";
 
@@ -15,13 +16,13 @@ const written = scenario("three")
 const lead: Lead = { id: "ledger: wallet-behind", expectation: "ledger", kind: "repair", text: "", count: 1 };
 
 /** Investigates an anomaly with reruns that fail one check. No earlier run has failed that check. */
-async function concluded(t: TestContext, expectation: string, role: Trace["role"], leads: readonly Lead[]) {
+async function concluded(t: TestContext, expectation: string, role: Role, leads: readonly Lead[]) {
   const opened = await openSearch(t, written);
   const { document } = written;
   const { plan, customs } = opened.setting.planner.resolve(document);
   const coverage = { ...coverageOf([], { plan, events: [] }, customs), refused: [], falseAlarm: 0 };
   const run = { document, coverage, naturalConflict: 0, build: "", folder: null };
-  const failures = [{ expectation, finding: "", summary: "", trace: { bug: expectation, role } }];
+  const failures = [{ expectation, finding: "", summary: "", ...caused({ bug: expectation, role }) }];
   const { queue } = scriptedQueue(() => ({ verdict: "failed", why: "", failures, leads, run }));
   const findings = new Findings(opened);
   queue.listeners.push(({ trial }) => findings.add(trial, 1));

@@ -8,6 +8,7 @@ import { Findings } from "../../../../lib/search/explore/findings.ts";
 import { Leads } from "../../../../lib/search/explore/leads.ts";
 import { coverageOf } from "../../../../lib/search/generate/coverage.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
+import { caused } from "../../../support/failures.ts";
 import { scriptedQueue } from "../../../support/scripted-queue.ts";
 import { openSearch } from "../../../support/search-session.ts";
 
@@ -30,9 +31,7 @@ for (const proofs of ["real", "dev"] as const) {
 
   test(`the command of a saved finding keeps the ${proofs} proofs that showed it`, async (t) => {
     const { opened, findings, passed } = await searchWith(t, proofs);
-    const failures = [
-      { expectation: "keep-up", finding: "", summary: "", trace: { bug: "late", role: "proof" } },
-    ] as const;
+    const failures = [{ expectation: "keep-up", finding: "", summary: "", ...caused({ bug: "late" }) }] as const;
     const trial: Trial = { ...passed, verdict: "failed", failures };
     mkdirSync(opened.saved);
     findings.addSaved([{ path: join(opened.saved, "late.scenario.ts"), trial, bugs: ["late"], known: [] }]);

@@ -9,6 +9,7 @@ import { shrinkInto } from "../../../../lib/search/explore/shrinking.ts";
 import { FailureFile } from "../../../../lib/search/store/failure-file.ts";
 import type { Failure } from "../../../../lib/search/triage/failure.ts";
 import type { Job } from "../../../../lib/search/workers/protocol.ts";
+import { caused } from "../../../support/failures.ts";
 import { scriptedQueue } from "../../../support/scripted-queue.ts";
 import { openSearch } from "../../../support/search-session.ts";
 
@@ -16,8 +17,8 @@ const written = scenario("long")
   .topologyWith((t) => t.validators(3))
   .withRunDuration("4m")
   .build();
-const trace = { bug: "behind", role: "proof" } as const;
-const failure = { expectation: "keep-up", finding: "node behind", summary: "", trace };
+const cause = caused({ bug: "behind" });
+const failure = { expectation: "keep-up", finding: "node behind", summary: "", ...cause };
 
 /** @param fails decides whether a run fails. It can also end the shrinking budget, or return a different failure */
 async function shrunk(
@@ -67,7 +68,7 @@ test("the fully shrunk scenario runs to its end once, and its other runs stop at
 });
 
 test("shrinking runs a candidate again if an unrelated crash ended its first run", async (t) => {
-  const crash: Failure = { ...failure, expectation: "no-unexpected-exit", trace: { bug: "panic", role: "crash" } };
+  const crash: Failure = { ...failure, expectation: "no-unexpected-exit", ...caused({ bug: "panic", role: "crash" }) };
   const ran = new Set<WrittenDocument>();
   const { end, to } = await shrunk(t, (document) => {
     const crashes = document.topology.validators < 3 && !ran.has(document);

@@ -15,9 +15,10 @@ import { Experiments } from "../../../../lib/search/shrink/experiments.ts";
 import { repeated } from "../../../../lib/search/shrink/repeated.ts";
 import { FailureFile } from "../../../../lib/search/store/failure-file.ts";
 import { Memory } from "../../../../lib/search/store/memory.ts";
-import type { Failure, Trace } from "../../../../lib/search/triage/failure.ts";
+import type { Failure } from "../../../../lib/search/triage/failure.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 import { dropIdleState } from "../../../../lib/search/workers/remains.ts";
+import { astray, caused, panicked, type Script } from "../../../support/failures.ts";
 import { scratch } from "../../../support/program.ts";
 import { openSearch } from "../../../support/search-session.ts";
 import { plannerOf } from "../../../unit/search/support.ts";
@@ -27,9 +28,8 @@ const written = scenario("three")
   .build();
 const { plan, customs } = plannerOf(written).resolve(written.document);
 
-function failure(expectation: string, more: Partial<Trace> = {}): Failure {
-  const trace = { bug: expectation, role: "proof", node: "validator-1", ...more } as const;
-  return { expectation, finding: "", summary: `${expectation} is broken`, trace };
+function failure(expectation: string, more: Script = {}): Failure {
+  return { expectation, finding: "", summary: `${expectation} is broken`, ...caused({ node: "validator-1", ...more }) };
 }
 
 function failing(seed: string, bugs: readonly (string | Failure)[] = ["ledger"], document = written.document): Trial {
@@ -196,7 +196,7 @@ test("failures that begin together after a restart share a page, and a .fail mar
 
 test("a .fail mark covers no other panic of the same source line", async (t) => {
   const { begin } = await searches(t);
-  const panic = (rest: string) => failing("1", [failure("panic", { role: "crash", rest })]);
+  const panic = (rest: string) => failing("1", [failure("panic", { identity: panicked("failed", { rest }) })]);
   begin().add(panic("InsufficientBalance"), 1);
   const second = begin({ panic: { ...panic("InsufficientBalance"), expectedFailure: { reason: "tracked" } } });
   assert.deepEqual([second.isNew(panic("InsufficientBalance")), second.isNew(panic("InvalidProof"))], [false, true]);
@@ -205,7 +205,8 @@ test("a .fail mark covers no other panic of the same source line", async (t) => 
 });
 
 test("two panics of one source line share a finding, which has the symptoms of both", async (t) => {
-  const crash = (node: string, rest: string) => failure("panic", { role: "crash", node, rest, atMs: 5_000 });
+  const crash = (node: string, rest: string) =>
+    failure("panic", { identity: panicked("failed", { rest }), node, atMs: 5_000 });
   const after = (node: string, check: string) => failure(check, { node, atMs: 6_000 });
   const trial = failing("1", [crash("a", "Balance"), crash("b", "Proof"), after("a", "ledger"), after("b", "growth")]);
   const bundles = (await searches(t)).begin().bundlesOf(trial);
@@ -403,17 +404,20 @@ test("a crash caused by traffic alone stays private when its scenario is lengthe
 
 test("a saved bug is renamed after the node's error message only if an earlier version recorded it", async (t) => {
   const { saved, memory, ...search } = await secondSearch(t);
-  const answered = failing("old", [failure("ledger", { bug: "closed", variant: "closed" })]);
+  const variant = { by: "answer", status: 500, message: "closed" } as const;
+  const answered = failing("old", [failure("ledger", { identity: { kind: "rule", variant } })]);
   const bugs = () => savedRun(join(saved, "ledger.scenario.ts"), answered, { ...search, saved, memory }).bugs;
   assert.deepEqual(bugs(), ["ledger"]);
   const earlier = { "nomos-run": "coverage 1", subjects: {}, findings: { "ledger.scenario.ts": { bug: "ledger" } } };
   writeFileSync(join(saved, "coverage.json"), JSON.stringify(earlier));
-  assert.deepEqual(bugs(), ["closed"]);
+  assert.deepEqual(bugs(), ['the answer 500 "closed"']);
 });
 
 test("a saved finding is renamed if the warning in its name is now routine, or if its name now includes a warning", async (t) => {
   const { saved, ...search } = await secondSearch(t);
-  const stuck = failing("old", [failure("keep-up", { bug: 'late after "loop"', formerBug: "late", role: "symptom" })]);
+  const stuck = failing("old", [
+    failure("late", { identity: { kind: "symptom", ofNode: { isAstray: false, warning: "loop" } } }),
+  ]);
   const nameAfter = (bug: string) => {
     search.memory.addFinding("ledger.scenario.ts", bug, true);
     return savedRun(join(saved, "ledger.scenario.ts"), stuck, { ...search, saved }).bugs[0];
@@ -451,7 +455,8 @@ test("a saved finding still matches its panic on another source line, unless the
     const saved = scratch(t);
     const options = { ...search, saved, memory: new Memory(saved, "nodes", "build") };
     const bugAt = (line: number) => `panic in metrics/src/lib.rs:${line}:9: ${message}`;
-    const panicAt = (line: number) => failing("1", [failure("ledger", { bug: bugAt(line) })]);
+    const panicAt = (line: number) =>
+      failing("1", [failure("ledger", { identity: panicked(message, { location: `metrics/src/lib.rs:${line}:9` }) })]);
     new Findings(options).add(panicAt(41), 1);
     return savedRun(join(saved, "ledger.scenario.ts"), panicAt(42), options).bugs.includes(bugAt(42));
   };
@@ -463,7 +468,7 @@ test("a saved finding still matches its panic on another source line, unless the
 
 test("a finding that was saved under its symptom is renamed after its cause once a run shows the node at fault", async (t) => {
   const { saved, memory, ...search } = await secondSearch(t);
-  const astray = failing("old", [failure("ledger", { bug: "a node goes astray", role: "symptom" })]);
-  const { bugs } = savedRun(join(saved, "ledger.scenario.ts"), astray, { ...search, saved, memory });
+  const behind = failing("old", [failure("ledger", { identity: astray() })]);
+  const { bugs } = savedRun(join(saved, "ledger.scenario.ts"), behind, { ...search, saved, memory });
   assert.deepEqual(bugs, ["a node goes astray"]);
 });

@@ -12,14 +12,16 @@ import { ObservationQuestion, observationKey } from "../../../../lib/search/comp
 import { Seen } from "../../../../lib/search/compare/seen.ts";
 import type { Side } from "../../../../lib/search/runs/entries.ts";
 import type { Scenario } from "../../../../lib/search/runs/table.ts";
+import type { Role } from "../../../../lib/search/triage/identity.ts";
 import type { Lead } from "../../../../lib/search/triage/lead.ts";
 import { hasManyCauses, observationsOf, Shown } from "../../../../lib/search/triage/observations.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
+import { caused, panicked } from "../../../support/failures.ts";
 import { SLOW } from "../../../support/marks.ts";
 
 /** Returns a run with these bugs. Only the fields that a comparison reads are set. */
-function runWith(bugs: readonly string[], coverage = {}, expectation = "ledger", role = "proof"): Trial {
-  const failures = bugs.map((bug) => ({ expectation, finding: "", summary: bug, trace: { bug, role } }));
+function runWith(bugs: readonly string[], coverage = {}, expectation = "ledger", role: Role = "proof"): Trial {
+  const failures = bugs.map((bug) => ({ expectation, finding: "", summary: bug, ...caused({ bug, role }) }));
   const run = { coverage: { isCut: false, faults: [], undecided: [], sometimes: {}, ...coverage } };
   return { verdict: bugs.length > 0 ? "failed" : "passed", why: "", failures, run } as unknown as Trial;
 }
@@ -294,7 +296,7 @@ test(
   () => {
     const failures = ["timeout", "corrupt"].map((rest) => ({
       ...{ expectation: "log-errors", finding: "", summary: "" },
-      trace: { bug: "panic in a/lib.rs:7:5: the store has failed", role: "crash", rest } as const,
+      ...caused({ identity: panicked("the store has failed", { location: "a/lib.rs:7:5", rest }) }),
     }));
     assert.deepEqual(
       observationsOf({ ...bug(), failures }).map(({ rest }) => rest),

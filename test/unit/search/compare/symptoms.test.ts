@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { Symptoms } from "../../../../lib/search/compare/symptoms.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
+import { caused } from "../../../support/failures.ts";
 
 const NAMES = {
   crash: "finding crash",
@@ -22,7 +23,11 @@ function trialWith(shown: readonly Shown[]): Trial {
   const roleOf = (bug: string) => (bug.endsWith("crash") ? "crash" : bug === "delay" ? "symptom" : "proof");
   return {
     verdict: "failed",
-    failures: subjects("finding").map((bug) => ({ expectation: bug, finding: "", trace: { bug, role: roleOf(bug) } })),
+    failures: subjects("finding").map((bug) => ({
+      expectation: bug,
+      finding: "",
+      ...caused({ bug, role: roleOf(bug) }),
+    })),
     leads: subjects("lead").map((id) => ({ id, kind: "error" })),
     run: {
       observed: { disagreements: subjects("value").map((subject) => ({ topic: "value", subject, fails: true })) },

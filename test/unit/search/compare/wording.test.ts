@@ -11,17 +11,18 @@ import type { Scenario } from "../../../../lib/search/runs/table.ts";
 import { answerName, type Failure } from "../../../../lib/search/triage/failure.ts";
 import { findingOf, leadNamed, type Observation } from "../../../../lib/search/triage/observations.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
+import { astray, caused, type Script } from "../../../support/failures.ts";
 import { planOf, Recording } from "../../../support/recording.ts";
 
 const runWith = (observed: object) =>
   ({ failures: [], run: { observed, document: {}, coverage: { undecided: [] } } }) as unknown as Trial;
 const old = (stem: string, module = "chain"): LoggedError => ({ isNew: false, module, stem });
 const mine = (stem: string, module = "chain"): LoggedError => ({ isNew: true, module, stem });
-const failureWith = (trace: object): Failure => ({
+const failureWith = (trace: Script): Failure => ({
   expectation: "odd-requests",
   finding: "",
   summary: "",
-  trace: { bug: "bug", role: "proof", ...trace },
+  ...caused({ bug: "bug", ...trace }),
 });
 
 const SCENARIO: Scenario = { id: "a", jobFor: () => assert.fail("no job is needed") };
@@ -115,8 +116,8 @@ test("a failure is old if the old build gives each of its requests the same stat
 });
 
 test("the warnings in the names of two symptoms tell them apart only if one node has logged both", () => {
-  const astray = (...signs: string[]) => failureWith({ key: "a node goes astray", warning: signs[0], signs });
-  assert.equal(isAlikeButForWords(astray("no parent"), astray("parent is missing")), true);
-  assert.equal(isAlikeButForWords(astray("no parent"), astray("bad proof", "no parent")), false);
-  assert.equal(isAlikeButForWords(astray("no parent"), astray()), false);
+  const behind = (...signs: string[]) => failureWith({ identity: astray(signs[0]), signs });
+  assert.equal(isAlikeButForWords(behind("no parent"), behind("parent is missing")), true);
+  assert.equal(isAlikeButForWords(behind("no parent"), behind("bad proof", "no parent")), false);
+  assert.equal(isAlikeButForWords(behind("no parent"), behind()), false);
 });

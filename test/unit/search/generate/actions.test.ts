@@ -10,6 +10,7 @@ import { repeated } from "../../../../lib/search/shrink/repeated.ts";
 import { Shrinker } from "../../../../lib/search/shrink/shrink.ts";
 import type { Failure } from "../../../../lib/search/triage/failure.ts";
 import { stepsInWords } from "../../../../lib/search/triage/steps-in-words.ts";
+import { caused } from "../../../support/failures.ts";
 import { SLOW } from "../../../support/marks.ts";
 import { shrinkingWith } from "../../../support/scripted-queue.ts";
 import { plannerOf, registry } from "../support.ts";
@@ -107,10 +108,10 @@ test(
       .withRunDuration("6m")
       .build();
     const [, named] = actionsOf(written.document);
-    const trace = { bug: "", role: "proof", node: "validator-3", atMs: 220_000 } as const;
+    const cause = caused({ bug: "", node: "validator-3", atMs: 220_000 });
     const [first] = guessed(
       written,
-      { ...failure, trace, actions: { named: named && { ...named, in: "move" } } },
+      { ...failure, ...cause, actions: { named: named && { ...named, in: "move" } } },
       "logos",
     );
     assert.deepEqual(first && stepsInWords(first), [
@@ -122,8 +123,8 @@ test(
 );
 
 test("outside the simulation, shrinking a crash tries the actions that came just before it", () => {
-  const trace = { bug: "", role: "crash", node: "validator-1", atMs: 68_000 } as const;
-  const [, , third] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", trace });
+  const cause = caused({ bug: "", role: "crash", node: "validator-1", atMs: 68_000 });
+  const [, , third] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", ...cause });
   const actions = third ? listIn(third) : [];
   assert.deepEqual(
     [actions.length, actions.at(-1)?.["kind"], actions[0]?.atMs && actions[0].atMs < 10_000],
@@ -132,9 +133,9 @@ test("outside the simulation, shrinking a crash tries the actions that came just
 });
 
 test("outside the simulation, shrinking a crash first tries one action of each type, ending with the most recently active", () => {
-  const trace = { bug: "", role: "crash", node: "validator-1", atMs: 68_000 } as const;
+  const cause = caused({ bug: "", role: "crash", node: "validator-1", atMs: 68_000 });
   const actions = { busy: actionsOf(forty.document).slice(11, 12) };
-  const [first] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", trace, actions });
+  const [first] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", ...cause, actions });
   assert.deepEqual(first && listIn(first).map(({ kind, atMs }) => [kind, atMs]), [
     ["payment", undefined],
     ["split", 1_000],
@@ -144,8 +145,8 @@ test("outside the simulation, shrinking a crash first tries one action of each t
 });
 
 test("outside the simulation, shrinking tries the types of action that the failing node got, one after the other", () => {
-  const trace = { bug: "", role: "crash", node: "validator-1", atMs: 68_000 } as const;
-  const [, second] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", trace });
+  const cause = caused({ bug: "", role: "crash", node: "validator-1", atMs: 68_000 });
+  const [, second] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", ...cause });
   assert.deepEqual(second && listIn(second).map(({ kind, atMs }) => [kind, atMs]), [
     ["payment", undefined],
     ["join", undefined],

@@ -12,6 +12,7 @@ import { guesses } from "../../../../lib/search/shrink/guesses.ts";
 import { Shrinker } from "../../../../lib/search/shrink/shrink.ts";
 import { stepsInWords } from "../../../../lib/search/triage/steps-in-words.ts";
 import { runsToRuleOut, type Trial } from "../../../../lib/search/trial.ts";
+import { caused } from "../../../support/failures.ts";
 import { SLOW } from "../../../support/marks.ts";
 import { shrinkingWith } from "../../../support/scripted-queue.ts";
 import { plannerOf } from "../support.ts";
@@ -103,7 +104,7 @@ test("outside the simulation, shrinking tries the blamed node's last fault befor
   await new Shrinker(
     written.document,
     shrinkingWith({
-      failure: { ...failure, trace: { bug: "behind", role: "proof", node: "validator-4", atMs: 100_000 } },
+      failure: { ...failure, ...caused({ bug: "behind", node: "validator-4", atMs: 100_000 }) },
       isExact: false,
       jobs: 1,
       planner: plannerOf(written),
@@ -135,8 +136,8 @@ test("shrinking picks the last fault before the failure by time since the worklo
     .withRunDuration("8m")
     .build();
   const planner = plannerOf(written);
-  const trace = { bug: "behind", role: "proof", node: "validator-1", atMs: 330_000, driveAtMs: 140_000 } as const;
-  const guessed = guesses(written.document, { ...failure, trace }, (document) => planner.resolve(document));
+  const cause = caused({ bug: "behind", node: "validator-1", atMs: 330_000, driveAtMs: 140_000 });
+  const guessed = guesses(written.document, { ...failure, ...cause }, (document) => planner.resolve(document));
   assert.deepEqual(
     guessed
       .slice(0, 3)
@@ -223,7 +224,7 @@ async function guessedAtEnd(verdict: Trial["verdict"]): Promise<number[]> {
     .chaosWith((chaos) => chaos.kill({ at: "30s", targets: "validator-1" }))
     .withRunDuration("8m")
     .build();
-  const late = { ...failure, trace: { bug: "late", role: "symptom", node: "validator-1", atMs: 60_000 } } as const;
+  const late = { ...failure, ...caused({ bug: "late", role: "symptom", node: "validator-1", atMs: 60_000 }) } as const;
   const budget = new AbortController();
   const trials: Trial[] = [{ ...FAILED, failures: [late] }];
   const nodes: number[] = [];
@@ -269,7 +270,7 @@ test("if a network doesn't form, shrinking first removes its traffic and faults"
     .chaosWith((chaos) => chaos.kill({ at: "30s", targets: "validator-1" }))
     .withRunDuration("8m")
     .build();
-  const stuck = { expectation: "start", finding: "", summary: "", trace: { bug: "start", role: "crash" } } as const;
+  const stuck = { expectation: "start", finding: "", summary: "", ...caused({ bug: "start", role: "crash" }) } as const;
   const steps: WrittenDocument[] = [];
   await new Shrinker(
     written.document,
@@ -309,18 +310,18 @@ test("shrinking rejects a candidate after two passes if the smallest scenario so
     .chaosWith((chaos) => chaos.kill({ at: "30s", targets: "validator-1" }))
     .withRunDuration("2m")
     .build();
-  const trace = { bug: "behind", role: "proof", node: "validator-1", atMs: 40_000 } as const;
+  const cause = caused({ bug: "behind", node: "validator-1", atMs: 40_000 });
   const passing: string[] = [];
   const shrinker = new Shrinker(
     written.document,
     shrinkingWith({
-      failure: { ...failure, trace },
+      failure: { ...failure, ...cause },
       isExact: false,
       jobs: 1,
       planner: plannerOf(written),
       signal: new AbortController().signal,
       run(document) {
-        if (faultsOf(document).length > 0) return { ...FAILED, failures: [{ ...failure, trace }] };
+        if (faultsOf(document).length > 0) return { ...FAILED, failures: [{ ...failure, ...cause }] };
         passing.push(JSON.stringify(document));
         return PASSED;
       },

@@ -4,13 +4,18 @@ import { basename, join } from "node:path";
 import { test } from "node:test";
 import { temporaryFolder } from "../../../../lib/host/files/temporary-folder.ts";
 import { freePath, namedInHeading } from "../../../../lib/search/store/failure-file.ts";
-import { bugOf, type Failure } from "../../../../lib/search/triage/failure.ts";
+import type { Failure } from "../../../../lib/search/triage/failure.ts";
+import { bugOf } from "../../../../lib/search/triage/identity.ts";
 
 const hide = (text: string) => text.replace("hunter2", "***");
 
 function ofKind(kind: string): Failure {
-  const bug = `mine: ${kind}`;
-  return { expectation: "mine", finding: "", summary: "", trace: { bug, variant: bug, role: "proof" } };
+  return {
+    expectation: "mine",
+    finding: "",
+    summary: "",
+    identity: { kind: "rule", variant: { by: "custom rule", rule: kind } },
+  };
 }
 
 test("a renamed finding file still represents only the bug that its header comment names", () => {

@@ -9,17 +9,10 @@ import { LOGOS_USUAL_ERRORS } from "../../../../lib/nodes/logos/usual-errors.ts"
 import type { JudgedExpectation } from "../../../../lib/runner/record/judged.ts";
 import { CoverageTotals, coverageOf } from "../../../../lib/search/generate/coverage.ts";
 import { traced } from "../../../../lib/search/triage/causes.ts";
-import {
-  bugOf,
-  type Failure,
-  failuresOf,
-  isSame,
-  keyOf,
-  mainFailures,
-  type Trace,
-  withFormerName,
-} from "../../../../lib/search/triage/failure.ts";
+import { type Failure, failuresOf, isSame, mainFailures } from "../../../../lib/search/triage/failure.ts";
+import { bugOf, keyOf, troubleOf, withFormerName } from "../../../../lib/search/triage/identity.ts";
 import { isAccepted, nameOf, observationsOf } from "../../../../lib/search/triage/observations.ts";
+import { astray, caused, panicked, type Script } from "../../../support/failures.ts";
 import { optionsOf, Recording } from "../../../support/recording.ts";
 import { simulate } from "../../../support/simulate.ts";
 import { plannerOf } from "../support.ts";
@@ -61,13 +54,13 @@ test("a known panic doesn't explain an exit after the node has restarted", () =>
   assert.deepEqual(bugsAfterKnownPanic({ start: 2, t: 52_000 }), ["no-unexpected-exit (exit code 1)"]);
 });
 
-function failure(expectation: string, trace: Trace): Failure {
-  return { expectation, finding: "", summary: "", trace };
+function failure(expectation: string, script: Script): Failure {
+  return { expectation, finding: "", summary: "", ...caused(script) };
 }
 
 test("one node's symptoms form one finding, and a rule violation hides no node's symptoms", () => {
   const all = [
-    failure("ledger", { bug: "ledger", role: "proof", node }),
+    failure("ledger", { bug: "ledger", node }),
     failure("keep-up", { bug: "first", role: "symptom", node }),
     failure("convergence", { bug: "follows", role: "symptom", node }),
     failure("liveness", { bug: "follows too", role: "symptom" }),
@@ -77,7 +70,7 @@ test("one node's symptoms form one finding, and a rule violation hides no node's
 });
 
 test("shrinking doesn't switch to the same symptom with another cause", () => {
-  const after = (...signs: string[]) => failure("agreement", { bug: "", role: "symptom", warning: signs[0], signs });
+  const after = (...signs: string[]) => failure("agreement", { identity: astray(signs[0]), signs });
   assert.deepEqual(
     [after("noise", "rare"), after("common")].map((one) => isSame(one, after("rare"))),
     [true, false],
@@ -264,10 +257,11 @@ test("the failure of a node that never catches up after a restart is dated to th
   const run = await simulate(stuck, { seed: "1" });
   const remains = { ...run, expectations: run.report.expectations, complaints: [], usualErrors: [] };
   const history = foldHistory({ ...run, occupancy: () => 0.9 });
-  const { trace } =
-    traced(failuresOf(run.report, run), { ...remains, history }).find((one) => one.expectation === "keep-up") ?? {};
-  assert.deepEqual([trace?.bug, trace?.node], ["a node goes astray after a restart", node]);
-  assert.equal(trace?.key, "a node goes astray");
+  const failures = traced(failuresOf(run.report, run), { ...remains, history });
+  const late = failures.find((one) => one.expectation === "keep-up") ?? assert.fail("the node kept up");
+  const { trace } = late;
+  assert.deepEqual([bugOf(late), trace?.node], ["a node goes astray after a restart", node]);
+  assert.equal(keyOf(late), "a node goes astray");
   assert.ok(Number(trace?.atMs) - Number(trace?.driveAtMs) >= 70_000, JSON.stringify(trace));
 });
 
@@ -346,7 +340,7 @@ test("a lagging node's bug is named after a warning that it keeps logging, but n
   const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
   const failures = failuresOf({ verdict: "failed", ...remains }, remains);
   const [late] = traced(failures, { ...remains, history, usualErrors: LOGOS_USUAL_ERRORS });
-  assert.equal(late?.trace?.warning, "cancelling the download");
+  assert.equal(troubleOf(late)?.warning, "cancelling the download");
 });
 
 test("late transactions don't hide an invalid one that the same check has seen", () => {
@@ -359,7 +353,7 @@ test("late transactions don't hide an invalid one that the same check has seen",
   const failures = failuresOf({ verdict: "failed", ...remains }, remains);
   const main = mainFailures(traced(failures, { ...remains, history, complaints: [], usualErrors: [] }));
   assert.deepEqual(
-    main.map(({ trace }) => [trace?.bug, trace?.symptom]),
+    main.map((one) => [bugOf(one), one.trace?.symptom]),
     [
       ["transaction-inclusion", "late"],
       ["transaction-inclusion: invalid", "forged"],
@@ -368,13 +362,13 @@ test("late transactions don't hide an invalid one that the same check has seen",
 });
 
 test("shrinking doesn't switch to a panic whose message ends differently", () => {
-  const panic = (rest: string) => failure("log-errors", { bug: "panic in a.rs:1: failed", role: "crash", rest });
+  const panic = (rest: string) => failure("log-errors", { identity: panicked("failed", { rest }) });
   assert.deepEqual([isSame(panic("Proof"), panic("Proof")), isSame(panic("Balance"), panic("Proof"))], [true, false]);
 });
 
 test("a known crash explains much later failures only on the crashed node, and only until that node restarts", () => {
   const crash = failure("no-unexpected-exit", { bug: "panic", role: "crash", known: true, node, atMs: 50_000 });
-  const isExplained = (more: Partial<Trace>) =>
+  const isExplained = (more: Script) =>
     mainFailures([crash, failure("keep-up", { bug: "late", role: "symptom", atMs: 3_600_000, ...more })]).length === 0;
   const story = { triggers: [], timeline: [], isAfterRestart: true, restartedAt: 51_000 };
   assert.deepEqual([{ atMs: 60_000 }, {}, { node }, { node, story }].map(isExplained), [true, false, true, false]);

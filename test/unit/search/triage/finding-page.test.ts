@@ -12,6 +12,7 @@ import { harmOf } from "../../../../lib/search/triage/harm.ts";
 import { type Logs, lastWords, logClues } from "../../../../lib/search/triage/log-clues.ts";
 import { isUnedited } from "../../../../lib/search/triage/markdown.ts";
 import { storyOf } from "../../../../lib/search/triage/story.ts";
+import { caused, type Script } from "../../../support/failures.ts";
 import { Recording } from "../../../support/recording.ts";
 import { plannerOf } from "../support.ts";
 
@@ -22,8 +23,8 @@ const planner = plannerOf(written);
 const { plan } = planner.resolve(written.document);
 const node = "validator-1";
 
-function failure(expectation: string, trace: Partial<Trace> = {}, summary = ""): Failure {
-  return { expectation, finding: "", summary, trace: { bug: expectation, role: "proof", node, ...trace } };
+function failure(expectation: string, trace: Script = {}, summary = ""): Failure {
+  return { expectation, finding: "", summary, ...caused({ bug: expectation, role: "proof", node, ...trace }) };
 }
 
 function pageOf(more: Partial<FindingFacts>): string {

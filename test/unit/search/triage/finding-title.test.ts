@@ -7,12 +7,14 @@ import { scenario } from "../../../../lib/index.ts";
 import type { Violation } from "../../../../lib/model/verdict.ts";
 import type { JudgedExpectation } from "../../../../lib/runner/record/judged.ts";
 import { traced } from "../../../../lib/search/triage/causes.ts";
-import { bugOf, type Failure, failuresOf, isSame, withFormerName } from "../../../../lib/search/triage/failure.ts";
+import { type Failure, failuresOf, isSame } from "../../../../lib/search/triage/failure.ts";
 import { titleOf } from "../../../../lib/search/triage/finding-title.ts";
+import { bugOf, withFormerName } from "../../../../lib/search/triage/identity.ts";
 import { findingOf, isAccepted, nameOf } from "../../../../lib/search/triage/observations.ts";
 import { stepsInWords } from "../../../../lib/search/triage/steps-in-words.ts";
 import type { Trigger } from "../../../../lib/search/triage/story.ts";
 import { bundlesOf } from "../../../../lib/search/triage/symptoms.ts";
+import { caused } from "../../../support/failures.ts";
 import { Recording } from "../../../support/recording.ts";
 import { plannerOf } from "../support.ts";
 
@@ -113,7 +115,7 @@ test("findings from custom checks and workloads get titles, and a violation may 
 });
 
 function titled(title: string): Failure {
-  return { expectation: "x", finding: "", summary: "", trace: { bug: "x", role: "proof", title } };
+  return { expectation: "x", finding: "", summary: "", ...caused({ bug: "x", title }) };
 }
 
 test("a finding's title names only the last trigger until the scenario is shrunk, and then the last two", () => {
@@ -238,7 +240,7 @@ test("a finding's title keeps only its last trigger if it would be too long", ()
   const triggers = ["a partition", "a restart"].map((name): Trigger => ({ name, of: "node" }));
   const startOf = (summary: string) =>
     titleOf(
-      { expectation: "", finding: "", summary, trace: { bug: "", role: "proof", title: summary } },
+      { expectation: "", finding: "", summary, ...caused({ bug: "", title: summary }) },
       triggers,
       written.document,
       true,

@@ -17,7 +17,8 @@ import type { RunReport } from "../../../../lib/runner/record/run-report.ts";
 import { namedInHeading } from "../../../../lib/search/store/failure-file.ts";
 import { Memory } from "../../../../lib/search/store/memory.ts";
 import { type Remains, traced } from "../../../../lib/search/triage/causes.ts";
-import { bugOf, type Failure, failuresOf, keyOf, withFormerName } from "../../../../lib/search/triage/failure.ts";
+import { type Failure, failuresOf } from "../../../../lib/search/triage/failure.ts";
+import { bugOf, keyOf, STORED_MATCHES, withFormerName } from "../../../../lib/search/triage/identity.ts";
 import { findingOf, nameOf } from "../../../../lib/search/triage/observations.ts";
 import { startFailure } from "../../../../lib/search/triage/start-failure.ts";
 import { tracedFailures } from "../../../../lib/search/workers/remains.ts";
@@ -30,7 +31,7 @@ const RELEASED = join(import.meta.dirname, "../../../batch/released");
 /** Returns a failure's name, and each other name that differs from it. */
 function namesOf(failure: Failure): string[] {
   const name = bugOf(failure);
-  const former = [...withFormerName(failure).map(bugOf), failure.trace?.formerBug ?? name];
+  const former = withFormerName(failure).map(bugOf);
   const others = [
     ["key", keyOf(failure)],
     ["accept", nameOf(findingOf(failure)).replace(/^finding /, "")],
@@ -190,6 +191,9 @@ test("symptoms keep their names", () => {
     ...["wiped", "paused", "clock", "cut"].map((effect) => late({ history: after(effect) })),
     late({ history: { ...after("down"), nodes } as unknown as Remains["history"] }),
   ];
+  const [looping = assert.fail()] = failures[3] ?? [];
+  const isMatched = (bug: string) => STORED_MATCHES.some((matches) => matches({ bug }, looping));
+  assert.deepEqual(["convergence after a restart", "convergence after a pause"].map(isMatched), [true, false]);
   assert.deepEqual(failures.flat().flatMap(namesOf), [
     "convergence",
     "convergence",
@@ -197,7 +201,6 @@ test("symptoms keep their names", () => {
     "  key: convergence",
     'convergence after "cancelling the download"',
     "  key: convergence",
-    "  formerly: convergence after a restart",
     "convergence after a fresh start",
     "  key: convergence",
     "convergence after a pause",

@@ -1,0 +1,247 @@
+/**
+ * The identity of a bug, and the names that follow from it.
+ *
+ * - The *name* tells a bug from all others. Marks, comparisons and stored records use it, so it must never change.
+ * - The *key* is the name without the bug's circumstances. Failures with the same key are one finding.
+ * - The *former names* are those under which earlier versions stored the same bug.
+ *
+ * Code compares identities, and writes a name only to show or store it. Stored names are read only in this file.
+ */
+
+import type { History } from "../../expectations/diagnosis/history.ts";
+
+export type Identity = Panic | Exit | BrokenRule | Symptom;
+
+export interface Panic {
+  readonly kind: "panic";
+  /** The place in the node's source. */
+  readonly location?: string | undefined;
+  /** The start of the message, without numbers and ids. */
+  readonly start: string;
+  /** The further words of the message. They distinguish panics where line numbers can't. */
+  readonly rest?: string | undefined;
+}
+
+/** A node ends without a panic, or a network doesn't form. */
+interface Exit {
+  readonly kind: "exit";
+  /** The reason without numbers and ids, if a node ended at its start. */
+  readonly atStart?: string | undefined;
+}
+
+interface BrokenRule {
+  readonly kind: "rule";
+  /** Distinguishes bugs that fail one check with the same kind of finding. */
+  readonly variant?: Variant | undefined;
+}
+
+export type Variant =
+  /** The way in which the rule was broken. `isOneRule` is true if all ways of this rule are one finding. */
+  | { readonly by: "way"; readonly way: string; readonly isOneRule: boolean }
+  /** A node's error message points to one place in its code, whichever request has triggered it. */
+  | { readonly by: "answer"; readonly status: number; readonly message: string }
+  | { readonly by: "custom rule"; readonly rule: string };
+
+/** Trouble that has many possible causes, such as a late node. */
+interface Symptom {
+  readonly kind: "symptom";
+  /** Absent if no single node is at fault. */
+  readonly ofNode?: NodeTrouble | undefined;
+}
+
+interface NodeTrouble {
+  /** True if the node has fallen out of step. Such a node fails whichever check notices it first. */
+  readonly isAstray: boolean;
+  /** The unusual warning that the node logged then, without numbers and ids. */
+  readonly warning?: string | undefined;
+  /** The warning that earlier versions chose. They overlooked one that keeps coming. */
+  readonly formerWarning?: string | undefined;
+  /** The effect of the last fault that hit the node. */
+  readonly fault?: Effect | undefined;
+}
+
+type Effect = History["faults"][number]["harm"]["effect"];
+
+/** The parts of a failure that say which bug it is. */
+export interface Identified {
+  /** The name of the expectation, or of a workload that threw. */
+  readonly expectation: string;
+  /** The kind of finding, such as the metric that broke its limit. Empty if the expectation has only one. */
+  readonly finding: string;
+  /** The kind of finding in earlier versions, if it was another. */
+  readonly formerFinding?: string | undefined;
+  /** Absent if nobody has looked for the failure's cause. */
+  readonly identity?: Identity | undefined;
+  /** The name of the saved finding that this failure shows, if shrinking has changed the failure's own name. */
+  readonly savedName?: string | undefined;
+  /** Set if the failure needed no restart, although an earlier version saved its name for a bug that needs one. */
+  readonly isWithoutRestart?: true | undefined;
+}
+
+/** A proof is a broken rule. A symptom can follow from a crash or from another symptom. */
+export type Role = "crash" | "proof" | "symptom";
+
+const ROLES = { panic: "crash", exit: "crash", rule: "proof", symptom: "symptom" } as const;
+
+export function roleOf({ identity }: Pick<Identified, "identity"> = {}): Role {
+  return ROLES[identity?.kind ?? "rule"];
+}
+
+export function panicOf({ identity }: Pick<Identified, "identity"> = {}): Panic | undefined {
+  return identity?.kind === "panic" ? identity : undefined;
+}
+
+export function variantOf({ identity }: Pick<Identified, "identity">): Variant | undefined {
+  return identity?.kind === "rule" ? identity.variant : undefined;
+}
+
+export function troubleOf({ identity }: Pick<Identified, "identity"> = {}): NodeTrouble | undefined {
+  return identity?.kind === "symptom" ? identity.ofNode : undefined;
+}
+
+/** Returns the check that failed, with the kind of its finding. */
+export function checkOf({ expectation, finding }: Pick<Identified, "expectation" | "finding">): string {
+  return finding === "" ? expectation : `${expectation} (${finding})`;
+}
+
+const WITHOUT_RESTART = ", without a restart";
+
+const AFTER: Readonly<Partial<Record<Effect, string>>> = {
+  down: "a restart",
+  wiped: "a fresh start",
+  joining: "a fresh start",
+  paused: "a pause",
+  clock: "a wrong clock",
+  cut: "trouble on its links",
+  loss: "trouble on its links",
+  delay: "trouble on its links",
+  bandwidth: "trouble on its links",
+};
+
+/** Returns the name of a failure's bug. */
+export function bugOf(failure: Identified): string {
+  const name = failure.savedName ?? ownName(failure);
+  return failure.isWithoutRestart ? name + WITHOUT_RESTART : name;
+}
+
+function ownName(failure: Identified): string {
+  const { identity } = failure;
+  switch (identity?.kind) {
+    case "panic":
+      return `panic${identity.location === undefined ? "" : ` in ${identity.location}`}: ${identity.start}`;
+    case "exit":
+      return identity.atStart === undefined ? checkOf(failure) : `a node ends at its start: ${identity.atStart}`;
+    case "rule":
+      return variantName(failure) ?? checkOf(failure);
+    case "symptom":
+      return symptomName(failure, identity.ofNode?.warning);
+    default:
+      return checkOf(failure);
+  }
+}
+
+/** Returns the name of a broken rule that has a variant. */
+export function variantName(failure: Identified): string | undefined {
+  const variant = variantOf(failure);
+  if (variant?.by === "answer") return `the answer ${variant.status} "${variant.message}"`;
+  return variant && `${checkOf(failure)}: ${variant.by === "way" ? variant.way : variant.rule}`;
+}
+
+function symptomKey(failure: Identified): string {
+  return troubleOf(failure)?.isAstray ? "a node goes astray" : checkOf(failure);
+}
+
+function symptomName(failure: Identified, warning: string | undefined): string {
+  const fault = troubleOf(failure)?.fault;
+  const after = warning === undefined ? fault && AFTER[fault] : `"${warning}"`;
+  return after ? `${symptomKey(failure)} after ${after}` : symptomKey(failure);
+}
+
+export function keyOf(failure: Identified): string {
+  return sharedKeyOf(failure) ?? bugOf(failure);
+}
+
+/** Returns the key of a bug that has several names, one for each circumstance; undefined for any other bug. */
+export function sharedKeyOf(failure: Identified): string | undefined {
+  if (failure.isWithoutRestart) return bugOf(failure);
+  if (troubleOf(failure)) return symptomKey(failure);
+  const variant = variantOf(failure);
+  return variant?.by === "way" && variant.isOneRule ? checkOf(failure) : undefined;
+}
+
+/** Returns true if two failures are the same bug. One line can panic for several reasons, which share their name. */
+export function isSameBug(first: Identified, second: Identified): boolean {
+  return bugOf(first) === bugOf(second) && panicOf(first)?.rest === panicOf(second)?.rest;
+}
+
+/** Returns a failure as it is and, if they identified it differently, as earlier versions did. */
+export function withFormerName(failure: Identified): readonly Identified[] {
+  // Earlier versions knew no ways of breaking a rule.
+  const hasWay = variantOf(failure)?.by === "way";
+  const finding = hasWay ? failure.finding : failure.formerFinding;
+  if (finding === undefined) return [failure];
+  return [failure, { ...failure, finding, ...(variantOf(failure) && { identity: { kind: "rule" } }) }];
+}
+
+/** The identity of a bug in the record of a saved finding. */
+interface StoredIdentity {
+  readonly bug: string;
+  readonly alias?: string | undefined;
+  readonly rest?: string | undefined;
+  readonly knowsVariants?: true | undefined;
+}
+
+/** The ways in which a failure can match a saved finding of any version. The most certain comes first. */
+export const STORED_MATCHES: readonly ((stored: StoredIdentity, failure: Identified) => boolean)[] = [
+  ({ bug }, failure) => withFormerName(failure).map(bugOf).includes(bug),
+  // The first versions named each variant only after its check.
+  ({ bug, alias, knowsVariants }, failure) =>
+    !knowsVariants && variantOf(failure) !== undefined && [bug, alias].includes(checkOf(failure)),
+  ({ bug }, failure) => roleOf(failure) === "symptom" && wasSymptomNamed(bug, failure),
+  // An edit of the node's source has moved the panic.
+  ({ bug, rest }, failure) =>
+    (rest === undefined || rest === panicOf(failure)?.rest) &&
+    portable(bug) === portable(bugOf(failure)) &&
+    !GENERIC_PANIC.test(bug),
+];
+
+/** Earlier versions named a symptom after its check if they found no node at fault, or else after another warning. */
+function wasSymptomNamed(stored: string, failure: Identified): boolean {
+  if ([checkOf(failure), symptomName(failure, troubleOf(failure)?.formerWarning)].includes(stored)) return true;
+  // Healthy nodes log this warning too, so it no longer names a bug.
+  return stored.startsWith(`${symptomKey(failure)} after "failed to fetch tip`);
+}
+
+/** Returns the name that the runs of a saved finding give its bug. Only a search's findings are told apart by restarts. */
+export function nameInRuns(stored: string): string {
+  return stored.replace(WITHOUT_RESTART, "");
+}
+
+/** Rust has these messages for a panic on any line, so only the line tells two such bugs apart. */
+export const GENERIC_PANIC =
+  /::unwrap\(|index out of bounds|range \w+ index|: attempt to |entered unreachable|assertion .left|explicit panic|not (yet )?implemented/;
+
+const PORTABLE_PARTS = 3;
+
+/** Removes line numbers, library versions and leading folders from a bug's name, because they differ between builds. */
+export function portable(bug: string): string {
+  return bug.replace(/[\w./@+-]+\.\w+(?::\d+){1,2}/g, (place) =>
+    place
+      .replace(/(:\d+)+$/, "")
+      .replace(/-\d[^/]*/g, "")
+      .split("/")
+      .slice(-PORTABLE_PARTS)
+      .join("/"),
+  );
+}
+
+/** Returns the folders of a place that `portable` removes, although they are the same in every checkout. */
+export function leadingFolders(location: string): string {
+  // Rust names a workspace's files from its root. In any other path, only a library's own folder stays the same.
+  const own = /^\w/.test(location) ? location : (/[^/]+-\d+\.\d+[^/]*\/src\/.*/.exec(location)?.[0] ?? "");
+  return own
+    .replace(/-\d[^/]*/g, "")
+    .split("/")
+    .slice(0, -PORTABLE_PARTS)
+    .join("/");
+}
