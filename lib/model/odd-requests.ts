@@ -27,12 +27,16 @@ export interface ProbeMaterial extends RequestMaterial {
   belowTip(depth: number): SeenBlock;
   /** Returns the block at this depth below the node's last final block, or else the first block. */
   belowFinal(depth: number): SeenBlock;
-  /** The blocks with transactions that no earlier round has asked about. */
-  readonly busyBlocks: readonly HeaderId[];
-  /** The channels that had messages lately. */
+  /** The blocks that this round asks about. Over a short run, these are all blocks of the chain. */
+  readonly blocks: readonly SeenBlock[];
+  /** Those of `blocks` that aren't final, so that a node still has their ledgers. */
+  readonly liveBlocks: readonly HeaderId[];
+  /** The channels that had messages lately. In the last round, those that ever had one. */
   readonly channels: readonly ChannelId[];
-  /** The keys of the named wallets. */
+  /** The keys of the wallets that every node follows. */
   readonly keys: readonly NotePublicKey[];
+  /** Set in the last round of a short run, which can afford requests for the whole chain. */
+  readonly isSurvey: boolean;
   /** The key of a wallet with several notes that nothing else uses. */
   readonly spareKey: NotePublicKey | undefined;
 }
@@ -65,6 +69,8 @@ export interface RouteSample {
   readonly isCostly?: true;
   /** Set if the answer has a value on each line. */
   readonly lines?: "finite" | "endless";
+  /** The fields of an endless stream that depend on when a node got the line's block. */
+  readonly momentFields?: readonly string[];
   /** Set if the route gets only malformed requests, because others would change the node's settings or never end. */
   readonly onlyMalformed?: true;
   /** The status with which this API refuses by design, if that isn't a 4xx. */

@@ -13,7 +13,9 @@ export type Mismatch = Pick<Disagreement, "topic" | "subject" | "fails" | "value
 const QUOTED = 160;
 /** Two items that differ in more values than this are different items, such as in a list that begins at another block. */
 const MAX_FIELDS_OF_ITEM = 3;
-const OBJECT_ID = /[\da-f]{64}/;
+
+/** Returns the block that a stream's line is about. It avoids parsing, because a line can have megabytes. */
+export const blockIn = (line: string) => /"(?:header_)?id":\s*"([\da-f]{64})"/.exec(line)?.[1];
 
 /** Compares two answers to one request. For fields that are specific to a node, compares only the shape. */
 export function mismatchesOf(route: RouteSample, first: Answer, second: Answer): Mismatch[] {
@@ -26,7 +28,7 @@ export function mismatchesOf(route: RouteSample, first: Answer, second: Answer):
   }
   if (!isSuccess(first) || first.text === second.text) return [];
   // The last lines of two streams can be about rival blocks.
-  if (route.lines === "endless" && OBJECT_ID.exec(first.text)?.[0] !== OBJECT_ID.exec(second.text)?.[0]) return [];
+  if (route.lines === "endless" && blockIn(first.text) !== blockIn(second.text)) return [];
   const walk = (a: unknown, b: unknown, path: readonly string[], isInOwn: boolean): Mismatch[] => {
     const field = path.join(".");
     const isOwn = isInOwn || (route.ownFields !== "all" && route.ownFields?.includes(field) === true);

@@ -13,6 +13,7 @@ import { routeName } from "../../workloads/traffic/odd-requests/options.ts";
 import { materialFor } from "../../workloads/traffic/odd-requests/workload.ts";
 import type { Disagreement } from "../observed.ts";
 import { type Answer } from "./answers.ts";
+import { FollowedStream } from "./followed-stream.ts";
 import { buildsIn, keyOf, Pairing } from "./pairing.ts";
 import { isDecision, mismatchesOf, NO_ANSWER } from "./same-chain.ts";
 
@@ -26,8 +27,10 @@ const ROUND_BLOCKS = 8;
 const SECOND_LOOKS = 3;
 /** A request with a longer answer waits for the last round before it is sent again. */
 const LONG_ANSWER = 200_000;
+/** The last round asks again about every block of a chain up to this length. Longer chains are only sampled. */
+const SHORT_CHAIN = 200;
 /** A round asks about at most this many channels, and as many wallets. */
-const MAX_ITEMS = 16;
+const MAX_ITEMS = { usual: 16, last: 128 } as const;
 /** This many clients leave each stream, so that one lost file or thread for each is more than healthy nodes differ by. */
 const BRIEF_CLIENTS = 24;
 /** A node reserves a note for each payment that it funds. Their values differ, so that all nodes choose the same. */
@@ -74,14 +77,13 @@ export async function visitStreams(ctx: RunContext): Promise<void> {
       if (response?.status !== 200) return;
     }
   };
-  const streams = routesOf(ctx).filter(({ lines }) => lines === "endless");
-  await Promise.all(ctx.cluster.running().flatMap((node) => streams.map((route) => visit(node, route))));
+  await Promise.all(ctx.cluster.running().flatMap((node) => streamsOf(ctx).map((route) => visit(node, route))));
 }
 
 export class Sampler {
   readonly #pairing: Pairing;
-  /** The latest text of each stream, by its node's start and its route. */
-  readonly #streams = new Map<string, { status: number | null; text: string }>();
+  /** Each stream, by its node's start and its route. */
+  readonly #streams = new Map<string, FollowedStream>();
   readonly #askedBlocks = new Set<HeaderId>();
   readonly #long = new Set<string>();
 
@@ -105,6 +107,7 @@ export class Sampler {
 
   /** Sends each question to the nodes that have the same tip. */
   async round(ctx: RunContext, isLast: boolean): Promise<void> {
+    this.#compareStreams(ctx);
     const peers = routesOf(ctx).length > 0 && (await soonPeers(ctx));
     const material = peers && this.#materialOf(ctx, peers, isLast);
     if (!peers || !material) return;
@@ -144,7 +147,7 @@ export class Sampler {
       }
     }
     // The next round asks again about the blocks whose answers are still in doubt.
-    for (const id of doubted.length > 0 ? material.busyBlocks : []) this.#askedBlocks.delete(id);
+    for (const { id } of doubted.length > 0 ? material.blocks : []) this.#askedBlocks.delete(id);
     if (!isLast) return;
     // No round follows, so whatever differs once more is reported as unsteady.
     for (const question of doubted) {
@@ -187,28 +190,48 @@ export class Sampler {
 
   #followStreams({ signal, nodeKind }: RunContext, node: RunningNode): void {
     const follow = async (route: RouteSample) => {
-      const stream = { status: null as number | null, text: "" };
+      const stream = new FollowedStream();
       this.#streams.set(streamKey(node, route), stream);
       try {
         const request = { ...requestOf(route, {}), server: "api", timeoutMs: ANSWER_MS, signal } as const;
         const response = await node.client.transport.open?.(request);
-        stream.status = response?.status ?? null;
-        for await (const chunk of response?.chunks ?? []) {
-          stream.text += chunk;
-          if (chunk.includes("\n")) stream.text = stream.text.split("\n").slice(-2).join("\n");
-        }
+        if (response) await stream.read(response);
       } catch {
         // A fault can break a stream. The next round opens it again.
         this.#streams.delete(streamKey(node, route));
       }
     };
-    for (const route of routesOf({ nodeKind }))
-      if (route.lines === "endless" && !this.#streams.has(streamKey(node, route))) void follow(route);
+    for (const route of streamsOf({ nodeKind })) if (!this.#streams.has(streamKey(node, route))) void follow(route);
   }
 
   #lastLineOf(node: RunningNode, route: RouteSample): Answer {
-    const { status = null, text = "" } = this.#streams.get(streamKey(node, route)) ?? {};
-    return { route: routeName(route), variant: "", status, text: text.slice(0, Math.max(0, text.lastIndexOf("\n"))) };
+    const { status = null, last = "" } = this.#streams.get(streamKey(node, route)) ?? {};
+    return { route: routeName(route), variant: "", status, text: last };
+  }
+
+  /**
+   * Compares the lines that the nodes have streamed about the same block, on any branch. The check `chain-rules` judges
+   * which blocks each node must stream, and in which order.
+   */
+  #compareStreams(ctx: RunContext): void {
+    const buildOf = buildsIn(ctx.recorded ?? []);
+    // These lines don't count as compared requests, because they say nothing about the other routes.
+    const apart = new Pairing();
+    for (const route of streamsOf(ctx)) {
+      const name = routeName(route);
+      const lines = ctx.cluster.running().flatMap((node) => {
+        const own = { route: name, variant: "", status: 200, ...buildOf(node.planned.name) };
+        return [...(this.#streams.get(streamKey(node, route))?.lines ?? [])].map(([block, text]) => ({
+          ...own,
+          block,
+          text,
+        }));
+      });
+      const { ownFields = [], momentFields = [] } = route;
+      const lasting = ownFields === "all" ? route : { ...route, ownFields: [...ownFields, ...momentFields] };
+      for (const same of Map.groupBy(lines, ({ block }) => block).values())
+        this.#pairing.record(apart.compare(same, (old, other) => mismatchesOf(lasting, old, other), name));
+    }
   }
 
   /** Returns null if the run hasn't read the nodes' chain yet. */
@@ -220,9 +243,13 @@ export class Sampler {
     const oldest = chain.at(-1);
     if (!node || !oldest) return null;
     const final = chain.filter(({ height }) => height <= (feed.block(lib)?.height ?? 0));
-    // Earlier rounds have skipped the questions with long answers.
-    if (isLast && this.#long.size > 0) this.#askedBlocks.clear();
-    const fresh = chain.filter(({ id, txs }) => txs.length > 0 && !this.#askedBlocks.has(id));
+    const isSurvey = isLast && chain.length <= SHORT_CHAIN;
+    // Earlier rounds have skipped the questions with long answers. A restart or finality may have changed the others.
+    if (isSurvey || (isLast && this.#long.size > 0)) this.#askedBlocks.clear();
+    // An empty block has events too, and a ledger. Only a long chain has too many of them.
+    const fresh = chain.filter(
+      ({ id, txs }) => (txs.length > 0 || chain.length <= SHORT_CHAIN) && !this.#askedBlocks.has(id),
+    );
     // Mark blocks as done only if all validators take part, because a missing node may be the only one of its build.
     const isWhole = nodes.length === plan.topology.nodes.filter(({ role }) => role === "validator").length;
     for (const { id } of isWhole ? fresh : []) this.#askedBlocks.add(id);
@@ -231,15 +258,21 @@ export class Sampler {
     const keys = new Map(
       plan.wallets.named?.flatMap(({ name }) => (named ? [[name, named.keyOf(name)] as const] : [])),
     );
+    const others = [...ctx.wallets.map(({ pk }) => pk), ...(nodeKind.chain?.keptWallets?.(plan).keys ?? [])];
+    const most = isLast ? MAX_ITEMS.last : MAX_ITEMS.usual;
+    // A block that becomes final during the round loses its ledger.
+    const liveFrom = (final[0]?.height ?? 0) + SECOND_LOOKS;
     return {
       ...materialFor(ctx, node, payerOf(ctx, [...keys.values()][0])),
       tip,
       slot: (chain[0] ?? oldest).slot,
       belowTip: (depth) => chain[depth] ?? oldest,
       belowFinal: (depth) => final[depth] ?? oldest,
-      busyBlocks: fresh.map(({ id }) => id),
-      channels: [...new Set(messages.map(({ channel }) => channel))].slice(0, isLast ? 4 * MAX_ITEMS : MAX_ITEMS),
-      keys: [...keys.values()].slice(0, MAX_ITEMS),
+      blocks: fresh,
+      liveBlocks: fresh.filter(({ height }) => height > liveFrom).map(({ id }) => id),
+      isSurvey,
+      channels: [...new Set(messages.map(({ channel }) => channel))].slice(0, most),
+      keys: [...new Set([...keys.values(), ...(isLast ? others : [])])].slice(0, most),
       spareKey: keys.get(PROBE_WALLET.name),
     };
   }
@@ -280,6 +313,8 @@ async function peersAmong({ signal }: RunContext, nodes: readonly RunningNode[])
 }
 
 const routesOf = ({ nodeKind }: Pick<RunContext, "nodeKind">) => nodeKind.chain?.routes?.() ?? [];
+
+const streamsOf = (ctx: Pick<RunContext, "nodeKind">) => routesOf(ctx).filter(({ lines }) => lines === "endless");
 
 /** Returns the key of a wallet that takes part in transfers. */
 function payerOf({ nodeKind, plan, wallets }: RunContext, otherwise: string = ZERO_ID): string {

@@ -68,23 +68,25 @@ function fundingProbes(material: ProbeMaterial): Record<string, RequestParts> {
 }
 
 /** The bounds of each range are at or next to the slots of blocks, so an off-by-one error adds or drops a block. */
-function finalRangeProbes({ belowFinal, slot }: ProbeMaterial) {
+function finalRangeProbes({ belowFinal, slot, isSurvey }: ProbeMaterial) {
   const [from, to] = [belowFinal(4).slot, belowFinal(1).slot];
   return {
     "at final blocks": { url: { slot_from: from, slot_to: to } },
     "one slot": { url: { slot_from: to, slot_to: to } },
     "between final blocks": { url: { slot_from: from + 1, slot_to: to - 1 } },
     "up to the tip": { url: { slot_from: belowFinal(1).slot, slot_to: slot } },
+    "all slots": isSurvey ? [{ url: { slot_from: 0, slot_to: slot } }] : [],
   };
 }
 
-function rangeProbes({ belowTip, belowFinal, slot }: ProbeMaterial) {
+function rangeProbes({ belowTip, belowFinal, slot, isSurvey }: ProbeMaterial) {
   const range = { slot_from: belowFinal(2).slot, slot_to: belowTip(1).slot };
   const between = { slot_from: range.slot_from + 1, slot_to: range.slot_to - 1 };
   return {
     "no range": {},
     "ascending in batches": { url: { ...range, order: "ascending", server_batch_size: 2 } },
     "descending in batches": { url: { ...range, order: "descending", server_batch_size: 2 } },
+    "all slots": isSurvey ? [{ url: { slot_from: 0, slot_to: slot, order: "ascending", server_batch_size: 7 } }] : [],
     "between blocks": { url: between },
     "ascending with a limit": { url: { ...between, order: "ascending", blocks_limit: 3, server_batch_size: 2 } },
     "past the tip with a limit": { url: { slot_to: slot + 100, blocks_limit: 8 } },
@@ -127,7 +129,7 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
   own(get("/pow/status")),
   own(get("/pow/rewards/claimable")),
   stream("/cryptarchia/lib-stream"),
-  stream("/cryptarchia/events/blocks/stream"),
+  { ...stream("/cryptarchia/events/blocks/stream"), momentFields: ["tip", "tip_slot", "lib", "lib_slot"] },
   probed(
     get("/cryptarchia/headers", ({ tip }) => ({ from: tip, to: tip })),
     headerProbes,
@@ -175,7 +177,10 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
     }),
   ),
   get("/mantle/sdp/finalized/declaration/{id}", ({ unknown }) => ({ id: unknown })),
-  probed(get("/mantle/gas-prices", atTip), tipProbes),
+  probed(get("/mantle/gas-prices", atTip), (material) => ({
+    ...tipProbes(material),
+    "at a block that isn't final": material.liveBlocks.map((tip) => ({ url: { tip } })),
+  })),
   // Only a node that has vouchers looks the block up.
   { ...own(probed(get("/leader/claim/vouchers", atTip), tipProbes), "vouchers"), isOwnDecision: true },
   probed(
