@@ -113,6 +113,14 @@ const CONSENSUS = {
   "final-stream-repeat": "a node's stream of final blocks repeats a height",
   "final-stream-wrong": "a node's stream of final blocks has a block of another branch",
   "final-stream-early": "a node streams a block as final before it is final",
+  "block-stream-gap": "a node's stream of new blocks leaves out blocks that the node has applied",
+  "block-stream-order": "a node's stream of new blocks gives a block before its parent",
+  "block-stream-repeat": "a node's stream of new blocks repeats a block",
+  "block-stream-wrong": ({ part }) => ({
+    title: `a node's stream of new blocks has a wrong value for the ${part}`,
+    way: String(part),
+  }),
+  "block-stream-ended": "a node ends its stream of new blocks while it runs on",
   "price-fell-to-zero": ({ price }) => ({
     title: `the price of ${price} falls to zero`,
     way: String(price),

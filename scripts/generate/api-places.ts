@@ -80,7 +80,7 @@ export const INTERNAL_MEMBERS: Readonly<Record<string, readonly string[]>> = {
   NodeClient: [
     ...["wallet", "ledger", "slots", "forkDigest", "currentSlot", "awaitsGenesis", "startPhase", "declarations"],
     ...["blendRole", "peerIds", "dial", "finalBlocks", "finalIn", "market", "branches", "roundTrips", "impose"],
-    ...["own", "close"],
+    ...["newBlocks", "own", "close"],
   ],
   RunContext: ["recorded", "signAhead"],
   Transport: ["requestValue", "changed", "onUnknownForm", "onRefusal", "close"],

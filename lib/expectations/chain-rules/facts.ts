@@ -112,6 +112,10 @@ function note(life: Life, event: RunEvent): void {
   if (event.type === "node.ended") life.ended ??= event;
 }
 
+export function lifeOf({ lives }: Facts, { node, start }: { readonly node: string; readonly start: number }) {
+  return lives.find((life) => life.node === node && life.start === start);
+}
+
 export function isOnlineAt({ online }: Life, view: View): boolean {
   return online !== undefined && online.seq < view.seq;
 }

@@ -1,11 +1,13 @@
 import { CodedError, systemCode } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
 import type { RunningNode } from "../../model/backend/cluster.ts";
+import type { EventData } from "../../model/events/events.ts";
 import type { BlockFeed } from "../../model/feed.ts";
 import type { ChainProtocol, Estimate, Load } from "../../model/node/chain-rules.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { pollUnitMs } from "../../plan/clock.ts";
 import { Auditor, startOf } from "./audit.ts";
+import { digestOf } from "./block-stream.ts";
 import { STREAMED_WITHIN_MS } from "./routes.ts";
 
 /** The pause between two audits is two slots, but at least this long. It grows with the transactions that were read. */
@@ -23,6 +25,10 @@ const REOPEN_MS = 5_000;
  * A stream is closed after this many lines with a repeated or unknown block, because each line is stored as an event.
  */
 const MOST_ODD_LINES = 1_000;
+/** A healthy node applies at most this many blocks for each height, on average. */
+const MOST_BRANCHES = 4;
+/** A stream of new blocks is left after this many transactions, so that it doesn't slow down a test of load. */
+const MOST_STREAMED_TRANSACTIONS = 5_000;
 
 /** The state that `observeAnswers` and `collectAnswers` share. */
 interface Watch {
@@ -33,7 +39,7 @@ interface Watch {
 
 const watches = new WeakMap<BlockFeed, Watch>();
 
-/** Audits the nodes in turn, and follows their streams of final blocks, until the signal aborts. */
+/** Audits the nodes in turn, and follows their streams of blocks, until the signal aborts. */
 export async function observeAnswers(ctx: RunContext): Promise<void> {
   const { cluster, events, feed, nodeKind, plan } = ctx;
   const { protocol } = nodeKind;
@@ -48,7 +54,11 @@ export async function observeAnswers(ctx: RunContext): Promise<void> {
   const followed = validators.toSorted((a, b) => Number(b.joinsLate ?? 0) - Number(a.joinsLate ?? 0));
   await Promise.all([
     auditInTurn(ctx, watch),
-    ...followed.slice(0, MOST_NODES).map(({ name }) => followFinals(ctx, watch, name)),
+    ...followed.slice(0, MOST_NODES).flatMap(({ name }) => [
+      follow(ctx, name, (node) => readFinals(ctx, watch, node)),
+      // Attached nodes may serve other people too, so they are spared the cost of sending each block once more.
+      cluster.starts && follow(ctx, name, (node) => readNewBlocks(ctx, watch, node)),
+    ]),
   ]);
 }
 
@@ -73,19 +83,18 @@ function answering({ cluster, feed }: RunContext): readonly RunningNode[] {
   return cluster.running().filter(({ planned, start }) => starts.get(planned.name) === start);
 }
 
-async function followFinals(ctx: RunContext, watch: Watch, name: string): Promise<void> {
-  const { clock, cluster, feed, signal } = ctx;
+/** Reads a stream until its connection ends. It returns `left` if the stream shouldn't be opened again. */
+type Reader = (node: RunningNode) => Promise<"ended" | "left">;
+
+async function follow({ clock, cluster, feed, signal }: RunContext, name: string, read: Reader): Promise<void> {
   while (!signal.aborted) {
     const node = cluster.node(name);
     if (node.state === "running") {
       // Skip a node that is watched from inside its pod: a stream through the cluster's API server would undo that
       // saving.
-      if (!node.client.finalBlocks || node.client.transport.changed) return;
+      if (node.client.transport.changed) return;
       if (feed.views().some((view) => view.node === name && view.start === node.start)) {
-        if ((await readFinals(ctx, watch, node)) === "flooded") {
-          const text = `${name} streamed over ${MOST_ODD_LINES} repeated or unknown final blocks, so its stream is no longer read`;
-          return ctx.events.emit("warning", { text, gaveUp: true, observer: "chain-rules" });
-        }
+        if ((await read(node)) === "left") return;
         const isSame = () =>
           cluster.running().some(({ planned, start }) => planned.name === name && start === node.start);
         for (let ms = 0; ms < REOPEN_MS && !signal.aborted && isSame(); ms += LOOK_MS)
@@ -98,6 +107,7 @@ async function followFinals(ctx: RunContext, watch: Watch, name: string): Promis
 
 /** Records a node's stream of final blocks, until the connection breaks or sends too many bad lines. */
 async function readFinals({ events, feed, signal: over }: RunContext, { auditor, streamed }: Watch, node: RunningNode) {
+  if (!node.client.finalBlocks) return "left";
   const closing = new AbortController();
   const signal = AbortSignal.any([over, closing.signal]);
   const { name } = node.planned;
@@ -132,7 +142,50 @@ async function readFinals({ events, feed, signal: over }: RunContext, { auditor,
   await Promise.all([read(), begin()]);
   streamed.delete(name);
   if (!over.aborted) events.emit("finals.closed", startOf(node));
-  return odd > MOST_ODD_LINES ? "flooded" : "ended";
+  if (odd <= MOST_ODD_LINES) return "ended";
+  const text = `${name} streamed over ${MOST_ODD_LINES} repeated or unknown final blocks, so its stream is no longer read`;
+  events.emit("warning", { text, gaveUp: true, observer: "chain-rules" });
+  return "left";
+}
+
+/** Records a node's stream of new blocks, until the connection ends or the stream costs too much. */
+async function readNewBlocks({ events, feed, signal: over }: RunContext, { auditor }: Watch, node: RunningNode) {
+  if (!node.client.newBlocks) return "left";
+  const closing = new AbortController();
+  const signal = AbortSignal.any([over, closing.signal]);
+  const lines = await auditor.ask(node, signal, () => node.client.newBlocks?.(signal));
+  if (!lines) {
+    closing.abort();
+    return "ended";
+  }
+  const giveUp = (why: string) => {
+    const text = `the stream of new blocks of ${node.planned.name} is no longer read: ${why}`;
+    events.emit("warning", { text, gaveUp: true, observer: "chain-rules" });
+    return "runner" as const;
+  };
+  const read = async (): Promise<EventData<"blocks.closed">["by"]> => {
+    let [count, transactions] = [0, 0];
+    try {
+      for await (const { txs, ...line } of lines) {
+        events.emit("blocks.streamed", { ...startOf(node), ...line, txs: txs.length, digest: digestOf(txs) });
+        // A block may reach the feed only later, so the lines are counted against the length of the chain.
+        if (++count > MOST_ODD_LINES + MOST_BRANCHES * feed.head().height)
+          return giveUp(`it has over ${MOST_ODD_LINES} repeated or unknown blocks`);
+        if ((transactions += txs.length) > MOST_STREAMED_TRANSACTIONS) return "runner";
+      }
+      return signal.aborted ? "connection" : "node";
+    } catch (thrown) {
+      return thrown instanceof CodedError && thrown.code === "NR-NODE-ANSWER" ? giveUp(thrown.message) : "connection";
+    }
+  };
+  const begin = async () => {
+    const info = await auditor.ask(node, signal, () => node.client.info({ signal }));
+    if (!info || signal.aborted) return closing.abort();
+    events.emit("blocks.opened", { ...startOf(node), tip: info.tip });
+  };
+  const [by] = await Promise.all([read().finally(() => closing.abort()), begin()]);
+  if (!over.aborted) events.emit("blocks.closed", { ...startOf(node), by });
+  return by === "runner" ? "left" : "ended";
 }
 
 /** The time limit for reading old blocks again at the end, in ms. */

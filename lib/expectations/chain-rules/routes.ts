@@ -6,7 +6,7 @@ import { GRACES } from "../../model/evidence/graces.ts";
 import { atTime } from "../../model/evidence/text.ts";
 import type { Violation } from "../../model/verdict.ts";
 import { keepsPlan } from "./consensus.ts";
-import { ancestorAt, breach, cameWithOnline, type Facts, type Life, runningMs, short } from "./facts.ts";
+import { ancestorAt, breach, cameWithOnline, type Facts, type Life, lifeOf, runningMs, short } from "./facts.ts";
 
 type Mismatch = EventOf<"chain.mismatch">;
 
@@ -79,10 +79,6 @@ export function* streamsStayOpen(facts: Facts): Iterable<Violation> {
 
 function wasEnding(life: Life | undefined, { t }: { readonly t: number }): boolean {
   return life?.ended !== undefined && life.ended.t - t < GRACES.ending.ms;
-}
-
-function lifeOf({ lives }: Facts, { node, start }: { readonly node: string; readonly start: number }) {
-  return lives.find((life) => life.node === node && life.start === start);
 }
 
 /** A block that a node shows as final must be in its stream after this long. */

@@ -10,6 +10,7 @@ import { nameViolation } from "../titles.ts";
 import { abandonedTransactionsReturn } from "./abandoned.ts";
 import { coresHavePeers, membersMatchLedger, requestsTakeEffect } from "./blend.ts";
 import { providersSeemActive, providersStayActive } from "./blend-activity.ts";
+import { newBlocksAreStreamed } from "./block-stream.ts";
 import {
   chainsImprove,
   finalBlocksAreDeep,
@@ -49,7 +50,7 @@ const RULES = {
   "abandoned-transactions-return": abandonedTransactionsReturn,
   "leaders-take-what-they-hold": leadersTakeWhatTheyHold,
   "routes-agree": routesAgree,
-  "streams-are-whole": streamsAreWhole,
+  "streams-are-whole": (facts) => [...streamsAreWhole(facts), ...newBlocksAreStreamed(facts)],
   "chain-moves": chainMoves,
 } satisfies Record<string, Rule>;
 
@@ -71,7 +72,7 @@ export function judgeRules(evidence: Evidence, falseAlarm: number, isPaceReporte
   const figures = {
     reports: all("chain.view").length,
     answers: sumBy(all("chain.audited"), ({ answers }) => answers),
-    streamed: all("finals.streamed").length,
+    streamed: all("finals.streamed").length + all("blocks.streamed").length,
     prices: all("block.priced").length,
     estimates: sumBy(all("chain.logged"), ({ estimates }) => estimates.length),
     ...(dials > 0 && { dials }),

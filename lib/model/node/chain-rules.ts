@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import type { HeaderId } from "../chain/types.ts";
+import type { HeaderId, TxHash } from "../chain/types.ts";
 import type { Plan } from "../plan.ts";
 
 const id = v.string();
@@ -30,6 +30,21 @@ const usage = {
   uncleSlots: v.array(int),
 };
 export type BlockUsage = v.InferOutput<v.ObjectSchema<typeof usage, undefined>>;
+
+const blockLine = {
+  block: id,
+  parent: id,
+  slot: int,
+  /** The node's tip and its last final block, once it had applied the block. */
+  tip: id,
+  tipSlot: int,
+  lib: id,
+  libSlot: int,
+};
+/** A line of a node's stream of new blocks. */
+export type BlockLine = v.InferOutput<v.ObjectSchema<typeof blockLine, undefined>> & {
+  readonly txs: readonly TxHash[];
+};
 
 /** The events from which the rules of consensus and API are judged. */
 export const CHAIN_RULE_EVENTS = {
@@ -83,6 +98,12 @@ export const CHAIN_RULE_EVENTS = {
   "finals.opened": v.object({ ...ofStart, lib: id }),
   "finals.streamed": v.object({ ...ofStart, height: int, block: id }),
   "finals.closed": v.object(ofStart),
+  /** The runner began to follow a node's stream of new blocks. `tip` was the node's tip just after. */
+  "blocks.opened": v.object({ ...ofStart, tip: id }),
+  /** `txs` is the number of the block's transactions, and `digest` covers their hashes in order. */
+  "blocks.streamed": v.object({ ...ofStart, ...blockLine, txs: int, digest: v.string() }),
+  /** The node ended that stream, its connection broke, or the runner left it. */
+  "blocks.closed": v.object({ ...ofStart, by: v.picklist(["node", "connection", "runner"]) }),
   /** Whether a node works as a core node of Blend, and the declarations in its ledger. `slot` is that of its tip. */
   "blend.seen": v.object({
     ...ofStart,

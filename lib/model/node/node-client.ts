@@ -14,7 +14,7 @@ import type {
 } from "../chain/types.ts";
 import type { NodeConditions } from "../conditions.ts";
 import type { BlockOutline } from "../feed.ts";
-import type { BlockUsage, FinalLine } from "./chain-rules.ts";
+import type { BlockLine, BlockUsage, FinalLine } from "./chain-rules.ts";
 import type { LedgerClient } from "./ledger.ts";
 
 /** One HTTP exchange with a node. */
@@ -231,6 +231,8 @@ export interface NodeClient {
   dial?(address: string, options?: CallOptions): Promise<void>;
   /** Opens the stream of the blocks that become final from now on. Absent when the node kind or backend has none. */
   finalBlocks?(signal: AbortSignal): Promise<AsyncIterable<FinalLine>>;
+  /** Opens the stream of the blocks that the node applies from now on, on any branch. Absent when there is none. */
+  newBlocks?(signal: AbortSignal): Promise<AsyncIterable<BlockLine>>;
   /** Opens a stream with a line for each block that the node applies. Not every kind of node has this method. */
   blockNews?(signal: AbortSignal): Promise<AsyncIterable<string> | undefined>;
   /** Returns the ids of the final blocks in these slots, both included. Absent when the node kind can't tell. */

@@ -3,9 +3,9 @@ import { ALREADY_IN_MEMPOOL, REFUSALS } from "../../model/chain/http/refusal.ts"
 import { ROUTES } from "../../model/chain/http/routes.ts";
 import type { NodeClient, Transport } from "../../model/node/node-client.ts";
 import { Caller, DEFAULT_TIMEOUT_MS } from "./caller.ts";
-import { finalStreamOf } from "./final-stream.ts";
 import { FOREIGN_BLOCK } from "./foreign-block.ts";
 import { outlineOf, wholeTx } from "./outline.ts";
+import { finalStreamOf } from "./streams.ts";
 
 /** A node responds once every subnetwork has its share. With the default slot length, it gives up after 20 s. */
 export const DISPERSE_TIMEOUT_MS = 25_000;

@@ -3,6 +3,7 @@ import type { Entry } from "../chain/entry.ts";
 import { eventsOf } from "../chain/events.ts";
 import { forkField } from "../chain/fork.ts";
 import type { Block, Transaction } from "../chain/types.ts";
+import { isChanged } from "../command/formats.ts";
 import { hasForks, isSince, RECORDED } from "../command/version.ts";
 import { hex } from "../config/common.ts";
 import { choice, DecodeError, type Decoder, or, parsed, struct } from "../config/decode.ts";
@@ -113,7 +114,9 @@ function transaction({ chain }: Node, request: Request): never {
 
 function blockStream({ chain, lastBlockAt }: Node) {
   return stream((write) => {
-    const show = (entry: Entry) => write(showWithTip(entry, chain));
+    const show = (entry: Entry) => {
+      if (entry === chain.tip || !isChanged("streams-only-tips")) write(showWithTip(entry, chain));
+    };
     if (Date.now() - lastBlockAt < REPEAT_MS) show(chain.tip);
     chain.on("block", show);
     return () => chain.off("block", show);

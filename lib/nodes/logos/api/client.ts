@@ -7,7 +7,7 @@ import { channelSigner } from "../../../model/chain/wallet.ts";
 import type { Made, NodeClient, NodeResponse, NodeWallet, Transport } from "../../../model/node/node-client.ts";
 import type { ServiceClient } from "../../../model/node/node-services.ts";
 import { Caller, DEFAULT_TIMEOUT_MS } from "../../client/caller.ts";
-import { finalStreamOf } from "../../client/final-stream.ts";
+import { finalStreamOf } from "../../client/streams.ts";
 import { baseClient, get } from "../../real/client.ts";
 import { overlaid } from "../files/overlaid.ts";
 import { channelTip, fundRequest, inscribeOp, reasonOf, WALLET_TIMEOUT_MS } from "../ledger.ts";
@@ -15,6 +15,7 @@ import { definitionCalls } from "../services.ts";
 import { atLatestBlock } from "../transactions/late-wallet.ts";
 import { marketOf } from "../transactions/market.ts";
 import { transactionHash } from "../transactions/transaction.ts";
+import { blockStreamOf } from "./block-stream.ts";
 import { ledgerOf } from "./ledger-client.ts";
 import { forkOf, probeFees } from "./probes.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
@@ -44,6 +45,10 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
     ...baseClient(caller, "logos"),
     ...definitionCalls(caller),
     ...finalStreamOf(caller),
+    // A build with another form of this stream doesn't end the run. That stream just isn't judged.
+    ...blockStreamOf(
+      new Caller(node, overlaid(transport, { onRefusal: () => undefined, onUnknownForm: () => undefined })),
+    ),
     async blockNews(signal) {
       const { method, path, port: server } = SERVICE_ROUTES.accepted;
       // If the node refuses the request, the returned stream ends at once.
