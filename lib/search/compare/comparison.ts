@@ -54,8 +54,6 @@ export class Comparison {
   readonly questions: Questions;
   /** False if the routes of these nodes aren't described, so that no answer can be compared. */
   readonly hasRoutes: boolean;
-  /** True if the runs so far prove a new bug that `--accept` doesn't cover. */
-  hasFailed = false;
   /** True if `--until-failure` has ended the search. */
   hasEnded = false;
   /** The number of trials that a failure has ended early, even without old nodes. */
@@ -220,8 +218,7 @@ export class Comparison {
       this.#options.session.log(runLine(scenario, side, trial, this.questions.compatibility?.wayOf(scenario)));
       this.#observe({ scenario, first: trial, seconds }, side);
     }
-    this.hasFailed = this.questions.decider.hasFailed;
-    if (!this.#options.untilFailure || !this.hasFailed) return;
+    if (!this.#options.untilFailure || !this.questions.decider.hasFailed) return;
     this.hasEnded = true;
     this.queue.close("trial", "confirm", "difference");
   }

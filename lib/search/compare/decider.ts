@@ -53,6 +53,7 @@ export class Decider {
   /** The queue asks for the rulings of thousands of questions again and again, but only a run changes them. */
   readonly #rulings = new Map<Question, Ruling>();
   #symptomNames: ReadonlyMap<string, string> | undefined;
+  #hasFailed: boolean | undefined;
   /** The questions whose loop is running. */
   readonly #active = new Set<Question>();
   readonly #changes = new Changes();
@@ -73,6 +74,7 @@ export class Decider {
   review(): void {
     this.#rulings.clear();
     this.#symptomNames = undefined;
+    this.#hasFailed = undefined;
     if (!this.#isStarted) return;
     for (const question of this.questions) {
       if (!this.#active.has(question) && this.#roundOf(question)) this.#options.queue.spawn(this.#decide(question));
@@ -85,7 +87,8 @@ export class Decider {
 
   /** True if the runs so far prove a new bug that isn't accepted. */
   get hasFailed(): boolean {
-    return this.questions.some((one) => this.#counts(one) && this.rulingOf(one).state === "new");
+    this.#hasFailed ??= this.questions.some((one) => this.#counts(one) && this.rulingOf(one).state === "new");
+    return this.#hasFailed;
   }
 
   /** Returns true if a question has only come with a more telling one, which is new or is being confirmed. */

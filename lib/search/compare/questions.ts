@@ -3,7 +3,7 @@
 import { getOrMake } from "../../core/get-or-make.ts";
 import { coverage } from "../../expectations/coverage.ts";
 import type { Side } from "../runs/entries.ts";
-import type { Table } from "../runs/table.ts";
+import type { Scenario, Table } from "../runs/table.ts";
 import type { Failure } from "../triage/failure.ts";
 import {
   findingOf,
@@ -13,8 +13,10 @@ import {
   type Observation,
   observationsOf,
 } from "../triage/observations.ts";
+import type { Trial } from "../trial.ts";
 import { Decider, type DeciderOptions } from "./decider.ts";
 import { type Case, isSaved } from "./question.ts";
+import { USUAL_PROOF_RUNS } from "./rules/chance.ts";
 import { Compatibility, type WayScenarios } from "./rules/compatibility.ts";
 import { DisagreementQuestion, disagreementKey, disagreementsOf } from "./rules/disagreement.ts";
 import { type Background, ObservationQuestion, observationKey } from "./rules/observation.ts";
@@ -51,7 +53,8 @@ export class Questions {
     this.decider = new Decider(this.symptoms, options);
     this.#options = options;
     this.#table = queue.table;
-    const isExplained = (found: Case, observation: Observation) => this.#isExplained(found, observation);
+    const isExplained: Background["isExplained"] = (scenario, trial, observation) =>
+      this.#isExplained(scenario, trial, observation);
     this.#background = { table: queue.table, sample: this.sample, seen, smaller, isExplained };
   }
 
@@ -66,6 +69,16 @@ export class Questions {
   /** False if the builds can't share a network, so that each must run alone. */
   get sharesChain(): boolean {
     return this.#options.hasTwoValidators && this.compatibility?.canMix !== false && !this.acceptedSplit;
+  }
+
+  /**
+   * True while the first round goes before the runs that decide questions. Those have the right of way for two proofs,
+   * and then for one run beside each trial. Once the comparison has failed, they can't change its verdict.
+   */
+  get mayProofsWait(): boolean {
+    const { trial = [], confirm = [] } = Object.groupBy(this.#table.rows, ({ purpose }) => purpose);
+    const repeats = confirm.filter(({ scenario }) => !this.compatibility?.wayOf({ id: scenario }));
+    return this.decider.hasFailed || repeats.length >= 2 * USUAL_PROOF_RUNS + trial.length;
   }
 
   /** Asks whether two different builds can work together. */
@@ -120,9 +133,9 @@ export class Questions {
   }
 
   /** Returns true if an incompatibility, or a run of the new build alone, explains what a mixed network has shown. */
-  #isExplained(found: Case, observation: Observation): boolean {
-    if (this.compatibility?.speaksFor(found.scenario, found.first)) return true;
-    if (this.acceptedSplit && followsSplit(found, observation)) return true;
+  #isExplained(scenario: Scenario, trial: Trial, observation: Observation): boolean {
+    if (this.compatibility?.speaksFor(scenario, trial)) return true;
+    if (this.acceptedSplit && followsSplit(trial, observation)) return true;
     if (!hasManyCauses(observation)) return this.seen.by.new.has(observation);
     const state = this.#observations.get(observationKey("new", observation))?.state;
     return state === "new" || state === "undecided";

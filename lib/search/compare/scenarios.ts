@@ -177,7 +177,8 @@ export class Scenarios {
   }
 }
 
-function onBuilds(job: Job, { builds, isSwapped = false }: BothBuilds, trial: number | undefined): Scenario {
+/** Returns the scenario of a job for either build, and for both in these places. */
+export function onBuilds(job: Job, { builds, isSwapped = false }: BothBuilds, trial: number | undefined): Scenario {
   const jobFor = (side: Side): Job =>
     side === "mixed" ? { ...job, both: { builds, isSwapped } } : { ...job, programs: [builds[side]] };
   return { id: idOf([job, isSwapped ? "swapped" : "compared"]), trial, jobFor };

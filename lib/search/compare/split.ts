@@ -7,7 +7,6 @@ import { roleOf, troubleOf } from "../triage/identity.ts";
 import { isAccepted, nameOf, type Observation } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
 import type { Way } from "./entry.ts";
-import type { Case } from "./question.ts";
 import type { ObservationQuestion } from "./rules/observation.ts";
 import { swapOf } from "./scenarios.ts";
 
@@ -27,8 +26,8 @@ export function splitIn({ failures }: Trial): Failure | undefined {
 }
 
 /** Returns true if a split in the same run can explain an observation. No node may crash, whatever its peers send. */
-export function followsSplit({ first }: Case, { failure }: Observation): boolean {
-  return roleOf(failure) !== "crash" && splitIn(first) !== undefined;
+export function followsSplit(trial: Trial, { failure }: Observation): boolean {
+  return roleOf(failure) !== "crash" && splitIn(trial) !== undefined;
 }
 
 /**
@@ -44,7 +43,7 @@ export function partsOfSplit(
       side === "mixed" &&
       (state === "new" || state === "undecided" || state === "open lead") &&
       !isAccepted(nameOf(observation), accept) &&
-      openCases.every((one) => followsSplit(one, observation)),
+      openCases.every(({ showings }) => showings.every((trial) => followsSplit(trial, observation))),
   );
   // A failure after an upgrade may come from the node's stored state.
   const splits = parts.filter(

@@ -92,7 +92,7 @@ export class Exploration {
       isSimulated: space.isSimulated,
       isCompared: against !== undefined,
       isOpening: () => this.guide.isOpening,
-      hasFailed: () => this.comparison?.hasFailed === true,
+      mayProofsWait: () => this.comparison?.questions.mayProofsWait === true,
     });
     this.findings = new Findings(options);
     this.guide = new Guide(options, table, against !== undefined);

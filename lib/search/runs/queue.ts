@@ -20,7 +20,7 @@ const ORDER: readonly (readonly (Purpose | "first round" | "further proof" | "ov
   // The verdict depends on these: whether a bug is new, or a lead is a bug.
   ["confirm"],
   ["first round"],
-  // Further proofs can't change the verdict. For a frequent bug, they would crowd out other themes' only trials.
+  // Proofs that can't change the verdict, or have had their share. They would crowd out other themes' only trials.
   ["further proof"],
   ["difference"],
   FINISHING,
@@ -47,8 +47,8 @@ export interface QueueOptions {
   readonly isCompared?: boolean;
   /** Returns true while some theme waits for an opening trial. */
   readonly isOpening?: () => boolean;
-  /** Returns true once a comparison has proved something new. */
-  readonly hasFailed?: () => boolean;
+  /** Returns true while the first round of a comparison goes before its proofs. */
+  readonly mayProofsWait?: () => boolean;
 }
 
 export interface Request {
@@ -256,7 +256,7 @@ export class Queue {
 
   #placeOf(purpose: Purpose): (typeof ORDER)[number][number] {
     if (purpose === "trial" && this.#options.isOpening?.()) return "first round";
-    if (purpose === "confirm" && this.#options.hasFailed?.()) return "further proof";
+    if (purpose === "confirm" && this.#options.mayProofsWait?.()) return "further proof";
     return purpose === "lead" && this.#trialsSinceLead >= TRIALS_PER_LEAD ? "overdue lead" : purpose;
   }
 

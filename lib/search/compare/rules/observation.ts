@@ -42,7 +42,7 @@ export interface Background {
   /** Returns small scenarios that may show the failure of a case too. */
   smaller(found: Case, failure: Failure): readonly Scenario[];
   /** Returns true if a run of both builds is reported in another way. */
-  isExplained(found: Case, observation: Observation): boolean;
+  isExplained(scenario: Scenario, trial: Trial, observation: Observation): boolean;
 }
 
 /** A case with the counts of its runs on both sides. */
@@ -51,6 +51,8 @@ interface CountedCase extends Case, Counts {
   readonly tries: { readonly own: number; readonly other: number };
   /** True if the other build has shown the observation in this scenario too. */
   readonly isShared: boolean;
+  /** All runs of this side that have shown it. */
+  readonly showings: readonly Trial[];
 }
 
 /** A difference that is no failure is left unconfirmed after this many runs of each build. */
@@ -172,7 +174,9 @@ export class ObservationQuestion implements Question {
   /** The cases in which only this side has shown the observation, the strongest evidence first. */
   get openCases(): CountedCase[] {
     if (this.isShared) return [];
-    const isExplained = (one: Case) => this.side === "mixed" && this.#background.isExplained(one, this.observation);
+    const isExplained = ({ scenario, showings }: CountedCase) =>
+      this.side === "mixed" &&
+      showings.every((trial) => this.#background.isExplained(scenario, trial, this.observation));
     const rankOf = (one: CountedCase) => {
       if (this.#proves(one)) return 0;
       if (one.hits > 0) return 1;
@@ -213,7 +217,8 @@ export class ObservationQuestion implements Question {
       const own = tallyOf(repeats, shows);
       const other = tallyOf(table.resultsOf(scenario, otherSide), showsAlike);
       const counts = { repeats: own.runs, hits: own.failed, controls: other.runs - other.failed };
-      return { ...found, ...counts, tries: { own: own.tries, other: other.tries }, isShared: other.failed > 0 };
+      const tries = { own: own.tries, other: other.tries };
+      return { ...found, ...counts, tries, isShared: other.failed > 0, showings: [first, ...repeats.filter(shows)] };
     });
   }
 

@@ -110,7 +110,7 @@ test("a search's queue orders runs by purpose, and only first-round trials go be
 });
 
 test("once a comparison has failed, it finishes its first round of trials before it confirms further bugs", async () => {
-  const { queue, purposes } = timed({ isOpening: () => true, hasFailed: () => true });
+  const { queue, purposes } = timed({ isOpening: () => true, mayProofsWait: () => true });
   const order = ["trial", "confirm", "difference"] as const;
   const scenario = named("a");
   const request = { job: scenario.jobFor("new", 1), side: "new", scenario, onRefusal: () => PASSED } as const;

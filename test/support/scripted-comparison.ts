@@ -1,0 +1,130 @@
+/** Runs the questions of a comparison through the real queue. A script stands for the nodes. */
+
+import type { NodeKind } from "../../lib/model/node/node-kind.ts";
+import type { WrittenDocument } from "../../lib/plan/written.ts";
+import { entriesFrom } from "../../lib/search/compare/entries.ts";
+import type { Outcome } from "../../lib/search/compare/outcome.ts";
+import { Questions } from "../../lib/search/compare/questions.ts";
+import { onBuilds } from "../../lib/search/compare/scenarios.ts";
+import { Seen } from "../../lib/search/compare/seen.ts";
+import type { Purpose, Side } from "../../lib/search/runs/entries.ts";
+import { measure } from "../../lib/search/runs/measure.ts";
+import { Queue } from "../../lib/search/runs/queue.ts";
+import { type Scenario, Table } from "../../lib/search/runs/table.ts";
+import { asError, type Trial } from "../../lib/search/trial.ts";
+import type { Job } from "../../lib/search/workers/protocol.ts";
+import { astray, type Script as Cause, caused } from "./failures.ts";
+
+/** The things that a scripted run can show, with the names of their entries. */
+export const NAMES = {
+  crash: "finding crash",
+  rule: "finding rule",
+  "other rule": "finding other rule",
+  delay: "finding delay",
+  astray: "finding astray",
+  split: "finding split",
+  error: "lead error",
+  tip: "value GET /info tip",
+  balance: "value GET /wallet balance",
+} as const;
+export type Shown = keyof typeof NAMES;
+
+const FAILURES: Partial<Record<Shown, Cause & { readonly expectation: string }>> = {
+  crash: { expectation: "log-errors", role: "crash" },
+  rule: { expectation: "ledger", role: "proof" },
+  "other rule": { expectation: "chain-rules", role: "proof" },
+  delay: { expectation: "inclusion", role: "symptom" },
+  astray: { expectation: "keep-up", identity: astray() },
+  split: { expectation: "compatibility", role: "proof" },
+};
+
+export const isAnswer = (shown: Shown) => NAMES[shown].startsWith("value ");
+
+export interface ScriptedRun {
+  /** A trial's number, or the name of a way. */
+  readonly scenario: string;
+  readonly side: Side;
+  readonly isSwapped: boolean;
+}
+
+/** Returns what a run shows, or null if it ends with an error. */
+export type Script = (run: ScriptedRun) => readonly Shown[] | null;
+
+/** Only old nodes can disagree in a run of the old build, and no answer is compared in a run of the new one. */
+function trialOf(shown: readonly Shown[] | null, side: Side): Trial {
+  if (!shown) return { verdict: "error", why: "the machine failed", failures: [] };
+  const failures = shown.flatMap((bug) => {
+    const { expectation, ...cause } = FAILURES[bug] ?? {};
+    if (!expectation || (bug === "split" && side !== "mixed")) return [];
+    return { expectation, finding: "", summary: bug, ...caused({ bug, ...cause }) };
+  });
+  const disagreements = (side === "new" ? [] : shown.filter(isAnswer)).map((one) => ({
+    ...{ topic: "value", subject: NAMES[one].replace("value ", ""), fails: true },
+    ...{ isNoise: side === "old", nodes: ["a", "b"], values: ["1", "2"] },
+  }));
+  const coverage = { themes: [], faults: ["kill"], undecided: [], sometimes: { compatibility: true } };
+  return {
+    verdict: failures.length > 0 ? "failed" : "passed",
+    why: "",
+    failures,
+    leads: shown.includes("error") ? [{ id: "error", kind: "error", text: "", count: 1 }] : [],
+    run: { coverage, observed: { disagreements, facts: [], newNodes: ["b"] } },
+  } as unknown as Trial;
+}
+
+const BUILDS = { old: { name: "old", nodes: [] }, new: { name: "new", nodes: [] } };
+
+function scenarioNamed(file: string, trial?: number): Scenario {
+  return onBuilds({ type: "file", file, round: 1 }, { builds: BUILDS }, trial);
+}
+
+function runOf(job: Job): ScriptedRun {
+  const side = job.both ? "mixed" : (job.programs?.[0]?.name as Side);
+  return { scenario: job.type === "file" ? job.file : "", side, isSwapped: job.both?.isSwapped === true };
+}
+
+/** All trials belong to the first round. The budget ends after `maxRuns` runs. */
+export async function compared(
+  script: Script,
+  { trials = 6, maxRuns = Infinity, jobs = 1, accept = [] as string[] } = {},
+) {
+  const runs: (ScriptedRun & { readonly trial: Trial; readonly purpose: Purpose })[] = [];
+  const budget = new AbortController();
+  let begun = 0;
+  const run = async (job: Job): Promise<Trial> => trialOf(script(runOf(job)), runOf(job).side);
+  const within = () => budget.signal;
+  const queue: Queue = new Queue({
+    session: { workers: { run }, interrupted: new AbortController().signal, seconds: 0, within },
+    ...{ table: new Table(), jobs, budgetMs: Infinity, isSimulated: true },
+    isOpening: () => begun < trials,
+    mayProofsWait: () => questions.mayProofsWait,
+  });
+  const questions: Questions = new Questions({
+    ...{ queue, accept, hasTwoValidators: true, smaller: () => [], log: () => {} },
+    seen: new Seen({} as WrittenDocument, { program: {} } as NodeKind),
+    measure: (measurement) => measure(queue, measurement),
+  });
+  queue.listeners.push(({ scenario, side, job, trial, purpose }) => {
+    if (runs.push({ ...runOf(job), trial, purpose }) >= maxRuns) budget.abort();
+    questions.take({ scenario, first: trial, seconds: 1 }, side);
+  });
+  const ways = {
+    mixed: () => scenarioNamed("mixed network", 0),
+    acrossEpochs: () => scenarioNamed("mixed network across epochs", 0),
+    upgradeOfAll: (rollback: boolean) => scenarioNamed(rollback ? "rollback" : "upgrade"),
+  };
+  questions.openCompatibility(ways, true);
+  questions.decider.start();
+  await questions.decider.settled(questions.compatibility?.mixing ?? []);
+  while (begun < trials) {
+    using turn = await queue.turn("trial");
+    if (!turn) break;
+    const scenario = scenarioNamed(`${++begun}`, begun);
+    const side = questions.sharesChain ? "mixed" : "new";
+    await turn.run({ job: scenario.jobFor(side, 1), side, scenario, onRefusal: asError });
+  }
+  await queue.finish();
+  const entries = entriesFrom(questions, [], { accept, assumptions: {}, shown: String });
+  const outcome = { entries, accept, pairs: [], doubts: [], trouble: null } as unknown as Outcome;
+  return { runs, outcome };
+}

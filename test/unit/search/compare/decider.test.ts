@@ -1,0 +1,131 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import fc from "fast-check";
+import { WAYS } from "../../../../lib/search/compare/entry.ts";
+import { comparedVerdict, entriesOf, type Outcome, symptomsOf } from "../../../../lib/search/compare/outcome.ts";
+import { disagreementsOf } from "../../../../lib/search/compare/rules/disagreement.ts";
+import { nameOf, observationsOf } from "../../../../lib/search/triage/observations.ts";
+import type { Trial } from "../../../../lib/search/trial.ts";
+import { repeats } from "../../../support/repeats.ts";
+import { compared, isAnswer, NAMES, type Script, type Shown } from "../../../support/scripted-comparison.ts";
+
+/** Returns the names of the entries in these states, each followed by those of its symptoms. */
+function listed(outcome: Outcome, ...states: (keyof ReturnType<typeof entriesOf>)[]): string[][] {
+  const entries = states.flatMap((state) => entriesOf(outcome)[state]);
+  return entries.map((entry) => [entry, ...symptomsOf(entry, outcome)].map(({ name }) => name));
+}
+
+/** Lets every run of one trial's scenario show these things, unless it has only the old build. */
+const steady =
+  (shown: readonly Shown[], trial = "2"): Script =>
+  ({ scenario, side }) =>
+    scenario === trial && side !== "old" ? shown : [];
+
+const runsOf = async (script: Script) => (await compared(script)).runs.length;
+const namesIn = (trial: Trial) => [...observationsOf(trial), ...disagreementsOf(trial)].map(nameOf);
+
+test("failed checks, differing answers and logged errors of the same runs cost no more runs than one of them", async () => {
+  const all = steady(["error", "tip", "balance", "delay", "other rule", "rule"]);
+  const { outcome, runs } = await compared(all);
+  assert.deepEqual(
+    listed(outcome, "new", "undecided").map(({ length }) => length),
+    [6],
+  );
+  assert.equal(runs.length, await runsOf(steady(["rule"])));
+  assert.equal(runs.length - (await runsOf(() => [])), 9);
+});
+
+test("a symptom gets runs of its own once the bug that it came with turns out to be old", async () => {
+  const { outcome } = await compared(({ scenario, side }) => {
+    if (scenario !== "2") return [];
+    return side === "old" ? ["rule"] : ["rule", "tip"];
+  });
+  assert.deepEqual([listed(outcome, "new"), listed(outcome, "in both")], [[[NAMES.tip]], [[NAMES.rule]]]);
+});
+
+test("repeats that prove nothing soon take only every other run of the first round", async () => {
+  // Each trial shows a disagreement that never comes again, and costs four runs to explain.
+  const tried = new Set<string>();
+  const once: Script = ({ scenario }) => (Number(scenario) && tried.size < tried.add(scenario).size ? ["tip"] : []);
+  const { runs } = await compared(once, { trials: 20 });
+  const firstRound = runs.findLastIndex(({ purpose }) => purpose === "trial") + 1;
+  assert.ok(firstRound <= 3 + 16 + 2 * 20, `${firstRound} runs`);
+  assert.equal(runs.length, 3 + 20 + 4 * 20, "the repeats follow after the round");
+});
+
+const shown = fc.constantFrom(...(Object.keys(NAMES) as Shown[]));
+const SCENARIOS = [...WAYS, "1", "2", "3", "4"];
+/** A bug shows its symptoms in some scenarios. Its patterns say in which of its runs each build shows them. */
+const pattern = fc.oneof(fc.constant([true]), fc.array(fc.boolean(), { minLength: 1, maxLength: 5 }));
+const bug = fc.record({
+  symptoms: fc.uniqueArray(shown, { minLength: 1, maxLength: 3 }),
+  scenarios: fc.subarray(SCENARIOS, { minLength: 1, maxLength: 3 }),
+  new: pattern,
+  old: fc.oneof({ weight: 3, arbitrary: fc.constant([false]) }, pattern),
+  needsBoth: fc.boolean(),
+});
+const world = fc.record({
+  bugs: fc.array(bug, { minLength: 1, maxLength: 3 }),
+  errorEvery: fc.constantFrom(Infinity, Infinity, 2, 7),
+  maxRuns: fc.oneof(fc.integer({ min: 1, max: 40 }), fc.constant(150)),
+  jobs: fc.integer({ min: 1, max: 3 }),
+  accepted: fc.option(shown),
+});
+
+test("whatever only the new build has shown ends as an entry, whenever the budget ends", async () => {
+  const property = fc.asyncProperty(world, async ({ bugs, errorEvery, maxRuns, jobs, accepted }) => {
+    let count = 0;
+    const script: Script = ({ scenario, side }) => {
+      if (++count % errorEvery === 0) return null;
+      const hits = bugs.filter((one) => {
+        const hitting = side === "old" ? one.old : one.new;
+        return (
+          one.scenarios.includes(scenario) && !(one.needsBoth && side === "new") && hitting[count % hitting.length]
+        );
+      });
+      return [...new Set(hits.flatMap(({ symptoms }) => symptoms))];
+    };
+    const accept: string[] = accepted ? [NAMES[accepted]] : [];
+    const { outcome, runs } = await compared(script, { trials: 4, maxRuns, jobs, accept });
+    const holding = listed(outcome, "new", "undecided").flat();
+    const all = [...holding, ...listed(outcome, "open lead", "unconfirmed").flat()];
+    const ofOld = runs.flatMap(({ side, trial }) => (side === "old" ? namesIn(trial) : []));
+    const isSplit = (trial: Trial) => trial.failures.some(({ summary }) => summary === "split" || summary === "astray");
+    const hasWay = WAYS.some((way) => holding.includes(way));
+
+    for (const [short, name] of Object.entries(NAMES) as [Shown, string][]) {
+      const own = runs.filter(({ side, trial }) => side !== "old" && namesIn(trial).includes(name));
+      if (own.length === 0 || ofOld.includes(name) || accept.includes(name)) continue;
+      // An entry for the split of the builds stands for all that only split networks have shown.
+      if (hasWay && own.every(({ side, trial }) => side === "mixed" && isSplit(trial))) continue;
+      // The old build's own failure in that run explains why the builds parted.
+      if (short === "split" && own.every(({ trial }) => namesIn(trial).some((one) => ofOld.includes(one)))) continue;
+      const isFailure = short !== "error" && !isAnswer(short);
+      assert.ok((isFailure ? holding : all).includes(name), `${name} is dropped`);
+      if (isFailure) assert.notEqual(comparedVerdict(outcome).verdict, "passed");
+    }
+
+    for (const way of WAYS) {
+      const judged = runs.filter(({ scenario, side, trial }) => scenario === way && side === "mixed" && trial.run);
+      const neverWorked = judged.length > 0 && judged.every(({ trial }) => namesIn(trial).includes(NAMES.split));
+      // A rollback includes an upgrade.
+      if (neverWorked && way !== "upgrade") assert.ok(hasWay, `${way} is dropped`);
+    }
+  });
+  await fc.assert(property, { seed: 1, numRuns: repeats({ usual: 150, thorough: 5_000 }) });
+});
+
+test("a steady bug fails the comparison with all its symptoms, and accepting one doesn't accept the others", async () => {
+  const symptoms = fc.shuffledSubarray<Shown>(["crash", "rule", "other rule", "error", "tip", "balance"], {
+    minLength: 2,
+  });
+  const property = fc.asyncProperty(symptoms, fc.boolean(), async (all, acceptsFirst) => {
+    const names = all.map((one) => NAMES[one]);
+    const accept = acceptsFirst ? names.slice(0, 1) : [];
+    const { outcome } = await compared(steady(all), { accept });
+    assert.equal(comparedVerdict(outcome).verdict, "failed");
+    assert.deepEqual(listed(outcome, "new", "accepted").flat().sort(), names.toSorted());
+    assert.ok(listed(outcome, "accepted").flat().length <= accept.length);
+  });
+  await fc.assert(property, { seed: 1, numRuns: repeats({ usual: 40, thorough: 1_000 }) });
+});
