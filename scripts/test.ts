@@ -142,6 +142,8 @@ async function staticChecks(): Promise<void> {
 
 /** The time limit of each process. It allows for pausing and repeating runs that were starved of CPU. */
 const LIMIT_MS = values.thorough ? 3_600_000 : 900_000;
+/** A process with low priority may get only a tenth of a processor while other tests are busy. */
+const LOW_PRIORITY_LIMIT_MS = 2 * LIMIT_MS;
 
 async function runPhases(phases: readonly Phase[]): Promise<void> {
   for (const lanes of phases) await Promise.all(lanes.map(({ groups, atOnce }) => runGroups(groups.values(), atOnce)));
@@ -169,7 +171,8 @@ async function testGroup(group: Group, lowPriority: boolean): Promise<void> {
   const reports = join(RESULTS, first.replace(/^test\/|\.test\.ts$/g, "").replaceAll("/", "-"));
   const prints = values.only !== undefined;
   const onlyMainPaths = !runsAll && group.every(hasSlowFolder);
-  const options = { reports, limitMs: LIMIT_MS, lowPriority, prints, onlyMainPaths };
+  const limitMs = lowPriority ? LOW_PRIORITY_LIMIT_MS : LIMIT_MS;
+  const options = { reports, limitMs, lowPriority, prints, onlyMainPaths };
   const results = await runTestFiles(files, options);
   const tookMs = performance.now() - started;
   // If files share a process, each file's duration is only the time of its tests.
@@ -231,21 +234,27 @@ async function buildFor(files: readonly TestFile[]): Promise<void> {
 
 async function allTests(files: readonly TestFile[]): Promise<void> {
   const processors = availableParallelism();
-  const { inCluster, paced, longSlots, computed, busy } = phasesOf(files, processors, runsAll);
-  const queue = computed.values();
+  const { inCluster, paced, longSlots, computed, fillers, waiting, busy } = phasesOf(files, processors, runsAll);
+  const [computedQueue, fillerQueue] = [computed.values(), fillers.values()];
+  const filling: Promise<void>[] = [];
+  /** Resolves when these workers find no `computed` group left. They then go on with the fillers. */
+  const compute = async (workers: number) => {
+    await runGroups(computedQueue, workers, true);
+    filling.push(runGroups(fillerQueue, workers, true));
+  };
   // One processor stays free for the runs with short slots, and joins in when they are over.
-  const compute = () => runGroups(queue, processors - 1, true);
   let computing: Promise<void> | undefined;
   if (inCluster) {
     await withCluster(async () => {
       await runPhases([inCluster.busy]);
-      computing = compute();
+      computing = compute(processors - 1);
       await runPhases(inCluster.paced);
     }).catch((thrown) => fail(`the test cluster: ${thrown}`));
   }
-  computing ??= compute();
-  const pacing = runPhases([paced]).then(() => runGroups(queue, 1, true));
+  computing ??= compute(processors - 1);
+  const pacing = runPhases([paced]).then(() => compute(1));
   await Promise.all([computing, pacing, runPhases([longSlots])]);
+  await Promise.all([...filling, runPhases([waiting])]);
   await runPhases(busy);
 }
 

@@ -21,6 +21,10 @@ export interface Schedule {
   readonly longSlots: Phase;
   /** These get the processor time that the paced tests leave while they wait for slots. */
   readonly computed: readonly Group[];
+  /** These keep only virtual time, so they can wait for whatever processor time is left, until `waiting` has ended. */
+  readonly fillers: readonly Group[];
+  /** Tests of processes, which spend much of their time waiting. They start when `computed` has ended. */
+  readonly waiting: Phase;
   /** These need the whole machine, and come last. */
   readonly busy: readonly Phase[];
 }
@@ -60,14 +64,11 @@ export function phasesOf(all: readonly TestFile[], processors: number, runsAll: 
     inCluster: clusterPhases(all.filter(({ component }) => component === "k8s")),
     paced: [each(inFolders(files, "paced"))],
     longSlots: [each(inFolders(files, "long-slots"))],
-    computed: [
-      ...together(inFolders(files, "unit"), processors),
-      ...together(inFolders(files, "simulated", "long"), longGroups),
-      ...each(inFolders(files, "batch")).groups,
-    ],
+    computed: [...together(inFolders(files, "unit"), processors), ...each(inFolders(files, "batch")).groups],
+    fillers: together(inFolders(files, "simulated", "long"), longGroups),
+    // The short files come last, and fill the gaps.
+    waiting: [each(inFolders(own, "runs", "process"), 2 * processors + 1), each(inFolders(needing, "runs"))],
     busy: [
-      // Most tests of processes spend much of their time waiting. The short ones come last, and fill the gaps.
-      [each(inFolders(own, "runs", "process"), 2 * processors + 1), each(inFolders(needing, "runs"))],
       [each(withoutBrowser, processors + 1)],
       [each(withComponent.filter(usesBrowser), processors)],
       [each(inFolders(files, "alone", "thorough"))],

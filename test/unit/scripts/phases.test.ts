@@ -7,9 +7,9 @@ test("the schedule has each test file once, whatever its folder and component", 
   const roots = ["test", ...["k8s", "compose", "browser"].map((component) => `test/needs/${component}`)];
   const paths = roots.flatMap((root) => Object.keys(FOLDERS).map((folder) => `${root}/${folder}/a.test.ts`));
   paths.push("test/needs/k8s/b.test.ts", "test/needs/site/b.test.ts", "test/needs/etcd/deep/b.test.ts");
-  const { inCluster, paced, longSlots, computed, busy } = phasesOf(paths.map(testFile), 2, true);
-  const phases = [inCluster?.busy ?? [], ...(inCluster?.paced ?? []), paced, longSlots, ...busy];
-  const groups = [...computed, ...phases.flat().flatMap((lane) => lane.groups)];
+  const { inCluster, paced, longSlots, computed, fillers, waiting, busy } = phasesOf(paths.map(testFile), 2, true);
+  const phases = [inCluster?.busy ?? [], ...(inCluster?.paced ?? []), paced, longSlots, waiting, ...busy];
+  const groups = [...computed, ...fillers, ...phases.flat().flatMap((lane) => lane.groups)];
   const scheduled = groups.flat().map(({ path }) => path);
   assert.deepEqual(scheduled.toSorted(), paths.toSorted());
 });
