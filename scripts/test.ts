@@ -1,8 +1,9 @@
 import { execFile } from "node:child_process";
-import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs, promisify } from "node:util";
+import { measureProcessors } from "../lib/host/machine/machine-load.ts";
 import { findTool } from "../lib/host/programs/find-tool.ts";
 import { hasCluster, withCluster } from "../test/cluster/cluster.ts";
 import { GLIBCS } from "../test/needs/glibc/library.ts";
@@ -11,7 +12,7 @@ import { engineAnswers } from "../test/support/docker-engine.ts";
 import { LEFT_OUT_MARKS, type Mark } from "../test/support/marks.ts";
 import { FEW, FULL_LENGTH, REPEATS_FILE } from "../test/support/repeats.ts";
 import { bundleStandIns } from "./lib/bundle-stand-ins.ts";
-import { type Group, type Phase, phasesOf, quickPhase } from "./lib/phases.ts";
+import { type Group, type Lane, type Phase, phasesOf, quickPhase } from "./lib/phases.ts";
 import { killTests, runTestFiles } from "./lib/run-test-files.ts";
 import { FOLDERS, runsPlainly, type TestFile, testFile } from "./lib/test-folders.ts";
 
@@ -19,6 +20,8 @@ import { FOLDERS, runsPlainly, type TestFile, testFile } from "./lib/test-folder
 const MAX_REPEATS = 5;
 const RESULTS = resolve("test-results");
 const REPEATS = join(RESULTS, "repeats.txt");
+/** Shows when each lane ran and how busy the processors were, which tells where the schedule loses time. */
+const LANES = join(RESULTS, "lanes.txt");
 
 const HELP = `scripts/test: runs the static checks, and the tests that need only this machine's processes. Series and fuzzers
 run few rounds, and folders of slow tests run only those marked MAIN_PATH. Tests marked SLOW are left out
@@ -35,8 +38,9 @@ usage: scripts/test [--quick] [--all] [--thorough] [--only TEXT] [--checks-only]
                    components, if these are installed, and those of --thorough with the usual rounds
   --checks-only    run only the static checks: format, lint, types, unused code
 
-test-results/ gets each file's log and JUnit report, the files' durations, and the runs that were repeated because the
-machine disturbed them. More than ${MAX_REPEATS} repeats are a failure. The last line is "N passed, N failed".`;
+test-results/ gets each file's log and JUnit report, the durations of files and lanes, and the runs that were
+repeated because the machine disturbed them. More than ${MAX_REPEATS} repeats are a failure.
+The last line is "N passed, N failed".`;
 
 /** Components beyond this machine's processes, by the folder of their tests: how to detect them and how to get them. */
 const COMPONENTS = {
@@ -146,7 +150,17 @@ const LIMIT_MS = values.thorough ? 3_600_000 : 900_000;
 const LOW_PRIORITY_LIMIT_MS = 2 * LIMIT_MS;
 
 async function runPhases(phases: readonly Phase[]): Promise<void> {
-  for (const lanes of phases) await Promise.all(lanes.map(({ groups, atOnce }) => runGroups(groups.values(), atOnce)));
+  for (const lanes of phases) await Promise.all(lanes.map(runLane));
+}
+
+async function runLane({ groups, atOnce }: Lane): Promise<void> {
+  const [first] = groups.flat();
+  if (!first) return;
+  const [from, load] = [performance.now(), measureProcessors()];
+  await runGroups(groups.values(), atOnce);
+  const span = `${seconds(from - started)} to ${seconds(performance.now() - started)}`;
+  const busy = `CPU ${load()?.busyPercent ?? "?"} % busy`;
+  appendFileSync(LANES, `${span}\t${busy}\t${groups.length} groups, ${atOnce} at a time, from ${first.path}\n`);
 }
 
 /** Takes groups from the queue until it is empty. Several calls can share one queue. */
