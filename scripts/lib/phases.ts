@@ -32,6 +32,8 @@ export interface Schedule {
 /** Chromium drops its pending requests when a network address changes, so its tests can't run beside Docker's. */
 const usesBrowser = ({ component }: TestFile) => component === "browser" || component === "site";
 
+const usesEngine = ({ component }: TestFile) => component === "compose";
+
 function inFolders(files: readonly TestFile[], ...folders: readonly Folder[]): TestFile[] {
   return folders.flatMap((folder) => files.filter((file) => file.folder === folder));
 }
@@ -58,12 +60,14 @@ export function phasesOf(all: readonly TestFile[], processors: number, runsAll: 
   const needing = files.filter(({ component }) => component !== null);
   const withComponent = inFolders(needing, "process");
   const withoutBrowser = withComponent.filter((file) => !usesBrowser(file));
+  const longSlots = inFolders(files, "long-slots");
   // At low priority, a group with half of the long tests would come close to the time limit of one process.
   const longGroups = (runsAll ? 4 : 2) * processors;
   return {
     inCluster: clusterPhases(all.filter(({ component }) => component === "k8s")),
     paced: [each(inFolders(files, "paced"))],
-    longSlots: [each(inFolders(files, "long-slots"))],
+    // These files are mostly idle, so two fit beside a paced one. Containers are costly to start, and share one lane.
+    longSlots: [each(longSlots.filter(usesEngine)), each(longSlots.filter((file) => !usesEngine(file)))],
     computed: [...together(inFolders(files, "unit"), processors), ...each(inFolders(files, "batch")).groups],
     fillers: together(inFolders(files, "simulated", "long"), longGroups),
     // The short files come last, and fill the gaps.
