@@ -36,7 +36,7 @@ export function send(port: number, path: string, { method = "GET", headers, body
       if (streamMs && text.includes("\n")) outgoing.destroy();
     });
     incoming.on("close", finish).on("error", finish);
-    if (streamMs) setTimeout(() => outgoing.destroy(), streamMs);
+    if (streamMs) setTimeout(() => outgoing.destroy(), streamMs).unref();
   });
   outgoing.on("error", reject);
   outgoing.end(body);
