@@ -20,6 +20,9 @@ import { SLOW } from "../../../support/marks.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
 const HOUR_MS = 3_600_000;
+/** The time limit of all tests together, so that a single wait of this length fails them unless it is skipped. */
+const WAIT_S = 600;
+const WAIT_MS = WAIT_S * 1_000;
 /** The clock begins a year ahead, so that a real time of day can't pass for its own. */
 const WALL = Date.now() + 365 * 24 * HOUR_MS;
 /** With this argument, a process gets the rules for services. */
@@ -28,7 +31,7 @@ const skip = (process.platform !== "linux" || spawnSync("cc", ["--version"]).err
 
 /** @param waitFlags the compiler flags for the waiting test program. They don't affect how the clock is built */
 export function testFastClock(how: string, waitFlags: readonly string[] = []): void {
-  void describe(`the fast clock, ${how}`, { skip, timeout: 600_000 }, () => defineTests(waitFlags));
+  void describe(`the fast clock, ${how}`, { skip, timeout: WAIT_MS }, () => defineTests(waitFlags));
 }
 
 /** A shell's command that outlives it has lost its clock, and would keep the test's process waiting for its pipes. */
@@ -82,8 +85,10 @@ function defineTests(waitFlags: readonly string[]): void {
 
   const within = (ms: number, least: number, most: number) => assert.ok(least <= ms && ms <= most, `${ms} ms passed`);
 
+  test("the clock skips an hour", async () => within(await timeOf("sleep", 3_600), HOUR_MS, HOUR_MS + 500));
+
   for (const way of [
-    ...["sleep", "usleep", "nanosleep", "clock_nanosleep", "epoll_wait", "epoll_pwait", "poll", "ppoll", "select"],
+    ...["usleep", "nanosleep", "clock_nanosleep", "epoll_wait", "epoll_pwait", "poll", "ppoll", "select"],
     ...["pselect", "condition", "monotonic condition", "mutex", "semaphore", "futex", "futex with a deadline"],
     ...["thread with blocked signals", "daemon", "interrupted sleep", "fortified ppoll", "join"],
     ...["shared lock to read", "shared lock to write", "signalled condition", "odd arguments", "reset signals"],
@@ -91,13 +96,13 @@ function defineTests(waitFlags: readonly string[]): void {
     ...["C11 sleep", "C11 condition", "C11 mutex", "sigtimedwait", "message queue", "ended timers"],
     ...["own server", "own server at a mapped address", "stamped datagram"],
   ]) {
-    test(`the clock skips an hour: ${way}`, async () => within(await timeOf(way, 3_600), HOUR_MS, HOUR_MS + 500));
+    test(`the clock skips a wait: ${way}`, async () => within(await timeOf(way, WAIT_S), WAIT_MS, WAIT_MS + 500));
   }
 
   // The orphan computes for 300 ms. If the clock jumped during that work, it would add at least a second.
   for (const way of ["forked orphan", "spawned orphan"])
     test(`the clock waits for a new process whose parent has already ended: ${way}`, async () =>
-      within(await timeOf(way, 3_600), HOUR_MS, HOUR_MS + 1_000));
+      within(await timeOf(way, WAIT_S), WAIT_MS, WAIT_MS + 1_000));
 
   /** Asserts that the clock doesn't jump, which means that it is never ahead of real time. Returns the real ms. */
   async function withoutJump(way: string, seconds: number): Promise<number> {
@@ -119,7 +124,7 @@ function defineTests(waitFlags: readonly string[]): void {
     "lingering close",
     "terminal timeout",
   ])
-    test(`the clock doesn't jump while a kernel timer is pending: ${way}`, async () =>
+    test(`the clock doesn't jump while a kernel timer is pending: ${way}`, SLOW, async () =>
       within(await withoutJump(way, 1), 1_000, 60_000));
 
   test("the clock doesn't jump while a process waits for a local server outside the run", async () => {
@@ -136,7 +141,7 @@ function defineTests(waitFlags: readonly string[]): void {
     ["short sleeps", 1_000, 2_000],
     ["delayed acknowledgements", 300, 10_000],
   ] as const) {
-    test(`a service's waits take as long as in real time: ${way}`, async () => {
+    test(`a service's waits take as long as in real time: ${way}`, SLOW, async () => {
       await using clock = await FastClock.start(WALL, parts);
       using running = start(clock, waits, way, "3600", AS_SERVICE);
       const { stdout } = await withDeadline({ clock, what: way, timeoutMs: 2 * HOUR_MS }, () => running);
@@ -256,7 +261,7 @@ function defineTests(waitFlags: readonly string[]): void {
     within(Number.parseInt((await running).stdout, 10), HOUR_MS - 9_000, HOUR_MS + 9_000);
   });
 
-  test("the clock waits for the run's real timers, commands, workers and requests, and then jumps again", async () => {
+  test("the clock waits for the run's real timers, commands, workers and requests, and then jumps again", SLOW, async () => {
     await using server = createServer((_, response) => {
       setTimeout(() => response.setHeader("connection", "close").end(), 100);
     });
@@ -309,7 +314,7 @@ function defineTests(waitFlags: readonly string[]): void {
     }
   });
 
-  test("the clock refuses a static program that a script starts minutes into the run", async () => {
+  test("the clock refuses a static program that a script starts minutes into the run", SLOW, async () => {
     await using clock = await FastClock.start(WALL, parts);
     using _running = start(clock, "sh", "-c", `sleep 300; exec ${compileWaits("late", "-static")} sleep 60`);
     await assert.rejects(clock.sleep(HOUR_MS, clock.failed), /late of the test is linked statically/);
