@@ -13,7 +13,7 @@ import { ask } from "../../support/ask.ts";
 import { markedProcesses, processesWith } from "../../support/chain-fixture.ts";
 import { held, network, withCommand } from "../../support/controlled-network.ts";
 import { eventually } from "../../support/eventually.ts";
-import { MAIN_PATH } from "../../support/marks.ts";
+import { MAIN_PATH, SLOW } from "../../support/marks.ts";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 
@@ -131,7 +131,7 @@ test("a network that is up takes calls to its control API only from its owner", 
     assert.equal((await post("/wait", { height: 1e6, within: "100ms" })).status, 504);
   });
 
-  await t.test("a wait in the control API applies to the nodes that are currently running", async () => {
+  await t.test("a wait in the control API applies to the nodes that are currently running", SLOW, async () => {
     const height = ((await status()).nodes[0]?.height ?? 0) + 4;
     const begun = calls().length + 2;
     const waits = [{ height }, { height: 1e6, on: ["validator-1"] }].map((body) =>
@@ -179,14 +179,17 @@ test("a network that is up takes calls to its control API only from its owner", 
     await eventually("its peers", async () => assert.equal(await peers(), 2));
   });
 
-  await t.test("the run can be read while it takes calls", MAIN_PATH, async () => {
+  await t.test("the run can be read while it takes calls", async () => {
     const rechecked = await nomosRun(t, ["recheck", run], { cwd });
     assert.equal(rechecked.code, 0, rechecked.stderr);
     assert.equal(JSON.parse((await nomosRun(t, ["why", run, "--json"], { cwd })).stdout).verdict, "passed");
   });
 
-  await t.test("attach --run injects faults, tolerates the control API's, and uses the network's profile", async () => {
-    const steps = `.allowFaults("partition").steps(async ({ nodes: [, b, c], faults, expect, sleep }) => {
+  await t.test(
+    "attach --run injects faults, tolerates the control API's, and uses the network's profile",
+    SLOW,
+    async () => {
+      const steps = `.allowFaults("partition").steps(async ({ nodes: [, b, c], faults, expect, sleep }) => {
       const call = (path, body) => fetch(process.env.CONTROL + path, { method: "POST", body });
       await b.restart();
       await faults.partition({ targets: [c], for: "1s" });
@@ -199,35 +202,36 @@ test("a network that is up takes calls to its control API only from its owner", 
       await expect(b).toAdvance(1);
       await b.stop();
     })`;
-    writeFileSync(join(cwd, "faults.scenario.ts"), quicklyFinal(steps));
-    const attach = ["attach", "faults.scenario.ts", "--run", run, "--profile"];
-    assert.match((await nomosRun(t, [...attach, "fast"], { cwd })).stderr, /--profile differs from the network's/);
-    await undisturbed(
-      t,
-      async () => {
-        await ctl("start validator-1");
-        const line = [...attach, readReport(folder).profile];
-        const { code, stdout, stderr } = await nomosRun(t, line, { cwd, env: { CONTROL: url } });
-        assert.equal(code, 0, stdout + stderr);
-      },
-      cwd,
-    );
-    const changes = readEvents(latestRun(cwd)).flatMap((event) => {
-      if (event.type === "node.ended") return `${event.node} ${event.expected ? "stopped" : "died"}`;
-      if (event.type === "node.paused") return `${event.node} ${event.paused ? "paused" : "resumed"}`;
-      return event.type === "links.set" && event.conditions[0]?.delayMs === 21 ? "slowed" : [];
-    });
-    assert.deepEqual(changes.sort(), [
-      "slowed",
-      "validator-0 stopped",
-      "validator-1 stopped",
-      "validator-1 stopped",
-      "validator-2 paused",
-      "validator-2 resumed",
-    ]);
-    const { nodes, links } = await status();
-    assert.deepEqual([nodes.map(({ state }) => state), links], [["running", "stopped", "running"], []]);
-  });
+      writeFileSync(join(cwd, "faults.scenario.ts"), quicklyFinal(steps));
+      const attach = ["attach", "faults.scenario.ts", "--run", run, "--profile"];
+      assert.match((await nomosRun(t, [...attach, "fast"], { cwd })).stderr, /--profile differs from the network's/);
+      await undisturbed(
+        t,
+        async () => {
+          await ctl("start validator-1");
+          const line = [...attach, readReport(folder).profile];
+          const { code, stdout, stderr } = await nomosRun(t, line, { cwd, env: { CONTROL: url } });
+          assert.equal(code, 0, stdout + stderr);
+        },
+        cwd,
+      );
+      const changes = readEvents(latestRun(cwd)).flatMap((event) => {
+        if (event.type === "node.ended") return `${event.node} ${event.expected ? "stopped" : "died"}`;
+        if (event.type === "node.paused") return `${event.node} ${event.paused ? "paused" : "resumed"}`;
+        return event.type === "links.set" && event.conditions[0]?.delayMs === 21 ? "slowed" : [];
+      });
+      assert.deepEqual(changes.sort(), [
+        "slowed",
+        "validator-0 stopped",
+        "validator-1 stopped",
+        "validator-1 stopped",
+        "validator-2 paused",
+        "validator-2 resumed",
+      ]);
+      const { nodes, links } = await status();
+      assert.deepEqual([nodes.map(({ state }) => state), links], [["running", "stopped", "running"], []]);
+    },
+  );
 
   assert.equal((await nomosRun(t, ["down", run], { cwd })).code, 0);
   assert.deepEqual(filesWith(folder, secret), []);
@@ -349,23 +353,20 @@ describe("a network that up starts for a command", { concurrency: 2 }, () => {
     }),
   );
 
-  it(
-    "on a fast clock, ctl mines blocks and takes a payment back",
-    { ...MAIN_PATH, skip: process.platform !== "linux" },
-    (t) =>
-      undisturbed(t, async (cwd) => {
-        const line = `bob() { curl -s "$NOMOS_API_VALIDATOR_1/wallet/$NOMOS_WALLET_BOB/balance" | grep -o '"balance":[0-9]*' || echo none; }
+  it("on a fast clock, ctl mines blocks and takes a payment back", { skip: process.platform !== "linux" }, (t) =>
+    undisturbed(t, async (cwd) => {
+      const line = `bob() { curl -s "$NOMOS_API_VALIDATOR_1/wallet/$NOMOS_WALLET_BOB/balance" | grep -o '"balance":[0-9]*' || echo none; }
         ctl mine 4 --json > mined; ctl wait $(ctl pay alice bob 5) --on validator-1
         paid=$(ctl pay alice bob 30 --via validator-1 --reversible); bob
         ctl sleep 1h 2> refused || true
         ctl reorg $paid > /dev/null; bob`;
-        const scenario = SLOW_CHAIN.replace("Param(10)", "Param(20)");
-        const { code, stdout, stderr } = await withCommand(t, cwd, line, scenario, "--clock", "fast").finished;
-        assert.deepEqual([code, stdout], [0, '"balance":35\n"balance":5\n'], stderr);
-        const { nodes } = JSON.parse(readFileSync(join(cwd, "mined"), "utf8")) as NetworkStatus;
-        assert.ok(nodes.every(({ height }) => (height ?? 0) >= 5));
-        assert.match(readFileSync(join(cwd, "refused"), "utf8"), /NR-CONTROL-STATE: can't skip 1h.*for good/);
-      }),
+      const scenario = SLOW_CHAIN.replace("Param(10)", "Param(20)");
+      const { code, stdout, stderr } = await withCommand(t, cwd, line, scenario, "--clock", "fast").finished;
+      assert.deepEqual([code, stdout], [0, '"balance":35\n"balance":5\n'], stderr);
+      const { nodes } = JSON.parse(readFileSync(join(cwd, "mined"), "utf8")) as NetworkStatus;
+      assert.ok(nodes.every(({ height }) => (height ?? 0) >= 5));
+      assert.match(readFileSync(join(cwd, "refused"), "utf8"), /NR-CONTROL-STATE: can't skip 1h.*for good/);
+    }),
   );
 
   it("up's command runs to its end after a check has failed", { skip: process.platform !== "linux" }, async (t) => {

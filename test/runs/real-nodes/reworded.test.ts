@@ -3,7 +3,6 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { Outcome } from "../../../lib/search/compare/outcome.ts";
-import { MAIN_PATH } from "../../support/marks.ts";
 import { writeStandIn } from "../../support/planted-builds.ts";
 import { latestRun, nomosRun, readReport, scratch } from "../../support/program.ts";
 import { STEADY_CLOCK } from "./steady-clock.ts";
@@ -22,7 +21,7 @@ export default scenario("words")
   .build();
 `;
 
-test("a build that rewords every log message and error text passes against the unchanged one", MAIN_PATH, async (t) => {
+test("a build that rewords every log message and error text passes against the unchanged one", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "words.scenario.ts"), SCENARIO);
   const quick = { STAND_IN_PAUSE_FACTOR: "0.05" };

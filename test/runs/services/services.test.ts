@@ -46,14 +46,13 @@ test("services start in order, recover from faults, and answer an expectation at
   }),
 );
 
-test("a service is cut from one node and from all, and the nodes' own links stay whole", MAIN_PATH, (t) =>
+test("a service is cut from one node and from all, and the nodes' own links stay whole", (t) =>
   undisturbed(t, async (cwd) => {
     const { report, events, said } = await run(t, cwd, join(import.meta.dirname, "links.scenario.ts"));
     assert.equal(report.verdict, "passed", said);
     assert.equal(events.filter(({ type }) => type === "fault.healed").length, 2);
     assert.ok(!events.some(({ type }) => type === "links.set"));
-  }),
-);
+  }));
 
 test("custom nodes are partitioned and delayed on the fast clock", async (t) => {
   const cwd = scratch(t);
