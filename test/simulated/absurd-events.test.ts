@@ -12,6 +12,9 @@ import type { RunEvent } from "../../lib/model/events/events.ts";
 import { runData } from "../../lib/report/page/run-data.ts";
 import { evidenceOf, recheck } from "../../lib/runner/record/recheck.ts";
 import { unfinished } from "../../lib/runner/record/unfinished.ts";
+import { ends, HUGE, rounds } from "../support/absurd.ts";
+import { SLOW } from "../support/marks.ts";
+import { repeats } from "../support/repeats.ts";
 import {
   corrupt,
   divided,
@@ -22,10 +25,7 @@ import {
   operated,
   type Recorded,
   withheld,
-} from "../runs/recorded-runs.ts";
-import { ends, HUGE, rounds } from "../support/absurd.ts";
-import { SLOW } from "../support/marks.ts";
-import { repeats } from "../support/repeats.ts";
+} from "./recorded-runs.ts";
 
 const { registry } = builtIn();
 /**

@@ -288,6 +288,24 @@ test("a pause by a control call doesn't excuse a node that goes its own way afte
   assert.equal(report.expectations.find(({ kind }) => kind === "agreement")?.outcome, "failed", report.why);
 });
 
+test("a run passes even if every node is restarted", SLOW, async () => {
+  const restartsAll = own(async ({ clock, cluster, plan, signal }) => {
+    for (const { name } of plan.topology.nodes) {
+      await cluster.control.restart(name);
+      await clock.sleep(2_000, signal);
+    }
+  });
+  const written = scenario("restarts")
+    .topologyWith((t) => t.networkFull().validators(4))
+    .enableNodeControl()
+    .withWorkload(restartsAll)
+    .expectConsensusLiveness()
+    .withRunDuration("120s");
+  const { report, events } = await simulate(written.build(), { seed: "1", profile: "fast" });
+  assert.equal(report.verdict, "passed", report.why);
+  assert.equal(events.filter(({ type }) => type === "node.started").length, 8);
+});
+
 test("calls that keep all nodes apart leave the run inconclusive, unless they only restart a hub", SLOW, async () => {
   const stopHub: Calls = (control) => control.stop(A);
   const cutRest: Calls = (control) => stopHub(control).then(() => control.setLinks(between(B, C)));

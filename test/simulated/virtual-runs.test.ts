@@ -58,6 +58,23 @@ test("a healthy network passes every expectation while nodes restart under load"
   assert.ok(offered.length > 0, "no blob's transaction got lost and was offered again");
 });
 
+test("a run includes every transaction and reads every blob back", SLOW, async () => {
+  const plan = scenario("traffic")
+    .topologyWith((t) => t.networkStar().validators(2).executors(1))
+    .wallets(30)
+    .transactionsWith((txs) => txs.rate(3))
+    .daWith((da) => da.channelRate(2).blobRate(1))
+    .withRunDuration("40s")
+    .build();
+  const run = await runVirtually(plan, { seed: "traffic", profile: "fast" });
+  const transactions = judged(run, "transaction-inclusion").figures;
+  assert.ok(Number(transactions.accepted) > 0, run.why);
+  assert.deepEqual([transactions.includedPercent, transactions.refused], [100, 0]);
+  const blobs = judged(run, "data-availability").figures;
+  assert.deepEqual([blobs.inscribed, blobs.includedPercent, blobs.readBack], [blobs.channels, 100, blobs.included]);
+  assert.equal(run.verdict, "passed", run.why);
+});
+
 test("transactions and blobs are resent after a partition's losing side drops them", async () => {
   const plan = scenario("partition")
     .topologyWith((t) => t.networkStar().validators(3).executors(1))

@@ -1,10 +1,8 @@
-import { must } from "../../lib/core/errors.ts";
 import type { RunEvent } from "../../lib/model/events/events.ts";
 import type { Json, Plan } from "../../lib/model/plan.ts";
 import { createSharedMemo } from "../../lib/nodes/embedded/machine/shared-memo.ts";
 import { type ScenarioBuilder, scenario } from "../../lib/scenario/builder/scenario.ts";
 import { minority } from "../../lib/workloads/faults/targets.ts";
-import { runLocally } from "../support/local-cluster.ts";
 import { simulate } from "../support/simulate.ts";
 
 /** Plan and events of a complete run. */
@@ -334,34 +332,41 @@ export const searched = simulated("searched", (written) =>
     .withRunDuration("10m"),
 );
 
-/** Nodes as processes on this machine. */
-export const measured = once(async () => {
-  const written = scenario("measured")
-    .topologyWith((t) => t.networkStar().validators(2).securityParam(3))
-    .expectResources({ maxResidentMiB: 2_000 })
-    .withRunDuration("20s")
-    .build();
-  const { plan, events, verdict, why } = await runLocally(written, { seed: "measured", profile: "fast" });
-  const { t } = must(events.at(-1), "an event");
-  return { plan, events: [...events, { v: 1, seq: events.length, t, type: "run.verdict", verdict, why }] };
-});
-
-/** A simulated run with added measurements, by which one node gains 10 KiB with each block. */
-export const growing = once(async () => {
-  const written = scenario("growing")
+/** Returns a simulated run with an expectation, and with measurements that only a backend with processes makes. */
+async function withUsage(
+  name: string,
+  expectation: Pick<Plan["expectations"][number], "kind" | "options">,
+  bytesOf: (node: string, height: number) => number | null,
+): Promise<Recorded> {
+  const written = scenario(name)
     .topologyWith((t) => t.validators(2))
     .withRunDuration("60s");
-  const { plan, events } = await simulate(written.build(), { seed: "growing", memo });
+  const { plan, events } = await simulate(written.build(), { seed: name, memo });
   const measured = events.flatMap((event): RunEvent[] => {
-    if (event.type !== "chain.view" || event.node !== "validator-0") return [event];
+    if (event.type !== "chain.view") return [event];
     const { t, node, height } = event;
-    const bytes = { residentBytes: height * 10_240, privateBytes: height * 10_240 };
-    return [event, { v: 1, seq: 0, t, type: "node.usage", node, start: 1, cpuSeconds: 1, ...bytes }];
+    const bytes = bytesOf(node, height);
+    if (bytes === null) return [event];
+    const usage = { cpuSeconds: 1, residentBytes: bytes, privateBytes: bytes };
+    return [event, { v: 1, seq: 0, t, type: "node.usage", node, start: 1, ...usage }];
   });
-  const options = { minBlocks: 20, maxMemoryKiBPerBlock: 64, maxDiskKiBPerBlock: null, slackMiB: 0 };
-  const expectations = [...plan.expectations, { kind: "growth", name: "growth", options, custom: false }];
+  const expectations = [...plan.expectations, { ...expectation, name: expectation.kind, custom: false }];
   return {
     plan: { ...plan, deployer: "local", expectations },
     events: measured.map((event, seq) => ({ ...event, seq })),
   };
+}
+
+/** Two nodes use about 60 and 80 MiB. */
+export const measured = once(() => {
+  const options = { maxResidentMiB: 2_000, maxCpuPercent: null, maxPrivateMiB: null };
+  const bytesOf = (node: string, height: number) => (node === "validator-0" ? 60 : 80) * 2 ** 20 + height * 10_240;
+  return withUsage("measured", { kind: "resources", options }, bytesOf);
+});
+
+/** One node gains 10 KiB with each block. */
+export const growing = once(() => {
+  const options = { minBlocks: 20, maxMemoryKiBPerBlock: 64, maxDiskKiBPerBlock: null, slackMiB: 0 };
+  const bytesOf = (node: string, height: number) => (node === "validator-0" ? height * 10_240 : null);
+  return withUsage("growing", { kind: "growth", options }, bytesOf);
 });

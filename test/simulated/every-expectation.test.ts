@@ -11,6 +11,7 @@ import { makeExpectations } from "../../lib/runner/components.ts";
 import type { Conducted } from "../../lib/runner/record/judged.ts";
 import { recheck } from "../../lib/runner/record/recheck.ts";
 import { judgeAll } from "../../lib/runner/stages/judge.ts";
+import { SLOW } from "../support/marks.ts";
 import { optionsOf } from "../support/recording.ts";
 import { registryOf } from "../support/simulate.ts";
 import type { Recorded } from "./recorded-runs.ts";
@@ -372,13 +373,13 @@ test("each built-in expectation is listed under its own kind", () => {
 });
 
 for (const [kind, { passes, fails, inconclusive, tighter }] of Object.entries(ROWS)) {
-  test(`the expectation ${kind} passes`, () => shows(kind, "passed", passes));
-  if (typeof fails !== "string") test(`${kind} fails and names the cause`, () => shows(kind, "failed", fails));
+  test(`the expectation ${kind} passes`, SLOW, () => shows(kind, "passed", passes));
+  if (typeof fails !== "string") test(`${kind} fails and names the cause`, SLOW, () => shows(kind, "failed", fails));
   if (typeof inconclusive !== "string") {
-    test(`${kind} is inconclusive without enough evidence`, () => shows(kind, "inconclusive", inconclusive));
+    test(`${kind} is inconclusive without enough evidence`, SLOW, () => shows(kind, "inconclusive", inconclusive));
   }
   if (tighter !== "it has no limit") {
-    test(`a recheck of ${kind} with a stricter limit is ${tighter.to}`, async () => {
+    test(`a recheck of ${kind} with a stricter limit is ${tighter.to}`, SLOW, async () => {
       const recorded = await passes.run();
       const path = `expectations.${kind}.${tighter.set}`;
       const sets = [{ path, value: tighter.value, at: `--set ${path}=${tighter.value}` }];
@@ -389,7 +390,7 @@ for (const [kind, { passes, fails, inconclusive, tighter }] of Object.entries(RO
       assert.ok(["failed", "inconclusive"].includes(checked.verdict));
     });
   }
-  test(`thresholds can limit all numeric figures of ${kind}`, async () => {
+  test(`thresholds can limit all numeric figures of ${kind}`, SLOW, async () => {
     const { recorded, judged } = await judgement(kind, passes);
     const component = recorded.plan.expectations.find((one) => one.kind === kind);
     if (!component || kind === "thresholds") return;
