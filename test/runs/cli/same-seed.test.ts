@@ -6,24 +6,24 @@ import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { readEvents, readReport, scenario, scratch, start } from "../../support/program.ts";
 
-/** Returns the runs below `cwd` that have started a fault or ended. */
+/** Returns the runs below `cwd` that have planned a fault or ended. */
 function plannedRuns(cwd: string): string[] {
   const runs = join(cwd, ".nomos-run/runs");
   if (!existsSync(runs)) return [];
   return readdirSync(runs)
     .map((id) => join(runs, id))
     .filter((run) => existsSync(join(run, "events.ndjson")))
-    .filter((run) => readEvents(run).some(({ type }) => type === "fault.started" || type === "run.ended"));
+    .filter((run) => readEvents(run).some(({ type }) => type === "fault.planned" || type === "run.ended"));
 }
 
 test("two parallel runs with the same seed have the same plan digest and fault schedule", async (t) => {
   const cwd = scratch(t);
   const args = [scenario("chaos"), "--seed", "twins"];
   const started = [start(t, args, { cwd }), start(t, args, { cwd })];
-  // All faults are planned before the first one starts, so the rest of the runs would show nothing more.
+  // All faults are planned at once, so the rest of the runs would show nothing more.
   const runs = await waitFor({
     clock: systemClock,
-    what: "a fault in both runs, or their end",
+    what: "the planned faults of both runs, or their end",
     timeoutMs: 600_000,
     intervalMs: 100,
     look: () => {

@@ -5,9 +5,10 @@ import { describe, it, type TestContext } from "node:test";
 import { LOGOS_NODE } from "../../support/logos-node.ts";
 import { THOROUGH } from "../../support/marks.ts";
 import { latestRun, nomosRun, readReport, scratch } from "../../support/program.ts";
+import { STEADY_CLOCK } from "./steady-clock.ts";
 
 /** Runs a scenario with one node, and returns why the verdict is what it is. */
-async function whyOf(t: TestContext, cwd: string, program: string, state = "./state"): Promise<string> {
+async function whyOf(t: TestContext, cwd: string, program: string, flags: readonly string[], state = "./state"): Promise<string> {
   writeFileSync(
     join(cwd, "alone.scenario.ts"),
     `import { scenario } from "nomos-run";
@@ -18,7 +19,7 @@ export default scenario("alone")
   .build();
 `,
   );
-  await nomosRun(t, ["alone.scenario.ts", "--node-bin", program], { cwd });
+  await nomosRun(t, ["alone.scenario.ts", "--node-bin", program, ...flags], { cwd });
   // On a busy machine, the verdict can be inconclusive instead of an error. The reason is the same.
   return readReport(latestRun(cwd)).why;
 }
@@ -37,27 +38,28 @@ const [, host, port] = /"listen_address": "(.*):(\\d+)"/.exec(require("node:fs")
 require("node:net").createServer().listen(port, host, () => require("node:fs").writeFileSync("taken", ""));
 `;
 
+// A run waits a minute for a node that doesn't answer, which the fast clock skips.
 describe("real nodes with a wrong setup", { concurrency: 3 }, () => {
   it("reports a node that has the state of another network", async (t) => {
     const cwd = scratch(t);
     const state = join(cwd, "kept");
     mkdirSync(state);
-    assert.doesNotMatch(await whyOf(t, cwd, LOGOS_NODE, state), /validator-0/);
-    assert.match(await whyOf(t, cwd, LOGOS_NODE, state), /^validator-0 continues the chain of another network/);
+    assert.doesNotMatch(await whyOf(t, cwd, LOGOS_NODE, [], state), /validator-0/);
+    assert.match(await whyOf(t, cwd, LOGOS_NODE, [], state), /^validator-0 continues the chain of another network/);
   });
 
   it("reports that another program has taken a node's API port", async (t) => {
     const cwd = scratch(t);
     writeFileSync(join(cwd, "take-port.cjs"), TAKE_PORT);
     const quicker = `"${process.execPath}" ${cwd}/take-port.cjs & until [ -e taken ]; do sleep 0.1; done; exec ${LOGOS_NODE} "$@"`;
-    const why = await whyOf(t, cwd, program(cwd, quicker));
+    const why = await whyOf(t, cwd, program(cwd, quicker), STEADY_CLOCK);
     assert.match(why, /gave up waiting for validator-0 to be ready/);
     assert.match(why, /the last errors in its log:(\n.*)+Failed to bind to address \S+: Address already in use/);
   });
 
   it("reports a node that never answers", THOROUGH, async (t) => {
     const cwd = scratch(t);
-    const why = await whyOf(t, cwd, program(cwd, "exec sleep 600"));
+    const why = await whyOf(t, cwd, program(cwd, "exec sleep 600"), STEADY_CLOCK);
     assert.match(why, /gave up waiting for validator-0 to be ready after \S+; last seen: can't reach validator-0/);
   });
 });

@@ -13,7 +13,7 @@ test(
   },
   (t) =>
     undisturbed(t, async (cwd) => {
-      const args = [scenario("smoke"), "--deployer", "compose", "--profile", "fast"];
+      const args = [scenario("smoke"), "--deployer", "compose", "--profile", "fast", "--duration", "2s"];
       const { code, stdout, stderr } = await nomosRun(t, args, { cwd, env: denoAlone(cwd), program: UNDER_DENO });
       assert.equal(code, 0, `${stdout}\n${stderr}`);
       const { runId } = readReport(latestRun(cwd));

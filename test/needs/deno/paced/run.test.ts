@@ -18,6 +18,9 @@ import {
 } from "../../../support/program.ts";
 import { undisturbed } from "../../../support/undisturbed.ts";
 
+/** With the 54 slots of the settle stage, such a short drive is enough to judge liveness. */
+const BRIEFLY = ["--profile", "fast", "--duration", "2s"];
+
 /** Returns options that start the program under Deno in its own folder. */
 function lab(t: TestContext, cwd = scratch(t)) {
   return { cwd, env: denoAlone(cwd), program: UNDER_DENO };
@@ -26,7 +29,7 @@ function lab(t: TestContext, cwd = scratch(t)) {
 test("the smoke scenario passes and can be rechecked with only Deno on the PATH", (t) =>
   undisturbed(t, async (cwd) => {
     const options = lab(t, cwd);
-    const run = start(t, ["run", scenario("smoke"), "--profile", "fast", "--reporter", "plain"], options);
+    const run = start(t, ["run", scenario("smoke"), ...BRIEFLY, "--reporter", "plain"], options);
     const programs = new Map<string, string>();
     const enough = new AbortController();
     const looks = lookOften(run.pid, programs, enough.signal);
