@@ -73,7 +73,13 @@ export function phasesOf(all: readonly TestFile[], processors: number, runsAll: 
     // The short files come last, and fill the gaps.
     waiting: [each(inFolders(own, "runs", "process"), 2 * processors + 1), each(inFolders(needing, "runs"))],
     busy: [
-      [each(withoutBrowser, processors + 1)],
+      // The many short files with containers come last, and fill the gaps.
+      [
+        each(
+          [...withoutBrowser.filter((file) => !usesEngine(file)), ...withoutBrowser.filter(usesEngine)],
+          processors + 1,
+        ),
+      ],
       [each(withComponent.filter(usesBrowser), processors)],
       [each(inFolders(files, "alone", "thorough"))],
     ],
