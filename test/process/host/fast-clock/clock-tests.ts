@@ -125,7 +125,8 @@ function defineTests(waitFlags: readonly string[]): void {
     "terminal timeout",
   ])
     test(`the clock doesn't jump while a kernel timer is pending: ${way}`, SLOW, async () =>
-      within(await withoutJump(way, 1), 1_000, 60_000));
+      within(await withoutJump(way, 1), 1_000, 60_000),
+    );
 
   test("the clock doesn't jump while a process waits for a local server outside the run", async () => {
     await using server = createServer().on("connection", (socket) => setTimeout(() => socket.end("late\n"), 300));
@@ -261,43 +262,47 @@ function defineTests(waitFlags: readonly string[]): void {
     within(Number.parseInt((await running).stdout, 10), HOUR_MS - 9_000, HOUR_MS + 9_000);
   });
 
-  test("the clock waits for the run's real timers, commands, workers and requests, and then jumps again", SLOW, async () => {
-    await using server = createServer((_, response) => {
-      setTimeout(() => response.setHeader("connection", "close").end(), 100);
-    });
-    await once(server.listen(0, "127.0.0.1"), "listening");
-    // This address belongs to a node or a service, so a connection to it alone doesn't stop the clock from jumping.
-    await using silent = createServer(() => undefined);
-    await once(silent.listen(0, "127.0.8.3"), "listening");
-    using _connections = { [Symbol.dispose]: () => silent.closeAllConnections() };
-    const ofRun = { host: "127.0.8.3", port: (silent.address() as AddressInfo).port };
-    await using clock = await FastClock.start(WALL, parts);
-    using _sleeper = start(clock, waits, "sleep", "1000000");
-    const works: Record<string, () => Promise<unknown>> = {
-      timer: () => realSleep(100),
-      "timer without a reference": () => new Promise((fire) => setTimeout(fire, 100).unref()),
-      async "timeout of a socket"() {
-        await using socket = connect(ofRun).on("error", () => undefined);
-        await once(socket, "connect");
-        await once(socket.setTimeout(100), "timeout");
-      },
-      async "timeout of a request"() {
-        const request = get({ ...ofRun, timeout: 100 }).on("error", () => undefined);
-        await once(request, "timeout");
-        request.destroy();
-      },
-      command: () => promisify(execFile)("sleep", ["0.1"]),
-      "background job": () => promisify(execFile)("sh", ["-c", "sleep 0.2 &"]),
-      "blocking command": async () => execFileSync("sleep", ["0.1"]),
-      worker: () => once(new Worker("setTimeout(() => {}, 100)", { eval: true }), "exit"),
-      request: () => fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`),
-    };
-    for (const [what, work] of Object.entries(works)) {
-      await clock.realWaits.watch(() => withDeadline({ clock, what, timeoutMs: HOUR_MS }, work));
-      await clock.sleep(HOUR_MS);
-    }
-    within(clock.now(), 9 * HOUR_MS, 9.1 * HOUR_MS);
-  });
+  test(
+    "the clock waits for the run's real timers, commands, workers and requests, and then jumps again",
+    SLOW,
+    async () => {
+      await using server = createServer((_, response) => {
+        setTimeout(() => response.setHeader("connection", "close").end(), 100);
+      });
+      await once(server.listen(0, "127.0.0.1"), "listening");
+      // This address belongs to a node or a service, so a connection to it alone doesn't stop the clock from jumping.
+      await using silent = createServer(() => undefined);
+      await once(silent.listen(0, "127.0.8.3"), "listening");
+      using _connections = { [Symbol.dispose]: () => silent.closeAllConnections() };
+      const ofRun = { host: "127.0.8.3", port: (silent.address() as AddressInfo).port };
+      await using clock = await FastClock.start(WALL, parts);
+      using _sleeper = start(clock, waits, "sleep", "1000000");
+      const works: Record<string, () => Promise<unknown>> = {
+        timer: () => realSleep(100),
+        "timer without a reference": () => new Promise((fire) => setTimeout(fire, 100).unref()),
+        async "timeout of a socket"() {
+          await using socket = connect(ofRun).on("error", () => undefined);
+          await once(socket, "connect");
+          await once(socket.setTimeout(100), "timeout");
+        },
+        async "timeout of a request"() {
+          const request = get({ ...ofRun, timeout: 100 }).on("error", () => undefined);
+          await once(request, "timeout");
+          request.destroy();
+        },
+        command: () => promisify(execFile)("sleep", ["0.1"]),
+        "background job": () => promisify(execFile)("sh", ["-c", "sleep 0.2 &"]),
+        "blocking command": async () => execFileSync("sleep", ["0.1"]),
+        worker: () => once(new Worker("setTimeout(() => {}, 100)", { eval: true }), "exit"),
+        request: () => fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`),
+      };
+      for (const [what, work] of Object.entries(works)) {
+        await clock.realWaits.watch(() => withDeadline({ clock, what, timeoutMs: HOUR_MS }, work));
+        await clock.sleep(HOUR_MS);
+      }
+      within(clock.now(), 9 * HOUR_MS, 9.1 * HOUR_MS);
+    },
+  );
 
   test("the clock refuses static programs and Go programs, even if a script starts the program", async () => {
     const fixed = compileWaits("static", "-static");
