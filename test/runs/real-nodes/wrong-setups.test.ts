@@ -8,7 +8,13 @@ import { latestRun, nomosRun, readReport, scratch } from "../../support/program.
 import { STEADY_CLOCK } from "./steady-clock.ts";
 
 /** Runs a scenario with one node, and returns why the verdict is what it is. */
-async function whyOf(t: TestContext, cwd: string, program: string, flags: readonly string[], state = "./state"): Promise<string> {
+async function whyOf(
+  t: TestContext,
+  cwd: string,
+  program: string,
+  flags: readonly string[],
+  state = "./state",
+): Promise<string> {
   writeFileSync(
     join(cwd, "alone.scenario.ts"),
     `import { scenario } from "nomos-run";
