@@ -14,6 +14,7 @@ import { FEW, FULL_LENGTH, REPEATS_FILE } from "../test/support/repeats.ts";
 import { bundleStandIns } from "./lib/bundle-stand-ins.ts";
 import { type Group, type Lane, type Phase, phasesOf, quickPhase } from "./lib/phases.ts";
 import { killTests, runTestFiles } from "./lib/run-test-files.ts";
+import { isMostlyIdle, workWhileIdle } from "./lib/spare-workers.ts";
 import { FOLDERS, runsPlainly, type TestFile, testFile } from "./lib/test-folders.ts";
 
 /** More repeats than this may hide a bug that only looks like a problem of the host machine. */
@@ -153,11 +154,15 @@ async function runPhases(phases: readonly Phase[]): Promise<void> {
   for (const lanes of phases) await Promise.all(lanes.map(runLane));
 }
 
-async function runLane({ groups, atOnce }: Lane): Promise<void> {
+async function runLane({ groups, atOnce, spare = 0 }: Lane): Promise<void> {
   const [first] = groups.flat();
   if (!first) return;
   const [from, load] = [performance.now(), measureProcessors()];
-  await runGroups(groups.values(), atOnce);
+  const [queue, over] = [groups.values(), new AbortController()];
+  await Promise.all([
+    runGroups(queue, atOnce).finally(() => over.abort()),
+    workWhileIdle(queue, { most: spare, over: over.signal, isIdle: isMostlyIdle }, (group) => testGroup(group, false)),
+  ]);
   const span = `${seconds(from - started)} to ${seconds(performance.now() - started)}`;
   const busy = `CPU ${load()?.busyPercent ?? "?"} % busy`;
   appendFileSync(LANES, `${span}\t${busy}\t${groups.length} groups, ${atOnce} at a time, from ${first.path}\n`);

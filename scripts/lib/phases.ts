@@ -8,6 +8,8 @@ export type Group = readonly TestFile[];
 export interface Lane {
   readonly groups: readonly Group[];
   readonly atOnce: number;
+  /** This many more may start while the machine is mostly idle. */
+  readonly spare?: number;
 }
 
 /** Lanes that run beside each other. A phase starts when the previous one has ended. */
@@ -60,6 +62,7 @@ export function phasesOf(all: readonly TestFile[], processors: number, runsAll: 
   const needing = files.filter(({ component }) => component !== null);
   const withComponent = inFolders(needing, "process");
   const withoutBrowser = withComponent.filter((file) => !usesBrowser(file));
+  const containersLast = [...withoutBrowser.filter((file) => !usesEngine(file)), ...withoutBrowser.filter(usesEngine)];
   const longSlots = inFolders(files, "long-slots");
   // At low priority, a group with half of the long tests would come close to the time limit of one process.
   const longGroups = (runsAll ? 4 : 2) * processors;
@@ -71,15 +74,13 @@ export function phasesOf(all: readonly TestFile[], processors: number, runsAll: 
     computed: [...together(inFolders(files, "unit"), processors), ...each(inFolders(files, "batch")).groups],
     fillers: together(inFolders(files, "simulated", "long"), longGroups),
     // The short files come last, and fill the gaps.
-    waiting: [each(inFolders(own, "runs", "process"), 2 * processors + 1), each(inFolders(needing, "runs"))],
+    waiting: [
+      { ...each(inFolders(own, "runs", "process"), 2 * processors + 1), spare: processors },
+      each(inFolders(needing, "runs")),
+    ],
     busy: [
       // The many short files with containers come last, and fill the gaps.
-      [
-        each(
-          [...withoutBrowser.filter((file) => !usesEngine(file)), ...withoutBrowser.filter(usesEngine)],
-          processors + 1,
-        ),
-      ],
+      [each(containersLast, processors + 1)],
       [each(withComponent.filter(usesBrowser), processors)],
       [each(inFolders(files, "alone", "thorough"))],
     ],

@@ -1,0 +1,42 @@
+/** Starts more tests while the running ones only wait. A slow or busy machine gets no more than usual. */
+import { availableParallelism, cpus } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+
+/** The time over which the load is measured. It is long enough to include the start of the previous test. */
+const LOOK_MS = 3_000;
+
+/** The CPU time of all processors so far, in ms. Work of low priority doesn't count, because it gives way. */
+const busyMs = () => cpus().reduce((sum, { times }) => sum + times.user + times.sys + times.irq, 0);
+
+/** Watches the machine for a moment, and returns true if more than half of its processors were free. */
+export async function isMostlyIdle(over: AbortSignal): Promise<boolean> {
+  const before = busyMs();
+  await sleep(LOOK_MS, undefined, { signal: over }).catch(() => undefined); // The caller checks the signal.
+  return busyMs() - before < (LOOK_MS * availableParallelism()) / 2;
+}
+
+interface Spare {
+  /** The most items that are worked on at once. */
+  readonly most: number;
+  /** Aborts when the usual workers have finished. */
+  readonly over: AbortSignal;
+  readonly isIdle: (over: AbortSignal) => Promise<boolean>;
+}
+
+/** Takes one item from the queue after each look that finds the machine idle. Resolves when all its work has ended. */
+export async function workWhileIdle<T>(
+  queue: Iterator<T>,
+  { most, over, isIdle }: Spare,
+  work: (item: T) => Promise<void>,
+): Promise<void> {
+  const running = new Set<Promise<void>>();
+  while (most > 0 && !over.aborted) {
+    if (running.size === most) await Promise.race(running);
+    if (!(await isIdle(over))) continue;
+    const next = queue.next();
+    if (next.done) break;
+    const working: Promise<void> = work(next.value).finally(() => running.delete(working));
+    running.add(working);
+  }
+  await Promise.all(running);
+}
