@@ -10,7 +10,7 @@ import type { Task, TaskEvent } from "../../../lib/model/task.ts";
 import { type TaskDefinition, task } from "../../../lib/plan/task.ts";
 import { runTasks } from "../../../lib/tasks/run-tasks.ts";
 import { codeDigest } from "../../../lib/tasks/task-code.ts";
-import { SLOW } from "../../support/marks.ts";
+import { MAIN_PATH } from "../../support/marks.ts";
 import { scratch } from "../../support/program.ts";
 
 const sh = (cwd: string, line: string) => execFileSync("sh", ["-ec", line], { cwd, encoding: "utf8" });
@@ -74,7 +74,7 @@ function listing(path: string, depth = 3): unknown {
   return [path, link, names?.map((name) => listing(join(path, name), depth - 1))];
 }
 
-test("a task's output equals that of a forced run after random edits, also while it runs", SLOW, async (t) => {
+test("a task's output equals that of a forced run after random edits, also while it runs", async (t) => {
   const path = fc.constantFrom(...PATHS);
   const edit = fc.tuple(fc.constantFrom(...(Object.keys(EDITS) as (keyof typeof EDITS)[])), path, path);
   const edits = fc.array(edit, { maxLength: 3 });
@@ -138,7 +138,7 @@ for (const [what, line] of [
   });
 }
 
-test("a task's own outputs aren't its inputs, and a skipped task names the generated folders", async (t) => {
+test("a task's own outputs aren't its inputs, and a skipped task names the generated folders", MAIN_PATH, async (t) => {
   const matches = ({ folder }: { folder: string }) => sh(folder, "find -L app -type f | sort").trim().split("\n");
   for (const inputs of [["."], ["linked"], matches]) {
     const folder = project(t, "mkdir app; touch app/Cargo.toml; ln -s app linked");

@@ -2,10 +2,9 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
+import { runProgram, startProgram, until } from "../../process/tasks/support/program.ts";
 import { processesWith } from "../../support/chain-fixture.ts";
-import { SLOW } from "../../support/marks.ts";
 import { scratch } from "../../support/program.ts";
-import { runProgram, startProgram, until } from "./support/program.ts";
 
 const TASKS = `import { task } from "nomos-run";
 import { $ } from "zx";
@@ -68,32 +67,28 @@ for (const name of ["INT", "TERM", "HUP", "QUIT"] as const) {
   });
 }
 
-test(
-  "a task runs again after a change to a file that it imports, a variable that it names, or its tool",
-  SLOW,
-  async (t) => {
-    const cwd = scratch(t);
-    writeFileSync(
-      join(cwd, "nomos.tasks.ts"),
-      `import { task } from "nomos-run";
+test("a task runs again after a change to a file that it imports, a variable that it names, or its tool", async (t) => {
+  const cwd = scratch(t);
+  writeFileSync(
+    join(cwd, "nomos.tasks.ts"),
+    `import { task } from "nomos-run";
 import { WORD } from "./word.ts";
 export default task("say", { needs: { tools: ["./tool"] }, outputs: { said: "said" },
   run: async ({ $, out }) => void (await $\`./tool \${WORD} $MODE > \${out.said}\`) });`,
-    );
-    const say = async (tool: string, word: string, MODE: string, OTHER = "") => {
-      writeFileSync(join(cwd, "tool"), `echo ${tool} "$@"`, { mode: 0o755 });
-      writeFileSync(join(cwd, "word.ts"), `export const WORD = "${word}";`);
-      const { stdout, stderr } = await runProgram(t, ["task", "say"], { cwd, env: { MODE, OTHER } });
-      assert.equal(readFileSync(join(cwd, "said"), "utf8"), `${tool} ${word} ${MODE}\n`, stderr);
-      return stdout;
-    };
-    await say("a", "a", "a");
-    await say("a", "b", "a");
-    await say("a", "b", "b");
-    await say("b", "b", "b");
-    assert.match(await say("b", "b", "b", "changed"), /skipped/);
-  },
-);
+  );
+  const say = async (tool: string, word: string, MODE: string, OTHER = "") => {
+    writeFileSync(join(cwd, "tool"), `echo ${tool} "$@"`, { mode: 0o755 });
+    writeFileSync(join(cwd, "word.ts"), `export const WORD = "${word}";`);
+    const { stdout, stderr } = await runProgram(t, ["task", "say"], { cwd, env: { MODE, OTHER } });
+    assert.equal(readFileSync(join(cwd, "said"), "utf8"), `${tool} ${word} ${MODE}\n`, stderr);
+    return stdout;
+  };
+  await say("a", "a", "a");
+  await say("a", "b", "a");
+  await say("a", "b", "b");
+  await say("b", "b", "b");
+  assert.match(await say("b", "b", "b", "changed"), /skipped/);
+});
 
 test("a task runs again after a change to a file that it imports late, or a variable that it destructures", async (t) => {
   const cwd = scratch(t);
