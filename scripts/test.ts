@@ -251,7 +251,8 @@ async function buildFor(files: readonly TestFile[]): Promise<void> {
   if (files.some(({ component }) => TESTS_PACKAGE.includes(component))) await build("--npm");
 }
 
-async function allTests(files: readonly TestFile[]): Promise<void> {
+/** @param checking the static checks. They need all processors, so only the cluster's start may overlap them */
+async function allTests(files: readonly TestFile[], checking: Promise<void>): Promise<void> {
   const processors = availableParallelism();
   const { inCluster, paced, longSlots, computed, fillers, waiting, busy } = phasesOf(files, processors, runsAll);
   const [computedQueue, fillerQueue] = [computed.values(), fillers.values()];
@@ -265,11 +266,13 @@ async function allTests(files: readonly TestFile[]): Promise<void> {
   let computing: Promise<void> | undefined;
   if (inCluster) {
     await withCluster(async () => {
+      await checking;
       await runPhases([inCluster.busy]);
       computing = compute(processors - 1);
       await runPhases(inCluster.paced);
     }).catch((thrown) => fail(`the test cluster: ${thrown}`));
   }
+  await checking;
   computing ??= compute(processors - 1);
   const pacing = runPhases([paced]).then(() => compute(1));
   await Promise.all([computing, pacing, runPhases([longSlots])]);
@@ -313,8 +316,8 @@ if (!values["checks-only"]) {
   } else {
     const available = [...files, ...componentTests(chosen)];
     const wanted = available.filter((file) => (runsAll ? runsMarked || file.folder !== "thorough" : runsPlainly(file)));
-    await Promise.all([checking, buildFor(wanted), bundleStandIns()]);
-    await allTests(wanted);
+    await Promise.all([buildFor(wanted), bundleStandIns()]);
+    await allTests(wanted, checking);
     if (!runsAll) reportLeftOut(files.filter(hasSlowFolder));
     else if (!runsMarked)
       console.log("left out: the tests of unusual setups and releases; to run them: scripts/soak thorough");
