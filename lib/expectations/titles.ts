@@ -228,6 +228,9 @@ const LEDGER = {
   "funded-with-unusable-note": ({ problem }) => `a node's wallet funds a transaction with a note that is ${problem}`,
   "funded-but-left-out": "a node funds a transaction but leaves it out of its own block",
   "funded-twice": "a node's wallet gives the same note to two payments",
+  "unlocked-note-unusable": "a node's wallet doesn't pay with a note whose lock has ended",
+  "reward-lost": "a node has no reward to claim for its blocks of an earlier epoch",
+  "claim-left-out": "no block takes a node's claims of a reward",
 } satisfies Titles;
 
 const TRAFFIC = {

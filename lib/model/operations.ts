@@ -116,7 +116,8 @@ export type TxAnswer =
 /** A node's answer to a reward claim. `early`: no reward yet. `refused`: any other reason. `unread`: unknown format. */
 export type ClaimAnswer =
   | { readonly type: "accepted"; readonly tx: TxHash }
-  | { readonly type: "early" | "refused" | "unread"; readonly said: string };
+  /** `hasNoReward` is set if the node's words are known to mean that it has nothing to claim. */
+  | { readonly type: "early" | "refused" | "unread"; readonly said: string; readonly hasNoReward?: true };
 
 /** Writes transactions through one node. Its methods throw as those of the node's client do. */
 export interface OperationsClient {
@@ -137,6 +138,8 @@ export interface OperationsClient {
   >;
   /** Lets the node claim the reward for one of its blocks. */
   claim?(signal: AbortSignal): Promise<ClaimAnswer>;
+  /** Returns the note that a claim has got in this block. Returns null if the node doesn't tell. */
+  rewardOf?(claim: TxHash, block: HeaderId, signal: AbortSignal): Promise<OwnedNote | null>;
 }
 
 /** The details needed to send a transaction with `curl`, and to wait for its block. */

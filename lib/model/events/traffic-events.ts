@@ -202,7 +202,11 @@ export const TRAFFIC_EVENTS = {
     answer: v.picklist(["accepted", "early", "refused", "unread"]),
     tx: v.optional(id),
     said: v.optional(v.string()),
+    /** Set if the node's words are known to mean that it has nothing to claim. */
+    hasNoReward: v.optional(v.literal(true)),
   }),
+  /** For `forMs`, a node's wallet kept refusing a payment that needs a note whose lock has ended. */
+  "operation.unfunded": v.object({ n: int, node: id, note: id, said: v.string(), forMs: ms }),
   /**
    * A wallet submitted a transaction for a listed operation. Only the first few are recorded. `body` is run-length
    * encoded. The text `mark` appears only in a block that has the transaction.

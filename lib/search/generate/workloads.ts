@@ -9,7 +9,7 @@ import { RequestSchema, requestInWords } from "../../workloads/traffic/odd-reque
 import { OperationSchema, operationInWords } from "../../workloads/traffic/operations/action.ts";
 import { FLAW_KINDS, FLAWS } from "../../workloads/traffic/operations/flaws.ts";
 import { SIZES } from "../../workloads/traffic/operations/kind.ts";
-import { KINDS, OPERATION_KINDS } from "../../workloads/traffic/operations/kinds.ts";
+import { USUAL_KINDS } from "../../workloads/traffic/operations/kinds.ts";
 import { changed, defaultsOf } from "./document.ts";
 import {
   chaosCalls,
@@ -98,11 +98,7 @@ const SEARCHED: Readonly<Record<WorkloadName, SearchedWorkload>> = {
     *cut(options) {
       // Listed actions are shrunk separately, so only `maxBytes` is left to simplify here.
       if (listedActions(options)) return yield* resetting("maxBytes")(options);
-      yield* narrowing(
-        options,
-        "kinds",
-        OPERATION_KINDS.filter((kind) => !KINDS[kind].isBurst),
-      );
+      yield* narrowing(options, "kinds", USUAL_KINDS);
       const { kinds } = options;
       if (!Array.isArray(kinds) || kinds.includes("wrong")) yield* narrowing(options, "flaws", FLAWS);
       yield* resetting("idle", "rate", "uneven")(options);

@@ -147,7 +147,7 @@ export function decodeGenesis(ops: readonly RawOp[]): Operation[] {
  * Returns the rewards of a transaction, or of the header if `tx` is null. Their amounts are taken from the node
  * unchecked.
  */
-function rewardsOf(events: readonly LedgerEvent[], tx: TxHash | null): Operation[] {
+export function rewardsOf(events: readonly LedgerEvent[], tx: TxHash | null): Operation[] {
   return events
     .filter((event) => event.tx === tx && !REDUNDANT_EVENTS.has(event.type))
     .map(({ type, fields }): Operation => {

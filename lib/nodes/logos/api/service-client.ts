@@ -20,6 +20,7 @@ import { fundedSchema, LOGOS_ROUTES } from "./routes.ts";
 const PROVING_MS = 30_000;
 /** The node has no error codes. These texts mean that its wallet lacks a voucher, a free note or the latest block. */
 const EARLY = /No claimable voucher|does not have enough funds|wallet state for unknown block/;
+export const NO_VOUCHER = /No claimable voucher/;
 /** The reasons that waiting doesn't change. */
 const LASTING = /exceeds max_tx_fee|KMS API error|Transaction builder error|(?:missing|not found) in ledger/;
 

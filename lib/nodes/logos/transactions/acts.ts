@@ -7,10 +7,11 @@ import type { NodeClient } from "../../../model/node/node-client.ts";
 import type { Act, ChainOperations, OperationsClient, TxAnswer } from "../../../model/operations.ts";
 import type { Plan } from "../../../model/plan.ts";
 import { Caller } from "../../client/caller.ts";
+import { rewardsOf } from "../api/decode.ts";
 import { forkOf, probeFees, probeForms } from "../api/probes.ts";
 import { LOGOS_ROUTES } from "../api/routes.ts";
 import { NO_PROOF } from "../api/samples.ts";
-import { servicesOf } from "../api/service-client.ts";
+import { NO_VOUCHER, servicesOf } from "../api/service-client.ts";
 import { ECONOMY } from "../economy.ts";
 import { overlaid } from "../files/overlaid.ts";
 import { PADDING_KEY } from "../keys.ts";
@@ -192,11 +193,18 @@ export function operationsClient(
       try {
         const reply = await servicesOf(claimer, signal).claimReward();
         if ("value" in reply) return { type: "accepted", tx: reply.value };
-        return { type: reply.isEarly ? "early" : "refused", said: reply.refusal.slice(0, QUOTED) };
+        const meaning = NO_VOUCHER.test(reply.refusal) && ({ hasNoReward: true } as const);
+        return { type: reply.isEarly ? "early" : "refused", said: reply.refusal.slice(0, QUOTED), ...meaning };
       } catch (thrown) {
         if (!(thrown instanceof CodedError) || thrown.code !== "NR-NODE-ANSWER") throw thrown;
         return { type: "unread", said: thrown.message };
       }
+    },
+
+    async rewardOf(claim, block, signal) {
+      const events = (await servicesOf(tolerant, signal).events(block)) ?? [];
+      const [note] = rewardsOf(events, claim).flatMap((one) => (one.type === "mint" ? one.outputs : []));
+      return note ? { id: note.id, pk: note.owner, value: Number(note.value) } : null;
     },
   };
 }

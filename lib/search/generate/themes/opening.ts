@@ -12,7 +12,7 @@ export const FIRST_ROUND: Round = [
   ["node-wallets", "messages", "long-absence"],
   ["odd-requests"],
   ["invalid-blocks"],
-  ["short-epochs", "idle-times"],
+  ["short-epochs", "idle-times", "saved-state"],
   ["large-messages"],
   ["bursts"],
   ["rivals-across-cuts", "partitions"],

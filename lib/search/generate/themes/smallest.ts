@@ -5,6 +5,7 @@ import { liveness } from "../../../expectations/liveness.ts";
 import { DEFAULT_BLEND, LEAST_PROVIDERS } from "../../../model/node/chain-definition.ts";
 import type { NodeSettings, SettingName } from "../../../model/node/node-settings.ts";
 import type { ChainLimits } from "../../../model/operations.ts";
+import { DEFAULT_STAKE } from "../../../plan/bounds.ts";
 import type { ResolvedPlan } from "../../../plan/resolve.ts";
 import { roster } from "../../../plan/topology/topology.ts";
 import type { JsonObject, WrittenDocument } from "../../../plan/written.ts";
@@ -105,6 +106,9 @@ function onLastNode(document: WrittenDocument, draw: ThemeDraw): FaultSequence {
 const quick: Add = (document, { bounds, resolved: { plan } }) =>
   bounds.stakes ? withQuickFinality(document, plan, 0) : document;
 
+/** Stands for an operation without a seed, which makes the simplest choices. */
+const PLAIN = 0;
+
 /** Sends each of these operations that the nodes can carry. @param blocks the time that one takes at most */
 function sending(blocks: number, operations: (limits: ChainLimits) => readonly Operation[], fromBlock = 0): Add {
   return (document, { nodeKind, random, resolved: { plan, forecast } }) => {
@@ -116,14 +120,17 @@ function sending(blocks: number, operations: (limits: ChainLimits) => readonly O
     const atMs = 1 + Math.round(fromBlock * forecast.blockIntervalMs);
     const added = operations(limits)
       .filter(({ kind, flaw }) => kinds.includes(kind) && (!flaw || flaws.includes(flaw)))
-      .map((operation, i) => ({
-        atMs,
-        wallet: (earlier.length + i) % SENDERS,
-        seed: random.int(1, 999),
-        ...operation,
-      }));
+      .map((operation, i) => {
+        const { seed, ...rest } = {
+          atMs,
+          wallet: (earlier.length + i) % SENDERS,
+          seed: random.int(1, 999),
+          ...operation,
+        };
+        return { ...rest, ...(seed !== PLAIN && { seed }) };
+      });
     if (added.length === 0) return document;
-    const actions = [...earlier, ...added] as JsonObject[];
+    const actions = ([...earlier, ...added] as JsonObject[]).toSorted((a, b) => Number(a["atMs"]) - Number(b["atMs"]));
     const driveMs = atMs + blocks * Math.ceil(actions.length / SENDERS) * forecast.blockIntervalMs;
     const funded = { ...document, wallets: withOwnWallets(document.wallets, OPERATION_WALLETS) };
     return withWorkload(withDrive(funded, driveMs), "operations", { actions });
@@ -162,7 +169,43 @@ function faulting(hit: (sequence: FaultSequence, blockMs: number) => FaultSequen
 const LEADING_BLOCKS = 20;
 /** A k so large that a partition of more than a minute ends before its blocks become final. */
 const LONG_CUT_K = 50;
+/** At these blocks of the drive, a node's last final block lies in the first and in the third short epoch. */
+const RESTARTS = { first: 12, second: 40 } as const;
 const BOTH_WAYS = { oneWay: false } as const;
+
+/**
+ * The last node stops twice, and each time it has final traffic that only its saved state knows about. The traffic is
+ * uneven, because a small price of storage shows only whether an epoch has had more bytes than the average:
+ * - The first epoch has a long message. A node that forgets it has too low an average, and raises its price too soon.
+ * - Later epochs stay below that average. A node that forgets the average in its second restart raises its price too.
+ */
+const restartingTwice: Add = (document, draw) => {
+  const nodes = roster(document.topology);
+  const { name: node, index, stake } = must(nodes.at(-1), "a node");
+  const after = { node, age: "restarted" } as const;
+  const before = sending(3, ({ messageBytes }) => [
+    { kind: "large-message", wallet: 4, bytes: Math.min(messageBytes, 2 ** 15) },
+    { kind: "unlock", wallet: 5, node },
+    { kind: "reward", wallet: 6 },
+    { kind: "withdrawal", wallet: 2, count: 2, ...after },
+    { kind: "configuration", wallet: 3, count: 2, ...after },
+    { kind: "message", wallet: 1, ...after },
+    { kind: "declaration", wallet: 0, node, seed: PLAIN },
+    { kind: "funded", wallet: 0, ...after },
+  ]);
+  const later = sending(5, () => [{ kind: "reward", wallet: 4, node }], RESTARTS.second + traffic.RESTART_BLOCKS);
+  // With this stake, the node nearly always has a reward to lose, and its forks still stay short.
+  const stakes = { ...document.topology.stakes, [index]: Math.max(stake, 3 * DEFAULT_STAKE) };
+  const busy = inTurn(before, later)({ ...document, topology: { ...document.topology, stakes } }, draw);
+  const sequence = new FaultSequence(busy, draw, [node]);
+  const { blockMs } = sequence;
+  return sequence
+    .wait(RESTARTS.first * blockMs)
+    .hit("stop", traffic.RESTART_BLOCKS * blockMs)
+    .wait((RESTARTS.second - RESTARTS.first) * blockMs)
+    .hit("stop", traffic.RESTART_BLOCKS * blockMs)
+    .stop();
+};
 
 const SMALLEST = new Map<Theme, Add>([
   [traffic.payments, inTurn(quick, sending(7, withFewItems(traffic.PLAIN_KINDS)))],
@@ -212,6 +255,7 @@ const SMALLEST = new Map<Theme, Add>([
     traffic.idleTimes,
     inTurn(sending(6, withFewItems(["payment", "message"])), sending(10, withFewItems(["payment", "claim"]), 48)),
   ],
+  [traffic.savedState, restartingTwice],
   // A full disk often damages a node, which would spoil a later fault.
   [outages.badDisks, eachOnce(["power-cut", "disk-full"], 3)],
   [shortEpochs, forEpochs(FEWEST_EPOCHS)],

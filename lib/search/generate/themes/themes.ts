@@ -27,6 +27,7 @@ import {
   oddRequests,
   payments,
   rivalsAcrossCuts,
+  savedState,
   wrongTransactions,
 } from "./traffic.ts";
 
@@ -54,6 +55,7 @@ export const THEMES: readonly Theme[] = [
   largeMessages,
   bursts,
   idleTimes,
+  savedState,
   wrongTransactions,
   oddRequests,
   invalidBlocks,

@@ -12,6 +12,7 @@ import { KINDS, OPERATION_KINDS, type OperationKind } from "../../../workloads/t
 import { carried, OPERATION_WALLETS, OperationsOptionsSchema } from "../../../workloads/traffic/operations/options.ts";
 import { withOwnWallets } from "../../../workloads/traffic/own-wallets.ts";
 import { FaultSequence, FEW, possible } from "./fault-sequence.ts";
+import { epochMs } from "./settings.ts";
 import { type Subject, type Theme, type ThemeDraw, withDrive, withExpectation, withWorkload } from "./theme.ts";
 
 /** Enough blocks for each of a theme's kinds of operation to be sent several times. */
@@ -87,6 +88,8 @@ const OF_OTHER_THEMES: readonly OperationKind[] = [
   "byte-burst",
   "thread-burst",
   "count-burst",
+  "unlock",
+  "reward",
 ];
 export const PLAIN_KINDS = OPERATION_KINDS.filter((kind) => !OF_OTHER_THEMES.includes(kind));
 
@@ -196,6 +199,38 @@ export const idleTimes: Theme = {
     const busy = withKinds(document, draw, ["payment", "message"]);
     const quarterMs = 1_000 * Math.ceil((busy.durationMs ?? 0) / 4_000);
     return withWorkload(busy, "operations", { idle: [{ atMs: quarterMs, forMs: 2 * quarterMs }] });
+  },
+};
+
+/** An outage of this many blocks outlasts the old connections, which would keep a real node from being heard. */
+export const RESTART_BLOCKS = 7;
+const OVER_RESTARTS = [
+  "payment",
+  "large-message",
+  "configuration",
+  "withdrawal",
+  "funded",
+  "unlock",
+  "reward",
+] as const;
+
+export const savedState: Theme = {
+  name: "saved-state",
+  about:
+    "a node restarts after traffic has become final, and lives on through epochs in which locks end and rewards are spent",
+  buildsOn: ["short-epochs"],
+  needs: ["node.stop", "node.kill"],
+  lacks: lacking(),
+  add(document, draw) {
+    const { random, resolved } = draw;
+    const limited = !document.workloads.some(isWorkloadThat("sendsOperations")) && { maxBytes: 2 ** 15 };
+    const sequence = new FaultSequence(withKinds(document, draw, OVER_RESTARTS, { ...limited }), draw, { leaf: 1 });
+    const epoch = epochMs(document, resolved.plan);
+    for (let left = 2; left > 0; left--) {
+      sequence.wait(sequence.finalityMs + (random.float() * epoch) / 2);
+      sequence.hit(random.pick(["stop", "kill"]), RESTART_BLOCKS * sequence.blockMs).recover();
+    }
+    return sequence.stop(epoch);
   },
 };
 

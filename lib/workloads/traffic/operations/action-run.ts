@@ -1,3 +1,4 @@
+import { CodedError } from "../../../core/errors.ts";
 import type { Random } from "../../../core/random.ts";
 import { sumBy } from "../../../core/statistics/sum.ts";
 import type { Outcome } from "../../../model/actions.ts";
@@ -5,6 +6,7 @@ import type { RunningNode } from "../../../model/backend/cluster.ts";
 import { type Signer, signerOf } from "../../../model/chain/keys.ts";
 import { type NotePublicKey, type TxHash, ZERO_ID } from "../../../model/chain/types.ts";
 import type { EventData } from "../../../model/events/events.ts";
+import type { NodeView } from "../../../model/feed.ts";
 import type { Output, OwnedNote } from "../../../model/node/ledger.ts";
 import type { Act, BuiltTx, ChainLimits, ChainOperations, OperationsClient } from "../../../model/operations.ts";
 import type { RunContext } from "../../../model/run-context.ts";
@@ -242,18 +244,34 @@ export class ActionRun {
     this.#age = "included";
     await this.included();
     if (age === "included") return;
-    const { clock, cluster, feed, plan, signal } = this.ctx;
-    const { name } = this.node.planned;
+    const { feed } = this.ctx;
     const { height } = feed.head();
     const leastStart = age === "restarted" ? this.node.start + 1 : 0;
+    await this.until(({ start, lib, tip }) => {
+      const block = age === "final" ? lib : tip;
+      return start >= leastStart && feed.isCanonical(block) && (feed.block(block)?.height ?? 0) >= height;
+    });
+  }
+
+  /**
+   * Waits until `look` returns a result for the operation's node, which may restart meanwhile. The operation then goes
+   * on with the node's new client and prices. The end of the drive limits this wait.
+   */
+  async until<T>(look: (view: NodeView) => Promise<T | false> | T | false): Promise<T> {
+    const { clock, cluster, feed, plan, signal } = this.ctx;
+    const { name } = this.node.planned;
     for (; ; await clock.sleep(plan.consensus.slotMs / 2, signal)) {
       const node = cluster.node(name);
       const view = feed.views().find((one) => one.node === name && one.silence === undefined);
-      if (node.state !== "running" || node.start < leastStart || view?.start !== node.start) continue;
-      const block = age === "final" ? view.lib : view.tip;
-      if (!feed.isCanonical(block) || (feed.block(block)?.height ?? 0) < height) continue;
+      if (node.state !== "running" || view?.start !== node.start) continue;
       [this.node, this.client, this.#prices] = [node, this.chain.at(node), undefined];
-      return;
+      try {
+        const found = await look(view);
+        if (found !== false) return found;
+      } catch (thrown) {
+        // A fault can hit the node during a request. Other checks judge a node that doesn't answer.
+        if (signal.aborted || !(thrown instanceof CodedError)) throw thrown;
+      }
     }
   }
 }

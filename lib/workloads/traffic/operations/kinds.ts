@@ -9,6 +9,7 @@ import {
   withdrawal,
 } from "./channels.ts";
 import type { KindOfOperation } from "./kind.ts";
+import { reward, unlock } from "./later-epochs.ts";
 import {
   chain,
   claim,
@@ -46,7 +47,11 @@ export const KINDS = {
   "count-burst": countBurst,
   "thread-burst": threadBurst,
   sequencers,
+  unlock,
+  reward,
 } as const satisfies Record<string, KindOfOperation>;
 
 export type OperationKind = keyof typeof KINDS;
 export const OPERATION_KINDS = Object.keys(KINDS) as OperationKind[];
+/** The kinds that a workload sends if its scenario names none. */
+export const USUAL_KINDS = OPERATION_KINDS.filter((kind) => !KINDS[kind].isBurst && !KINDS[kind].takesEpochs);

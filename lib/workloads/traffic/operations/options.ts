@@ -5,7 +5,7 @@ import { notNegative, positive } from "../../../plan/bounds.ts";
 import { listOf } from "../actions.ts";
 import { OperationSchema, WALLET_COUNT } from "./action.ts";
 import { FLAW_KINDS, FLAWS } from "./flaws.ts";
-import { KINDS, OPERATION_KINDS, type OperationKind } from "./kinds.ts";
+import { KINDS, OPERATION_KINDS, type OperationKind, USUAL_KINDS } from "./kinds.ts";
 
 const someOf = <T extends string>(all: readonly T[]) =>
   v.optional(v.nullable(v.pipe(v.array(v.picklist(all)), v.minLength(1))), null);
@@ -14,7 +14,7 @@ const someOf = <T extends string>(all: readonly T[]) =>
 export const OperationsOptionsSchema = v.strictObject({
   /** Operations per block. One operation can have several transactions. */
   rate: v.optional(positive, 1),
-  /** The kinds to send. null means all that the chain has, except bursts. */
+  /** The kinds to send. null means all that the chain has, except bursts and those that take epochs. */
   kinds: someOf(OPERATION_KINDS),
   /** The flaws of the kind `wrong`. null means all that the chain can have. */
   flaws: someOf(FLAWS),
@@ -45,7 +45,7 @@ export function kindsOf(
   features: readonly ChainFeature[],
 ): readonly OperationKind[] {
   if (actions) return [...new Set(actions.map(({ kind }) => kind))];
-  return kinds ?? carried(KINDS, features).filter((kind) => !KINDS[kind].isBurst);
+  return kinds ?? carried(KINDS, features).filter((kind) => USUAL_KINDS.includes(kind));
 }
 
 /** Returns the kinds and flaws in these options that a chain with these features supports. */

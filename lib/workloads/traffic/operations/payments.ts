@@ -5,7 +5,7 @@ import type { RunningNode } from "../../../model/backend/cluster.ts";
 import { signerOf } from "../../../model/chain/keys.ts";
 import { counted } from "../../../model/evidence/text.ts";
 import type { OwnedNote } from "../../../model/node/ledger.ts";
-import type { BuiltTx } from "../../../model/operations.ts";
+import type { BuiltTx, ClaimAnswer } from "../../../model/operations.ts";
 import { Abandoned, type ActionRun, times } from "./action-run.ts";
 import type { KindOfOperation } from "./kind.ts";
 
@@ -215,17 +215,25 @@ export const claim: KindOfOperation = {
   words: () => "let the node claim the reward for one of its blocks",
   async run(action) {
     await action.aged();
-    const { client, ctx, n, node } = action;
-    const answer = await client.claim?.(ctx.signal);
-    if (!answer) throw new Abandoned("the node has no wallet", "not-started");
-    const { type, ...rest } = answer;
-    ctx.events.emit("operation.claimed", { n, node: node.planned.name, answer: type, ...rest });
-    if (answer.type !== "accepted") {
-      throw new Abandoned(`the node made no claim: ${answer.said}`, answer.type === "unread" ? "unknown" : "refused");
-    }
-    action.record(answer.tx, { role: "optional", what: "a claim of a reward" });
+    const answer = await askForClaim(action);
+    if (answer.type !== "accepted") throw withoutClaim(answer);
   },
 };
+
+/** Asks the operation's node for a claim, and records its answer. */
+export async function askForClaim(action: ActionRun): Promise<ClaimAnswer> {
+  const { client, ctx, n, node } = action;
+  const answer = await client.claim?.(ctx.signal);
+  if (!answer) throw new Abandoned("the node has no wallet", "not-started");
+  const { type, ...rest } = answer;
+  ctx.events.emit("operation.claimed", { n, node: node.planned.name, answer: type, ...rest });
+  if (answer.type === "accepted") action.record(answer.tx, { role: "optional", what: "a claim of a reward" });
+  return answer;
+}
+
+export function withoutClaim({ type, said }: Exclude<ClaimAnswer, { type: "accepted" }>): Abandoned {
+  return new Abandoned(`the node made no claim: ${said}`, type === "unread" ? "unknown" : "refused");
+}
 
 /** Locks a part of the wallet's money for a provider. Half of the actions with a seed then withdraw the declaration. */
 export const declaration: KindOfOperation = {
@@ -233,23 +241,30 @@ export const declaration: KindOfOperation = {
   sizes: {},
   words: () => "lock a note, and declare a provider with it",
   async run(action) {
-    const { ctx, wallet, node } = action;
-    if (wallet.hasDeclared) throw new Abandoned("the wallet has already declared a provider", "not-started");
-    wallet.hasDeclared = true;
     // A wallet pays from its largest note, so only a lock on that one tests its choice. But small sizes are drawn most often.
     const drawn = action.size(30, 80);
-    const percent = drawn < 40 ? 100 - drawn : drawn;
-    const [note = action.note] = await ownNotes(action, 1, Math.ceil((action.note.value * percent) / 100));
-    // Derive the provider from the note, because actions of two wallets may share a seed.
-    const declared = { note, provider: signerOf(hexToBytes(note.id)), at: node.bound };
-    const { tx } = await action.send("a declaration", { acts: [{ type: "declare", ...declared }] });
-    if (!action.perhaps()) return;
+    const { withdraw } = await declare(action, drawn < 40 ? 100 - drawn : drawn);
+    if (action.perhaps()) await withdraw();
+  },
+};
+
+/** Declares a provider with this share of the wallet's money. */
+export async function declare(action: ActionRun, percent: number) {
+  const { ctx, wallet, node } = action;
+  if (wallet.hasDeclared) throw new Abandoned("the wallet has already declared a provider", "not-started");
+  wallet.hasDeclared = true;
+  const [note = action.note] = await ownNotes(action, 1, Math.ceil((action.note.value * percent) / 100));
+  // Derive the provider from the note, because actions of two wallets may share a seed.
+  const declared = { note, provider: signerOf(hexToBytes(note.id)), at: node.bound };
+  const { tx } = await action.send("a declaration", { acts: [{ type: "declare", ...declared }] });
+  const withdraw = async () => {
     await action.aged();
     // Wait until the node has the declaration, because only the node knows its id. The drive's end limits this wait.
     while (!action.isAtNode(tx)) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
-    await action.send("the withdrawal of a declaration", { acts: [{ type: "retire", ...declared }] });
-  },
-};
+    return await action.send("the withdrawal of a declaration", { acts: [{ type: "retire", ...declared }] });
+  };
+  return { ...declared, withdraw };
+}
 
 /** Sends more independent transactions at once than a block holds. */
 export const countBurst: KindOfOperation = {

@@ -1,0 +1,113 @@
+/** The operations that take effect in a later epoch. Each waits for that, and then uses the result. */
+
+import type { HeaderId, TxHash } from "../../../model/chain/types.ts";
+import type { BlockFeed } from "../../../model/feed.ts";
+import { epochSlots } from "../../../model/node/chain-definition.ts";
+import type { OwnedNote } from "../../../model/node/ledger.ts";
+import { Abandoned, type ActionRun } from "./action-run.ts";
+import type { KindOfOperation } from "./kind.ts";
+import { askForClaim, declare, gift, withoutClaim } from "./payments.ts";
+
+/** The locked note is the wallet's largest, so that the node's wallet needs it for a large payment. */
+const LOCKED_PERCENT = 70;
+/** A node is asked this often for a claim or a payment, because its wallet may be a moment behind its chain. */
+const ATTEMPTS = 3;
+/** The number of blocks between two such requests. */
+const PAUSE_BLOCKS = 2;
+/** A claim counts as lost if this many blocks have left it out. */
+const CLAIM_BLOCKS = 5;
+
+function epochOf({ ctx: { feed, plan } }: ActionRun, block: HeaderId): number {
+  return Math.floor((feed.block(block)?.slot ?? 0) / epochSlots(plan));
+}
+
+/** Waits until the node's tip is this many blocks above the present head. */
+async function afterBlocks(action: ActionRun, blocks: number): Promise<void> {
+  const { feed } = action.ctx;
+  const due = feed.head().height + blocks;
+  await action.until(({ tip, height }) => height >= due && feed.isCanonical(tip));
+}
+
+export const unlock: KindOfOperation = {
+  needs: "declarations",
+  sizes: {},
+  takesEpochs: true,
+  words: () => "declare a provider, withdraw it, and spend its note once the lock has ended",
+  async run(action) {
+    const { feed, signal } = action.ctx;
+    const { note, provider, withdraw } = await declare(action, LOCKED_PERCENT);
+    const { tx } = await withdraw();
+    // A fork could still move the withdrawal into a later epoch.
+    const withdrawn = await action.until(({ lib }) => blockWith(feed, lib, tx.id) ?? false);
+    let looked: HeaderId | undefined;
+    await action.until(async ({ tip }) => {
+      if (tip === looked || epochOf(action, tip) <= epochOf(action, withdrawn) || !feed.isCanonical(tip)) return false;
+      const listed = await action.node.client.declarations?.({ signal });
+      looked = tip;
+      const own = listed?.find(({ providerId }) => providerId === provider.key);
+      // A node that keeps the declaration for ever must not hold this operation up.
+      return !own || epochOf(action, tip) > (own.withdrawnEpoch ?? Infinity);
+    });
+    if (action.canSend("fund")) await fundWith(action, note);
+    await action.send("a transfer of a note whose lock has ended", { inputs: [note] });
+  },
+};
+
+/** Asks the node's wallet for a payment that it can fund only with this note. The payment isn't sent. */
+async function fundWith(action: ActionRun, note: OwnedNote): Promise<void> {
+  const { ctx, n, wallet } = action;
+  const amount = Math.ceil((note.value + action.note.value) / 2);
+  const since = ctx.clock.now();
+  for (let left = ATTEMPTS; left > 0; left--) {
+    const reply = await action.client.fund?.(wallet.key, gift(action, amount), ctx.signal);
+    if (!reply || "tx" in reply) return;
+    if (left > 1) await afterBlocks(action, PAUSE_BLOCKS);
+    else {
+      const refused = { node: action.node.planned.name, said: reply.refusal, forMs: ctx.clock.now() - since };
+      ctx.events.emit("operation.unfunded", { n, note: note.id, ...refused });
+    }
+  }
+}
+
+export const reward: KindOfOperation = {
+  needs: "node-wallet",
+  sizes: {},
+  takesEpochs: true,
+  words: () => "let the node claim the reward for a block of an earlier epoch, and spend that reward",
+  async run(action) {
+    const { feed, signal } = action.ctx;
+    await action.aged();
+    await action.until(({ tip }) => epochOf(action, tip) > 0 && tip === feed.head().id);
+    const { claim, block } = await finalClaim(action);
+    const note = await action.client.rewardOf?.(claim, block, signal);
+    if (!note) throw new Abandoned("the node doesn't tell which note the claim has got");
+    await action.send("a transfer of a claimed reward", { inputs: [note] });
+  },
+};
+
+/** Lets the node claim until a final block has a claim. The reward's amount, and so its id, depends on that block. */
+async function finalClaim(action: ActionRun): Promise<{ readonly claim: TxHash; readonly block: HeaderId }> {
+  const { feed } = action.ctx;
+  for (let left = ATTEMPTS; left > 0; left--) {
+    const answer = await askForClaim(action);
+    if (answer.type !== "accepted") {
+      if (left === 1 || answer.type === "unread") throw withoutClaim(answer);
+      await afterBlocks(action, PAUSE_BLOCKS);
+      continue;
+    }
+    const due = feed.head().height + CLAIM_BLOCKS;
+    const block = await action.until(({ lib, height }) => {
+      const isLost = height >= due && feed.txDepth(answer.tx) === undefined;
+      return isLost ? null : (blockWith(feed, lib, answer.tx) ?? false);
+    });
+    if (block !== null) return { claim: answer.tx, block };
+  }
+  throw new Abandoned("no block took the node's claim");
+}
+
+/** Returns the block that has a transaction, among a block and its ancestors. */
+function blockWith(feed: BlockFeed, from: HeaderId, tx: TxHash): HeaderId | undefined {
+  let block = feed.txDepth(tx) === undefined ? undefined : feed.block(from);
+  while (block && !block.txs.includes(tx)) block = feed.block(block.parent);
+  return block?.id;
+}
