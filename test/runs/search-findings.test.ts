@@ -30,7 +30,7 @@ test("a finding's page doesn't overwrite the user's notes, and a new cause isn't
   const cwd = scratch(t);
   const folder = join(cwd, "bug.failures");
   mkdirSync(folder);
-  writeFileSync(join(folder, "agreement.md"), "my notes");
+  writeFileSync(join(folder, "disagree-final-block.md"), "my notes");
   const faults = [
     "restart({ at: '10s', AT })",
     "pause({ at: '25s', for: '12s', AT })",
@@ -51,14 +51,14 @@ test("a finding's page doesn't overwrite the user's notes, and a new cause isn't
     ]),
     [
       [null, "agreement", "import worker", null],
-      [1, "agreement", "bans", "bug.failures/agreement-2.md"],
+      [1, "agreement", "bans", "bug.failures/disagree-final-block-after-pause.md"],
     ],
   );
   assert.match(
-    readFileSync(join(folder, "agreement-2.md"), "utf8"),
+    readFileSync(join(folder, "disagree-final-block-after-pause.md"), "utf8"),
     /^# After a pause, nodes disagree about a final block\n.*differs from its peers.* WARN .*bans all its.*export default .*nomos-run run /s,
   );
-  assert.equal(readFileSync(join(folder, "agreement.md"), "utf8"), "my notes");
+  assert.equal(readFileSync(join(folder, "disagree-final-block.md"), "utf8"), "my notes");
 });
 
 test("two bugs keep their pages in the next search, and a .fail mark covers only its own bug", async (t) => {

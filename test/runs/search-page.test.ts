@@ -87,7 +87,7 @@ export default scenario("odd").topologyWith((t) => t.validators(3))${check}${SMA
   writeFileSync(join(cwd, "odd.scenario.ts"), source);
   const explore = () => nomosRun(t, ["explore", "odd.scenario.ts", "--trials", "1", ...QUICK], { cwd });
   await explore();
-  const saved = join(cwd, "odd.failures/never.scenario.ts");
+  const saved = join(cwd, "odd.failures/check-never-fails-no.scenario.ts");
   writeFileSync(saved, readFileSync(saved, "utf8").replace(".build()", '.fail("tracked").build()'));
   assert.equal((await explore()).code, 0);
   assert.match(readFileSync(join(cwd, ".nomos-run/search.html"), "utf8"), /1 passed.*passed: <b>1</s);

@@ -23,7 +23,7 @@ async function searched(t: TestContext, fromSlot: number) {
 test("a network that fails to form is a finding if the search's other networks do form", async (t) => {
   const { failures, firstError } = await searched(t, 12);
   const start = failures.find(({ expectation }) => expectation === "start");
-  assert.deepEqual([start?.page, firstError], ["found/start-no-common-block.md", null]);
+  assert.deepEqual([start?.page, firstError], ["found/find-no-common-block-start.md", null]);
 });
 
 test("nodes that never form a network end the search with an error", async (t) => {

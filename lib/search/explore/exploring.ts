@@ -14,6 +14,7 @@ import { type EndedRun, Table } from "../runs/table.ts";
 import { TableFile } from "../runs/table-file.ts";
 import { FailureFile, freePath } from "../store/failure-file.ts";
 import { mainFailures } from "../triage/failure.ts";
+import { inWords } from "../triage/finding-title.ts";
 import { bugOf } from "../triage/identity.ts";
 import { asStartError, failedToStart, hasStarted } from "../triage/start-failure.ts";
 import { hasEndedEarly, inParallel, isCutByItsTheme, isDecided, type Trial } from "../trial.ts";
@@ -263,6 +264,8 @@ export class Exploration {
     // Speculative candidates are often wasted, so on real nodes leave the spare workers to the next finding.
     const jobs = queue.isSimulated ? queue.jobs : 1;
     if (findings.unshrunk.includes(groupOf())) await findings.shrink(groupOf(), { queue, jobs, rank, isRough: true });
+    // A finding that has joined another gets a new turn if a run parts them.
+    else this.#shrinking.delete(bug);
     this.#investigate();
   }
 
@@ -385,7 +388,7 @@ export class Exploration {
   #outcomeOf(trial: Trial): string {
     const { verdict, why, run } = trial;
     const themes = run?.coverage.themes ?? [];
-    const detail = isDecided(trial) ? this.findings.mainFailures(trial).map(bugOf).join("; ") : why;
+    const detail = isDecided(trial) ? this.findings.mainFailures(trial).map(inWords).join("; ") : why;
     const proofs = this.options.session.workers.proofs === "dev" && run && !run.proofs ? " with real proofs" : "";
     return `${themes.length > 0 ? ` (${themes.join(", ")})` : ""}${proofs}: ${verdict}${detail && `, ${detail}`}`;
   }

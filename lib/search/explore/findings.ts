@@ -1,21 +1,34 @@
+/**
+ * Turns the failures of a search's runs into findings. Each run takes these steps:
+ *
+ * 1. Its failures are bundled by cause (`triage/symptoms.ts`). A bundle that a `.fail` mark covers is left out.
+ * 2. A bundle belongs to the finding that has its name, or else its key. Otherwise it opens a finding, whose scenario
+ *    and page are written at once.
+ * 3. If the run is a better start for shrinking than the finding's own run, it takes that one's place.
+ * 4. Findings that have always come together count as one, until a run parts them (`company.ts`).
+ *
+ * Any finding that is left fails the search.
+ */
 import { rmSync } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
+import { resolvedIfValid } from "../generate/planner.ts";
 import { withPlannedRestart } from "../shrink/planned-restart.ts";
 import { evidenceIn, FailureFile, freePath, isFinished, pageOf } from "../store/failure-file.ts";
 import type { Failure } from "../triage/failure.ts";
-import { type Harm, isPrivate } from "../triage/harm.ts";
-import { bugOf, checkOf, keyOf, nameInRuns, panicOf, roleOf, sharedKeyOf, troubleOf } from "../triage/identity.ts";
+import { fileNamesFor, inWords } from "../triage/finding-title.ts";
+import { type Harm, isPrivate, WORST_FIRST } from "../triage/harm.ts";
+import { bugOf, checkOf, keyOf, nameInRuns, panicOf, roleOf, sharedKeyOf } from "../triage/identity.ts";
 import type { LeadResult } from "../triage/lead.ts";
 import { failedToStart } from "../triage/start-failure.ts";
-import { type Bundle, beginsWith, bundlesOf, distanceOf, isSymptomOf } from "../triage/symptoms.ts";
+import { type Bundle, beginsWith, bundlesOf, distanceOf, isEndedBy, isSymptomOf } from "../triage/symptoms.ts";
 import type { Trial } from "../trial.ts";
+import { Company, companionsIn } from "./company.ts";
 import { EarlierFindings } from "./earlier-findings.ts";
 import {
-  Company,
-  companionsIn,
+  addRun,
+  addSymptoms,
   type Group,
   hasOtherCrash,
-  headOf,
   isBetterStart,
   pageFacts,
   type Sighting,
@@ -28,6 +41,7 @@ import { type ShrinkMeans, shrinkInto } from "./shrinking.ts";
 
 /** The source of a failure: a trial or a saved scenario. `isOwn` is true if the file was saved for this bug. */
 type Origin = { readonly number: number } | { readonly path: string; readonly isOwn: boolean };
+type Summary = { readonly title: string; readonly harm: Harm };
 type Run = Sighting["run"] & Pick<Group, "hasOtherCrash">;
 
 /** The bugs that a search has found, each with its scenario file and its page. */
@@ -38,6 +52,8 @@ export class Findings {
   /** The bugs that trials have shown, including those marked with `.fail`. */
   readonly #seen = new Set<string>();
   readonly #company = new Company();
+  /** For each finding, the head that the pages and the index show. */
+  readonly #heads = new Map<string, string>();
   /** For each run, the bug that no earlier run had shown. */
   readonly #openedBy = new WeakMap<Trial, string>();
   #savedRuns: readonly SavedRun[] = [];
@@ -83,7 +99,8 @@ export class Findings {
   }
 
   #headOf(group: Group): Group {
-    return this.#options.against ? group : headOf(group, this.#all, (other) => this.summaryOf(other).harm);
+    if (this.#options.against) return group;
+    return this.#company.headOf(group, this.#all, (other) => this.#ownSummaryOf(other).harm);
   }
 
   joinedTo(head: Group): readonly Group[] {
@@ -92,8 +109,11 @@ export class Findings {
 
   /** The findings that wait for shrinking. Likely root causes come first. */
   get unshrunk(): readonly Group[] {
+    // Simulated runs are cheap, and the order in which trials end must not decide which findings are shrunk.
+    const isWorthIt = (group: Group) => group.isSimulated || this.#headOf(group) === group;
     return this.#all
       .filter(({ mayShrink, isShrinking, file }) => mayShrink && !isShrinking && !file.isEdited)
+      .filter(isWorthIt)
       .sort((a, b) => distanceOf(a.file.failure) - distanceOf(b.file.failure));
   }
 
@@ -114,23 +134,31 @@ export class Findings {
   }
 
   /** Groups the failures of a trial by bug, without the known bugs. */
-  bundlesOf({ failures }: Trial): readonly Bundle[] {
-    const isOld = (failure: Failure) => this.#earlier.has(failure);
-    // An earlier finding covers only the symptoms on its page, and never becomes a symptom of another finding.
-    const belongs = (failure: Failure, main: Failure) => {
-      if (isOld(failure)) return false;
-      if (!isOld(main) && this.markOf(main) === undefined) return isSymptomOf(failure, main);
-      const { symptoms = [], joined = {} } = this.#earlier.records.get(bugOf(main)) ?? {};
-      const nodes = new Set([failure, main].flatMap(({ trace }) => trace?.node ?? []));
-      const isJoined = Object.hasOwn(joined, bugOf(failure)) && nodes.size <= 1;
-      return isJoined || (symptoms.includes(bugOf(failure)) && beginsWith(failure, main));
-    };
-    const named = failures.map((failure) => this.#earlier.toldApart(failure));
-    const unmarked = bundlesOf(named, belongs, isOld).filter(({ main }) => this.markOf(main) === undefined);
+  bundlesOf(trial: Trial): readonly Bundle[] {
+    const belongs = (failure: Failure, main: Failure) => this.#belongs(failure, main);
+    const bundles = bundlesOf(this.#withStoredNames(trial).failures, belongs, (one) => this.#earlier.has(one));
+    const unmarked = bundles.filter(({ main }) => this.markOf(main) === undefined);
     // Panics on the same source line share a finding, although a `.fail` mark covers only one of them.
     return [...Map.groupBy(unmarked, ({ main }) => bugOf(main)).values()].map((same) =>
       same.reduce((first, next) => ({ ...first, symptoms: [...first.symptoms, ...next.symptoms] })),
     );
+  }
+
+  #withStoredNames(trial: Trial): Trial {
+    return { ...trial, failures: trial.failures.map((failure) => this.#earlier.toldApart(failure)) };
+  }
+
+  /** Returns true if a failure is only a symptom of another one in the same run. */
+  #belongs(failure: Failure, main: Failure): boolean {
+    // An earlier finding never becomes a symptom of another finding.
+    if (this.#earlier.has(failure)) return false;
+    const isMainNew = !this.#earlier.has(main) && this.markOf(main) === undefined;
+    if (isMainNew || isEndedBy(failure, main)) return isSymptomOf(failure, main);
+    // An earlier finding covers only the symptoms on its page, because the user knows no others.
+    const { symptoms = [], joined = {} } = this.#earlier.records.get(bugOf(main)) ?? {};
+    const nodes = new Set([failure, main].flatMap(({ trace }) => trace?.node ?? []));
+    if (Object.hasOwn(joined, bugOf(failure)) && nodes.size <= 1) return true;
+    return symptoms.includes(bugOf(failure)) && beginsWith(failure, main);
   }
 
   /** The bugs that are marked with `.fail`, each with its file's name. */
@@ -150,31 +178,37 @@ export class Findings {
   /** Returns true if a trial is the cheapest or among the earliest that show a bug. Parallel trials can end in any order. */
   wants(trial: Trial, number: number): boolean {
     return this.mainFailures(trial).some((failure) => {
-      const [own, group] = [{ trial: number }, this.#groupOf(failure)];
-      return (
-        !group || worthKeeping([...group.kept, own]).includes(own) || isBetterStart(trial, number, group, this.#options)
-      );
+      const group = this.#groupOf(failure);
+      if (!group) return true;
+      const own = { trial: number };
+      return worthKeeping([...group.kept, own]).includes(own) || isBetterStart(trial, number, group);
     });
   }
 
-  /** Splits merged findings again if a complete run shows only one of them. */
-  #separate(trial: Trial): void {
-    this.#company.add(trial);
-    const before = this.groups.size;
-    for (const group of this.#all) group.companions &&= this.#company.steady(group.file.failure, group.companions);
-    if (this.groups.size > before) this.#writePages([...this.groups.keys()]);
-  }
-
   add(trial: Trial, number: number): void {
-    this.#separate(trial);
+    this.#company.addTrial(this.#withStoredNames(trial));
     const bundles = this.bundlesOf(trial);
     for (const bundle of bundles) this.#add(bundle, trial, { number });
     for (const group of bundles.flatMap(({ main }) => this.#groupOf(main) ?? [])) this.#openStrangers(group);
     // Findings from the same run link to each other, so write their pages again once all of them exist.
     if (bundles.length > 1 && this.#openedBy.has(trial)) this.#writePages(bundles.map(({ main }) => bugOf(main)));
     const before = this.#seen.size;
-    for (const failure of trial.failures) this.#seen.add(bugOf(this.#earlier.toldApart(failure)));
+    for (const failure of this.#withStoredNames(trial).failures) this.#seen.add(bugOf(failure));
     if (bundles.length > 0 || this.#seen.size > before) this.#writeIndex();
+    this.#showJoins();
+  }
+
+  /** Writes the pages of the heads that a finding has joined or left since the last call. */
+  #showJoins(): void {
+    const changed = new Set<string>();
+    for (const group of this.#all) {
+      const own = bugOf(group.file.failure);
+      const [before, now] = [this.#heads.get(own) ?? own, bugOf(this.#headOf(group).file.failure)];
+      this.#heads.set(own, now);
+      if (now !== before) changed.add(before).add(now);
+    }
+    this.#writePages([...changed]);
+    if (changed.size > 0) this.#writeIndex();
   }
 
   /**
@@ -184,6 +218,7 @@ export class Findings {
   addSaved(runs: readonly SavedRun[]): void {
     this.#savedRuns = runs;
     this.#earlier.add(runs);
+    for (const { trial } of runs) this.#company.addRun(this.#withStoredNames(trial));
     for (const isOwn of [true, false]) {
       for (const { path, trial, bugs } of runs) {
         const bundles = this.bundlesOf(trial).filter(({ main }) => bugs.includes(bugOf(main)) === isOwn);
@@ -194,38 +229,34 @@ export class Findings {
   }
 
   #openStrangers(group: Group): void {
-    for (const { bundle, trial, number } of takeStrangers(group, this.#options))
-      this.#add(bundle, trial, { number }, null);
+    for (const { bundle, trial, number } of takeStrangers(group)) this.#add(bundle, trial, { number }, null);
   }
 
   /** @param old the finding that the failure belongs to; null for a new finding */
   #add(bundle: Bundle, trial: Trial, origin: Origin, old = this.#groupOf(bundle.main) ?? null): void {
-    const [{ main: failure, symptoms }, { run: ran, failures }] = [bundle, trial];
-    if (!ran) return;
-    const folder = ran.folder && this.#options.session.shown(ran.folder);
-    const run = { ...ran, folder, hasOtherCrash: hasOtherCrash(failures, failure) };
-    const isFirst = old && "number" in origin && isBetterStart(trial, origin.number, old, this.#options);
-    const group = isFirst ? this.#replace(old, failure, run, origin.number) : (old ?? this.#open(failure, run, origin));
-    if (!old && !group.mayShrink && this.#earlier.records.get(bugOf(failure)))
-      group.companions = companionsIn(run.document, failures);
-    if (group !== old) group.file.evidence = evidenceIn(failures, failure, run.folder);
-    if (!old && !this.#openedBy.has(trial)) this.#openedBy.set(trial, bugOf(failure));
-    if ("number" in origin && troubleOf(failure)?.warning && !group.byError.has(bugOf(failure)))
-      group.byError.set(bugOf(failure), { bundle, trial, number: origin.number });
-    const before = { kept: group.kept, symptoms: group.symptoms.size };
-    // One run can show the same finding under two names, and must count only once.
-    if (group.lastRun !== trial) group.runs++;
-    for (const symptom of [failure, ...symptoms].filter((other) => bugOf(other) !== bugOf(group.file.failure))) {
-      if (isFirst || !group.symptoms.has(bugOf(symptom))) group.symptoms.set(bugOf(symptom), symptom);
+    if (!trial.run) return;
+    const failure = bundle.main;
+    const folder = trial.run.folder && this.#options.session.shown(trial.run.folder);
+    const run = { ...trial.run, folder, hasOtherCrash: hasOtherCrash(trial.failures, failure) };
+    let group = old;
+    if (!group) {
+      group = this.#open(failure, run, origin);
+      const isShrunk = !group.mayShrink && this.#earlier.records.get(bugOf(failure)) !== undefined;
+      if (isShrunk) group.companions = companionsIn(run.document, trial.failures);
+      if (!this.#openedBy.has(trial)) this.#openedBy.set(trial, bugOf(failure));
+    } else if ("number" in origin && isBetterStart(trial, origin.number, group)) {
+      group = this.#replace(group, failure, run, origin.number);
     }
-    if ("number" in origin && group.lastRun !== trial)
-      group.kept = worthKeeping([...group.kept, { trial: origin.number, run }]);
-    group.lastRun = trial;
-    if (isFirst) this.#dropFolder(old.folder);
-    for (const dropped of before.kept.filter((one) => !group.kept.includes(one))) this.#dropFolder(dropped.run.folder);
+    const isStart = group !== old;
+    if (isStart) group.file.evidence = evidenceIn(trial.failures, failure, folder);
+
+    const before = { kept: group.kept, symptoms: group.symptoms.size };
+    addSymptoms(group, bundle, isStart);
+    addRun(group, { bundle, trial, run, number: "number" in origin ? origin.number : undefined });
+    if (old && isStart) this.#dropFolder(old.folder);
+    for (const one of before.kept) if (!group.kept.includes(one)) this.#dropFolder(one.run.folder);
     const isKept = group.kept.some((one) => one.run === run);
-    if (group.file.written && (group !== old || isKept || group.symptoms.size > before.symptoms))
-      this.#writePage(group);
+    if (group.file.written && (isStart || isKept || group.symptoms.size > before.symptoms)) this.#writePage(group);
   }
 
   /** Removes the folder of a trial, unless another finding or a lead still refers to it. */
@@ -253,27 +284,36 @@ export class Findings {
 
   #open(failure: Failure, run: Run, origin: Origin): Group {
     const { session, setting, saved, memory } = this.#options;
-    const bug = bugOf(failure);
-    const trial = "number" in origin ? origin.number : null;
-    const earlier = "path" in origin && origin.isOwn ? origin.path : undefined;
-    const path = earlier ?? freePath(saved, checkOf(failure));
+    const ownFile = "path" in origin && origin.isOwn ? origin.path : undefined;
     // A saved scenario may have failed only in real time. The fast clock can't repeat or shrink that failure.
     const clock = "path" in origin && !run.clock ? "real" : session.workers.clock;
-    const file = new FailureFile(path, failure, setting, session, clock, run.document);
-    const isNew = !this.#earlier.has(failure) && this.#earlier.listing(failure).length === 0;
-    const isUnshrunk = earlier === undefined || memory?.awaitsShrinking(relative(saved, path)) === true;
-    const mayShrink = isUnshrunk && clock === session.workers.clock;
-    const document = earlier === undefined ? withPlannedRestart(run.document, failure, setting.planner) : run.document;
-    const { joined = {} } = (earlier !== undefined && this.#earlier.records.get(bug)) || {};
-    const empty = { runs: 0, symptoms: new Map(), byError: new Map(), joined, kept: [] };
-    const group = { ...run, ...empty, document, file, trial, seconds: session.seconds, mayShrink, isNew };
+    const path = ownFile ?? freePath(saved, ...fileNamesFor(session.hide(failure)));
+    const isUnshrunk = !ownFile || memory?.awaitsShrinking(relative(saved, path)) === true;
+    const resolved = resolvedIfValid(run.document, setting.planner);
+    const group: Group = {
+      ...run,
+      file: new FailureFile(path, failure, setting, session, clock, run.document),
+      document: ownFile ? run.document : withPlannedRestart(run.document, failure, setting.planner),
+      trial: "number" in origin ? origin.number : null,
+      seconds: session.seconds,
+      mayShrink: isUnshrunk && clock === session.workers.clock,
+      isNew: !this.#earlier.has(failure) && this.#earlier.listing(failure).length === 0,
+      isSimulated: !resolved || setting.isSimulated(resolved.plan),
+      joined: (ownFile && this.#earlier.records.get(bugOf(failure))?.joined) || {},
+      runs: 0,
+      symptoms: new Map(),
+      byError: new Map(),
+      kept: [],
+    };
     this.#all.push(group);
-    if (earlier === undefined) {
-      file.write(document);
-      this.#remember(file, false);
+    if (!ownFile) {
+      group.file.write(group.document);
+      this.#remember(group.file, false);
     }
-    const who = "path" in origin ? `${session.shown(origin.path)} ${origin.isOwn ? "still" : "now"}` : `trial ${trial}`;
-    session.note(`${who} fails ${bug.startsWith(checkOf(failure)) ? bug : `${checkOf(failure)}: ${bug}`}`);
+    const who =
+      "path" in origin ? `${session.shown(origin.path)} ${ownFile ? "still" : "now"}` : `trial ${group.trial}`;
+    const [check, bug] = [checkOf(failure), inWords(failure)];
+    session.note(`${who} fails ${bug.startsWith(check) ? bug : `${check}: ${bug}`}`);
     return group;
   }
 
@@ -286,8 +326,15 @@ export class Findings {
     memory?.addFinding(relative(saved, path), bugOf(failure), isShrunk, alias);
   }
 
-  /** Returns the title and the harm of a finding. If an earlier search shrank it, the stored ones are used. */
-  summaryOf(group: Group): { readonly title: string; readonly harm: Harm } {
+  /** Returns the title of a finding, and the worst harm of it and of those that have joined it. */
+  summaryOf(group: Group): Summary {
+    const { title, harm } = this.#ownSummaryOf(group);
+    const harms = [harm, ...this.joinedTo(group).map((other) => this.#ownSummaryOf(other).harm)];
+    return { title, harm: WORST_FIRST.find((one) => harms.includes(one)) ?? harm };
+  }
+
+  /** If an earlier search shrank the finding, its stored title and harm are used. */
+  #ownSummaryOf(group: Group): Summary {
     const { memory, saved } = this.#options;
     const { file, document } = group;
     const { title, harm } = (file.written ? undefined : memory?.findingIn(relative(saved, file.path))) ?? {};
@@ -311,12 +358,18 @@ export class Findings {
       // This page may be published.
       return isPrivate(harm) ? undefined : { title, path };
     };
-    const sources = this.joinedTo(group).flatMap(({ file: other }) =>
+    const others = this.joinedTo(group);
+    const sources = others.flatMap(({ file: other }) =>
       other.written ? [[bugOf(other.failure), other.written.source] as const] : [],
     );
-    file.writePage({ ...pageFacts(group), joined: { ...group.joined, ...Object.fromEntries(sources) }, linkTo });
+    file.writePage({
+      ...pageFacts(group),
+      joined: { ...group.joined, ...Object.fromEntries(sources) },
+      ofJoined: others.map((other) => other.file.evidence.failure),
+      linkTo,
+    });
     memory?.describeFinding(relative(saved, file.path), {
-      ...this.summaryOf(group),
+      ...this.#ownSummaryOf(group),
       key: sharedKeyOf(file.failure),
       rest: session.hide(panicOf(file.failure)?.rest),
       ...(file.mayWritePage && { symptoms: [...symptoms.keys()].sort() }),
@@ -355,8 +408,10 @@ export class Findings {
     const others = {
       wants: (trial: Trial) => this.#metWhileShrinking(trial).length > 0,
       add: (trial: Trial) => {
+        this.#company.addRun(this.#withStoredNames(trial));
         for (const bundle of this.#metWhileShrinking(trial))
           this.#add(bundle, trial, { number: (this.#groupOf(bundle.main) ?? group).trial ?? 0 });
+        this.#showJoins();
       },
     };
     const { session, setting } = this.#options;
@@ -366,8 +421,11 @@ export class Findings {
     const isDone = isFinished(shrunk) || shrunk.end === "lost" || file.isEdited;
     this.#remember(file, isDone, nameInRuns(bugOf(file.evidence.failure)));
     const { symptoms, failures = [] } = file.evidence;
-    if (isFinished(shrunk) && shrunk.rate.failed > 0 && file.written)
-      group.companions = this.#company.steady(file.failure, companionsIn(file.written.document, failures));
+    const small = isFinished(shrunk) && shrunk.rate.failed > 0 && file.written?.document;
+    const ranOutOfTime =
+      shrunk.end === "budget" || shrunk.end === "interrupted" || (isFinished(shrunk) && shrunk.rate.runs === 0);
+    // A failure that doesn't repeat stands for no other.
+    if (!ranOutOfTime) group.companions = small ? companionsIn(small, failures) : new Set();
     for (const symptom of symptoms) group.symptoms.set(bugOf(symptom), symptom);
     group.symptoms.delete(bugOf(file.failure));
     this.#openStrangers(group);
@@ -375,6 +433,7 @@ export class Findings {
     for (const changed of new Set([group, this.#headOf(group), ...linking]))
       if (changed.file.written) this.#writePage(changed);
     this.#writeIndex();
+    this.#showJoins();
     if (!withRealTime) return;
     means.queue.spawn(
       withRealTime.then((whole) => {
@@ -391,7 +450,7 @@ export class Findings {
   #metWhileShrinking(trial: Trial): readonly Bundle[] {
     return (failedToStart(trial) ? [] : this.bundlesOf(trial)).filter(({ main }) => {
       const [group, role] = [this.#groupOf(main), roleOf(main)];
-      return group ? role !== "symptom" && isBetterStart(trial, Infinity, group, this.#options) : role === "crash";
+      return group ? role !== "symptom" && isBetterStart(trial, Infinity, group) : role === "crash";
     });
   }
 }

@@ -2,14 +2,11 @@
 
 import type { WrittenDocument } from "../../plan/written.ts";
 import { type FixedFault, faultsOf } from "../generate/document.ts";
-import { resolvedIfValid } from "../generate/planner.ts";
 import { type FailureFile, isFinished, type PageFacts } from "../store/failure-file.ts";
 import type { Failure } from "../triage/failure.ts";
-import { type Harm, WORST_FIRST } from "../triage/harm.ts";
-import { bugOf, keyOf, roleOf } from "../triage/identity.ts";
-import { type Bundle, distanceOf } from "../triage/symptoms.ts";
-import { hasEndedEarly, type Trial } from "../trial.ts";
-import type { Means } from "./context.ts";
+import { bugOf, keyOf, roleOf, troubleOf } from "../triage/identity.ts";
+import type { Bundle } from "../triage/symptoms.ts";
+import type { Trial } from "../trial.ts";
 import type { Shrunk } from "./shrinking.ts";
 
 /** A trial that shows a bug. */
@@ -34,6 +31,7 @@ export interface Group {
   readonly mayShrink: boolean;
   /** False if a saved scenario already existed for the bug. */
   readonly isNew: boolean;
+  readonly isSimulated: boolean;
   /** The other failures with the same cause, by bug name. */
   readonly symptoms: Map<string, Failure>;
   /** The findings that earlier versions merged into this one, each with the text of its scenario. */
@@ -46,8 +44,8 @@ export interface Group {
   lastRun?: Trial;
   isShrinking?: true;
   shrunk?: Shrunk;
-  /** The keys of the bugs that the shrunk scenario shows, except those missing from a trial that showed this bug. */
-  companions?: Set<string>;
+  /** The keys of the bugs that the shrunk scenario shows. Absent until shrinking has had its full chance. */
+  companions?: ReadonlySet<string>;
 }
 
 const MAX_KEPT = 3;
@@ -55,6 +53,32 @@ const MAX_KEPT = 3;
 /** Returns the first few trials. */
 export function worthKeeping<T extends Pick<Sighting, "trial">>(all: readonly T[]): T[] {
   return all.toSorted((a, b) => a.trial - b.trial).slice(0, MAX_KEPT);
+}
+
+/** @param isStart true if shrinking starts from the bundle's run, whose symptoms then replace those of other runs */
+export function addSymptoms({ file, symptoms }: Group, bundle: Bundle, isStart: boolean): void {
+  for (const symptom of [bundle.main, ...bundle.symptoms]) {
+    const bug = bugOf(symptom);
+    if (bug !== bugOf(file.failure) && (isStart || !symptoms.has(bug))) symptoms.set(bug, symptom);
+  }
+}
+
+/** A run that shows a bug. A saved scenario has no number. */
+interface Showing extends Pick<Sighting, "run"> {
+  readonly bundle: Bundle;
+  readonly trial: Trial;
+  readonly number: number | undefined;
+}
+
+export function addRun(group: Group, { bundle, trial, run, number }: Showing): void {
+  const bug = bugOf(bundle.main);
+  if (number !== undefined && troubleOf(bundle.main)?.warning && !group.byError.has(bug))
+    group.byError.set(bug, { bundle, trial, number });
+  // One run can show the same finding under two names, and must count only once.
+  if (group.lastRun === trial) return;
+  group.lastRun = trial;
+  group.runs++;
+  if (number !== undefined) group.kept = worthKeeping([...group.kept, { trial: number, run }]);
 }
 
 /** Estimates what a run on real nodes costs until it shows a failure. */
@@ -72,7 +96,7 @@ export function hasOtherCrash(failures: readonly Failure[], own: Failure): boole
  * Returns true if shrinking should start from this run. Real nodes take the cheapest, if possible one without another
  * crash. A simulation takes the earliest trial, so that a seed gives the same findings with any number of workers.
  */
-export function isBetterStart({ run, failures }: Trial, number: number, group: Group, { setting }: Means): boolean {
+export function isBetterStart({ run, failures }: Trial, number: number, group: Group): boolean {
   const { file, document, trial, isShrinking } = group;
   if (!run || trial === null || isShrinking) return false;
   const isAlike = hasOtherCrash(failures, file.failure) === group.hasOtherCrash;
@@ -80,18 +104,16 @@ export function isBetterStart({ run, failures }: Trial, number: number, group: G
   const isCheaper = costOf(run.document, own) < costOf(document, file.failure);
   const [isEarlier, isEasier] = [number < trial, isAlike ? isCheaper : group.hasOtherCrash];
   if ((!isEarlier && !isEasier) || file.isEdited) return false;
-  const resolved = resolvedIfValid(run.document, setting.planner);
-  return !resolved || setting.isSimulated(resolved.plan) ? isEarlier : isEasier;
+  return group.isSimulated ? isEarlier : isEasier;
 }
 
 /**
  * Removes and returns the trials that show a different bug with the same key. In those, the node logs another error,
  * and a fault that the shrunk scenario needs is missing. A simulation keeps them, so timing can't change its findings.
  */
-export function takeStrangers({ file, shrunk, byError, symptoms, kept }: Group, { setting }: Means) {
+export function takeStrangers({ file, shrunk, byError, symptoms, kept, isSimulated }: Group) {
   const small = isFinished(shrunk) && file.written?.document;
-  const resolved = small && resolvedIfValid(small, setting.planner);
-  if (!small || !resolved || setting.isSimulated(resolved.plan)) return [];
+  if (!small || isSimulated) return [];
   const shown = [file.failure, ...(file.evidence.failures ?? [])].map(bugOf);
   return [...byError].flatMap(([bug, { bundle, trial, number }]) => {
     const { run } = trial;
@@ -102,51 +124,6 @@ export function takeStrangers({ file, shrunk, byError, symptoms, kept }: Group, 
     const folder = kept.some((sighting) => sighting.trial === number) ? run.folder : null;
     return { bundle, trial: { ...trial, run: { ...run, folder } }, number };
   });
-}
-
-/**
- * Returns the keys of the bugs in a shrunk scenario's run. Returns no keys for a bug that needs neither traffic nor
- * faults, because such a bug accompanies every other.
- */
-export function companionsIn(small: WrittenDocument, failures: readonly Failure[]): Set<string> {
-  return new Set(small.workloads.length > 0 ? failures.map(keyOf) : []);
-}
-
-/** Remembers which bugs have always come together, in the trials that ran to their end. */
-export class Company {
-  readonly #always = new Map<string, ReadonlySet<string>>();
-
-  add(trial: Trial): void {
-    const failures = hasEndedEarly(trial) ? [] : trial.failures;
-    const keys = new Set(failures.map(keyOf));
-    for (const failure of failures) this.#always.set(keyOf(failure), this.steady(failure, keys));
-  }
-
-  /** Returns those of `keys` that no trial with this failure has lacked. */
-  steady(failure: Failure, keys: ReadonlySet<string>): Set<string> {
-    const always = this.#always.get(keyOf(failure));
-    return new Set([...keys].filter((key) => always?.has(key) !== false));
-  }
-}
-
-/**
- * Returns true if each group's shrunk scenario also shows the other's bug. A new bug is never merged into an old one.
- */
-function showEachOther(first: Group, second: Group): boolean {
-  const shows = (own: Group, other: Group) => own.companions?.has(keyOf(other.file.failure)) === true;
-  const differ = keyOf(first.file.failure) !== keyOf(second.file.failure);
-  return differ && first.isNew === second.isNew && shows(first, second) && shows(second, first);
-}
-
-/** Returns this group's representative: the worst of the groups whose shrunk scenarios show each other's bugs. */
-export function headOf(group: Group, all: readonly Group[], harmOf: (group: Group) => Harm): Group {
-  const [head = group] = [group, ...all.filter((other) => showEachOther(group, other))].sort(
-    (a, b) =>
-      WORST_FIRST.indexOf(harmOf(a)) - WORST_FIRST.indexOf(harmOf(b)) ||
-      distanceOf(a.file.failure) - distanceOf(b.file.failure) ||
-      (bugOf(a.file.failure) < bugOf(b.file.failure) ? -1 : 1),
-  );
-  return head === group ? group : headOf(head, all, harmOf);
 }
 
 export function pageFacts({ build, symptoms, joined, kept, shrunk }: Group): PageFacts {

@@ -1,4 +1,11 @@
-/** The verdict of a search. */
+/**
+ * The verdict of a search. The first of these that applies decides it:
+ *
+ * 1. It has failed if it has a finding.
+ * 2. It is an error if a program was replaced, interrupted if the user stopped it, and an error if a run had one.
+ * 3. It is inconclusive if it judged too little: no trial, fewer than half of them, or not all that it had to.
+ * 4. Otherwise it has passed.
+ */
 
 import { counted, names } from "../../model/evidence/text.ts";
 import type { Verdict } from "../../model/verdict.ts";

@@ -44,6 +44,8 @@ export function isFinished(shrunk: { readonly end: string } | null | undefined):
 }
 
 export interface PageFacts extends Pick<FindingFacts, "build" | "elsewhere" | "joined" | "otherRuns"> {
+  /** The failures of the findings that have joined this one. */
+  readonly ofJoined?: readonly Failure[];
   /** Returns the page of another finding. */
   linkTo?(bug: string): FindingFacts["linked"][number] | undefined;
   readonly shrunk?:
@@ -269,7 +271,7 @@ export class FailureFile {
 
   /** Writes the page beside the written scenario. A page that the user has edited stays. @throws as `write` */
   writePage(given: PageFacts): void {
-    const { build, elsewhere = [], joined = {}, otherRuns, shrunk } = given;
+    const { build, elsewhere = [], joined = {}, ofJoined = [], otherRuns, shrunk } = given;
     const { failure, symptoms, otherBugs, folder } = this.evidence;
     if (!this.mayWritePage) {
       if (shrunk)
@@ -285,7 +287,7 @@ export class FailureFile {
     const facts = {
       ...described,
       failure,
-      symptoms,
+      symptoms: [...symptoms, ...ofJoined.filter((one) => !symptoms.map(bugOf).includes(bugOf(one)))],
       elsewhere,
       joined,
       linked: otherBugs.flatMap((bug) => given.linkTo?.(bug) ?? []),
@@ -351,18 +353,24 @@ function lenderOf({ plan: { document, customs, marks }, path, name }: LoadedScen
   return { document, path: specifier(path), exported, title: marks?.title, mayMove, taskPaths };
 }
 
-/** Returns the path for a new scenario file. Neither it nor its page exists yet. */
-export function freePath(folder: string, words: string): string {
-  const stem = words
-    .replace(/[^\w]+/g, "-")
-    .slice(0, 80)
-    .replace(/^-|-$/g, "");
-  for (let n = 1; ; n++) {
-    const path = join(folder, `${stem}${n === 1 ? "" : `-${n}`}.scenario.ts`);
-    // Some file systems ignore case.
-    const isIndex = basename(pageOf(path)).toLowerCase() === INDEX_FILE;
-    if (!isIndex && !isTaken(path) && !isTaken(pageOf(path))) return path;
-  }
+/**
+ * Returns the path for a new scenario file. Neither it nor its page exists yet.
+ * @param names the first free one is used. If all are taken, the first gets a number
+ */
+export function freePath(folder: string, ...names: readonly [string, ...string[]]): string {
+  const pathOf = (words: string, suffix = "") => {
+    const stem = words
+      .replace(/[^\w]+/g, "-")
+      .slice(0, 80)
+      .replace(/^-|-$/g, "");
+    return join(folder, `${stem}${suffix}.scenario.ts`);
+  };
+  // Some file systems ignore case.
+  const isIndex = (path: string) => basename(pageOf(path)).toLowerCase() === INDEX_FILE;
+  const isFree = (path: string) => !isIndex(path) && !isTaken(path) && !isTaken(pageOf(path));
+  let path = names.map((words) => pathOf(words)).find(isFree);
+  for (let n = 2; !path || !isFree(path); n++) path = pathOf(names[0], `-${n}`);
+  return path;
 }
 
 export type Size = ReturnType<typeof sizeOf>;

@@ -50,6 +50,8 @@ const NEAR_MS = 20_000;
 const LOOP_LINES = 20;
 /** A panic that lies further back than this didn't end the node. */
 const DYING_MS = 30_000;
+/** The run notices the exit of a node within this time. */
+const EXIT_NOTICE_MS = 10_000;
 /** A bug's name uses only this many characters of a message, because the rest often has values that vary. */
 const NAME_CHARACTERS = 42;
 const REST_WORDS = { first: 8, last: 3 };
@@ -178,6 +180,7 @@ function withEvidence({ identity, ...found }: Traced, own: Case): Failure {
   const busy = busyBefore(found.atMs ?? Infinity, remains.events);
 
   const isAnswer = role === "proof" && Number(violation?.fields["status"]) >= 400;
+  const crash = violation && crashBehind(violation, remains);
   const texts = judged.violations ? violations.map(({ text }) => text) : judged.findings;
   return {
     ...failure,
@@ -187,13 +190,35 @@ function withEvidence({ identity, ...found }: Traced, own: Case): Failure {
       ...found,
       ...(violation && factsOf(violation)),
       ...(isAnswer && { answers: alike.map(answerName) }),
-      title: found.title ?? title,
+      ...(crash && { endedBy: panicOf(crash) }),
+      title: found.title ?? crash?.title ?? title,
       symptom: found.symptom ?? violation?.text ?? (role === "proof" ? lineAbout(found.node, judged) : undefined),
-      story: storyOf({ ...found, role, isPeriodic }, violation, remains.events, remains.history),
+      story: storyOf(
+        { ...found, role, isPeriodic, hasCrashed: crash && true },
+        violation,
+        remains.events,
+        remains.history,
+      ),
       details: texts.filter((text) => !failure.summary.includes(text)).slice(0, MAX_DETAILS),
       ...factsOfRun(remains),
     },
   };
+}
+
+/** Any request fails in these ways if its node ends, whatever has ended the node. */
+const UNANSWERED = ["exit-on-request", "silent-after-request", "connection-dropped", "no-answer"];
+
+/** Returns the exit of a node that left a request unanswered, if a panic caused that exit. */
+function crashBehind({ kind, node, atMs = 0, lateSinceMs }: Violation, remains: Remains): Traced | undefined {
+  if (!UNANSWERED.includes(kind)) return undefined;
+  const own = remains.events.filter((one) => "node" in one && one.node === node);
+  const sentAt = own.filter((one) => one.type === "request.answered").find(({ t }) => t === atMs)?.sentAt;
+  const started = own
+    .filter((one) => one.type === "node.started")
+    .findLast(({ t }) => t <= (sentAt ?? lateSinceMs ?? atMs));
+  const exit = own.filter((one) => one.type === "node.ended").find(({ start }) => start === started?.start);
+  const crash = exit && exit.t <= atMs + EXIT_NOTICE_MS ? exitTrace(exit, remains) : undefined;
+  return crash && panicOf(crash) ? crash : undefined;
 }
 
 function factsOf({ kind, fields: { template, flaw, endsService } }: Violation): Trace {

@@ -15,6 +15,7 @@ import {
   checkOf,
   type Identified,
   isSameBug,
+  type Panic,
   panicOf,
   roleOf,
   sharedKeyOf,
@@ -48,6 +49,8 @@ export interface Trace {
   readonly atMs?: number | undefined;
   /** The unusual warnings that the node logged in the run, without numbers and ids. */
   readonly signs?: readonly string[];
+  /** The panic that ended the node while it had the failed request, or before. */
+  readonly endedBy?: Panic | undefined;
   /** The requests and statuses behind a failure that is a node's answer. */
   readonly answers?: readonly string[];
   /** The start of the logged error that is the failure. */

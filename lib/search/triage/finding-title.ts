@@ -1,8 +1,9 @@
-/** Gives a finding a title that has its trigger and its symptom. */
+/** Gives a finding a title that has its trigger and its symptom, and names its files after that title. */
 
 import { names, ownFingerprint } from "../../model/evidence/text.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import type { Failure } from "./failure.ts";
+import { bugOf, checkOf, panicOf, troubleOf } from "./identity.ts";
 import { PEER_ABSENCE, type Trigger } from "./story.ts";
 
 const MAX_TRIGGERS = 2;
@@ -37,4 +38,47 @@ function causesAmong(triggers: readonly Trigger[], isShrunk: boolean): readonly 
   // Another node's absence and its return are one fault.
   const ofPeers = peer.filter(({ name }, i) => name !== PEER_ABSENCE || i === peer.length - 1);
   return [...sent, ...(node.length > 0 ? node : ofPeers)].slice(-MAX_TRIGGERS);
+}
+
+/** Returns the name of a failure's bug for people. The name of a node that is out of step doesn't say what it did. */
+export function inWords(failure: Failure): string {
+  const { isAstray, warning } = troubleOf(failure) ?? {};
+  const title = failure.trace?.title;
+  if (!isAstray || title === undefined) return bugOf(failure);
+  return warning === undefined ? title : `${title} after "${warning}"`;
+}
+
+const MAX_FILE_WORDS = 6;
+const FILLERS = new Set(
+  "a an the node nodes its it their that which is are has have of to in on at by for with and although about".split(
+    " ",
+  ),
+);
+
+function fewWords(text: string, most: number): string[] {
+  const words =
+    text
+      .replace(/'s\b|'|\bN\b/g, "")
+      .toLowerCase()
+      .match(/[a-z\d_]+/g) ?? [];
+  return words.filter((word) => !FILLERS.has(word)).slice(0, most);
+}
+
+/** Returns the names that a finding's files may have. The later ones tell it from a finding with a similar title. */
+export function fileNamesFor(failure: Failure): readonly [string, ...string[]] {
+  const { title, story } = failure.trace ?? {};
+  const panic = panicOf(failure);
+  // The whole path of a panic would leave no room for its message.
+  const sourceFile = /([\w-]+)\.\w+(:\d+)*$/.exec(panic?.location ?? "")?.[1] ?? "";
+  const text = panic ? `panic ${sourceFile} ${panic.start}` : title;
+  const name = fewWords(text ?? "", MAX_FILE_WORDS).join(" ");
+  if (text === undefined || name === "") return [checkOf(failure)];
+  const trigger = story?.triggers.findLast(({ of, isCommon }) => of === "node" && !isCommon);
+  const circumstances = [trigger?.name, troubleOf(failure)?.warning].filter((words) => words !== undefined);
+  return [
+    name,
+    fewWords(text, 2 * MAX_FILE_WORDS).join(" "),
+    ...circumstances.map((words) => [name, "after", ...fewWords(words, MAX_FILE_WORDS / 2)].join(" ")),
+    ...(panic?.location === undefined ? [] : [`${name} ${panic.location}`]),
+  ];
 }

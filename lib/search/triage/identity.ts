@@ -174,6 +174,10 @@ export function isSameBug(first: Identified, second: Identified): boolean {
   return bugOf(first) === bugOf(second) && panicOf(first)?.rest === panicOf(second)?.rest;
 }
 
+export function isSamePanic(first: Panic, second: Panic | undefined): boolean {
+  return first.location === second?.location && first.start === second?.start && first.rest === second.rest;
+}
+
 /** Returns a failure as it is and, if they identified it differently, as earlier versions did. */
 export function withFormerName(failure: Identified): readonly Identified[] {
   // Earlier versions knew no ways of breaking a rule.

@@ -51,6 +51,8 @@ interface Trouble {
    * Set if the failure can show only at fixed moments, such as a change of epoch. Earlier events may then be unrelated.
    */
   readonly isPeriodic?: true | undefined;
+  /** True if the failure is a crash, or follows from one. */
+  readonly hasCrashed?: boolean | undefined;
 }
 
 interface Happening extends Moment {
@@ -65,7 +67,7 @@ const MAX_OF_A_KIND = 4;
 const MAX_MOMENTS = 24;
 
 export function storyOf(
-  { role, node, atMs, isPeriodic }: Trouble,
+  { role, node, atMs, isPeriodic, hasCrashed = role === "crash" }: Trouble,
   violation: Violation | undefined,
   events: readonly RunEvent[],
   history: History,
@@ -77,13 +79,14 @@ export function storyOf(
   const starts = past.filter((one) => one.type === "node.started").filter(({ start, t }) => start > 1 || t > openedAt);
   const own = starts.findLast((one) => one.node === node);
   const request = requestOf({ role, node, atMs }, violation, events);
+  const hasTransactions = past.some(({ type }) => type === "operation.made" || type === "tx.accepted");
   const happenings = [
     ...history.faults.flatMap((fault) => ofFault(fault, node, until)),
     ...starts.map((start) => ofStart(start, node, history, starts)),
     ...past.filter((one) => one.type === "node.ended").flatMap(ofExit),
     ...reorganisations(node, atMs ?? history.end, history),
     ...traffic(role, violation, past, history),
-    ...(request ? [ofRequest(request)] : []),
+    ...(request ? [ofRequest(request, hasCrashed && hasTransactions)] : []),
   ].sort((a, b) => a.t - b.t);
   const triggers = happenings.flatMap(({ trigger }) =>
     trigger ? { ...trigger, ...(isPeriodic && { isCommon: isPeriodic }) } : [],
@@ -250,11 +253,13 @@ function requestOf({ role, node, atMs }: Trouble, violation: Violation | undefin
   return asked.find((one) => one.t === atMs && one.route === route && one.field === field && one.oddity === oddity);
 }
 
-function ofRequest({ node, route, field, oddity, sentAt, status, said }: EventOf<"request.answered">): Happening {
+/** @param mayBeBystander true if other traffic may have ended the node, while this request happened to be open */
+function ofRequest(asked: EventOf<"request.answered">, mayBeBystander: boolean): Happening {
+  const { node, route, field, oddity, sentAt, status, said } = asked;
   const what = `${route} (${field === "" ? oddity : `${field}: ${oddity}`})`;
   return {
     t: sentAt,
     text: `${node} gets ${what}; ${status === null ? "no answer:" : `its answer: ${status}`} ${said}`.trim(),
-    trigger: { name: `a request to ${route}`, of: "node", subject: route },
+    trigger: { name: `a request to ${route}`, of: "node", subject: route, ...(mayBeBystander && { isCommon: true }) },
   };
 }

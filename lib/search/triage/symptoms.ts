@@ -1,9 +1,15 @@
-/** Groups the failures of a run by their cause, because one bug often fails several checks. */
+/**
+ * Groups the failures of one run by their cause, because one bug often fails several checks:
+ *
+ * 1. The main failures are ranked by how directly they show a cause: crashes, logged errors, broken rules, symptoms.
+ * 2. In that order, each joins the first bundle whose main failure explains it, or else opens a bundle.
+ * 3. Each remaining failure joins the bundle of the same bug, or of a crash or a symptom of the same node.
+ */
 
 import { hasTrait } from "../../expectations/built-in.ts";
 import { type Failure, mainFailures } from "./failure.ts";
 import { harmOf } from "./harm.ts";
-import { bugOf, roleOf } from "./identity.ts";
+import { bugOf, isSamePanic, panicOf, roleOf } from "./identity.ts";
 import { NOTICE_MS } from "./story.ts";
 
 /** The failures of one bug in one run. */
@@ -43,8 +49,15 @@ function waitsForService(failure: Failure, { trace: other }: Failure): boolean {
   return story?.restartedAt === other.story?.restartedAt && atMs >= (other.atMs ?? 0);
 }
 
+/** Returns true if a request failed only because this panic ended its node. */
+export function isEndedBy({ trace }: Failure, crash: Failure): boolean {
+  const panic = panicOf(crash);
+  return panic !== undefined && isSamePanic(panic, trace?.endedBy);
+}
+
 /** Returns true if a single run shows that a failure has the same cause as the more direct failure `main`. */
 export function beginsWith(failure: Failure, main: Failure): boolean {
+  if (isEndedBy(failure, main)) return true;
   const [own, other] = [failure.trace, main.trace];
   if (own?.atMs === undefined || other?.atMs === undefined || roleOf(failure) === "crash") return false;
   // A bug that creates money must not be listed as a mere symptom of a lesser bug.

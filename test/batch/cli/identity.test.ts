@@ -138,5 +138,5 @@ test("each violated log rule becomes a separate finding that names the rule's pa
   const plan = `scenario("a").topologyWith((t) => t.validators(1)).withRunDuration("20s")${rules}.build()`;
   const { say, read } = projectFolder(t, { [FILE]: `${HEAD}export default ${plan};` });
   await say(`explore ${FILE} --trials 1 --jobs 1 --shrink-budget 0s`);
-  assert.match(read("a.failures/logs-height-88888.md"), /^# .*88888/);
+  assert.match(read("a.failures/log-breaks-scenario-rule-height-88888.md"), /^# .*88888/);
 });

@@ -82,14 +82,14 @@ test("a finding prefers a trial without another bug's crash to a cheaper one wit
   assert.deepEqual(startsAfter(120_000, crash), [240_000, 120_000]);
 });
 
-test("two findings merge if each shrunk scenario shows both bugs, until a trial shows only one bug", async (t) => {
+test("two findings are one if the shrunk scenario of the first shows both, until a trial shows only one", async (t) => {
   const { findings, finish, names, read, options } = await search(t);
   const both = [failure("a"), failure("b")];
   await finish((document) => (has(document, "kill") ? both : []));
   assert.deepEqual(names(), ["a"]);
   assert.match(read("keep-up-a.md"), /This scenario shows `b`/);
   assert.doesNotMatch(read("index.md"), /keep-up-b/);
-  assert.ok(Number(findings.named("b")?.shrunk?.from.durationMs) < 240_000, "the first one's runs served the second");
+  assert.equal(findings.named("b")?.shrunk, undefined, "only the first one is shrunk");
 
   const next = new Findings(options);
   next.addSaved(
@@ -100,6 +100,77 @@ test("two findings merge if each shrunk scenario shows both bugs, until a trial 
   findings.add(ran([failure("b")]), 2);
   assert.deepEqual(names(), ["a", "b"]);
   assert.doesNotMatch(read("keep-up-a.md"), /This scenario shows/);
+  assert.deepEqual(findings.unshrunk, [findings.named("b")]);
+});
+
+function cutShort(trial: Trial): Trial {
+  const run = must(trial.run, "the run");
+  return { ...trial, run: { ...run, coverage: { ...run.coverage, isCut: true } } };
+}
+
+const ERROR = { ...failure("error"), expectation: "log-errors" };
+
+test("failures that share their trials are one finding before any is shrunk, under the most telling one", async (t) => {
+  const { findings, names, read } = await search(t);
+  findings.add(ran([failure("a"), ERROR]), 1);
+  assert.deepEqual(names(), ["a", "error"], "so far, every trial has both");
+  findings.add(ran([]), 2);
+  assert.deepEqual([names(), findings.unshrunk], [["error"], [findings.named("error")]]);
+  assert.match(read("log-errors-error.md"), /## Other symptoms.*keep-up \(a\): a/s);
+  assert.doesNotMatch(read("index.md"), /keep-up-a/);
+  findings.add(cutShort(ran([ERROR])), 3);
+  findings.add(ran([]), 4);
+  assert.deepEqual(names(), ["error"], "a run that ended early had no time for the other failure");
+  findings.add(cutShort(ran([failure("a")])), 5);
+  assert.deepEqual(names(), ["a", "error"]);
+  assert.match(read("index.md"), /keep-up-a/);
+});
+
+test("a failure is shrunk by itself if the shrunk scenario of the other lacks it, or if the other doesn't repeat", async (t) => {
+  const both = [failure("a"), failure("b")];
+  const shrinksAway = (document: WrittenDocument) =>
+    has(document, "kill") ? both.slice(0, has(document, "pause") ? 2 : 1) : [];
+  let runs = 0;
+  const neverAgain = () => (runs++ === 0 ? both : []);
+  for (const bugsIn of [shrinksAway, neverAgain]) {
+    const { findings, finish, names } = await search(t);
+    findings.add(ran([]), 2);
+    await finish(bugsIn);
+    assert.deepEqual([names(), findings.named("b")?.isShrinking], [["a", "b"], true]);
+  }
+});
+
+test("a finding has the worst harm of those that have joined it, and a private one joins no public one", async (t) => {
+  const joined = async (other: Failure) => {
+    const { findings } = await search(t);
+    findings.add(ran([]), 1);
+    findings.add(ran([ERROR, other]), 2);
+    return [...findings.groups].map(([bug, group]) => [bug, findings.summaryOf(group).harm]);
+  };
+  assert.deepEqual(await joined(failure("stall", { role: "symptom", rule: "chain-stalled" })), [
+    ["error", "standstill"],
+  ]);
+  assert.deepEqual(await joined(failure("theft", { rule: "value-created" })), [["theft", "money"]]);
+});
+
+test("with any trials, each bug is a finding or has joined one that came in all its trials, and no crash has joined", async (t) => {
+  const all = [failure("a"), failure("b"), ERROR, ...["x", "y"].map((bug) => failure(bug, { role: "crash" }))];
+  // The digits of each number choose the failures of three trials.
+  for (let choice = 1; choice < 2 ** 15; choice += 2_731) {
+    const { findings } = await search(t);
+    const trials = [0, 5, 10].map((shift) => all.filter((_, i) => (choice >> (shift + i)) & 1));
+    for (const [i, failures] of [...trials, [], [], []].entries()) findings.add(ran(failures), i + 1);
+    const heads = [...findings.groups.values()];
+    for (const one of new Set(trials.flat())) {
+      const group = must(findings.named(one.finding), "the bug's finding");
+      const head = heads.find((other) => other === group || findings.joinedTo(other).includes(group));
+      assert.ok(
+        head && trials.every((trial) => !trial.includes(one) || trial.includes(head.file.failure)),
+        `${choice}`,
+      );
+      assert.ok(head === group || one.identity?.kind !== "exit", `${choice}`);
+    }
+  }
 });
 
 test("two findings don't merge if a trial has shown one without the other before they were shrunk", async (t) => {

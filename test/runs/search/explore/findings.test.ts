@@ -198,7 +198,7 @@ test("a .fail mark covers no other panic of the same source line", async (t) => 
   const { begin } = await searches(t);
   const panic = (rest: string) => failing("1", [failure("panic", { identity: panicked("failed", { rest }) })]);
   begin().add(panic("InsufficientBalance"), 1);
-  const second = begin({ panic: { ...panic("InsufficientBalance"), expectedFailure: { reason: "tracked" } } });
+  const second = begin({ "panic-failed": { ...panic("InsufficientBalance"), expectedFailure: { reason: "tracked" } } });
   assert.deepEqual([second.isNew(panic("InsufficientBalance")), second.isNew(panic("InvalidProof"))], [false, true]);
   const both = ["InsufficientBalance", "InvalidProof"].flatMap((rest) => panic(rest).failures);
   assert.ok(second.isNew(failing("2", both)), "not even in the same run");
@@ -457,8 +457,9 @@ test("a saved finding still matches its panic on another source line, unless the
     const bugAt = (line: number) => `panic in metrics/src/lib.rs:${line}:9: ${message}`;
     const panicAt = (line: number) =>
       failing("1", [failure("ledger", { identity: panicked(message, { location: `metrics/src/lib.rs:${line}:9` }) })]);
-    new Findings(options).add(panicAt(41), 1);
-    return savedRun(join(saved, "ledger.scenario.ts"), panicAt(42), options).bugs.includes(bugAt(42));
+    const findings = new Findings(options);
+    findings.add(panicAt(41), 1);
+    return savedRun(must(findings.named(bugAt(41)), "the finding").file.path, panicAt(42), options).bugs.includes(bugAt(42));
   };
   assert.deepEqual(["the queue is closed", "called `Option::unwrap()` on a `None` value"].map(isFollowed), [
     true,

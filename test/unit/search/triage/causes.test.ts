@@ -8,10 +8,13 @@ import type { RunEvent } from "../../../../lib/model/events/events.ts";
 import { LOGOS_USUAL_ERRORS } from "../../../../lib/nodes/logos/usual-errors.ts";
 import type { JudgedExpectation } from "../../../../lib/runner/record/judged.ts";
 import { CoverageTotals, coverageOf } from "../../../../lib/search/generate/coverage.ts";
+import { Experiments } from "../../../../lib/search/shrink/experiments.ts";
 import { traced } from "../../../../lib/search/triage/causes.ts";
 import { type Failure, failuresOf, isSame, mainFailures } from "../../../../lib/search/triage/failure.ts";
+import { titleOf } from "../../../../lib/search/triage/finding-title.ts";
 import { bugOf, keyOf, troubleOf, withFormerName } from "../../../../lib/search/triage/identity.ts";
 import { isAccepted, nameOf, observationsOf } from "../../../../lib/search/triage/observations.ts";
+import { bundlesOf } from "../../../../lib/search/triage/symptoms.ts";
 import { astray, caused, panicked, type Script } from "../../../support/failures.ts";
 import { optionsOf, Recording } from "../../../support/recording.ts";
 import { simulate } from "../../../support/simulate.ts";
@@ -382,4 +385,52 @@ test("all kinds of wrong gas price are grouped as one finding", () => {
   }));
   const failures = tracedIn([judged("chain-rules", { violations })]);
   assert.deepEqual(failures.map(keyOf), ["chain-rules (price-off-rule)", "chain-rules (price-off-rule)"]);
+});
+
+/** Returns the failures of a run in which a transaction makes two nodes panic, while the second has an open request. */
+function panicsBesideRequest(check: string, kind: string, answeredAt: number) {
+  const panic = { location: "channel/config.rs:7:1", message: "index out of bounds" };
+  const request = { route: "POST /dial", field: "addr", oddity: "nobody" };
+  const run = new Recording(plan).boot().at(1_000, "tx.accepted", { node, tx: "ab" } as never);
+  for (const [name, at] of [
+    ["validator-0", 20_000],
+    [node, 50_000],
+  ] as const) {
+    run.at(at + 100, "node.ended", {
+      node: name,
+      start: 1,
+      expected: false,
+      why: "exit code 1",
+      code: 1,
+      signal: null,
+    });
+    run.at(at + 100, "log.panicked", { node: name, ...panic, at, count: 1 });
+  }
+  const asked = { node, ...request, sentAt: 40_000, status: null, said: "", isUpAfter: false };
+  run.at(answeredAt, "request.answered", asked as never);
+  const first = { kind: "panic", text: "", node: "validator-0", atMs: 20_000, fields: panic };
+  const unanswered = { kind, text: "", node, atMs: answeredAt, fields: request };
+  const crash = judged(check, check === "log-errors" ? { violations: [first] } : {});
+  return tracedIn([crash, judged("odd-requests", { violations: [unanswered] })], [...run.events]);
+}
+
+test("a request that a panic has cut off is a symptom of that panic, even if another node had the panic first", () => {
+  for (const [kind, answeredAt] of [
+    ["exit-on-request", 50_200],
+    ["silent-after-request", 70_000],
+  ] as const) {
+    const bundles = bundlesOf(panicsBesideRequest("log-errors", kind, answeredAt));
+    assert.deepEqual(
+      bundles.map(({ main, symptoms }) => [main, ...symptoms].map(bugOf)),
+      [["panic in channel/config.rs:7:1: index out of bounds", `odd-requests (${kind} POST /dial)`]],
+    );
+  }
+});
+
+test("one run doesn't blame a crash on an open request if transactions were sent too", () => {
+  const titles = panicsBesideRequest("no-unexpected-exit", "exit-on-request", 50_200).map((one) =>
+    titleOf(one, new Experiments(one).triggers(one), { ...written.document, workloads: [{}] } as never, false),
+  );
+  const title = 'A node panics in channel/config.rs:7:1: "index out of bounds"';
+  assert.deepEqual(titles, [title, title]);
 });

@@ -8,13 +8,13 @@ import type { Violation } from "../../../../lib/model/verdict.ts";
 import type { JudgedExpectation } from "../../../../lib/runner/record/judged.ts";
 import { traced } from "../../../../lib/search/triage/causes.ts";
 import { type Failure, failuresOf, isSame } from "../../../../lib/search/triage/failure.ts";
-import { titleOf } from "../../../../lib/search/triage/finding-title.ts";
+import { fileNamesFor, inWords, titleOf } from "../../../../lib/search/triage/finding-title.ts";
 import { bugOf, withFormerName } from "../../../../lib/search/triage/identity.ts";
 import { findingOf, isAccepted, nameOf } from "../../../../lib/search/triage/observations.ts";
 import { stepsInWords } from "../../../../lib/search/triage/steps-in-words.ts";
 import type { Trigger } from "../../../../lib/search/triage/story.ts";
 import { bundlesOf } from "../../../../lib/search/triage/symptoms.ts";
-import { caused } from "../../../support/failures.ts";
+import { astray, caused } from "../../../support/failures.ts";
 import { Recording } from "../../../support/recording.ts";
 import { plannerOf } from "../support.ts";
 
@@ -256,4 +256,25 @@ test("the title of a finding about a node's exit is truncated at a word boundary
     "exit code 1, not by us: the node's stored state is damaged: block 4a74597da9 is missing from the finalised chain";
   const ended = new Recording(plan).at(1_000, "node.ended", { node, start: 1, expected: false, why });
   assert.match(titlesOf(failuresIn("no-unexpected-exit", {}, ended)).join(), /from the finalised …\)$/);
+});
+
+test("a finding's files are named after its title in a few words, and then after what tells it from another", () => {
+  const panic = { location: "core/src/channel/config.rs:7:1", message: "index out of bounds: the len is 1" };
+  const failures = [
+    ...failuresIn("ledger", { violations: [violation("spent-note-listed", {})] }),
+    ...failuresIn("log-errors", { violations: [violation("panic", panic)] }),
+    ...failuresIn("log-errors", { violations: [violation("log-error", { template: "can't build block #" })] }),
+  ];
+  assert.deepEqual(
+    failures.map((one) => fileNamesFor(one)[0]),
+    ["wallet still lists spent note", "panic config index out bounds len", "logs error cant build block"],
+  );
+  const story = { triggers: [{ name: "a restart", of: "node" }], timeline: [], isAfterRestart: true } as const;
+  const cause = caused({ identity: astray("cancelling the download"), title: "a node stays behind the others", story });
+  const behind = { expectation: "keep-up", finding: "", summary: "", ...cause };
+  assert.deepEqual(
+    [...new Set(fileNamesFor(behind))],
+    ["stays behind others", "stays behind others after restart", "stays behind others after cancelling download"],
+  );
+  assert.equal(inWords(behind), 'a node stays behind the others after "cancelling the download"');
 });

@@ -1,0 +1,88 @@
+/**
+ * Decides which findings of a search are one bug. A finding joins a more telling one, its *head*, if all of this holds:
+ *
+ * 1. No run has shown it without the head.
+ * 2. No complete run has shown the head without it. A run that ended early may have had no time for it.
+ * 3. The head's shrunk scenario shows it. Until the head is shrunk, it is enough that most trials show neither,
+ *    because two bugs that every trial has would always come together.
+ * 4. It is no crash, or its own shrunk scenario shows the head too.
+ * 5. Both are new, or both come from earlier searches.
+ *
+ * A finding that has joined keeps its files, and is evidence on its head's page. It isn't shrunk until a run parts them.
+ */
+
+import type { WrittenDocument } from "../../plan/written.ts";
+import type { Failure } from "../triage/failure.ts";
+import { type Harm, isPrivate, WORST_FIRST } from "../triage/harm.ts";
+import { bugOf, keyOf, roleOf } from "../triage/identity.ts";
+import { distanceOf } from "../triage/symptoms.ts";
+import { hasEndedEarly, isDecided, type Trial } from "../trial.ts";
+import type { Group } from "./group.ts";
+
+type Keys = ReadonlySet<string>;
+
+/**
+ * Returns the keys of the bugs in a shrunk scenario's run. Returns no keys for a bug that needs neither traffic nor
+ * faults, because such a bug accompanies every other.
+ */
+export function companionsIn(small: WrittenDocument, failures: readonly Failure[]): Keys {
+  return new Set(small.workloads.length > 0 ? failures.map(keyOf) : []);
+}
+
+export class Company {
+  /** For each key, the keys that all its runs have had, and that all its complete runs have had. */
+  readonly #inAllRuns = new Map<string, Keys>();
+  readonly #inCompleteRuns = new Map<string, Keys>();
+  /** The number of judged trials, and the number that have shown each key. */
+  #trials = 0;
+  readonly #trialsWith = new Map<string, number>();
+
+  /** Adds a run that was chosen for what it shows, such as a saved scenario or a step of shrinking. */
+  addRun(run: Trial): void {
+    const keys = new Set(run.failures.map(keyOf));
+    for (const key of keys) {
+      narrow(this.#inAllRuns, key, keys);
+      if (!hasEndedEarly(run) && !run.isCutOff) narrow(this.#inCompleteRuns, key, keys);
+    }
+  }
+
+  addTrial(trial: Trial): void {
+    this.addRun(trial);
+    if (isDecided(trial)) this.#trials++;
+    for (const key of new Set(trial.failures.map(keyOf))) this.#trialsWith.set(key, this.#timesSeen(key) + 1);
+  }
+
+  /** Returns the finding that stands for a group's bug. That is the group itself unless it has joined another. */
+  headOf(group: Group, all: readonly Group[], harmOf: (group: Group) => Harm): Group {
+    const candidates = [group, ...all.filter((other) => this.#mayJoin(group, other))];
+    const [head = group] = candidates.sort((a, b) => tellingOrder(a, b, harmOf));
+    return head === group ? group : this.headOf(head, all, harmOf);
+  }
+
+  #mayJoin(group: Group, head: Group): boolean {
+    const [key, headKey] = [keyOf(group.file.failure), keyOf(head.file.failure)];
+    if (key === headKey || group.isNew !== head.isNew) return false;
+    if (!this.#inAllRuns.get(key)?.has(headKey)) return false;
+    if (this.#inCompleteRuns.get(headKey)?.has(key) === false) return false;
+    const isShownByHead = head.companions?.has(key) ?? (head.mayShrink && 2 * this.#timesSeen(headKey) <= this.#trials);
+    const showsHead = group.companions?.has(headKey) ?? roleOf(group.file.failure) !== "crash";
+    return isShownByHead && showsHead;
+  }
+
+  #timesSeen(key: string): number {
+    return this.#trialsWith.get(key) ?? 0;
+  }
+}
+
+function narrow(common: Map<string, Keys>, key: string, seen: Keys): void {
+  common.set(key, new Set([...(common.get(key) ?? seen)].filter((other) => seen.has(other))));
+}
+
+/** A private finding comes first, so that no public page gives it away. Then comes the one nearest to the cause. */
+function tellingOrder(first: Group, second: Group, harmOf: (group: Group) => Harm): number {
+  const [a, b] = [harmOf(first), harmOf(second)];
+  const byHarm = WORST_FIRST.indexOf(a) - WORST_FIRST.indexOf(b);
+  if ((isPrivate(a) || isPrivate(b)) && byHarm !== 0) return byHarm;
+  const byDistance = distanceOf(first.file.failure) - distanceOf(second.file.failure);
+  return byDistance || byHarm || (bugOf(first.file.failure) < bugOf(second.file.failure) ? -1 : 1);
+}
