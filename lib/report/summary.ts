@@ -57,7 +57,7 @@ export function highlightsOf(report: RunReport): Omit<Ended, "test" | "folder" |
 /**
  * Formats the end of a command for the terminal. The last line is always the command's verdict.
  * @param shown `lists` is true if each run gets a line, and `counts` if the tests already have their lines;
- *   `searches` has the text of each search, which ends with its verdict
+ *   `searches` has the text of each search, with its verdict
  */
 export function resultText(
   result: CommandResult,

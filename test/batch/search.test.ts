@@ -38,7 +38,10 @@ test(
       (await nomosRun(t, [...explore, "--shard", "1/1", "--verbose"], { cwd })).stdout,
       /1 run, first in a saved scenario/,
     );
-    assert.match((await nomosRun(t, ["summary"], { cwd })).stdout, /shard 1 .*bug\.failures.*\n\nFAILED {2}shard 1\/1/);
+    assert.match(
+      (await nomosRun(t, ["summary"], { cwd })).stdout,
+      /^FAILED {2}shard 1\/1.*\n\n {2}1 {2}.*bug\.failures/ms,
+    );
     const recheck = await nomosRun(t, ["recheck", "latest"], { cwd });
     assert.equal(recheck.code, 1, "the events of a failed trial are whole");
     const bad = await nomosRun(t, ["bisect", found?.file ?? "", ...SIM], { cwd });
@@ -63,7 +66,7 @@ test("sometimes() is judged over the whole search, also across shards, and a pas
   };
   const summary = async () => {
     const { code, stdout } = await nomosRun(t, ["summary"], { cwd });
-    return [code, stdout.trimEnd().split("\n").at(-1)];
+    return [code, /^[A-Z]+ {2}.*/m.exec(stdout)?.[0]];
   };
   assert.deepEqual(await explore("2"), [2, { passed: 2 }, { third: 0 }]);
 

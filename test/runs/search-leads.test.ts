@@ -46,7 +46,7 @@ test("a rare logged error stays listed as unexplained with its scenario and logs
 
   const next = await explore("--shard", "1/1", "--seed", "2");
   assert.deepEqual([next.saved, next.repeats, next.leads.map(({ file }) => file)], [{}, 1, [lead.file]]);
-  const { stdout } = await nomosRun(t, ["summary"], { cwd });
+  const { stdout } = await nomosRun(t, ["summary", "--verbose"], { cwd });
   assert.match(stdout, /Leads: 1 open\n.*could not compact.*\nPASSED {2}no failure in 1 trial; 1 open lead/s);
 });
 

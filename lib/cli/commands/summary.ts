@@ -28,6 +28,7 @@ import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { forgetNamedReports, forgetReports, openReporting, type Reporting } from "../running/reporting.ts";
 import { readReporters } from "../running/run-flags.ts";
 import { publishComparison } from "../search/against.ts";
+import { shardsOutput } from "../search/output.ts";
 import { pageText } from "../search/page.ts";
 
 /** Joins the results of shards, or of any folders with runs. */
@@ -65,13 +66,13 @@ export const summaryCommand: CommandDetail = {
     };
     const { listed, searched, ...work } = joinFolders(folders, weighedBy);
     const searches = [];
-    for (const [i, search] of joinSearches(searched, output, pageFolder).entries()) {
+    for (const [i, search] of joinSearches(searched, pageFolder).entries()) {
       const file = i === 0 ? SEARCH_PAGE : `search-${i + 1}.html`;
       const isWritten = page && (await writePage(join(pageFolder, file), pageText(search.totals, pageFolder), context));
       searches.push({ ...search, link: isWritten ? file : undefined });
     }
 
-    const [comparison] = searches.flatMap((search) => ("page" in search ? [search.page] : []));
+    const comparison = searches.find((search) => search.page)?.page;
     const reporting = openReporting(requests, context);
     const ended = listed.map((run) => reported(run, reporting));
     const planned = ended.length + countRuns(work.unfinished);
@@ -88,7 +89,9 @@ export const summaryCommand: CommandDetail = {
       for (const { title } of result.unfinished) output.write(`no verdict: ${printable(title)}\n`);
       // A search that finds nothing keeps no runs.
       const lists = searches.length === 0 || planned + result.absent.length > 0;
-      output.write(resultText(result, output, { lists, searches: searches.map(({ text }) => text) }));
+      output.write(
+        resultText(result, output, { lists, searches: searches.map((search) => shardsOutput(search, output)) }),
+      );
     }
     return verdictExit(result.verdict, null);
   },

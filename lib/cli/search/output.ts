@@ -1,6 +1,7 @@
 /** Prints the result of a search or a comparison on one screen: the verdict, each bug, and what wasn't tested. */
 
 import { counted, duration } from "../../model/evidence/text.ts";
+import type { Verdict } from "../../model/verdict.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import type { Screen } from "../../report/screen.ts";
 import { entriesOf, type Outcome } from "../../search/compare/outcome.ts";
@@ -8,8 +9,10 @@ import { briefReason, briefRows, comparisonText, newBugsOf } from "../../search/
 import { bugList, type ListedBug, otherWays } from "../../search/explore/bug-list.ts";
 import {
   actionRows,
+  coverageRows,
   detailBlocks,
   type ExploreResult,
+  leadsText,
   type Row,
   rowsText,
   trialsRow,
@@ -17,6 +20,8 @@ import {
   worstFirst,
 } from "../../search/explore/results.ts";
 import { neverReached } from "../../search/generate/coverage.ts";
+import { type Finding, findingsOf } from "../../search/page/findings.ts";
+import type { joinSearches } from "../../search/store/shard-results.ts";
 import { isPrivate } from "../../search/triage/harm.ts";
 import { checkOf } from "../../search/triage/identity.ts";
 import { findingNamed, isAccepted, nameOf } from "../../search/triage/observations.ts";
@@ -37,14 +42,52 @@ export function searchOutput(result: SearchResult, isJson: boolean, screen: Scre
     trialsRow(result),
     ...(comparison ? briefRows(comparison) : []),
     ...actionRows(own),
-    ["not tested", untestedParts(result).join(", ")],
+    ["not tested", untestedParts(result, result.earlier.themes).join(", ")],
     ["details", page && `nomos-run report latest --open    (${page})`, "whole"],
   ];
+  const why = (comparison && briefReason(comparison)) ?? result.why;
+  return oneScreen({ details, verdict, why, bugs, heading: heading(result), rows }, screen);
+}
+
+/** Formats the joined result of a search's shards in the same way. */
+export function shardsOutput(
+  { totals, heading, lines }: ReturnType<typeof joinSearches>[number],
+  screen: Screen,
+): string {
+  const { comparison, verdict, absence, leads, differences, untested, firstError } = totals;
+  const details = () => [
+    `Coverage\n${rowsText(coverageRows(totals), screen)}`,
+    comparison ? comparisonText(comparison, screen) : leads.length > 0 ? leadsText(leads, screen) : "",
+  ];
+  const bugs = comparison ? newBugsOf(comparison) : findingsOf(totals).map(listed);
+  const rows: Row[] = [
+    trialsRow(totals),
+    ...(comparison ? briefRows(comparison) : []),
+    ...actionRows({ saved: {}, differences: comparison ? {} : differences, untested, firstError }),
+    ...lines,
+    ["not tested", untestedParts(totals, []).join(", ")],
+  ];
+  const brief = comparison && briefReason(comparison);
+  const why = brief ? [brief, absence?.why].filter(Boolean).join("; ") : totals.why;
+  return oneScreen({ details, verdict, why, bugs, heading, rows }, screen);
+}
+
+interface Content {
+  /** Returns the blocks that only `--verbose` shows. */
+  details(): readonly string[];
+  readonly verdict: Verdict;
+  readonly why: string;
+  readonly bugs: readonly ListedBug[];
+  readonly heading: string;
+  readonly rows: readonly Row[];
+}
+
+function oneScreen({ details, verdict, why, bugs, heading, rows }: Content, screen: Screen): string {
   const blocks = [
     ...(isVerbose() ? details() : []),
-    verdictLine(verdict, (comparison && briefReason(comparison)) ?? result.why, screen),
+    verdictLine(verdict, why, screen),
     bugList(bugs, screen),
-    `${heading(result)}\n${rowsText(rows, screen)}`,
+    `${heading}\n${rowsText(rows, screen)}`,
   ];
   return `\n${blocks.filter(Boolean).join("\n")}`;
 }
@@ -56,7 +99,7 @@ function heading({ name, seconds, seed, clock, proofs, comparison }: SearchResul
   );
 }
 
-function listed(failure: ExploreResult["failures"][number]): ListedBug {
+function listed(failure: ExploreResult["failures"][number] | Finding): ListedBug {
   const { title, runs, shrunk, symptoms, harm, page, file } = failure;
   const { failed = 0, runs: repeats = 0 } = shrunk?.rate ?? {};
   const others = new Set(symptoms.filter((name) => name !== checkOf(failure)));
@@ -64,7 +107,7 @@ function listed(failure: ExploreResult["failures"][number]): ListedBug {
   const doubt = shrunk?.withRealProofs === "not shown" && "only seen with dev proofs";
   return {
     title,
-    facts: [rate, doubt, otherWays(others.size), isPrivate(harm) && "keep it private"],
+    facts: [rate, doubt, otherWays(others.size), harm && isPrivate(harm) && "keep it private"],
     place: page ?? file,
   };
 }
@@ -77,9 +120,15 @@ function ofNewBuild(result: ExploreResult, comparison: Outcome): ExploreResult {
   return { ...result, failures: result.failures.filter(counts), differences: {}, leads: [] };
 }
 
-/** Returns the themes that no trial has reached, or that were left out. A search without themes has only faults. */
-function untestedParts({ themes, faults, earlier, leftOut }: ExploreResult): string[] {
+/**
+ * Returns the themes that no trial has reached, or that were left out. A search without themes has only faults.
+ * @param covered the themes that earlier searches have tried
+ */
+function untestedParts(
+  { themes, faults, leftOut }: Pick<ExploreResult, "themes" | "faults" | "leftOut">,
+  covered: readonly string[],
+): string[] {
   const parts = Object.keys(themes).length > 0 ? themes : faults;
-  const never = neverReached(Object.entries(parts)).filter((name) => !earlier.themes.includes(name));
+  const never = neverReached(Object.entries(parts)).filter((name) => !covered.includes(name));
   return [...never, ...Object.keys(leftOut)];
 }

@@ -65,6 +65,8 @@ export class Exploration {
   readonly saved = new Map<string, Verdict | SavedState>();
   /** Says why a saved scenario is skipped or undecided, by its path. */
   readonly savedDoubts = new Map<string, string>();
+  /** The words for each bug that a run has shown, by its name. */
+  readonly wordsFor = new Map<string, string>();
   firstError: { readonly why: string; readonly command?: string } | null = null;
   /** True if further trials would make a false alarm too likely. */
   isOutOfChance = false;
@@ -290,6 +292,7 @@ export class Exploration {
 
   /** A repeat can show a bug that its trial didn't. It isn't counted as a trial. */
   #takeRepeat({ purpose, side, scenario, trial }: EndedRun): void {
+    for (const failure of trial.failures) this.wordsFor.set(bugOf(failure), inWords(failure));
     if (purpose === "confirm") this.#investigate();
     if (purpose === "trial" || side !== "new" || scenario.trial === undefined) return;
     this.coverage.falseAlarm += trial.run?.coverage.falseAlarm ?? 0;

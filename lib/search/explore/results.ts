@@ -72,13 +72,14 @@ export function shrunkRows({ from, to, end, rate, rateBefore, rateOverSeeds, und
  * Returns the bugs that only shrinking has met. They don't become findings, because healthy nodes may also fail a
  * smaller scenario.
  */
-function bugsOnlyOfShrinking({ queue, findings }: Exploration): string[] {
+function bugsOnlyOfShrinking({ queue, findings, wordsFor }: Exploration): string[] {
   const { shrinking = [], other = [] } = Object.groupBy(queue.table.rows, ({ purpose }) =>
     FINISHING.includes(purpose) ? "shrinking" : "other",
   );
   const reported = new Set([...findings.known.keys(), ...other.flatMap(({ bugs }) => bugs)]);
   return [...new Set(shrinking.flatMap(({ bugs }) => bugs))]
     .filter((bug) => !reported.has(bug) && !findings.has(bug))
+    .map((bug) => wordsFor.get(bug) ?? bug)
     .sort();
 }
 
@@ -191,7 +192,12 @@ const ADVICE: Readonly<Partial<Record<ExploreResult["saved"][string], string>>> 
 };
 
 /** Returns the rows about saved scenarios and errors, on which the user may have to act. */
-export function actionRows(result: ExploreResult): Row[] {
+export function actionRows(
+  result: Pick<ExploreResult, "saved" | "differences" | "untested"> &
+    Partial<Pick<ExploreResult, "savedDoubts" | "lines" | "metByShrinking">> & {
+      readonly firstError?: { readonly why: string; readonly command?: string | undefined } | null | undefined;
+    },
+): Row[] {
   const { saved } = result;
   const savedBy = Map.groupBy(Object.values(saved), (one) => one);
   return [

@@ -15,15 +15,14 @@ import { counted, names } from "../../model/evidence/text.ts";
 import { VERDICTS_WORST_FIRST, type Verdict, worstVerdict } from "../../model/verdict.ts";
 import { linesRows } from "../../report/lines-rows.ts";
 import { printable } from "../../report/printable.ts";
-import type { Screen } from "../../report/screen.ts";
 import { readRunFile } from "../../runner/record/run-report.ts";
 import type { Shard } from "../../suites/shard.ts";
 import { absentShards, smallCount } from "../../suites/shard-record.ts";
-import { comparedVerdict, entriesOf, joinOutcomes, type Outcome, OutcomeSchema } from "../compare/outcome.ts";
-import { comparisonPage, comparisonText } from "../compare/text.ts";
+import { comparedVerdict, entriesOf, joinOutcomes, OutcomeSchema } from "../compare/outcome.ts";
+import { comparisonPage } from "../compare/text.ts";
 import { untriedText } from "../explore/first-round.ts";
 import { joinLines } from "../explore/lines.ts";
-import { coverageRows, type ExploreResult, leadsText, type Row, rowsText, verdictLine } from "../explore/results.ts";
+import type { ExploreResult } from "../explore/results.ts";
 import { gapsOf } from "../explore/verdict.ts";
 import { neverReached } from "../generate/coverage.ts";
 import { type History, HistorySchema, joinHistories, sumOfCounts } from "../page/history.ts";
@@ -84,7 +83,15 @@ const failure = v.object({
   seconds: v.optional(v.number(), 0),
   runs: v.optional(v.number(), 1),
   isNew: v.optional(v.boolean(), true),
-  shrunk: v.nullish(v.object({ end: v.string(), rate, rateOverSeeds: rate, shownBy: v.nullish(v.object({})) })),
+  shrunk: v.nullish(
+    v.object({
+      end: v.string(),
+      rate,
+      rateOverSeeds: rate,
+      withRealProofs: v.optional(v.string()),
+      shownBy: v.nullish(v.object({})),
+    }),
+  ),
 });
 const schema = v.object({
   v: v.literal(1),
@@ -170,26 +177,33 @@ export function writeShardResult(
  * @param folder gets the lcov file of all shards
  * @throws CodedError NR-CLI-VALUE, NR-EVIDENCE-ALTERED
  */
-export function joinSearches(paths: readonly string[], screen: Screen, folder: string) {
+export function joinSearches(paths: readonly string[], folder: string) {
   const all = paths.map(readShardResult).sort((a, b) => a.shard.index - b.shard.index);
   const searches = [...Map.groupBy(all, ({ name }) => name)];
   return searches.map(([name, shards], i) => {
-    // Line coverage is summed over all scenarios, so it is shown only once, with the last scenario.
-    const lines = i === searches.length - 1 ? linesRows(joinLines(all, folder)) : [];
     const totals = joined(name, shards);
-    if (totals.comparison) return joinedComparison(shards, totals, totals.comparison, lines, screen);
-    const { verdict, why } = totals;
-    const failures = shards.flatMap(({ shard, failures }) =>
-      failures.map((one): Row => [`shard ${shard.index}`, `${one.bug ?? checkOf(one)}: ${one.file}`, "whole"]),
-    );
-    const title = titleOf(name, shards);
-    const leads = totals.leads.length > 0 ? `\n${leadsText(totals.leads, screen)}` : "";
-    const rows = rowsText([...coverageRows(totals), ...lines, ...failures], screen) + leads;
-    const open = totals.leads.filter(({ state }) => state === "open").map(({ id, file }) => `open lead ${id}: ${file}`);
-    const found = [...failures.map(([shard, text]) => `${shard}: ${text}`), ...open];
-    const text = `\n${title}\n${rows}\n${verdictLine(verdict, why, screen)}`;
-    return { name, verdict, why, failures: found, text, totals };
+    const { verdict, why, comparison } = totals;
+    return {
+      name,
+      verdict,
+      why,
+      totals,
+      heading: headingOf(name, shards),
+      // Line coverage is summed over all scenarios, so it is shown only once, with the last scenario.
+      lines: i === searches.length - 1 ? linesRows(joinLines(all, folder)) : [],
+      failures: comparison ? entriesOf(comparison).new.map((entry) => entry.name) : failureLines(shards, totals.leads),
+      page: comparison && comparisonPage(comparison, totals),
+    };
   });
+}
+
+/** Lists the findings and the open leads for a build server. */
+function failureLines(shards: readonly ShardResult[], leads: readonly LeadResult[]): string[] {
+  const findings = shards.flatMap(({ shard, failures }) =>
+    failures.map((one) => `shard ${shard.index}: ${one.title ?? one.bug ?? checkOf(one)}: ${one.file}`),
+  );
+  const open = leads.filter(({ state }) => state === "open").map(({ id, file }) => `open lead ${id}: ${file}`);
+  return [...findings, ...open];
 }
 
 /** A whole search, as its page shows it. */
@@ -232,25 +246,10 @@ export function weighedRuns(path: string): readonly string[] {
   return comparison || verdict !== "failed" ? keptRuns.map((run) => join(dirname(path), "runs", run)) : [];
 }
 
-function titleOf(name: string, shards: readonly ShardResult[]): string {
+function headingOf(name: string, shards: readonly ShardResult[]): string {
   const fast = shards.filter(({ clock }) => clock).length;
   const dev = shards.filter(({ proofs }) => proofs).length;
   return `Explored ${printable(name)} in ${counted(shards.length, "shard")}${fast > 0 ? `, ${fast} on the fast clock` : ""}${dev > 0 ? `, ${dev} with dev proofs` : ""}`;
-}
-
-function joinedComparison(
-  shards: readonly ShardResult[],
-  totals: JoinedSearch,
-  comparison: Outcome,
-  more: readonly Row[],
-  screen: Screen,
-) {
-  const { name, verdict, why } = totals;
-  const title = titleOf(name, shards);
-  const blocks = [rowsText([...coverageRows(totals), ...more], screen), comparisonText(comparison, screen)];
-  const text = `\n${title}\n${blocks.join("\n")}\n${verdictLine(verdict, why, screen)}`;
-  const failures = entriesOf(comparison).new.map((entry) => entry.name);
-  return { name, verdict, why, failures, text, totals, page: comparisonPage(comparison, totals) };
 }
 
 /** Returns an error verdict if a shard left no result; otherwise null. */

@@ -459,7 +459,9 @@ test("a saved finding still matches its panic on another source line, unless the
       failing("1", [failure("ledger", { identity: panicked(message, { location: `metrics/src/lib.rs:${line}:9` }) })]);
     const findings = new Findings(options);
     findings.add(panicAt(41), 1);
-    return savedRun(must(findings.named(bugAt(41)), "the finding").file.path, panicAt(42), options).bugs.includes(bugAt(42));
+    return savedRun(must(findings.named(bugAt(41)), "the finding").file.path, panicAt(42), options).bugs.includes(
+      bugAt(42),
+    );
   };
   assert.deepEqual(["the queue is closed", "called `Option::unwrap()` on a `None` value"].map(isFollowed), [
     true,

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
+import { shardsOutput } from "../../../../lib/cli/search/output.ts";
 import { joinSearches } from "../../../../lib/search/store/shard-results.ts";
 import { scratch } from "../../../support/program.ts";
 
@@ -12,8 +13,7 @@ test("the summary of shards names a finding after its bug, including the kind of
   const path = join(folder, "search.json");
   const failures = [{ expectation: "own", finding: "", summary: "", file: "a.scenario.ts", bug: "own: stale" }];
   writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(STORED, "utf8")), failures, comparison: undefined }));
-  const screen = { write: () => undefined, columns: () => 100, color: false };
-  assert.deepEqual(joinSearches([path], screen, folder)[0]?.failures, ["shard 2: own: stale: a.scenario.ts"]);
+  assert.deepEqual(joinSearches([path], folder)[0]?.failures, ["shard 2: own: stale: a.scenario.ts"]);
 });
 
 test("the summary of a comparison is inconclusive if no shard has reached a required state", (t) => {
@@ -24,8 +24,7 @@ test("the summary of a comparison is inconclusive if no shard has reached a requ
   const comparison = { against: "old", builds: { old: "a", new: "b" }, ...lists, ...counts, trouble: null };
   const whole = { shard: { index: 1, count: 1 }, sometimes: { "a deep fork": 0 }, comparison };
   writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(STORED, "utf8")), ...whole }));
-  const screen = { write: () => undefined, columns: () => 100, color: false };
-  assert.equal(joinSearches([path], screen, folder)[0]?.why, "nothing new so far, but no trial reached a deep fork");
+  assert.equal(joinSearches([path], folder)[0]?.why, "nothing new so far, but no trial reached a deep fork");
 });
 
 test("the summary of a plain search names the themes that the budget of its shards left out", (t) => {
@@ -37,6 +36,35 @@ test("the summary of a plain search names the themes that the budget of its shar
     writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(STORED, "utf8")), ...own }));
     return path;
   });
-  const screen = { write: () => undefined, columns: () => 100, color: false };
-  assert.equal(joinSearches(paths, screen, folder)[0]?.why, "no failure in 2 trials; no trial judged blend");
+  assert.equal(joinSearches(paths, folder)[0]?.why, "no failure in 2 trials; no trial judged blend");
+});
+
+test("the summary of shards fits one screen, with the verdict first and one entry for each bug", (t) => {
+  const folder = scratch(t);
+  const bug = (name: string, harm: string, title: string) => {
+    const files = { file: `found/${name}.scenario.ts`, page: `found/${name}.md` };
+    return { expectation: "keep-up", finding: "", summary: "", bug: name, harm, title, runs: 2, ...files };
+  };
+  const behind = bug("behind", "lateness", "After a restart, a node stays behind the others");
+  const paths = [[behind], [behind, bug("panic", "crash", "A node panics")]].map((failures, i) => {
+    const path = join(folder, `search-${i}.json`);
+    const own = { shard: { index: i + 1, count: 2 }, verdict: "failed", verdicts: { failed: 2 }, failures };
+    const rest = { comparison: undefined, themes: { blend: 0, bursts: 1 } };
+    writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(STORED, "utf8")), ...own, ...rest }));
+    return path;
+  });
+  const [search = assert.fail()] = joinSearches(paths, folder);
+  const text = shardsOutput(search, { write: () => undefined, columns: () => 60, color: false });
+  assert.deepEqual(text.trim().split("\n"), [
+    "FAILED  2 findings in 2 shards",
+    "",
+    "  1  A node panics",
+    "     seen in 2 runs                           found/panic.md",
+    "  2  After a restart, a node stays behind the others",
+    "     seen in 4 runs                          found/behind.md",
+    "",
+    "Explored one in 2 shards",
+    "  trials       4 failed",
+    "  not tested   blend",
+  ]);
 });
