@@ -131,8 +131,10 @@ const CONSENSUS = {
     way: `${price} ${offBy(said, due)}`,
     isPeriodic: true,
   }),
-  "prices-differ": ({ price }) => ({
-    title: `nodes have different prices of ${price} after the same block`,
+  "prices-differ": ({ price, afterRestart }) => ({
+    title: afterRestart
+      ? `a node that has restarted from its saved ledger has another price of ${price} than the others`
+      : `nodes have different prices of ${price} after the same block`,
     way: String(price),
     isPeriodic: true,
   }),

@@ -216,7 +216,7 @@ export class Auditor {
     const { events } = this.#ctx;
     const finalAt = chain.findIndex(({ id }) => id === lib);
     const fresh = chain.filter(
-      ({ id }, i) => i === 0 || (this.#rereads && i < chain.length - 1 && !this.#used.has(id)),
+      ({ id }, i) => i === 0 || (this.#rereads && i < chain.length - 1 && (i < SHARED_PRICES || !this.#used.has(id))),
     );
     for (const block of fresh.slice(0, MOST_PRICED)) {
       const { id } = block;
@@ -240,6 +240,8 @@ type Call = CallOptions & { readonly signal: AbortSignal };
 
 /** One audit reads the gas use of at most this many blocks. A long existing chain is read over several audits. */
 const MOST_PRICED = 20;
+/** Each audit asks for the prices of this many blocks, so that nodes which are audited in turn have some in common. */
+const SHARED_PRICES = 3;
 
 /** At the end, each node is asked for at most this many of its final blocks. */
 const MOST_REREAD = 256;

@@ -7,6 +7,7 @@ import type { Violation } from "../../model/verdict.ts";
 import { breach, type Facts, short } from "./facts.ts";
 
 type Priced = EventOf<"block.priced">;
+type Price = "execution" | "storage";
 type Range = readonly [least: number, most: number];
 
 /** The execution gas that a block should use on average. It may use twice as much. */
@@ -42,25 +43,39 @@ export function* pricesFollowUse(facts: Facts): Iterable<Violation> {
   if (all("block.priced").length === 0) return;
   const uses = usesOf(facts);
   const byBlock = Map.groupBy(all("block.priced"), ({ block }) => block);
-  for (const priced of all("block.priced")) {
-    const [seen, use] = [blocks.get(priced.block), uses.get(priced.block)];
-    const [first = priced] = byBlock.get(priced.block) ?? [];
-    const [parent] = byBlock.get(seen?.parent ?? "") ?? [];
-    for (const price of ["execution", "storage"] as const) {
-      const said = priced[price];
-      const wrong = (kind: string, why: string, more = {}) => {
-        const did = `had a price of ${said} for ${price} after block ${short(priced.block)} at height ${seen?.height}, ${why}`;
-        return breach(kind, priced, did, { price, block: priced.block, said, ...more });
-      };
-      if (said === 0) yield wrong("price-fell-to-zero", "from which it can never rise; prices must be rounded up");
-      else if (said !== first[price]) yield wrong("prices-differ", `but ${first.node} had ${first[price]}`);
-      else if (parent && use && (price === "execution" || protocol.epochs)) {
+  const wrong = (priced: Priced, price: Price, kind: string, why: string, more = {}) => {
+    const { block, [price]: said } = priced;
+    const did = `had a price of ${said} for ${price} after block ${short(block)} at height ${blocks.get(block)?.height}, ${why}`;
+    return breach(kind, priced, did, { price, block, said, ...more });
+  };
+  const hasRestarted = ({ node, t }: Priced) =>
+    all("node.started").some((one) => one.node === node && one.start > 1 && one.t < t);
+  for (const price of ["execution", "storage"] as const) {
+    const firstOf = (priced: Priced) => byBlock.get(priced.block)?.[0] ?? priced;
+    // Once nodes differ, one node's price says nothing about another node's next one.
+    const isDisputed = all("block.priced").some((priced) => priced[price] !== firstOf(priced)[price]);
+    for (const priced of all("block.priced")) {
+      const [said, first, use] = [priced[price], firstOf(priced), uses.get(priced.block)];
+      const [parent] = byBlock.get(blocks.get(priced.block)?.parent ?? "") ?? [];
+      if (said === 0)
+        yield wrong(priced, price, "price-fell-to-zero", "from which it can never rise; prices must be rounded up");
+      else if (said !== first[price]) {
+        const [odd, other] = hasRestarted(first) && !hasRestarted(priced) ? [first, priced] : [priced, first];
+        const since = hasRestarted(odd) && !hasRestarted(other) ? ", which never restarted," : "";
+        yield wrong(
+          odd,
+          price,
+          "prices-differ",
+          `but ${other.node}${since} had ${other[price]}`,
+          since && { afterRestart: true },
+        );
+      } else if (parent && use && !isDisputed && (price === "execution" || protocol.epochs)) {
         facts.tally();
         const [least, most] = PRICES[price](parent, use);
         const due = least === most ? least : `${least} to ${most}`;
         if (said < least || said > most) {
           const why = `but the price of ${parent[price]} before it and the use since give ${due}`;
-          yield wrong("price-off-rule", why, { due: said < least ? least : most });
+          yield wrong(priced, price, "price-off-rule", why, { due: said < least ? least : most });
         }
       }
     }

@@ -229,6 +229,17 @@ test("the price of storage changes only with the epoch, and depends on the bytes
     assert.deepEqual(priced([1, 900, 1, 80], next), ["price-off-rule"], next.join());
 });
 
+test("if prices differ, the node that has restarted is named, and the others aren't judged by its prices", () => {
+  const run = restarted(grown(begun({ epochs }), [1, 2]), 5_000);
+  const report = (name: string, block: string, storage: number) =>
+    run.at(9_000, "block.priced", { node: name, block, execution: 1, storage });
+  report(node, "b1", 1);
+  report("validator-1", "b1", 2);
+  report("validator-1", "b2", 2);
+  const found = judge(run).violations?.map((one) => [one.kind, one.node, one.fields["afterRestart"]]);
+  assert.deepEqual(found, [["prices-differ", node, true]]);
+});
+
 /** Judges a chain with one block and one uncle in the counted slots of epoch 0, where four are expected. */
 function estimated(...estimates: readonly Estimate[]) {
   const run = grown(begun({ epochs }), [3, 9, 11]);
