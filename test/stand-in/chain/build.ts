@@ -9,6 +9,8 @@ import type { Block, Header, Transaction } from "./types.ts";
 /** Returns the key that signs a header. A real leader's proof binds that key, and here the entropy does. */
 export const leaderSecret = (entropy: string): string => hash(text("leader"), fromHex(entropy));
 
+export const voucherOf = (note: string, slot: number): string => hash(text("voucher"), fromHex(note), u64(slot));
+
 export function hasTrueProof({ proof_of_leadership: { proof, entropy_contribution, leader_key } }: Header): boolean {
   return proof === BLOCK_FORMAT.repeat(256) && leader_key === ed25519PublicKey(leaderSecret(entropy_contribution));
 }
@@ -27,7 +29,6 @@ export function buildBlock(
 ): Block {
   const elements = [text("NONCE_CONTRIB_V1"), u64(slot), fromHex(note), fromHex(secret)].map(fromLittleEndian);
   const entropy = toLittleEndianHex(sponge(elements));
-  const part = (name: string) => hash(text(name), fromHex(note), u64(slot));
   const header = {
     parent_block: parent.id,
     slot,
@@ -36,7 +37,7 @@ export function buildBlock(
       proof: BLOCK_FORMAT.repeat(256),
       entropy_contribution: entropy,
       leader_key: ed25519PublicKey(leaderSecret(entropy)),
-      voucher_cm: part("voucher"),
+      voucher_cm: voucherOf(note, slot),
     },
   };
   return { header: { id: headerId(header), ...header }, transactions };

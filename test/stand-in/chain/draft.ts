@@ -2,6 +2,7 @@ import { isSince, noteField } from "../command/version.ts";
 import { hash, ZERO } from "../crypto/bytes.ts";
 import { flawOf } from "./admission.ts";
 import { type Channel, configured, newChannel, turnAt } from "./channel.ts";
+import { BLOCK_REWARD } from "./fees.ts";
 import { declarationId, noteIds, payloadBytes } from "./hashes.ts";
 import { isSignedByOwners, KINDS, meetsThreshold } from "./proofs.ts";
 import { DELAY_EPOCHS, isLocked, isStanding, newProvider, type Provider } from "./provider.ts";
@@ -67,6 +68,8 @@ export class Draft {
         return this.enlist(op, proof);
       case 33:
         return this.retire(op, proof);
+      case 48:
+        return this.make(op, [{ value: BLOCK_REWARD, pk: op.payload.pk }]);
     }
   }
 

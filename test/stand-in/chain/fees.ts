@@ -14,7 +14,10 @@ const COSTS: Record<Operation["opcode"], { gas: number; proof: number }> = {
   20: { gas: 0, proof: 2 },
   32: { gas: 646, proof: 192 },
   33: { gas: 590, proof: 128 },
+  48: { gas: 580, proof: 128 },
 };
+/** Every block has the same reward. */
+export const BLOCK_REWARD = 1_000;
 /** The gas and proof bytes that each signature by a channel's key adds. */
 const SIGNATURE = { gas: 56, proof: 66 };
 

@@ -61,6 +61,8 @@ export function payloadBytes({ opcode, payload }: Operation): Buffer {
     }
     case 33:
       return Buffer.concat([fromHex(payload.declaration_id), u64(payload.nonce), fromHex(payload[noteField()] ?? "")]);
+    case 48:
+      return fromHex(payload.rewards_root + payload.voucher_nullifier + payload.pk);
   }
 }
 

@@ -13,6 +13,7 @@ export const KINDS: Record<Operation["opcode"], { name: string; proof: string }>
   20: { name: "ChannelTransfer", proof: "ChannelMultiSigProof" },
   32: { name: "SDPDeclare", proof: "ZkAndEd25519Sigs" },
   33: { name: "SDPWithdraw", proof: "ZkSig" },
+  48: { name: "LeaderClaim", proof: "PoC" },
 };
 
 /**

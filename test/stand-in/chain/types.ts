@@ -57,6 +57,12 @@ interface Withdrawal {
   payload: { declaration_id: string; nonce: number; locked_note_id?: string; service_note_id?: string };
 }
 
+/** The stand-in's nullifier is the voucher of the block itself. */
+interface Claim {
+  opcode: 48;
+  payload: { rewards_root: string; voucher_nullifier: string; pk: string };
+}
+
 export interface Output {
   value: number;
   pk: string;
@@ -75,7 +81,8 @@ export type Operation =
   | ChannelWithdrawal
   | ChannelTransfer
   | Declaration
-  | Withdrawal;
+  | Withdrawal
+  | Claim;
 
 export interface ZkSignature {
   pi_a: string;
@@ -86,6 +93,7 @@ export interface ZkSignature {
 export type Proof =
   | { ZkSig: ZkSignature }
   | { Ed25519Sig: string }
+  | { PoC: { proof: string } }
   | { ChannelMultiSigProof: { signatures: { signature: string; channel_key_index: number }[] } }
   | { ZkAndEd25519Sigs: { zk_sig: ZkSignature; ed25519_sig: string } };
 

@@ -1,10 +1,9 @@
-import { isChanged } from "../command/formats.ts";
 import { isSince, version } from "../command/version.ts";
 import { hex, multiaddr } from "../config/common.ts";
 import { any, string, struct, wrongType } from "../config/decode.ts";
 import { ed25519PublicKey, peerId } from "../crypto/keys.ts";
 import type { Node } from "../node/node.ts";
-import { empty, failure, json, mislabelled } from "./answer.ts";
+import { empty, failure, json } from "./answer.ts";
 import { readBody } from "./input.ts";
 import type { Routes } from "./routes.ts";
 
@@ -46,11 +45,6 @@ export const networkRoutes: Routes = {
     readBody(request, struct({ service_type: string, locators: any, provider_id: hex(), zk_id: hex() }));
     throw failure(500, "Failed to receive a message from the SDP service: channel closed");
   },
-  "POST /leader/claim": () => {
-    if (isChanged("claim-form")) return json({ claim: "00".repeat(32) });
-    throw failure(500, "Chain leader service error: Wallet API error: No claimable voucher found");
-  },
-  "GET /leader/claim/vouchers": ({ chain }) => mislabelled({ tip: chain.tip.id, vouchers: [] }),
   "PUT /admin/tracing/filter": (_, request) => {
     readBody(request, (value, place) =>
       typeof value === "object"

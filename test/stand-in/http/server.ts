@@ -8,6 +8,7 @@ import { chainRoutes } from "./chain-routes.ts";
 import { miningRoutes } from "./mining-routes.ts";
 import { networkRoutes } from "./network-routes.ts";
 import { providerRoutes } from "./provider-routes.ts";
+import { rewardRoutes } from "./reward-routes.ts";
 import type { Routes } from "./routes.ts";
 import { transactionRoutes } from "./transaction-routes.ts";
 import { walletRoutes } from "./wallet-routes.ts";
@@ -18,6 +19,7 @@ const ROUTES: Routes = {
   ...walletRoutes,
   ...(isSince("0.3.0") && miningRoutes),
   ...networkRoutes,
+  ...rewardRoutes,
   ...providerRoutes,
   "GET /api-docs/openapi.json": () => {
     const paths: Record<string, Record<string, unknown>> = {};

@@ -82,6 +82,7 @@ export class Storage {
         if (entry && entry.height > chain.final.height) chain.finaliseUpTo(entry);
       }
     }
+    if (isChanged("forgets-epoch-bytes")) forgetBytes(chain);
     chain.on("block", ({ block }) => this.append({ block }));
     chain.on("final", ({ id }) => this.append({ final: id }));
     return chain;
@@ -101,4 +102,11 @@ export class Storage {
   private append(line: Line): void {
     appendFileSync(this.file, `${JSON.stringify(line)}\n`);
   }
+}
+
+/** Loses the bytes that the final block's epoch had used up to that block, as if the saved ledger lacked them. */
+function forgetBytes({ entries, final }: Chain): void {
+  const { epoch, epochBytes, height } = final;
+  for (const entry of entries.values())
+    if (entry.epoch === epoch && entry.height >= height) entry.epochBytes -= epochBytes;
 }

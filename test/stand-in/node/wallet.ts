@@ -67,7 +67,9 @@ export class Wallet {
     const own = [...at.ledger.notes]
       .filter(
         ([id, { pk, channel }]) =>
-          keys.has(pk) && !channel && (isChanged("ignores-locks") || !isLocked(id, providers, at.epoch)),
+          keys.has(pk) &&
+          !channel &&
+          (isChanged("ignores-locks") || !isLocked(id, providers, isChanged("wallet-keeps-locks") ? 0 : at.epoch)),
       )
       .filter(
         ([id]) => !named.includes(id) && (this.reserved.get(id) ?? 0) <= height && this.chain.tip.ledger.notes.has(id),

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { operations } from "../../../lib/expectations/operations.ts";
+import type { EventData } from "../../../lib/model/events/events.ts";
 import { planOf, Recording } from "../../support/recording.ts";
 
 test("the operations check fails if a wallet uses one note for two concurrent payments", () => {
@@ -83,4 +84,36 @@ test("a kind of operation that never succeeds at one node is a warning with that
   assert.match(after(refused).join(), /none of 3 operations of the kind funded succeeded at validator-0.*status 500/);
   assert.deepEqual(after([...refused, "done"]), []);
   assert.deepEqual(after(refused, begun().at(9_000, "fault.started", fault("pause"))), []);
+});
+
+/** Returns a run in which the first node makes each block, and asks for three claims in its second epoch. */
+function claiming(answer: (attempt: number) => Omit<EventData<"operation.claimed">, "n" | "node">): Recording {
+  const chain = { epoch: { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 } };
+  const consensus = { slotMs: 2_000, k: 2, f: 0.5, tieBreak: "first-seen" } as const;
+  const run = new Recording(planOf({ validators: 2, executors: 0 }, { nodeKind: "logos", chain, consensus }));
+  run.boot().opened(1, 0);
+  for (let height = 1; height <= 30; height++) {
+    run.block(height, { leader: node });
+    if ([15, 20, 25].includes(height))
+      run.at(2_000 * height + 900, "operation.claimed", { n: 0, node, ...answer(height) });
+  }
+  return run.at(61_000, "action.ended", {
+    workload: "operations",
+    n: 0,
+    action: { kind: "reward" },
+    outcome: "refused",
+  });
+}
+
+test("a leader of an earlier epoch must have a reward, unless a wipe or other words leave that open", () => {
+  const none = () => ({ answer: "early", said: "none", hasNoReward: true }) as const;
+  assert.deepEqual(violations(claiming(none)), ["reward-lost"]);
+  assert.deepEqual(violations(claiming(none).at(10_000, "node.wiped", { node })), []);
+  assert.deepEqual(violations(claiming(() => ({ answer: "early", said: "no funds" }))), []);
+});
+
+test("a leader's own blocks must take one of its three claims", () => {
+  const lost = () => claiming((attempt) => ({ answer: "accepted", tx: `claim-${attempt}` }));
+  assert.deepEqual(violations(lost()), ["claim-left-out"]);
+  assert.deepEqual(violations(lost().block(31, { txs: ["claim-25"] })), []);
 });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Clock } from "../../../../lib/core/clock.ts";
 import { CodedError, must } from "../../../../lib/core/errors.ts";
+import { foldChain } from "../../../../lib/model/evidence/folds/chain.ts";
 import type { NodeClient, Transport } from "../../../../lib/model/node/node-client.ts";
 import type { BoundNodes, NodeProgram } from "../../../../lib/model/node/node-program.ts";
 import type { RunContext } from "../../../../lib/model/run-context.ts";
@@ -47,7 +48,7 @@ async function compared(changes: { readonly old?: Change; readonly new?: Change 
   })();
   const written = { ...WRITTEN, document: { ...document, programs } };
   const { plan, report, events } = await simulate(written, { seed: "1", nodeKind, observer });
-  return observer.observed(plan, report, events);
+  return { ...observer.observed(plan, report, events), canonical: foldChain(events).canonical };
 }
 
 /** Answers the requests for headers in another way. */
@@ -109,6 +110,48 @@ test("answers that differ at every look are reported as unsteady if each look ta
     assert.match(subject, /^GET \/cryptarchia\/headers/);
     assert.ok(isUnsteady);
   }
+});
+
+test("a short trial asks about every block, also about empty ones", async () => {
+  const asked = new Set<string | undefined>();
+  const counting: Change = ({ transport }) => ({
+    transport: {
+      ...transport,
+      request(request) {
+        if (request.path === "/storage/block") asked.add(request.body);
+        return transport.request(request);
+      },
+    },
+  });
+  const { canonical } = await compared({ new: counting });
+  // The chain goes on during the last round.
+  const missed = canonical.slice(0, -1).filter(({ block }) => !asked.has(JSON.stringify(block)));
+  assert.ok(canonical.length > 10);
+  assert.deepEqual(missed, []);
+});
+
+test("one wrong line of a stream is a disagreement, even if the stream's last line is right", async () => {
+  async function* spoilingFirst(chunks: AsyncIterable<string>) {
+    let isFirst = true;
+    for await (const chunk of chunks) {
+      yield isFirst ? chunk.replace('"height":', '"height":1') : chunk;
+      isFirst = false;
+    }
+  }
+  const spoilt: Change = ({ transport }) => ({
+    transport: {
+      ...transport,
+      async open(request) {
+        const { status, chunks } = await must(transport.open?.(request), "a stream");
+        return { status, chunks: spoilingFirst(chunks) };
+      },
+    },
+  });
+  const { disagreements } = await compared({ new: spoilt });
+  assert.deepEqual(
+    disagreements.map(({ subject, fails }) => [subject, fails]),
+    [["GET /cryptarchia/lib-stream height", true]],
+  );
 });
 
 test("enough clients leave a stream to show a node that keeps a file and a thread for each of them", async () => {
