@@ -113,12 +113,12 @@ test("answers that differ at every look are reported as unsteady if each look ta
 });
 
 test("a short trial asks about every block, also about empty ones", async () => {
-  const asked = new Set<string | undefined>();
+  const asked = new Set<string>();
   const counting: Change = ({ transport }) => ({
     transport: {
       ...transport,
       request(request) {
-        if (request.path === "/storage/block") asked.add(request.body);
+        if (request.path === "/storage/block") asked.add(String(request.body));
         return transport.request(request);
       },
     },
