@@ -9,53 +9,14 @@ import { formatDuration } from "../lib/core/duration.ts";
 import { CountDistribution } from "../lib/core/statistics/count-distribution.ts";
 import { GRACES } from "../lib/model/evidence/graces.ts";
 import { LIVENESS_PROMISE, livenessLimits, shortestWindow } from "../lib/model/evidence/judgement/liveness-limits.ts";
-import { naturalConflict, sufficientSecurityParam } from "../lib/model/evidence/judgement/natural-conflict.ts";
 import { longestSafePartition } from "../lib/model/evidence/judgement/partition.ts";
 import { fillTables } from "../scripts/generate/marked-tables.ts";
-import { type Network, simulate } from "../test/unit/expectations/judgement/network-simulator.ts";
 
 const DOCUMENT = new URL("../docs/background/judgement.md", import.meta.url);
 const F = 0.9;
-const K = 10;
 
-const equal = (nodes: number) => Array.from({ length: nodes }, () => 1 / nodes);
 const constant = (p: number, slots: number) => Array.from({ length: slots }, () => p);
 const occupancy = (share: number) => 1 - (1 - F) ** share;
-
-function occupancyTable(): string {
-  const rows = [1, 2, 3, 5, 10].map((nodes) => [
-    `${nodes}`,
-    fixed(F, 3),
-    nodes === 1 ? "–" : fixed(occupancy((nodes - 1) / nodes), 3),
-    nodes < 3 ? "–" : fixed(occupancy((nodes - 2) / nodes), 3),
-  ]);
-  return table(["nodes", "all up", "one down", "two down"], rows);
-}
-
-function windowTable(): string {
-  const rows = [10, 20, 30, 38, 45, 60, 150, 300, 1_800].map((slots) => {
-    const limits = livenessLimits(constant(F, slots));
-    return [
-      `${slots}`,
-      `${slots * 2} s`,
-      fixed(limits.expectedBlocks, 1),
-      `${limits.minimumBlocks}`,
-      limits.longestGap === slots ? "any" : `${limits.longestGap}`,
-      chance(limits.powerAtHalfSpeed),
-    ];
-  });
-  return table(
-    [
-      "slots",
-      "time with slots of 2 s",
-      "expected blocks",
-      "blocks needed",
-      "longest allowed gap, in slots",
-      "chance to catch a chain at half speed",
-    ],
-    rows,
-  );
-}
 
 function shortestTable(): string {
   const rows = [0.95, 0.9, 0.85, 0.8, 0.7, 0.5, 0.3].map((p) => {
@@ -74,59 +35,6 @@ function slownessTable(): string {
     }),
   ]);
   return table(["chain", "45 slots", "150 slots", "300 slots", "600 slots", "1,200 slots"], rows);
-}
-
-function conflictTable(): string {
-  const rows = [2, 3, 5, 10, 1_000].map((nodes) => {
-    const network = { nodes, occupancy: F, tieBreak: "first-seen" as const };
-    return [
-      `${nodes}`,
-      ...[45, 300].map((slots) => scientific(naturalConflict({ ...network, slots }, K))),
-      ...[45, 300, 1_800].map((slots) => `${sufficientSecurityParam({ ...network, slots })}`),
-    ];
-  });
-  return table(
-    [
-      "nodes",
-      "risk in 45 slots, k = 10",
-      "risk in 300 slots, k = 10",
-      "safe k for 45 slots",
-      "safe k for 300 slots",
-      "safe k for 1,800 slots",
-    ],
-    rows,
-  );
-}
-
-/** Returns the share of simulated runs with a conflict. */
-function conflicts(network: Network, slots: number, runs: number, name: string): number {
-  let count = 0;
-  for (let run = 0; run < runs; run++) {
-    if (simulate(network, slots, "tables", name, run).conflictAt !== null) count += 1;
-  }
-  return count / runs;
-}
-
-function simulatedConflict(): string {
-  const deliveries = [
-    { name: "within the slot", delaySlots: 0, lateness: 0 },
-    { name: "1 % one slot late", delaySlots: 0, lateness: 0.01 },
-    { name: "20 % one slot late", delaySlots: 0, lateness: 0.2 },
-    { name: "all one slot late", delaySlots: 1, lateness: 0 },
-    { name: "all two slots late", delaySlots: 2, lateness: 0 },
-  ];
-  const rows = deliveries.map(({ name, delaySlots, lateness }) => [
-    name,
-    ...(["smaller-id", "first-seen"] as const).flatMap((tieBreak) =>
-      [5, 10].map((k) =>
-        percent(conflicts({ shares: equal(5), f: F, k, tieBreak, delaySlots, lateness }, 45, 1_000, name)),
-      ),
-    ),
-  ]);
-  return table(
-    ["blocks arrive", "smaller id, k = 5", "smaller id, k = 10", "first seen, k = 5", "first seen, k = 10"],
-    rows,
-  );
 }
 
 const SPLITS: readonly { readonly name: string; readonly sides: readonly number[] }[] = [
@@ -162,12 +70,8 @@ function graceTable(): string {
 }
 
 const TABLES: Readonly<Record<string, () => string>> = {
-  occupancy: occupancyTable,
-  windows: windowTable,
   "shortest-windows": shortestTable,
   slowness: slownessTable,
-  "natural-conflict": conflictTable,
-  "simulated-conflict": simulatedConflict,
   "safe-partitions": partitionTable,
   graces: graceTable,
 };
@@ -175,10 +79,6 @@ const TABLES: Readonly<Record<string, () => string>> = {
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]) => `| ${cells.join(" | ")} |`;
   return [line(head), line(head.map((_, i) => (i === 0 ? "---" : "--:"))), ...rows.map(line)].join("\n");
-}
-
-function fixed(value: number, digits: number): string {
-  return value.toFixed(digits);
 }
 
 /** Formats a computed probability, which is always below 1 even if rounding has made it 1. */
@@ -192,11 +92,6 @@ function percent(share: number): string {
   if (share > 0.9995) return "> 99.9 %";
   if (share < 0.0001) return "< 0.01 %";
   return `${Number((share * 100).toPrecision(3))} %`;
-}
-
-function scientific(value: number): string {
-  if (value === 0 || value >= 0.001) return percent(value);
-  return value.toExponential(1);
 }
 
 const written = readFileSync(DOCUMENT, "utf8");

@@ -7,18 +7,15 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { apiPages } from "./generate/api-pages.ts";
+import { apiPage } from "./generate/api-page.ts";
+import { checksPage } from "./generate/checks-page.ts";
 import { commandsPage } from "./generate/commands-page.ts";
 import { contributingPage } from "./generate/contributing-page.ts";
-import { environmentPage } from "./generate/environment-page.ts";
-import { errorsPage } from "./generate/errors-page.ts";
-import { eventsPage } from "./generate/events-page.ts";
-import { expectationsPage } from "./generate/expectations-page.ts";
 import { faultsPage } from "./generate/faults-page.ts";
 import { knownFaultsPage } from "./generate/known-faults-page.ts";
+import { readPage } from "./generate/marked-tables.ts";
 import { schemaFiles } from "./generate/schemas.ts";
 import { searchPage } from "./generate/search-page.ts";
-import { selftestPage } from "./generate/selftest-page.ts";
 import { tasksPage } from "./generate/tasks-page.ts";
 import { testPeerPage } from "./generate/test-peer-page.ts";
 
@@ -31,18 +28,14 @@ const files = new Map<string, string>([
   contributingPage(),
   searchPage(),
   ["docs/reference/commands.md", await commandsPage()] as const,
-  ["docs/reference/environment.md", environmentPage()] as const,
-  ["docs/reference/errors.md", errorsPage()] as const,
-  eventsPage(),
-  expectationsPage(),
+  checksPage(),
   faultsPage(),
   knownFaultsPage(),
-  selftestPage(),
   tasksPage(),
   testPeerPage(),
 ]);
-// These come last, because a page can have both generated tables and lists of calls.
-for (const [path, content] of apiPages(files)) files.set(path, content);
+// This page comes last, because it lists the options that the guides leave out.
+files.set(...apiPage((path) => files.get(path) ?? readPage(path)));
 for (const [path, content] of files) {
   const file = resolve(ROOT, path);
   if (existsSync(file) && readFileSync(file, "utf8") === content) continue;

@@ -1,5 +1,5 @@
 /**
- * Makes the README's pictures from a simulated run that fails: the verdict in the terminal, and the report's first
+ * Makes the manual's pictures from a simulated run that fails: the verdict in the terminal, and the report's first
  * screen. It needs Chromium, and looks best with the font Inter: apt-get install chromium fonts-inter
  *
  * With the page of a search, it makes only the picture of that page. The page must hold no private finding.

@@ -115,7 +115,7 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" |
     load: async () => (await import("./commands/check.ts")).checkCommand,
   },
   "selftest [...cases]": {
-    summary: "Check that expectations catch misbehaving nodes and pass healthy networks",
+    summary: "Show that the checks catch misbehaving nodes and pass healthy networks",
     load: async () => (await import("./commands/selftest.ts")).selftestCommand,
   },
   "bundle <file>": {
@@ -131,7 +131,7 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" |
     load: async () => (await import("./commands/docs.ts")).docsCommand,
   },
   "explain [name]": {
-    summary: "Explain an error code, a check, a rule or a kind of violation",
+    summary: "Explain an error code, a check, a violation, an event or a variable",
     load: async () => (await import("./commands/explain.ts")).explainCommand,
   },
   "completion <shell>": {

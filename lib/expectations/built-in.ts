@@ -93,10 +93,10 @@ export function hasTrait(trait: Trait): (check: { readonly kind: string; readonl
   return ({ kind, custom }) => !custom && BUILT_IN_EXPECTATIONS.get(kind)?.traits?.includes(trait) === true;
 }
 
-/** Name of a built-in expectation, as `expect` and `without` take it. */
+/** Name of a built-in check, as `expect` and `without` take it. */
 export type ExpectationName = keyof typeof EXPECTATIONS;
 type OptionsInput<N extends ExpectationName> = v.InferInput<(typeof EXPECTATIONS)[N]["options"]>;
-/** Options of a built-in expectation; some have none. A limit `xMs` can also be written as `x`, a duration. */
+/** Options of a built-in check; some have none. A limit `xMs` can also be written as `x`, a duration. */
 export type ExpectationOptions<N extends ExpectationName> = keyof OptionsInput<N> extends never
   ? Record<string, never>
   : OptionsInput<N> & { [K in keyof OptionsInput<N> as K extends `${infer Name}Ms` ? Name : never]?: Duration };

@@ -17,21 +17,25 @@ export interface Evidence {
   readonly events: readonly RunEvent[];
   /** The bugs of the nodes that are already known. */
   readonly knownFaults?: readonly KnownFault[] | undefined;
-  /** Returns the probability that a slot extends the chain when nodes with these stakes are alive and connected. */
+  /**
+   * Returns the probability that a slot extends the chain when nodes with these stakes are alive and connected.
+   * @example const chance = evidence.occupancy([1_000, 1_000], 3_000);
+   */
   occupancy(alive: readonly number[], total: number): number;
   /**
-   * Returns another expectation's judgement of the same run, or undefined if the plan has no expectation of that name.
-   * If two expectations ask for each other's judgement, the second call returns undefined.
+   * Returns another check's judgement of the same run, or undefined if the plan has no check of that name.
+   * If two checks ask for each other's judgement, the second call returns undefined.
+   * @example const outcome = evidence.judgementOf("liveness")?.outcome;
    */
   judgementOf(expectation: string): Judgement | undefined;
 }
 
 /** A check of the run. It may record events while the run is live. Judging is pure, so it can be repeated offline. */
 export interface Expectation {
-  /** The expectation's name in the plan and the verdict. */
+  /** The check's name in the plan and the verdict. */
   readonly name: string;
   /**
-   * Set this to `false` if an overloaded or stalled machine can't make the expectation fail, so that its failures count
+   * Set this to `false` if an overloaded or stalled machine can't make the check fail, so that its failures count
    * even on such a machine. If a judgement lists `violations`, the run ignores `dependsOnPace`, and checks for each
    * violation whether a slow machine explains it.
    */

@@ -45,24 +45,43 @@ export interface HeadChange {
  * node restarts.
  */
 export interface BlockFeed {
-  /** Returns the canonical tip, or genesis (height 0) before the first block. */
+  /**
+   * Returns the canonical tip, or genesis (height 0) before the first block.
+   * @example const { height } = feed.head();
+   */
   head(): SeenBlock;
-  /** Returns a block of any branch, or undefined if no node has shown it. */
+  /**
+   * Returns a block of any branch, or undefined if no node has shown it.
+   * @example const parent = feed.block(feed.head().parent);
+   */
   block(id: HeaderId): SeenBlock | undefined;
-  /** Checks whether the canonical chain contains this block. */
+  /**
+   * Checks whether the canonical chain contains this block.
+   * @example const isKept = feed.isCanonical(block.id);
+   */
   isCanonical(id: HeaderId): boolean;
-  /** Returns the node that made a block; null if neither its header nor a node's log has shown that so far. */
+  /**
+   * Returns the node that made a block; null if neither its header nor a node's log has shown that so far.
+   * @example const leader = feed.leaderOf(block.id);
+   */
   leaderOf(id: HeaderId): string | null;
-  /** Calls `listener` after each change of the canonical chain. Returns a function that unsubscribes it. */
+  /**
+   * Calls `listener` after each change of the canonical chain. Returns a function that unsubscribes it.
+   * @example const unsubscribe = feed.subscribe(({ removed }) => console.log(removed.length));
+   */
   subscribe(listener: (change: HeadChange) => void): () => void;
   /**
    * Returns the number of blocks on top of the canonical block with this transaction: 0 when it is the tip, undefined
    * when no canonical block has it.
+   * @example const depths = block.txs.map((hash) => feed.txDepth(hash));
    */
   txDepth(tx: TxHash): number | undefined;
   /** Returns the number of blocks on top of the canonical block with this message; undefined if there is none. */
   messageDepth(message: MessageId): number | undefined;
-  /** Returns each node's last report about its chain. */
+  /**
+   * Returns each node's last report about its chain.
+   * @example const views = feed.views();
+   */
   views(): readonly NodeView[];
 }
 

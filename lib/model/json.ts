@@ -1,2 +1,2 @@
-/** Plain JSON. Options of workloads and expectations can hold nothing else. */
+/** Plain JSON. Options of workloads and checks can hold nothing else. */
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [key: string]: Json };

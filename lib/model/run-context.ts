@@ -23,7 +23,7 @@ export type RunningKind = NodeKind &
     blobCode?(): BlobCode;
   };
 
-/** The interface through which workloads and expectations access the run. */
+/** The interface through which workloads and checks access the run. */
 export interface RunContext {
   /** The plan of this run, with flags, variables and the profile applied. */
   readonly plan: Plan;
@@ -45,17 +45,18 @@ export interface RunContext {
   readonly health: Pick<Health, "answer" | "recovery">;
   /** The numbered wallets that `.wallets(n)` has created. */
   readonly wallets: readonly Wallet[];
-  /** Records events, which expectations can judge after the run. */
+  /** Records events, which checks can judge after the run. */
   readonly events: EventSink;
   /** The run's events so far. The list grows. Absent for custom code. */
   readonly recorded?: readonly RunEvent[];
   /** Aborts when your code must stop: for a workload, when the run's duration is over or the run is interrupted. */
   readonly signal: AbortSignal;
   /**
-   * Records one sample of a metric, on which the scenario can set thresholds. The workload or expectation must declare
+   * Records one sample of a metric, on which the scenario can set thresholds. The workload or check must declare
    * the metric in `metrics`. A metric whose name ends in `Ms` is a time in milliseconds.
    * @param node the node that the sample belongs to; judgements then name it
    * @throws TypeError when the metric isn't declared or the value is not a finite number
+   * @example ctx.metric("readMs", 12, "validator-0");
    */
   metric(name: string, value: number, node?: string): void;
   /**
@@ -70,7 +71,10 @@ export interface RunContext {
   readonly signAhead?: (rows: readonly SigningRow[]) => SignAhead;
   /** `prometheus` queries the server of `withMetricsQueryUrl`, and is null without that URL or in a simulation. */
   readonly telemetry: { readonly prometheus: Prometheus | null };
-  /** Returns a stream of random values, derived from the seed, the name of the workload or expectation, and `name`. */
+  /**
+   * Returns a stream of random values, derived from the seed, the name of the workload or check, and `name`.
+   * @example const random = ctx.random("targets");
+   */
   random(name: string): Random;
 }
 

@@ -103,11 +103,15 @@ export interface Service {
   /**
    * Returns the address at which your test reaches a port of the service; by default the first port. From outside a
    * Kubernetes cluster, the address carries only HTTP.
+   * @example const address = indexer.address();
    */
   address(port?: string): Endpoint;
   /** Sends an HTTP request, and returns the answer whatever its status. */
   request(path: string, options?: ServiceRequest): Promise<NodeResponse>;
-  /** Writes text to the service's standard input. */
+  /**
+   * Writes text to the service's standard input.
+   * @example await indexer.write("status\n");
+   */
   write(text: string): Promise<void>;
   /** Returns the reason why the service isn't ready, or null if it is ready. */
   lacks(signal?: AbortSignal): Promise<string | null>;

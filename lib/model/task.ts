@@ -57,23 +57,36 @@ export interface TaskContext<Option extends string = string, Output extends stri
   readonly clock: Clock;
   /** Aborts on interrupt and at the task's deadline. */
   readonly signal: AbortSignal;
-  /** Reports progress. `done` and `total` must have the same unit. */
+  /**
+   * Reports progress. `done` and `total` must have the same unit.
+   * @example context.progress("copying", 3, 10);
+   */
   progress(text: string, done?: number, total?: number | null): void;
-  /** Logs a message that stays visible, unlike progress updates. */
+  /**
+   * Logs a message that stays visible, unlike progress updates.
+   * @example context.note("using the cached archive");
+   */
   note(text: string): void;
   /**
    * Downloads a file, retrying temporary failures and resuming partial downloads. Resolves with its SHA-256 in
    * hexadecimal.
    * @param options.sha256 expected SHA-256
+   * @example await context.download("https://example.org/keys.tgz", `${context.scratch}/keys.tgz`);
    */
   download(
     url: string,
     path: string,
     options?: { readonly sha256?: string | undefined; readonly headers?: Readonly<Record<string, string>> },
   ): Promise<string>;
-  /** Unpacks a tar archive, gzipped or not, into a new folder. Refuses names and links that lead out of it. */
+  /**
+   * Unpacks a tar archive, gzipped or not, into a new folder. Refuses names and links that lead out of it.
+   * @example await context.unpack("keys.tgz", context.out.keys, { strip: 1 });
+   */
   unpack(tar: string, folder: string, options?: { readonly strip?: number }): Promise<void>;
-  /** Packs files of a folder into a gzipped tar archive. The same files give the same bytes. */
+  /**
+   * Packs files of a folder into a gzipped tar archive. The same files give the same bytes.
+   * @example await context.pack(context.out.archive, "build", ["node", "genesis"]);
+   */
   pack(tar: string, folder: string, names: readonly string[]): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** Outcome of one expectation. */
+/** Outcome of one check. */
 export type Outcome = "passed" | "failed" | "inconclusive";
 
 /** How a run ended. */
@@ -14,9 +14,9 @@ export function worstVerdict(verdicts: readonly Verdict[]): Verdict {
 
 export type Metric = string | number | boolean | null;
 
-/** An expectation's judgement, with everything that a reader needs to check it. */
+/** A check's judgement, with everything that a reader needs to check it. */
 export interface Judgement {
-  /** The worst outcome of all expectations decides the run's verdict. */
+  /** The worst outcome of all checks decides the run's verdict. */
   readonly outcome: Outcome;
   /** One sentence with the results and their limits. */
   readonly summary: string;
@@ -54,7 +54,7 @@ export interface Judgement {
   readonly known?: readonly KnownOccurrence[] | undefined;
 }
 
-/** The judgement of a custom expectation, which needs only `outcome` and `summary`. */
+/** The judgement of a custom check, which needs only `outcome` and `summary`. */
 export type OwnJudgement = Pick<Judgement, "outcome" | "summary"> & Partial<Judgement>;
 
 /** Classifies one line of a judgement's findings. `text` is that line. */

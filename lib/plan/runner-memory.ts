@@ -10,7 +10,9 @@ const MIB = 2 ** 20;
 
 /**
  * The runner keeps every event until it has judged the run and written the report. These are the measured peaks of its
- * heap, in bytes; `docs/reference/run-folder.md` says how they were measured. A simulation also holds the nodes and their chains.
+ * heap, in bytes: the largest heap after a full collection that `node --trace-gc --heap-growing-percent=8 cli.ts FILE`
+ * prints on Node 24 and Linux x64. The factors for payloads are estimates. A simulation also holds the nodes and their
+ * chains.
  */
 const BYTES = {
   start: 50 * MIB,

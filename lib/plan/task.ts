@@ -95,6 +95,7 @@ const KEYS = "description options needs inputs values outputs steps timeout run 
  * Defines a task for `nomos-run task NAME` and for `.setup(...)` in a scenario.
  * @param name 1 to 63 letters, digits, dashes and underscores
  * @throws CodedError NR-PLAN-NAME, NR-PLAN-VALUE, NR-PLAN-OPTION with the line of the call
+ * @example export const greet = task("greet", { run: async ({ note }) => note("hello") });
  */
 export function task<const Option extends string = never, const Output extends string = never>(
   name: string,

@@ -15,7 +15,7 @@ import type { CustomNodeKind } from "./topology/custom-node-kind.ts";
 
 export type JsonObject = { readonly [key: string]: Json };
 
-/** Settings of custom workloads and expectations. */
+/** Settings of custom workloads and checks. */
 interface CustomPart {
   /**
    * Your own options, as plain JSON. `--profile fast` shortens each number whose key ends in `Ms`, unless `unscaled`
@@ -35,13 +35,13 @@ interface CustomPart {
 export interface WrittenWorkload extends Omit<Workload, "resend">, CustomPart {
   /** Capabilities that the backend and the node kind must have; checked before the run starts. */
   readonly needs?: readonly Capability[];
-  /** Returns the expectations that are added to the scenario together with the workload. */
+  /** Returns the checks that are added to the scenario together with the workload. */
   expectations?(): readonly CustomExpectation[];
 }
 
-/** A custom expectation. Its `options` are part of the plan, so `--set` can change them. */
+/** A custom check. Its `options` are part of the plan, so `--set` can change them. */
 export interface CustomExpectation extends Expectation, CustomPart {
-  /** Set by `sometimes`. The expectation only asks that a state is reached, so `explore` needs one passing trial. */
+  /** Set by `sometimes`. The check only asks that a state is reached, so `explore` needs one passing trial. */
   readonly isState?: true;
 }
 
@@ -137,7 +137,7 @@ export interface WrittenPlan<Wallets extends object = object> {
   readonly sites: ReadonlyMap<string, string>;
   /** Warnings about the way a value was written, by dotted path in the plan. */
   readonly warnings?: ReadonlyMap<string, Problem>;
-  /** The scenario's own code, such as custom workloads and expectations. */
+  /** The scenario's own code, such as custom workloads and checks. */
   readonly customs: Customs;
   /** Its title, tags and conditions as a test. */
   readonly marks?: Marks;

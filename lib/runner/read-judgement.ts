@@ -44,6 +44,6 @@ export function readJudgement(returned: unknown): Judgement | { readonly mistake
   const [field = "", ...within] = issue.path?.map(({ key }) => String(key)) ?? [];
   const form = FORMS[field]?.[within.length];
   const found = issue.input === undefined ? "is missing" : `is ${shown(issue.input)}`;
-  const rule = form ? `must be ${form}` : "must have the form that `nomos-run docs reference/own-pieces` gives";
+  const rule = form ? `must be ${form}` : "must have the form that `nomos-run docs extending` gives";
   return { mistake: `its ${[field, ...within].join(".")} ${found}, but ${rule}` };
 }

@@ -1,88 +1,131 @@
-/** The declarations that the generated lists leave out. Editors still show their comments. */
+/** Says where the manual describes each public declaration. Editors show the comments of all of them. */
 
-/**
- * The declarations that each page explains in prose. A member that the page doesn't mention is still listed, so a new
- * method or option can't go missing.
- */
-export const EXPLAINED: Readonly<Record<string, readonly string[]>> = {
-  "faults.md": [
-    ...["ChaosBuilder", "ChaosRestartBuilder", "RestartOptions", "StepFaults", "FaultTimes", "Moment", "LineRate"],
-    ...["NodeFault", "LastingFault", "LinkFault", "Bandwidth", "ClockOffset", "Delay", "Flap", "Join", "Loss"],
-    ...["Partition", "PowerCut", "ProviderChange", "RollingRestart", "FaultInputs", "FaultTargets", "TargetRole"],
-    ...["one", "minority", "majority", "share", "all", "leaders"],
-  ],
-  "workloads.md#transactions": [
-    "TransactionsBuilder",
-    "Stage",
-    "LimitOfRate",
-    "TransferShares",
-    "GroupShares",
-    "InvalidShare",
-  ],
-  "workloads.md#inscriptions": ["InscriptionsBuilder"],
-  "workloads.md#data-availability": ["DataAvailabilityBuilder"],
-  "workloads.md#operations": ["OperationsBuilder", "OperationKind", "Flaw"],
-  "workloads.md#lists-of-actions": ["ActionOptions", "OperationOptions", "OddRequestOptions"],
-  "test-peer.md#cases": ["PeerCase"],
-  "expectations.md": [
-    ...["ExpectationName", "ExpectationOptions", "BenchBuilder", "ConvergenceLimit"],
-    ...["LogPatterns", "SometimesState"],
-  ],
-  "search.md#bounds": ["ExploreOptions", "Range"],
-  "scenarios.md": ["Duration"],
-  "events.md": ["RunEvent", "EventOf"],
-  "scenarios.md#the-network": ["MemorySize"],
-  "steps.md": ["StepsFunction", "Until", "ByHand"],
-  "steps.md#your-own-conditions": ["ValueChecks"],
-  "steps-nodes.md#any-route": ["RouteAnswer"],
-  "steps-wallets.md": [
-    ...["WalletOptions", "Recipient", "Payments", "Content", "Fee", "Quantity", "WalletNote", "ChannelMessage"],
-    ...["PaymentOptions", "ManyOptions", "OnOptions", "Via", "StepTransactions"],
-  ],
-  "steps-services.md#prices-operations-and-events": ["BlockRef"],
-  "services.md#steps": ["ServiceState"],
-  "own-pieces.md": ["CustomExpectation", "EventSink", "Outcome", "OwnJudgement", "nodeKind", "DefinedNodeKind"],
-  "library.md": ["run", "deploy", "FinishedRun", "Within"],
-  "features.md#your-own-phrases": ["Phrases"],
-  "observability.md#queries": ["PrometheusSample"],
-  "suites.md#needs-and-conditions": ["TestNeed"],
-  "suites.md#the-project-file": ["ProjectDefaults"],
-  "run-folder.md#runjson": ["RunReport", "TestFields"],
-};
+export interface Part {
+  readonly title: string;
+  readonly about: string;
+  /** The functions of the part, and the types whose members it lists. `node.Lifecycle` shows them on `node`. */
+  readonly names: string;
+}
 
-/** Types that only serve the compiler, or that users pass on without looking into them. */
-export const INTERNAL_TYPES: readonly string[] = [
-  ...[
-    "Amount",
-    "CamelCase",
-    "FaultMethod",
-    "Expect",
-    "FaultName",
-    "Four",
-    "Hold",
-    "Inject",
-    "InStep",
-    "Loose",
-    "Negatable",
-  ],
-  ...["NodeRef", "NodeWaits", "ValueAssertions", "ValueWaits", "WithNodes", "WorkloadBuilder"],
-  ...["Capability", "EventType", "Json", "Plan", "Query", "Task", "TargetChoice", "WrittenPlan"],
+/** The parts of docs/reference/api.md. */
+export const PARTS: readonly Part[] = [
+  {
+    title: "Scenario builder",
+    about:
+      "You can chain these methods, and a repeated call usually replaces the earlier one. [Describe a network](../network.md) introduces them.",
+    names: "scenario ScenarioBuilder",
+  },
+  {
+    title: "Topology builder",
+    about: "`topologyWith` passes this builder to your function.",
+    names: "topology.TopologyBuilder",
+  },
+  {
+    title: "Traffic builders",
+    about:
+      "Methods such as `transactionsWith` pass these builders to your function. See [Send traffic](../traffic.md).",
+    names:
+      "txs.TransactionsBuilder da.DataAvailabilityBuilder inscriptions.InscriptionsBuilder ops.OperationsBuilder requests.OddRequestsBuilder cases.TestPeerBuilder bench.BenchBuilder",
+  },
+  {
+    title: "Fault builder",
+    about: "`chaosWith` passes this builder to your function. See [Inject faults](../inject-faults.md).",
+    names: "chaos.ChaosBuilder chaos.ChaosRestartBuilder",
+  },
+  {
+    title: "Targets of faults",
+    about: "Import these functions from `nomos-run`, and pass their result as a fault's `targets`.",
+    names: "one minority majority share all leaders",
+  },
+  {
+    title: "Tools of steps",
+    about:
+      "The function that you give to `steps` receives an object with these members. See [Test step by step](../step-by-step.md).",
+    names: "tools.Steps snapshots.Snapshots snapshot.Snapshot peer.StepPeer",
+  },
+  {
+    title: "Nodes in steps",
+    about: "Each element of `nodes` has these members.",
+    names:
+      "node.StepNode node.Identity node.NodeFolder node.Lifecycle node.Restorable node.NodeRoutes stream.NodeStream node.NodeTime node.MempoolReads node.BlockReads node.BlockWatcher watch.BlockWatch node.ChannelReads node.OwnTransactions node.Provider node.ServiceReads node.Miner",
+  },
+  {
+    title: "Wallets and transactions in steps",
+    about: "Each call that makes a transaction waits until the wallet has free notes. See [wallets](../wallets.md).",
+    names: "wallet.StepWallet wallet.Spender tx.KnownTransaction tx.StepTransaction payments.StepTransactions",
+  },
+  {
+    title: "Services in steps",
+    about: "`service(name)` returns these members. A service also has a node's methods for routes, such as `get`.",
+    names: "indexer.StepService indexer.Service",
+  },
+  {
+    title: "Waits and assertions",
+    about:
+      "Call these methods on the result of `expect`, or on its member `not` to negate them. Every wait takes [`WaitOptions`](#waitoptions) as its last argument. `expect(value)` checks a value once, and `expect(() => value)` waits until the value passes.",
+    names:
+      "ChainWaits StateWaits StartWaits MempoolWaits TimeWaits ProviderWaits ChannelWaits PeerWaits MinerWaits InclusionWaits TransactionWaits WalletWaits ServiceWaits ValueChecks",
+  },
+  {
+    title: "Custom workloads and checks",
+    about:
+      "Your own code gets the context `ctx`. Below, `control` is `ctx.cluster.control`, `feed` is `ctx.feed`, and `client` belongs to a running node. See [extending](../extending.md).",
+    names:
+      "ctx.RunContext ctx.WorkloadContext ctx.events.EventSink ctx.cluster.Cluster control.NodeControl feed.BlockFeed client.NodeClient evidence.Evidence nodeKind",
+  },
+  {
+    title: "Library",
+    about: "With these functions, your own program or test runner starts a network. `deploy` returns `cluster`.",
+    names: "run deploy cluster.DeployedCluster",
+  },
+  {
+    title: "Tasks and the project file",
+    about: "A task's function `run` receives `context`. See [tasks](../tasks.md).",
+    names: "task context.TaskGiven context.TaskContext defineConfig",
+  },
 ];
 
-/** The members that only the runner uses, to talk to backends and kinds of node. */
-export const INTERNAL_MEMBERS: Readonly<Record<string, readonly string[]>> = {
+/**
+ * The options that a guide explains, by the guide's path in docs/. The page of the API still lists a member that the
+ * guide doesn't mention, so that a new option can't go missing.
+ */
+export const EXPLAINED: Readonly<Record<string, string>> = {
+  "checks.md": "ConvergenceLimit LogPatterns",
+  "extending.md": "Expectation Workload CustomWorkload WrittenWorkload CustomPart ServiceCode",
+  "forks-and-epochs.md": "BlendOptions EpochOptions",
+  "inject-faults.md":
+    "FaultTimes NodeFault LastingFault LinkFault Bandwidth ClockOffset Delay Flap Join Loss Partition PowerCut ProviderChange RollingRestart",
+  "known-faults.md": "KnownBugOptions",
+  "many-runs.md": "RunCondition FailOptions ProjectConfig",
+  "reference/search.md": "ExploreOptions",
+  "tasks.md": "TaskDefinition TaskOption",
+  "traffic.md": "Stage LimitOfRate TransferShares GroupShares InvalidShare ActionOptions OddRequestOptions",
+  "upgrade.md": "ProgramOptions Upgrade",
+};
+
+/** Types that few users need, that are results, or that only repeat flags. Only editors describe them. */
+export const UNLISTED_TYPES: readonly string[] = [
+  ...["Expect", "FeatureTable", "FeatureWorld", "Prometheus", "ServiceContext", "Task", "Transport", "WorkloadBuilder"],
+  ...["FormerDefaults", "NodeRef", "SavedState", "PeerOffer", "TargetChoice", "Wallet", "WrittenPlan", "ServiceState"],
+  ...["HeadChange", "SeenBlock", "WalletNote", "ProjectDefaults", "Json", "StepsFunction"],
+];
+
+/** The members that serve the runner, or only one kind of node. */
+export const UNLISTED_MEMBERS: Readonly<Record<string, readonly string[]>> = {
+  BlockFeed: ["messageDepth"],
   CallOptions: ["watchMs"],
   Cluster: [
     ...["write", "listens", "starts", "states", "hasState", "filtered", "impaired", "killAtWrite", "isRelayed"],
-    "links",
+    ...["links", "joinPeer", "onEnd", "observe", "log", "followLog", "gated", "usage"],
   ],
   CustomExpectation: ["isState"],
   NodeClient: [
     ...["wallet", "ledger", "slots", "forkDigest", "currentSlot", "awaitsGenesis", "startPhase", "declarations"],
     ...["blendRole", "peerIds", "dial", "finalBlocks", "finalIn", "market", "branches", "roundTrips", "impose"],
-    ...["newBlocks", "own", "close"],
+    ...["own", "close", "transport", "block", "blockEvents", "submit", "disperse", "share", "daMembership"],
+    ...["balance", "blockNews", "newBlocks"],
   ],
-  RunContext: ["recorded", "signAhead"],
-  Transport: ["requestValue", "changed", "onUnknownForm", "onRefusal", "close"],
-  Workload: ["probe", "resend", "start"],
+  RunContext: ["recorded", "signAhead", "health", "wallAtStart", "nodeKind"],
+  Service: ["wasStopped", "request", "lacks"],
+  Workload: ["probe", "resend", "start", "abandon"],
 };

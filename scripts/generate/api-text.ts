@@ -1,40 +1,34 @@
-/** Puts declarations and their comments into Markdown. */
-import type { Declaration, Member } from "./declarations.ts";
+/** Puts members and their comments into Markdown. */
+import type { Member } from "./declarations.ts";
 
-/** Returns the paragraphs that describe a declaration, without its name. */
-export function bodyOf({ signatures, comment, bases, members }: Declaration): string[] {
-  const lead = [
-    signatures.length > 0 ? `${signatures.map((one) => code(brief(one))).join(", ")}:` : "",
-    prose(comment),
-    bases.length > 0 ? `This type also has all members of ${bases.map(code).join(", ")}.` : "",
-  ];
-  const text = lead.filter(Boolean).join(" ").replace(/:$/, "");
-  return [text, listOf(members)].filter(Boolean);
+/**
+ * Returns a method's entry: its heading, signatures, description and example.
+ * @param receiver the value that has the method, such as `node`
+ * @throws Error if its comment has no example
+ */
+export function entryOf(member: Member, receiver: string | undefined): string {
+  const { name, signatures, comment } = member;
+  const example = exampleOf(member);
+  if (example === undefined) throw new Error(`the comment of ${name} needs an @example`);
+  // The example in a builder's comment continues a chain of calls.
+  const shown = receiver && example.startsWith(".") ? receiver + example : example;
+  const forms = signatures.map((one) => code(brief(one))).join(", ");
+  return [
+    `### ${receiver ? `${receiver}.` : ""}${name}`,
+    `${forms}: ${prose(comment)}`,
+    shown.replaceAll(/^/gm, "    "),
+  ].join("\n\n");
 }
 
-/** Returns a declaration as a paragraph that begins with its name, and the list of its members. */
-export function blockOf(declaration: Declaration): string {
-  const { name, signatures, comment, bases } = declaration;
-  const body = bodyOf({ ...declaration, bases: [] }).join("\n\n");
-  if (signatures.length > 0) return body;
-  const extension = bases.length > 0 ? ` extends ${bases.map(code).join(", ")}` : "";
-  return `**${name}**${extension}:${comment === "" ? "\n\n" : " "}${body}`;
+/** Returns the first example in a member's comment. */
+export function exampleOf({ comment }: Member): string | undefined {
+  return /@example\s([^]*?)(?=\n@|\n\n|$)/.exec(comment)?.[1];
 }
 
-/** Returns a list of members. @param receiver the value that has them, such as `node` or `expect(nodes)` */
+/** Returns a list of members. @param receiver the value that has them, such as `node` */
 export function listOf(members: readonly Member[], receiver?: string): string {
-  const form = (signature: string) => {
-    const text = brief(signature);
-    if (receiver === undefined) return text;
-    // Omit the options and the result that all waits share, because their page states them once.
-    const short = receiver.startsWith("expect(")
-      ? text.replace(/(?:, )?options\?: WaitOptions|: Promise<void>$/g, "")
-      : text;
-    return `${receiver}.${short}`;
-  };
-  return members
-    .map(({ signatures, comment }) => `- ${signatures.map((one) => code(form(one))).join(", ")}: ${prose(comment)}`)
-    .join("\n");
+  const form = (signature: string) => code(`${receiver ? `${receiver}.` : ""}${brief(signature)}`);
+  return members.map(({ signatures, comment }) => `- ${signatures.map(form).join(", ")}: ${prose(comment)}`).join("\n");
 }
 
 /** Leaves out the parts of a signature that only the compiler needs, and the plain types of arguments. */
@@ -47,7 +41,9 @@ function brief(signature: string): string {
     .replace(/(\w+)(: (?:\w+|\{[^{}]*\})) = \{\}/, "$1?$2")
     .replace(/^(\w+\?: .*) \| undefined$/, "$1")
     .replaceAll(/Readonly<(Record<[^<>]*>)>/g, "$1")
-    .replace(/\): (?:this|void|ScenarioBuilder<.*>)$/, ")")
+    .replace(/\): (?:this|void|Promise<void>|Result|ScenarioBuilder<.*>)$/, ")")
+    .replace(/(?:, )?(?:options\?: WaitOptions|\.\.\.rest: Rest|signal\?: AbortSignal)\)$/, ")")
+    .replace(": T extends Amount ? Amount : T", "")
     .replace(/^\w+\??\([^{]*/, (start) => start.replaceAll(/: (?:string|number|AbortSignal)(?=[,)])/g, ""))
     .replace(" = | ", " = ")
     .replace(/\[(?:\.\.\.Four, )+\.\.\.(StepNode\[\])\]/, "$1")
@@ -56,14 +52,13 @@ function brief(signature: string): string {
 }
 
 /** Joins a doc comment into one line, and turns its tags into sentences. */
-function prose(comment: string): string {
+export function prose(comment: string): string {
   return comment
     .replaceAll(/\{@link ([^}]+)\}/g, "`$1`")
     .split(/\n\n|\s*(?=@(?:example|param|typeParam|throws|returns|deprecated)\b)/)
     .map((part) => {
       const [, tag, rest = ""] = /^(?:@(\w+) ?)?(.*)$/.exec(part.replaceAll(/\s+/g, " ")) ?? [];
       if (tag === undefined) return rest;
-      // Drop examples, because each topic's page has its own.
       if (tag === "example") return "";
       const text = rest.replace(/\.?$/, ".").replace(/^CodedError /, "");
       const isParameter = tag === "param" || tag === "typeParam";

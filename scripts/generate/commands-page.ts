@@ -1,5 +1,6 @@
 import { COMMON_OPTIONS, type Command, loadCommand, type OptionSpec } from "../../lib/cli/command.ts";
 import { COMMANDS } from "../../lib/cli/commands.ts";
+import { EXIT } from "../../lib/cli/exit-codes.ts";
 import { readFlag } from "../../lib/cli/read-arguments.ts";
 import { ENVIRONMENT } from "../../lib/plan/environment.ts";
 import { table } from "./marked-tables.ts";
@@ -13,6 +14,25 @@ const FORMER_VALUES = [
   ["`knownFault`, `failOnKnownFaults`", "`knownBug`, `failOnKnownBugs`"],
   ["`setups`, `defaultSetup`, `retireFault`, in the project file", "`presets`, `defaultPreset`, `retireBug`"],
 ];
+
+const LOOK_UP = `## Environment variables
+
+A flag overrides an environment variable, which overrides the scenario file. These commands describe the variables:
+
+    nomos-run env                        # lists each variable with its meaning, its default and its current value
+    nomos-run explain NOMOS_LOG_LEVEL    # shows the valid values of one variable
+
+A variable that is empty or \`false\` is turned off. The value \`0\` also turns a variable off, unless 0 is a valid number for that variable.
+You can replace the prefix \`NOMOS_\` with \`LOGOS_BLOCKCHAIN_\`. If you set a variable under both prefixes, the two values must be equal.
+
+## Error codes
+
+Every error has a code, which never changes its meaning. An error's message says what happened, where, and what to do. Invalid input ends a
+command with exit code ${EXIT.refused} before anything starts, and any other error ends it with exit code ${EXIT.error}.
+
+    nomos-run explain NR-PLAN-TX-RATE    # explains one error code
+    nomos-run explain errors             # lists all error codes
+`;
 
 /** Flags used by at least this many commands are listed once, among the shared flags. */
 const SHARED_FROM = 3;
@@ -32,8 +52,7 @@ export async function commandsPage(): Promise<string> {
     "<!-- Made by scripts/generate.ts from lib/cli/commands.ts and lib/cli/commands/. -->",
     "# Commands",
     "",
-    "`nomos-run COMMAND --help` lists all flags of one command, with examples. See also [exit codes](verdicts.md#verdicts),",
-    "[reporters](reporters.md) and [environment variables](environment.md). A flag overrides the corresponding variable.",
+    "`nomos-run COMMAND --help` lists all flags of one command, with examples. A command's [exit code](../failures.md#verdicts-and-exit-codes) tells its result.",
     "",
     table(
       ["Command", "Meaning"],
@@ -56,6 +75,7 @@ export async function commandsPage(): Promise<string> {
       "",
     ]),
     ...[...sections.values()].flat(),
+    LOOK_UP,
     "## Former names",
     "",
     "The former names in this table still work. Stored plans and events also keep using former names, such as `deployer`, `reference`, `knownFaults` and a check's `findings`.",

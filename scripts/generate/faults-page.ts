@@ -4,9 +4,9 @@ import { FAULT_KINDS } from "../../lib/workloads/faults/kinds.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
 import { defaultText } from "./options.ts";
 
-/** Returns `docs/reference/faults.md` with its table of faults. */
+/** Returns `docs/inject-faults.md` with its table of faults. */
 export function faultsPage() {
-  return pageWithTables("docs/reference/faults.md", {
+  return pageWithTables("docs/inject-faults.md", {
     faults: () =>
       table(
         ["Fault", "Options and defaults", "Capability"],
@@ -16,7 +16,7 @@ export function faultsPage() {
             const usual = key === "targets" ? choiceText(v.getDefault(schema)) : defaultText(key, schema);
             return usual === "none" || usual === "false" ? code(name) : `${code(name)} (${usual})`;
           });
-          return [`[${code(method)}](#${method.toLowerCase()})`, options.join(", "), needs.map(code).join(", ")];
+          return [code(method), options.join(", "), needs.map(code).join(", ")];
         }),
       ),
   });

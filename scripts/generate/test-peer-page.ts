@@ -8,7 +8,7 @@ import { pageWithTables, table } from "./marked-tables.ts";
 /** Returns the page of the test peer with its table of cases. */
 export function testPeerPage() {
   const kinds = [embeddedPeer(PLAN, NO_GENESIS), logosPeer];
-  return pageWithTables("docs/reference/test-peer.md", {
+  return pageWithTables("docs/test-peer.md", {
     cases: () =>
       table(
         ["Case", "Rule that the case tests", "Embedded nodes", "`logos` nodes"],

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { defineConfig } from "vitepress";
 import { markdown } from "./markdown.ts";
-import { PAGES, ROOT, servedAs, sidebar } from "./pages.ts";
+import { GLOSSARY, PAGES, ROOT, servedAs, sidebar } from "./pages.ts";
 import { defineSearchTerms, search } from "./search.ts";
 
 const { version } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as { version: string };
@@ -13,8 +13,8 @@ export default defineConfig({
   title: "nomos-run",
   description: "A task runner for testing Nomos (Logos blockchain) networks",
   srcDir: ROOT,
-  srcExclude: readdirSync(ROOT)
-    .filter((name) => name !== "docs" && !PAGES.includes(name))
+  srcExclude: [...readdirSync(ROOT), ...readdirSync(join(ROOT, "site")).map((name) => `site/${name}`)]
+    .filter((name) => !["docs", "site", GLOSSARY, ...PAGES].includes(name))
     .flatMap((name) => [name, `${name}/**`]),
   outDir: join(ROOT, "dist/site"),
   cacheDir: join(ROOT, "site/node_modules/.cache"),
@@ -27,7 +27,7 @@ export default defineConfig({
   themeConfig: {
     nav: [
       { text: "Guides", link: "/docs/tutorial", activeMatch: "^/docs/[^/]+$" },
-      { text: "Reference", link: "/docs/reference/", activeMatch: "^/docs/reference/" },
+      { text: "Reference", link: "/docs/reference/api", activeMatch: "^/docs/reference/" },
       { text: version, link: "/CHANGELOG" },
     ],
     sidebar: sidebar(),

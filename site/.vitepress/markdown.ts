@@ -30,7 +30,8 @@ function rewriteLinks(tokens: readonly Token[], page: string): void {
   }
 }
 
-function languageOf(code: string): string {
+function languageOf(code: string, page: string): string {
+  if (page === "docs/reference/api.md") return "ts";
   if (SHELL_COMMAND.test(code)) return "sh";
   return /^(\.\w+\(|await |const )/.test(code) ? "ts" : "text";
 }
@@ -43,7 +44,8 @@ export const markdown: MarkdownOptions = {
     renderer.core.ruler.push("repository", ({ tokens, env }) => {
       for (const token of tokens) {
         // VitePress styles only fenced blocks.
-        if (token.type === "code_block") Object.assign(token, { type: "fence", info: languageOf(token.content) });
+        if (token.type === "code_block")
+          Object.assign(token, { type: "fence", info: languageOf(token.content, env.relativePath) });
         const children = token.children ?? [];
         rewriteLinks(children, env.relativePath);
         // Vue would evaluate double braces in a code span.

@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import { posix } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -5,14 +6,21 @@ import type { DefaultTheme } from "vitepress";
 
 export const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
-const REFERENCE = "docs/reference/README.md";
 const PROJECT = ["CHANGELOG.md", "SECURITY.md", "CONTRIBUTING.md"];
 
+/** The folder for the pages of error codes, violations, events and variables, which only the site has. */
+export const GLOSSARY = "site/glossary";
+execFileSync(process.execPath, ["scripts/glossary-pages.ts", GLOSSARY], { cwd: ROOT, stdio: "inherit" });
+
 /** The Markdown files of the site, relative to the repository. */
-export const PAGES = ["README.md", ...PROJECT, ...globSync("docs/**/*.md", { cwd: ROOT }).toSorted()];
+export const PAGES = [
+  "README.md",
+  ...PROJECT,
+  ...globSync(["docs/**/*.md", `${GLOSSARY}/*.md`], { cwd: ROOT }).toSorted(),
+];
 
 /** A repository shows a folder's README, and a web server shows its index. */
-export const servedAs = (page: string) => page.replace(/README\.md$/, "index.md");
+export const servedAs = (page: string) => page.replace(/README\.md$/, "index.md").replace(GLOSSARY, "docs/glossary");
 
 const textOf = (page: string) => readFileSync(posix.join(ROOT, page), "utf8");
 const pagesIn = (folder: string) => PAGES.filter((page) => posix.dirname(page) === folder);
@@ -22,34 +30,19 @@ function itemOf(page: string): DefaultTheme.SidebarItem {
   return { text: title.replaceAll("`", ""), link: `/${servedAs(page).replace(/(index)?\.md$/, "")}` };
 }
 
-/** Returns the rows of an index's tables, each with the pages of `folder` that it is the first to link to. */
-function rowsOf(index: string, text: string, folder: string): { topic: string; pages: string[] }[] {
-  const unlisted = new Set(pagesIn(folder).filter((page) => page !== index));
-  const rows = [...text.matchAll(/^\| (.*?) \|.*$/gm)].map(([row, topic = ""]) => ({
-    topic,
-    pages: [...row.matchAll(/\]\(([^)#]+)\)/g)]
-      .map(([, path = ""]) => posix.join(posix.dirname(index), path))
-      .filter((page) => unlisted.delete(page)),
-  }));
-  return [...rows, { topic: "Other pages", pages: [...unlisted] }].filter(({ pages }) => pages.length > 0);
-}
-
-/** Derives the sidebar from the README's table of guides and from the reference's index, so that no third list is needed. */
-export function sidebar(): DefaultTheme.SidebarMulti {
+/** Derives the sidebar from the README's table of pages, so that no second list is needed. */
+export function sidebar(): DefaultTheme.SidebarItem[] {
   const [, table = ""] = textOf("README.md").split(/^## Documentation$/m);
-  const [first = [], ...guides] = rowsOf("README.md", table, "docs").map(({ pages }) => pages.map(itemOf));
-  const topics = rowsOf(REFERENCE, textOf(REFERENCE), "docs/reference").map(({ topic, pages }) => ({
-    text: topic,
-    collapsed: true,
-    items: pages.map(itemOf),
+  const topics = [...table.matchAll(/^\| (.*?) \| \[.*$/gm)].map(([row, text = ""]) => ({
+    text,
+    pages: [...row.matchAll(/\]\(([^)#]+)\)/g)].map(([, page = ""]) => page),
   }));
-  const groups = (hidesGuides: boolean) => [
-    { text: "Get started", items: [{ text: "Overview", link: "/" }, ...first] },
-    { text: "Guides", collapsed: hidesGuides, items: guides.flat() },
-    { ...itemOf(REFERENCE), collapsed: false, items: topics },
-    { text: "Background", collapsed: true, items: pagesIn("docs/background").map(itemOf) },
-    { text: "Project", collapsed: true, items: [...PROJECT, ...pagesIn("docs/contributing")].map(itemOf) },
-  ];
-  // The long list of guides would push the reader's page out of sight.
-  return { "/": groups(false), "/docs/reference/": groups(true), "/docs/background/": groups(true) };
+  return [
+    { text: "Overview", link: "/" },
+    ...topics,
+    { text: "Glossary", pages: pagesIn(GLOSSARY) },
+    { text: "For contributors", pages: pagesIn("docs/contributing") },
+  ].map((group, at) =>
+    "pages" in group ? { text: group.text, collapsed: at > 2, items: group.pages.map(itemOf) } : group,
+  );
 }

@@ -2,34 +2,7 @@
 
 import { stemmer } from "stemmer";
 import type { DefaultTheme } from "vitepress";
-
-/** These words form a question, but say nothing about its subject. */
-const STOP_WORDS = new Set(
-  `a about an and are as at be between by can could d did do does during for from get has have how i if in into is it its
-  ll m me mean my of on or our s should so t that the their there this to ve want was we what when where whether which
-  will with would you your`.split(/\s+/),
-);
-
-/** Most questions have one of these words. At full weight, a heading with such a word would outrank the real subject. */
-const WEAK_TERMS = new Set(
-  "add make network node nomos nomos-run own run scenario see set test use work".split(" ").map(stemmer),
-);
-
-/** The manual's words for what people often call otherwise. A question looks for both. */
-const SYNONYMS = new Map(
-  Object.entries({
-    binary: "bin",
-    crash: "kill",
-    custom: "own",
-    faster: "fast",
-    k8s: "kubernetes",
-    latency: "delay",
-    reproduce: "replay",
-    rerun: "replay",
-    split: "partition",
-    timeout: "deadline",
-  }).map(([asked, written]) => [stemmer(asked), stemmer(written)]),
-);
+import { STOP_WORDS, SYNONYMS, WEAK_TERMS } from "../../lib/cli/manual/question-words.ts";
 
 const termsOf = (word: string) => (STOP_WORDS.has(word.toLowerCase()) ? [] : [stemmer(word)]);
 
@@ -71,7 +44,7 @@ export const search: DefaultTheme.LocalSearchOptions = {
       fuzzy: (term) => (term.length > 5 ? 1 : false),
       // A guide answers a question best, and users rarely look for the background or the contributors' pages.
       boostDocument: (id: string) => {
-        if (/\/(background|contributing|changelog|migration)\b/i.test(id)) return 0.6;
+        if (/\/(background|contributing|changelog|glossary|migration)\b/i.test(id)) return 0.6;
         return /\/docs\/[^/]+$/.test(id) ? 1.4 : 1;
       },
     },

@@ -106,6 +106,6 @@ test("replay refuses damaged runs and warns about a run of another build", async
   assert.ok(code === 0 || code === 2, stdout + stderr);
   assert.match(
     stderr,
-    /the run was recorded by version 0\.0\.9 \(abc\), but this is version 1\.0\.0 .*the faults are the same/,
+    /the run was recorded by version 0\.0\.9 \(abc\), but this is version 1\.1\.0 .*the faults are the same/,
   );
 });

@@ -29,7 +29,7 @@ export const bisectCommand: CommandDetail = {
   options: [
     { flags: "--rate <percent>", summary: "The share of seeds with which a bad commit fails; 50% by default" },
     { flags: "--confidence <percent>", summary: "Probability that a bad commit is recognised; 95% by default" },
-    { flags: "--expectation <name>", summary: "Count only failures of this expectation; others leave a run undecided" },
+    { flags: "--expectation <name>", summary: "Count only failures of this check; others leave a run undecided" },
     { flags: "--jobs <n>", summary: "Make n runs at a time, at most one for each CPU; 1 by default" },
     ...PLAN_OPTIONS,
     OUT_OPTION,

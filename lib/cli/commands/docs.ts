@@ -11,7 +11,9 @@ import { fit, paintFor, type Screen } from "../../report/screen.ts";
 import { builtTexts } from "../../scenario/loader/declarations.ts";
 import type { CommandDetail } from "../command.ts";
 import type { CliContext } from "../context.ts";
-import { type Hit, searchSections, sectionsOf, sectionText } from "../manual-search.ts";
+import { successorOf } from "../manual/former-pages.ts";
+import { allEntries, entriesNamed } from "../manual/glossary.ts";
+import { type Hit, searchSections, sectionsOf, sectionText } from "../manual/search.ts";
 
 /** A picture's content is in base64. */
 type File = readonly [path: string, content: string];
@@ -32,7 +34,8 @@ export const docsCommand: CommandDetail = {
     const all = [...builtTexts("manual.br", "the pages of the manual")];
     const written = args.positionals.join(" ").trim();
     const [path = "", anchor] = written.split("#");
-    const wanted = shortName(path.replace(/\/$/, ""));
+    const name = shortName(path.replace(/\/$/, ""));
+    const wanted = all.some(([own]) => shortName(own) === name) ? name : (successorOf(name) ?? name);
     const to = args.value("to");
     const named = all.find(([own]) => shortName(own) === wanted);
     // The listing of a folder also includes the page that has the same name as the folder.
@@ -42,7 +45,12 @@ export const docsCommand: CommandDetail = {
     if (files.length === 0) {
       const isQuestion = to === undefined && !/^\S*(\/|\.(md|ts)$)\S*$/.test(written);
       const hits = isQuestion ? searchSections(all.filter(isPage).flatMap(sectionsIn), written, MAX_HITS) : [];
-      if (hits.length > 0) return output.write(hitsText(hits, output));
+      const [entry] = isQuestion ? entriesNamed(written, allEntries()) : [];
+      const found = [
+        ...(entry ? [{ title: entry.name, excerpt: entry.summary, command: `explain ${entry.name}` }] : []),
+        ...hits.map(pointerTo),
+      ];
+      if (found.length > 0) return output.write(pointersText(found, output));
       const names = all.map(([own]) => shortName(own));
       const hint = `${didYouMean(wanted, names)}\`nomos-run docs\` lists them all.`;
       throw valueError(`there is no page or scenario ${JSON.stringify(written)}`, hint);
@@ -63,11 +71,21 @@ function shortName(path: string): string {
   return path.replace(/^docs\/|\.(md|scenario\.ts)$/g, "");
 }
 
-function hitsText(hits: readonly Hit[], screen: Screen): string {
+/** One result of a search, with the command that prints it. */
+interface Pointer {
+  readonly title: string;
+  readonly excerpt: string;
+  readonly command: string;
+}
+
+function pointerTo({ page, anchor, level, headings, excerpt }: Hit): Pointer {
+  return { title: headings.join(": "), excerpt, command: `docs ${shortName(page)}${level > 1 ? `#${anchor}` : ""}` };
+}
+
+function pointersText(pointers: readonly Pointer[], screen: Screen): string {
   const paint = paintFor(screen);
-  const blocks = hits.map(({ page, anchor, level, headings, excerpt }) => {
-    const command = `nomos-run docs ${shortName(page)}${level > 1 ? `#${anchor}` : ""}`;
-    return `${paint("bold", headings.join(": "))}\n  ${fit(excerpt, screen.columns() - 2)}\n  ${paint("dim", command)}\n`;
+  const blocks = pointers.map(({ title, excerpt, command }) => {
+    return `${paint("bold", title)}\n  ${fit(excerpt, screen.columns() - 2)}\n  ${paint("dim", `nomos-run ${command}`)}\n`;
   });
   return blocks.join("\n");
 }

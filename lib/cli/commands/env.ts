@@ -6,6 +6,7 @@ import { shortPath } from "../../report/result-lines.ts";
 import { tableText } from "../../report/screen.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import type { CliContext } from "../context.ts";
+import { OTHER_VARIABLES, type OtherVariable } from "../other-variables.ts";
 import { PROJECT_OPTIONS } from "../project/find.ts";
 
 export const envCommand: CommandDetail = {
@@ -59,7 +60,7 @@ function readRow(variable: Variable, env: CliContext["env"]): ReadRow {
   return { name, value, from: "problem" in found ? `refused: ${wrong}` : found.from, meaning };
 }
 
-function otherRow({ name, meaning, isSecret }: (typeof OTHER_VARIABLES)[number], env: CliContext["env"]): ReadRow {
+function otherRow({ name, meaning, isSecret }: OtherVariable, env: CliContext["env"]): ReadRow {
   const value = isSecret && env[name] ? "***" : (env[name] ?? "");
   return value === "" ? { name, value: null, from: "default", meaning } : { name, value, from: name, meaning };
 }
@@ -70,37 +71,3 @@ function unreadRows({ name, fate, advice }: OriginalVariable, env: CliContext["e
   const own = row(name);
   return twin !== undefined && (env[twin] ?? "") !== "" ? [own, row(twin)] : [own];
 }
-
-interface OtherVariable {
-  readonly name: string;
-  readonly meaning: string;
-  readonly isSecret?: true;
-}
-
-/** Conventional variables that the command line reads besides the program's own. */
-export const OTHER_VARIABLES: readonly OtherVariable[] = [
-  { name: "NO_COLOR", meaning: "turns off colours unless it is empty (no-color.org)" },
-  { name: "FORCE_COLOR", meaning: "turns on colours even without a terminal; 0 or false turns them off" },
-  { name: "TERM", meaning: "`dumb` turns off colours and the live panel" },
-  { name: "CI", meaning: "makes plain the default reporter, even on a terminal" },
-  { name: "BROWSER", meaning: "browser that report --open uses (default: the system's browser)" },
-  {
-    name: "OTEL_EXPORTER_OTLP_PROTOCOL",
-    meaning: "`grpc` or `http/protobuf`, for this program's traces (default: grpc if the port is 4317)",
-  },
-  { name: "OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", meaning: "overrides `OTEL_EXPORTER_OTLP_PROTOCOL`" },
-  { name: "OTEL_SDK_DISABLED", meaning: "`true` turns off this program's traces" },
-  { name: "OTEL_TRACES_EXPORTER", meaning: "`none` turns off this program's traces" },
-  {
-    name: "XDG_CACHE_HOME",
-    meaning: "cache folder; compiled scenarios are in its nomos-run subfolder (default: $HOME/.cache)",
-  },
-  { name: "HOME", meaning: "home folder; compiled scenarios are in its .cache/nomos-run" },
-  {
-    name: "NOMOS_METRICS_QUERY_HEADERS",
-    meaning: "headers for Prometheus, such as `Authorization=Bearer TOKEN`; never recorded",
-    isSecret: true,
-  },
-  { name: "GITHUB_STEP_SUMMARY", meaning: "file that --reporter github appends its table to" },
-  { name: "GITHUB_WORKSPACE", meaning: "base folder for the file names in --reporter github" },
-];

@@ -43,7 +43,7 @@ export const shrinkCommand: CommandDetail = {
   options: [
     { flags: "--budget <time>", summary: "How long to shrink; by default 5m in the simulation, else 1h" },
     { flags: "--to <file>", formerName: "save", summary: "The new scenario file; by default NAME-shrunk.scenario.ts" },
-    { flags: "--expectation <name>", summary: "Keep the failure of this expectation, if several have failed" },
+    { flags: "--expectation <name>", summary: "Keep the failure of this check, if several have failed" },
     JOBS_OPTION,
     CLOCK_OPTION,
     PROOFS_OPTION,

@@ -18,7 +18,7 @@ import { type LoadedPlan, loadRecordedPlan } from "../planning/load-plans.ts";
 /** The flag for commands that reload a run's custom workloads, expectations and tasks. */
 export const SCENARIO_OPTION: OptionSpec = {
   flags: "--scenario <file>",
-  summary: "Load custom expectations, workloads and tasks from this file; recheck also accepts a changed file",
+  summary: "Load custom checks, workloads and tasks from this file; recheck also accepts a changed file",
 };
 
 export interface RecordedScenario {

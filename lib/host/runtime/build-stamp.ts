@@ -4,9 +4,9 @@ declare const NOMOS_RUN_COMMIT: string | null;
 declare const NOMOS_RUN_INPUTS: string | undefined;
 
 /** Must match the version in package.json, which isn't included in the single executable. */
-export const VERSION = "1.0.0";
+export const VERSION = "1.1.0";
 
-/** Version, commit and digest of the sources: `1.0.0 (54d1002ab3c4, 1f2e3d4c5b6a)`; `1.0.0 (source)` in a checkout. */
+/** Version, commit and digest of the sources: `1.1.0 (54d1002ab3c4, 1f2e3d4c5b6a)`; `1.1.0 (source)` in a checkout. */
 export const BUILD = `${VERSION} (${stampText()})`;
 
 /** Returns true if `build` identifies this build. When running from source, only the version is compared. */

@@ -71,10 +71,3 @@ export function assetText(path: string): string {
   const name = `assets/${path}`;
   return new TextDecoder().decode(embeddedFile(name) ?? readFileSync(new URL(`../../../${name}`, import.meta.url)));
 }
-
-/** Returns the text of a file in the checkout that this program runs from; null if there is no such file. */
-export function checkoutText(path: string): string | null {
-  if (insideExecutable()) return null;
-  const file = fileURLToPath(new URL(`../../../${path}`, import.meta.url));
-  return existsSync(file) ? readFileSync(file, "utf8") : null;
-}

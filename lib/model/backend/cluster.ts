@@ -62,32 +62,59 @@ export interface NodeControl {
   /**
    * Stops the node, and starts it with the same files and addresses. A node is killed if it still runs 5 s after
    * SIGTERM, or in the case of a `logos` node, 30 s after SIGINT.
+   * @example await control.restart("validator-1");
    */
   restart(name: string, signal?: AbortSignal): Promise<void>;
-  /** Shuts a node down, and keeps its files and addresses. */
+  /**
+   * Shuts a node down, and keeps its files and addresses.
+   * @example await control.stop("validator-1");
+   */
   stop(name: string, signal?: AbortSignal): Promise<void>;
-  /** Starts a node that isn't running. */
+  /**
+   * Starts a node that isn't running.
+   * @example await control.start("validator-1");
+   */
   start(name: string, signal?: AbortSignal): Promise<void>;
-  /** Sends SIGKILL and doesn't restart the node. */
+  /**
+   * Sends SIGKILL and doesn't restart the node.
+   * @example await control.kill("validator-1");
+   */
   kill(name: string, signal?: AbortSignal): Promise<void>;
-  /** Freezes all threads, so the node still accepts connections but never answers. Does nothing to a paused node. */
+  /**
+   * Freezes all threads, so the node still accepts connections but never answers. Does nothing to a paused node.
+   * @example await control.pause("validator-1");
+   */
   pause(name: string, signal?: AbortSignal): Promise<void>;
-  /** Resumes a node if it is paused. You don't need to resume a node before `stop`, `kill` or `restart`. */
+  /**
+   * Resumes a node if it is paused. You don't need to resume a node before `stop`, `kill` or `restart`.
+   * @example await control.resume("validator-1");
+   */
   resume(name: string, signal?: AbortSignal): Promise<void>;
   /**
    * Deletes a stopped node's on-disk state, but keeps its configuration and addresses. Rejects if the node is running.
+   * @example await control.wipe("validator-1");
    */
   wipe(name: string, signal?: AbortSignal): Promise<void>;
   /**
    * Replaces the conditions that earlier calls have set; those of planned faults stay. Resolves once every running,
    * unpaused node has applied them. Nodes that start, restart, join or resume later apply them immediately.
+   * @example await control.setLinks([{ from: "validator-0", to: "validator-1", delayMs: 200, jitterMs: 0, loss: 0 }]);
    */
   setLinks(conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void>;
-  /** Offsets a node's clock: positive is ahead, negative is behind, and 0 resets it. The offset survives restarts. */
+  /**
+   * Offsets a node's clock: positive is ahead, negative is behind, and 0 resets it. The offset survives restarts.
+   * @example await control.setClockOffset("validator-1", 4_000);
+   */
   setClockOffset(name: string, offsetMs: number, signal?: AbortSignal): Promise<void>;
-  /** Sets the condition of a node's disk. A node may exit while its disk is full. Needs `disk.full` or `disk.power-cut`. */
+  /**
+   * Sets the condition of a node's disk. A node may exit while its disk is full. Needs `disk.full` or `disk.power-cut`.
+   * @example await control.setDisk?.("validator-1", "full");
+   */
   readonly setDisk?: (name: string, condition: DiskCondition, signal?: AbortSignal) => Promise<void>;
-  /** Resumes paused nodes, and resets all links, clocks and disks. Stopped nodes stay stopped. */
+  /**
+   * Resumes paused nodes, and resets all links, clocks and disks. Stopped nodes stay stopped.
+   * @example await control.release();
+   */
   release(signal?: AbortSignal): Promise<void>;
 }
 
@@ -112,18 +139,24 @@ export interface Cluster {
   /**
    * Returns every planned node with its current state, validators first. Nodes that join late are stopped until
    * `control.start` starts them for the first time.
+   * @example const names = ctx.cluster.nodes().map(({ planned }) => planned.name);
    */
   nodes(): readonly Node[];
   /**
    * Returns the node with this name, in its current state.
    * @throws CodedError NR-NODE-UNKNOWN for a name that the plan doesn't have.
+   * @example const { state } = ctx.cluster.node("validator-0");
    */
   node(name: string): Node;
-  /** Returns the nodes that run now. */
+  /**
+   * Returns the nodes that run now.
+   * @example for (const { client } of ctx.cluster.running()) await client.info();
+   */
   running(): readonly RunningNode[];
   /**
    * Returns one of the plan's services, which `nodes` and `running` don't list.
    * @throws CodedError NR-SERVICE-USE
+   * @example const { isRunning } = ctx.cluster.service("indexer");
    */
   service(name: string): Service;
   /** Stops and starts nodes, and sets the conditions of links. */

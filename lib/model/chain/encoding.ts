@@ -3,7 +3,7 @@ import { sumBy } from "../../core/statistics/sum.ts";
 import type { Commitments, Header, Hex32, MantleTx, NoteId, NotePublicKey, Op, SignedTx } from "./types.ts";
 
 /**
- * The binary formats that are hashed. All are little-endian and the same as the real node's (docs/background/chain.md).
+ * The binary formats that are hashed. All are little-endian and the same as the real node's.
  * `binary.ts` decodes them and adds the formats that are sent but never hashed.
  */
 

@@ -189,7 +189,7 @@ export const blockSchema = v.pipe(
 
 /** Parses a JSON value with a schema. @throws CodedError NR-CHAIN-JSON with the path of the first problem */
 export function readJson<T>(schema: v.GenericSchema<unknown, T>, json: unknown, what: string): T {
-  const hint = "See docs/background/chain.md for the format.";
+  const hint = "See docs/background/embedded-node.md for the format.";
   return check(schema, json, (problem) => new CodedError("NR-CHAIN-JSON", `${what}: ${problem}`, { hint }));
 }
 

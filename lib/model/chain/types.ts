@@ -1,7 +1,7 @@
 /**
  * The chain's data in memory: ids are lower-case hex, byte strings are `Uint8Array`, amounts are bigint. `json.ts`
  * converts them to and from the node's HTTP JSON, `binary.ts` to and from the bytes that are hashed and sent between
- * peers. docs/background/chain.md describes the formats.
+ * peers.
  */
 
 /** 64 lower-case hex digits. */
@@ -102,7 +102,7 @@ export interface Block {
   readonly txs: readonly SignedTx[];
 }
 
-/** A leader note of the genesis: the stake of one node. It can't be spent (see docs/background/chain.md). */
+/** A leader note of the genesis: the stake of one node. It can't be spent, so the stakes stay constant. */
 export interface LeaderNote {
   readonly note: NoteId;
   readonly value: bigint;

@@ -48,7 +48,10 @@ const channelMessage = v.object({ channel: id, id, blob: v.nullable(id) });
  * plan.
  */
 export const EVENT_SCHEMAS = {
-  /** The first line, and the only one with wall-clock time. */
+  /**
+   * The first line, and the only one with wall-clock time. This event is always the first line, and `plan` is the
+   * digest of the plan. A simulation has no `wallTime`.
+   */
   "run.started": v.object({
     runId: v.string(),
     wallTime: v.nullable(v.string()),
@@ -56,7 +59,9 @@ export const EVENT_SCHEMAS = {
     seed: v.string(),
     build: v.string(),
   }),
+  /** A stage of the run began. */
   "stage.started": v.object({ stage: v.string(), deadlineMs: ms }),
+  /** A stage of the run ended after `ms` milliseconds. */
   "stage.ended": v.object({ stage: v.string(), outcome: v.picklist(["done", "failed", "late", "cancelled"]), ms }),
   /**
    * A task of the plan started. `options` are the values in use. Simulations record no task events, except notes about
@@ -65,14 +70,19 @@ export const EVENT_SCHEMAS = {
   "task.started": v.object({ task: v.string(), options: v.record(v.string(), v.string()) }),
   /** The task's current step; at most one event every 2 s. */
   "task.progress": v.object({ task: v.string(), text: v.string() }),
+  /** A task reported its current activity (`task.progress`), or a message that should stay visible (`task.note`). */
   "task.note": v.object({ task: v.string(), text: v.string() }),
+  /** A task ended with the outcome `done`, `skipped`, `failed` or `cancelled`. */
   "task.ended": v.object({
     task: v.string(),
     outcome: v.picklist(["done", "skipped", "failed", "cancelled"]),
     why: v.string(),
     ms,
   }),
-  /** The version of real nodes, with `+` and the commit if they name one. Known bugs are looked up by it. */
+  /**
+   * The version of real nodes, with `+` and the commit if they name one. Known bugs are looked up by it. `treatedAs` is
+   * the release whose files an untried build takes.
+   */
   "build.found": v.object({ version: v.string(), treatedAs }),
   /** The time at which slot 0 starts, on the run's clock. */
   "chain.scheduled": v.object({ chainStart: ms, slotMs: ms }),
@@ -110,6 +120,11 @@ export const EVENT_SCHEMAS = {
   "node.answered": v.object({ node: id, start: int }),
   /** The node has its peers and, if blobs are planned, its subnetwork membership. */
   "node.ready": v.object({ node: id, start: int, peers: int }),
+  /**
+   * A node's process exited. `expected` is true if the run caused the exit. `allowed` is set if the node exited by
+   * itself while a step expected that, and `panics` then lists the related panics. `cause` is `memory` if the node
+   * exceeded its memory limit, and `backend` if the backend reported another cause.
+   */
   "node.ended": v.object({
     node: id,
     start: int,
@@ -127,7 +142,10 @@ export const EVENT_SCHEMAS = {
       v.array(v.object({ location: v.optional(v.string()), message: v.string(), time: v.optional(v.number()) })),
     ),
   }),
-  /** A node that was asked to stop has ended after `ms`, or was killed then. Absent if the backend can't tell how. */
+  /**
+   * A node that was asked to stop has ended after `ms`, or was killed then. Absent if the backend can't tell how.
+   * `panic` is set if the node's log ends with a panic.
+   */
   "node.stopped": nodeStop,
   /** The machine ran out of memory and killed the node. It had used `bytes`, and no other node more than `peerBytes`. */
   "node.outgrew": v.object({ node: id, bytes: v.number(), peerBytes: v.number() }),
@@ -162,7 +180,10 @@ export const EVENT_SCHEMAS = {
   }),
   /** A control call paused or resumed the service. */
   "service.paused": v.object({ service: id, paused: v.boolean() }),
-  /** A control call replaced the conditions of all links; those not listed are clear. */
+  /**
+   * A control call replaced the conditions of all links; those not listed are clear. Each entry of `conditions`
+   * describes a link with `from`, `to`, `delayMs`, `jitterMs`, `loss` and `bandwidthKbit`.
+   */
   "links.set": v.object({ conditions: linkConditions }),
   /** A call of `cluster.control` begins, outside any planned fault. The optional fields are its arguments. */
   "control.called": v.object({
@@ -200,7 +221,10 @@ export const EVENT_SCHEMAS = {
    */
   "node.metrics": v.object({ node: id, values: v.record(v.string(), v.number()) }),
   ...LOG_EVENTS,
-  /** An observer saw a block for the first time, on any node and any branch. */
+  /**
+   * An observer saw a block for the first time, on any node and any branch. Each entry of `messages` has a `channel`,
+   * an `id` and, for a blob, the field `blob`.
+   */
   "block.seen": v.object({
     node: id,
     block: id,
@@ -216,7 +240,8 @@ export const EVENT_SCHEMAS = {
   }),
   /**
    * A node's log says that it made this block. Recorded for real nodes, some time after the proposal. `at` is the time
-   * of the log's line, on the run's clock.
+   * of the log's line, on the run's clock. `evicted` counts the transactions that the node removed from its mempool
+   * while it made the block.
    */
   "block.proposed": v.object({ node: id, block: id, at: v.optional(ms), evicted: v.optional(int) }),
   /** A node's view of the chain changed. `libHeight` is null until the feed has seen that block. */
@@ -248,6 +273,7 @@ export const EVENT_SCHEMAS = {
    * at that time. `window.closed` has the last judged slot, which is old enough that observers have seen its block.
    */
   "window.opened": v.object({ slot: int, height: int }),
+  /** The period that the checks judge began or ended, at this slot and chain height. */
   "window.closed": v.object({ slot: int, height: int }),
   /** The run stops its workloads early, because `expectation` has failed for good. Without it, a search has ended. */
   "window.cut": v.object({ expectation: v.optional(v.string()) }),
@@ -265,7 +291,10 @@ export const EVENT_SCHEMAS = {
     quotaCpus: v.optional(v.number()),
     heldBackMs: v.optional(ms),
   }),
-  /** The runner was neither running nor runnable for the last `ms`, because its machine was frozen or suspended. */
+  /**
+   * The runner was neither running nor runnable for the last `ms`, because its machine was frozen or suspended.
+   * `asleep` is set if the machine was suspended.
+   */
   "machine.stalled": v.object({ ms, asleep: v.boolean() }),
   /**
    * The Kubernetes API server, or the pods on `machines`, didn't answer for the last `ms`, so the runner could neither
@@ -281,6 +310,11 @@ export const EVENT_SCHEMAS = {
   "machine.waits": v.object({ ms, percent: v.number(), machine: v.optional(id) }),
   ...TRAFFIC_EVENTS,
   ...PEER_EVENTS,
+  /**
+   * A fault was scheduled. `inStep` is set if a step injects it, and `by` names a custom workload that does. All faults
+   * are scheduled before the first one begins. For an upgrade or rollback, `program` names the program that the node
+   * changes to. If an upgrade repeats without end, `round` names the first fault of the same round.
+   */
   "fault.planned": v.object({
     fault: v.string(),
     kind: v.string(),
@@ -297,6 +331,7 @@ export const EVENT_SCHEMAS = {
   }),
   /** The fault was not started, because of its cooldown, the quorum or the judged window. */
   "fault.skipped": v.object({ fault: v.string(), why: v.string() }),
+  /** A fault began on the nodes in `targets`. For an upgrade, `program` names the new program. */
   "fault.started": v.object({
     fault: v.string(),
     kind: v.string(),
@@ -308,6 +343,7 @@ export const EVENT_SCHEMAS = {
   }),
   /** An observer saw the effect of the fault, independently of the call that caused it. */
   "fault.effective": v.object({ fault: v.string(), seen: v.string() }),
+  /** The run did or didn't observe the fault's effect. */
   "fault.ineffective": v.object({ fault: v.string(), seen: v.string() }),
   /**
    * The fault was undone: its processes were started again or its links cleared. From now on the network can recover.
@@ -315,6 +351,7 @@ export const EVENT_SCHEMAS = {
   "fault.ended": v.object({ fault: v.string() }),
   /** The target answers, and its chain grows again. */
   "fault.healed": v.object({ fault: v.string(), seen: v.string() }),
+  /** The affected nodes did or didn't recover from the fault. */
   "fault.unhealed": v.object({ fault: v.string(), seen: v.string() }),
   /** Other outages kept the nodes from recovering, so the run didn't wait for them. */
   "fault.unjudged": v.object({ fault: v.string() }),
@@ -340,6 +377,7 @@ export const EVENT_SCHEMAS = {
   }),
   /** Free-form data that a custom workload or expectation records. */
   observation: v.object({ by: v.string(), data: v.record(v.string(), v.unknown()) }),
+  /** A workload ended. The outcome is `cancelled` if the workload didn't stop when the run's duration was over. */
   "workload.ended": v.object({
     workload: v.string(),
     outcome: v.picklist(["done", "failed", "cancelled"]),
@@ -368,6 +406,11 @@ export const EVENT_SCHEMAS = {
   }),
   /** A step still waits, and sees something new. `withinMs` is its deadline, counted from its start. */
   "step.waiting": v.object({ step: int, seen: v.string(), withinMs: ms }),
+  /**
+   * A step ended with the outcome `passed`, `failed` or `cancelled`. `failure` has the `nodes` concerned, what was
+   * `expected`, and what was last `seen`. `isProof` marks a failed assertion that had no timeout, so a slow machine
+   * can't be the cause. `check` identifies the failed assertion by its `label` and a digest of its `code`.
+   */
   "step.ended": v.object({
     step: int,
     outcome: v.picklist(["passed", "failed", "cancelled"]),
@@ -381,6 +424,7 @@ export const EVENT_SCHEMAS = {
   }),
   /** A custom workload's `settle` failed, so what it sent may not be ready to judge. */
   "workload.unsettled": v.object({ workload: v.string(), why: v.string() }),
+  /** A check was judged. The fields mean the same as in `run.json`. */
   "expectation.judged": v.object({
     expectation: v.string(),
     kind: v.string(),
@@ -390,7 +434,12 @@ export const EVENT_SCHEMAS = {
     /** `summary` without that place. */
     unplaced: v.optional(v.string()),
   }),
+  /** The run created a process, socket, file or container. */
   "inventory.created": v.object({ kind: v.string(), id, name: v.string(), by: v.string() }),
+  /**
+   * `removed` says whether a process, socket, file or container of the run is gone. `by` is `foreign` if another
+   * program removed the resource.
+   */
   "inventory.removed": v.object({ id, removed: v.boolean(), by: v.optional(v.literal("foreign")) }),
   /** A human-readable warning. It doesn't change the outcome of the run. */
   warning: v.object({
@@ -400,6 +449,7 @@ export const EVENT_SCHEMAS = {
     /** The expectation that has stopped observing. It can still fail, but can't pass. */
     observer: v.optional(v.string()),
   }),
+  /** An error ended the run. `quoted` has the log lines that the error message quotes. */
   error: v.object({
     code: v.string(),
     message: v.string(),
@@ -408,6 +458,7 @@ export const EVENT_SCHEMAS = {
     /** The lines of a log or a command's output that the message ends with. */
     quoted: v.optional(v.array(v.string())),
   }),
+  /** The run reached its verdict. */
   "run.verdict": v.object({
     verdict: v.picklist(["passed", "failed", "inconclusive", "error", "interrupted"]),
     why: v.string(),
@@ -428,6 +479,9 @@ export type EventOf<T extends EventType> = Extract<RunEvent, { type: T }>;
 
 /** Records events, and adds sequence number and time. */
 export interface EventSink {
-  /** Appends an event to `events.ndjson`. */
+  /**
+   * Appends an event to `events.ndjson`.
+   * @example ctx.events.emit("observation", { by: "reads", data: { height: 7 } });
+   */
   emit<T extends EventType>(type: T, data: EventData<T>): void;
 }

@@ -17,7 +17,10 @@ export const PEER_EVENTS = {
     isLast: v.boolean(),
     since: v.number(),
   }),
-  /** A case of the test peer has ended. `said` completes a sentence about the node, or says why the case didn't run. */
+  /**
+   * A case of the test peer has ended. `said` completes a sentence about the node, or says why the case didn't run. The
+   * `outcome` is `passed`, `untested`, or the name of a violation.
+   */
   "peer.tried": v.object({
     n: v.optional(v.pipe(v.number(), v.integer())),
     node: id,

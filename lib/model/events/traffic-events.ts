@@ -19,7 +19,10 @@ const blobRead = {
 
 /** The events of transactions, inscriptions and blobs. `EVENT_SCHEMAS` includes them. */
 export const TRAFFIC_EVENTS = {
-  /** A real node's wallet needs `ms` for one proof. `cores` is absent if the nodes run on other machines. */
+  /**
+   * A real node's wallet needs `ms` for one proof. `cores` is absent if the nodes run on other machines. `fillsCores`
+   * is set if two simultaneous proofs slow each other down.
+   */
   "proof.timed": v.object({ ms, cores: v.optional(int), fillsCores: v.optional(v.literal(true)) }),
   /** A workload sends only this `share` of its load, because proofs are slow. The other fields are as in a plan's `fitted`. */
   "load.fitted": v.object({
@@ -43,6 +46,7 @@ export const TRAFFIC_EVENTS = {
     kind: v.string(),
     refusedFrom: v.optional(int),
   }),
+  /** A transaction was sent to a node. The same transaction can be sent several times. */
   "tx.submitted": v.object({ workload: v.string(), n: int, tx: id, node: id, intended: ms }),
   /** `duplicate` is set when the node already had the transaction. */
   "tx.accepted": v.object({
@@ -105,10 +109,15 @@ export const TRAFFIC_EVENTS = {
     countUntil: ms,
     drained: v.boolean(),
   }),
+  /** An inscription was sent to a node. */
   "inscription.submitted": v.object({ workload: v.string(), channel: id, message: id, tx: id, node: id, intended: ms }),
+  /** A node accepted an inscription. */
   "inscription.accepted": v.object({ channel: id, message: id }),
+  /** No node accepted the inscription. */
   "inscription.failed": v.object({ channel: id, why: v.string() }),
+  /** A blob was due to be sent. */
   "blob.planned": v.object({ workload: v.string(), n: int, channel: id, intended: ms, size: int }),
+  /** A blob was sent to an executor. */
   "blob.submitted": v.object({ workload: v.string(), n: int, channel: id, node: id, intended: ms }),
   /**
    * An executor dispersed a blob, so every subnetwork holds its share. `message` is null when ids can't be predicted.
@@ -122,6 +131,7 @@ export const TRAFFIC_EVENTS = {
     node: id,
     data: v.string(),
   }),
+  /** No executor accepted the blob. */
   "blob.failed": v.object({ workload: v.string(), n: int, why: v.string() }),
   /** A scheduled blob was not sent. `generator` and `blocked` are as in `tx.missed`. */
   "blob.missed": v.object({
@@ -134,10 +144,14 @@ export const TRAFFIC_EVENTS = {
   }),
   /**
    * An included blob was read back. `ok` is true when the holders' shares were enough to recover it. `data` is then the
-   * digest of the recovered data, to compare with that of `blob.dispersed`.
+   * digest of the recovered data, to compare with that of `blob.dispersed`. Each entry of `holders` has a `node`, its
+   * `share`, and the `outcome` `good`, `missing`, `corrupt` or `unreachable`.
    */
   "blob.read": v.object(blobRead),
-  /** Like `blob.read`, but during the drive, when faults may make holders unreachable. */
+  /**
+   * Like `blob.read`, but during the drive, when faults may make holders unreachable. Each entry of `holders` has a
+   * `node`, its `share`, and the `outcome` `good`, `missing`, `corrupt` or `unreachable`.
+   */
   "blob.sampled": v.object(blobRead),
   /**
    * The outcome of a workload's action number `n`. `action` has the form that a scenario's list uses. `isCut` is set if
@@ -195,7 +209,10 @@ export const TRAFFIC_EVENTS = {
   }),
   /** A node has just made this many proofs for one transaction of an operation. */
   "operation.proved": v.object({ node: id, proofs: int }),
-  /** A node answered a request to claim a reward. It made the transaction `tx`, or `said` why it didn't. */
+  /**
+   * A node answered a request to claim a reward. It made the transaction `tx`, or `said` why it didn't. The `answer` is
+   * `accepted`, `early` or `refused`, or `unread` if the response had an unknown format.
+   */
   "operation.claimed": v.object({
     n: int,
     node: id,
@@ -232,7 +249,10 @@ export const TRAFFIC_EVENTS = {
     /** Set if the test peer sent it. The answer then tells whether the node has it in its mempool. */
     by: v.optional(v.literal("gossip")),
   }),
-  /** Nodes kept accepting a transaction whose inputs the chain has, but this many blocks left it out. */
+  /**
+   * Nodes kept accepting a transaction whose inputs the chain has, but this many blocks left it out. `blocks` counts
+   * the blocks that left the transaction out.
+   */
   "operation.stuck": v.object({ tx: id, blocks: int, nodes: v.array(id), since: ms }),
   /** A node's wallet chose these notes for payments that were open at the same time. */
   "operation.funded": v.object({ n: v.optional(int), node: id, notes: v.array(v.array(id)) }),
@@ -268,7 +288,7 @@ export const TRAFFIC_EVENTS = {
   "wallets.funded": v.object({
     wallets: v.array(v.object({ wallet: v.string(), pk: id, note: id, value: v.string() })),
   }),
-  /** Notes that a block's transactions spend and create. */
+  /** Notes that a block's transactions spend and create. Each output of a transfer has `note`, `pk` and `value`. */
   "block.transfers": v.object({
     block: id,
     transfers: v.array(
@@ -295,7 +315,10 @@ export const TRAFFIC_EVENTS = {
     node: v.optional(id),
     fields: v.record(v.string(), v.union([v.string(), v.number(), v.boolean(), v.null()])),
   }),
-  /** The first block with an operation that the model doesn't know, and the parts that it no longer judges. */
+  /**
+   * The first block with an operation that the model doesn't know, and the parts that it no longer judges. `touches`
+   * lists the parts of the ledger that are no longer checked from this block on.
+   */
   "ledger.unknown": v.object({ operation: v.string(), block: id, height: int, touches: v.array(v.string()) }),
   /** At the end, a node had a pending transaction for `ms`, and its neighbour `peer` didn't know it. */
   "ledger.stuck": v.object({ node: id, peer: id, tx: id, ms }),

@@ -5,7 +5,7 @@ const int = v.pipe(v.number(), v.integer());
 
 /** The events that measure the processes of nodes. */
 export const USAGE_EVENTS = {
-  /** Resource use of the node's process since its start. */
+  /** Resource use of the node's process since its start. `cpuSeconds` counts from the node's latest start. */
   "node.usage": v.object({
     node: id,
     start: int,

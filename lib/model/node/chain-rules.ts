@@ -96,7 +96,12 @@ export const CHAIN_RULE_EVENTS = {
   "chain.logged": v.object({ node: id, loads: v.array(load), estimates: v.array(estimate) }),
   /** The runner began to follow a node's stream of final blocks. `lib` was the node's last final block just after. */
   "finals.opened": v.object({ ...ofStart, lib: id }),
+  /** A node announced a block on its stream of final blocks. */
   "finals.streamed": v.object({ ...ofStart, height: int, block: id }),
+  /**
+   * The run subscribed to a node's stream of final blocks, or the stream broke. `lib` is the node's last final block at
+   * the time of subscribing.
+   */
   "finals.closed": v.object(ofStart),
   /** The runner began to follow a node's stream of new blocks. `tip` was the node's tip just after. */
   "blocks.opened": v.object({ ...ofStart, tip: id }),
@@ -112,8 +117,15 @@ export const CHAIN_RULE_EVENTS = {
     peers: v.optional(int),
     providers: v.array(v.object({ provider: id, created: int, active: int, withdrawn: v.nullable(int), nonce: int })),
   }),
-  /** A node accepted a provider's request at `since`, but its ledger doesn't show the change after `blocks` blocks. */
+  /**
+   * A node accepted a provider's request at `since`, but its ledger doesn't show the change after `blocks` blocks.
+   * `isNonceTaken` is set if the nonce of the provider's declaration increased in the meantime.
+   */
   "blend.dropped": v.object({ node: id, request: id, since: v.number(), blocks: int, isNonceTaken: v.boolean() }),
+  /**
+   * This event records a block's gas, size and uncles, which affect later prices and the estimate of the total stake.
+   * The usage is null if the block has an operation whose cost nomos-run doesn't know.
+   */
   "block.used": v.object({ block: id, ...usage }),
   /** The prices that a node reports for the state after a block. */
   "block.priced": v.object({ node: id, block: id, execution: v.number(), storage: v.number() }),

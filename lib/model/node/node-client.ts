@@ -164,11 +164,15 @@ export interface NodeWallet {
 export interface NodeClient {
   /** Carries requests to routes that have no method here. */
   readonly transport: Transport;
-  /** Returns the node's tip, height and last final block. */
+  /**
+   * Returns the node's tip, height and last final block.
+   * @example const { height } = await client.info();
+   */
   info(options?: CallOptions): Promise<ChainInfo>;
   /**
    * Returns up to 512 header ids, newest first, including both ends of the range. By default, the range reaches from
    * the tip to the last final block.
+   * @example const ids = await client.headers();
    */
   headers(range?: { from?: HeaderId; to?: HeaderId }, options?: CallOptions): Promise<readonly HeaderId[]>;
   /**
@@ -176,20 +180,32 @@ export interface NodeClient {
    * have blocks of this form; `outline` works with every kind.
    */
   block(id: HeaderId, options?: CallOptions): Promise<Block | null>;
-  /** Returns a summary of a block that works for every kind of node, or null if the node doesn't have the block. */
+  /**
+   * Returns a summary of a block that works for every kind of node, or null if the node doesn't have the block.
+   * @example const outline = await client.outline(block.id);
+   */
   outline(id: HeaderId, options?: CallOptions): Promise<BlockOutline | null>;
   /**
    * Returns each event of a block as JSON, or null if the node lacks them. The method exists only for kinds of node
    * whose blocks have events.
    */
   blockEvents?(id: HeaderId, options?: CallOptions): Promise<readonly string[] | null>;
-  /** Returns what the node says about its peers. */
+  /**
+   * Returns what the node says about its peers.
+   * @example const peers = await client.networkInfo();
+   */
   networkInfo(options?: CallOptions): Promise<NetworkInfo>;
   /** Offers a transaction, and returns whether the node accepted it. */
   submit(tx: SignedTx, options?: CallOptions): Promise<Submission>;
-  /** Returns the number of pending transactions, and the time of the last one. */
+  /**
+   * Returns the number of pending transactions, and the time of the last one.
+   * @example const { pendingItems } = await client.mempool();
+   */
   mempool(options?: CallOptions): Promise<{ readonly pendingItems: number; readonly lastItemTimestamp: number }>;
-  /** Returns the status of each transaction, in the order of `hashes`. */
+  /**
+   * Returns the status of each transaction, in the order of `hashes`.
+   * @example const statuses = await client.txStatus(block.txs);
+   */
   txStatus(hashes: readonly TxHash[], options?: CallOptions): Promise<readonly TxStatus[]>;
   /**
    * Asks an executor to disperse a blob. The executor answers only when each subnetwork holds its share of the blob, so
@@ -205,7 +221,10 @@ export interface NodeClient {
   daMembership(session: number, options?: CallOptions): Promise<DaMembership>;
   /** Asks a validator for the balance of a key, and returns null if the node doesn't track that key. */
   balance(pk: NotePublicKey, options?: CallOptions): Promise<bigint | null>;
-  /** Returns the node's metrics as Prometheus exposition text. */
+  /**
+   * Returns the node's metrics as Prometheus exposition text.
+   * @example const text = await client.metrics();
+   */
   metrics(options?: CallOptions): Promise<string>;
   /** The wallet that the node keeps, for kinds whose transactions clients can't sign. */
   readonly wallet?: NodeWallet;

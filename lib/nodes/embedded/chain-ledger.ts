@@ -126,7 +126,7 @@ function messageOf(op: Op): Operation {
   return { type: "message", channel: op.channel, id: messageId(op), parent: op.parent, signer: op.signer };
 }
 
-/** Reimplements the fee of docs/background/chain.md. Calling the node's own function would hide bugs in it. */
+/** Reimplements the formula of the fee. Calling the node's own function would hide bugs in it. */
 function feeOf(tx: MantleTx): bigint {
   const blobs = tx.ops.filter((op) => op.type === "blob");
   const gas = 2_705 + 900 * blobs.length + 22 * (tx.ops.length - blobs.length);

@@ -108,7 +108,7 @@ export function checkPatch(patch: Json): { field: string; message: string; hint:
   const fault = misbehave === undefined ? null : misbehaviourDefect(misbehave);
   if (!fault) return null;
   const field = fault.field === "" ? "misbehave" : `misbehave.${fault.field}`;
-  const hint = `The kinds are ${MISBEHAVIOURS.join(", ")}. See docs/reference/selftest.md for their options.`;
+  const hint = `The kinds are ${MISBEHAVIOURS.join(", ")}. \`nomos-run explain KIND\` shows the options of a kind.`;
   return { field, message: fault.message, hint };
 }
 

@@ -27,7 +27,7 @@ export function post<A, Q = unknown>(path: string, answer: Schema<A>): Route<Q, 
 export function baseClient(caller: Caller, kind: string): Omit<NodeClient, "outline" | "balance"> {
   const unsupported = (what: string) => async (): Promise<never> => {
     throw new CodedError("NR-NODE-KIND", `${caller.node} is a ${kind} node, so it ${what}`, {
-      hint: "See docs/reference/real-nodes.md for what these nodes support.",
+      hint: "See docs/real-nodes.md for what these nodes support.",
     });
   };
   return {

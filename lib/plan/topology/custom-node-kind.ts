@@ -56,7 +56,7 @@ export interface CustomRenderRequest {
 
 /**
  * A custom node kind: any program that runs as a cluster and makes no Nomos blockchain.
- * @typeParam Client the client with which custom workloads and expectations query a node
+ * @typeParam Client the client with which custom workloads and checks query a node
  */
 export interface CustomNodeKind<Client = unknown> {
   /** The name of this kind of node in `plan` and in reports. */

@@ -56,9 +56,14 @@ export interface DeployedCluster<Wallets extends object = object> extends AsyncD
   /**
    * Returns the node with this name, in its current state.
    * @throws CodedError NR-NODE-UNKNOWN
+   * @example const { apiUrl } = cluster.node("validator-0");
    */
   node(name: string): Node & NodeUrl;
-  /** Returns one of the plan's services. @throws CodedError NR-SERVICE-USE */
+  /**
+   * Returns one of the plan's services.
+   * @throws CodedError NR-SERVICE-USE
+   * @example const address = cluster.service("indexer").address();
+   */
   service(name: string): Service;
   /** Starts, stops and pauses nodes, cuts and slows links, and shifts clocks. Every call is recorded. */
   readonly control: NodeControl;
@@ -71,12 +76,14 @@ export interface DeployedCluster<Wallets extends object = object> extends AsyncD
   /**
    * Returns a wallet's balance, computed from the genesis and from all calls of `cluster.transfer`, including transfers
    * that aren't in the chain yet.
+   * @example const balances = cluster.wallets.map((wallet) => cluster.balance(wallet));
    */
   balance(wallet: Pick<Wallet, "pk">): bigint;
   /**
    * Pays from one wallet to another. Waits until the notes that it spends are in the chain, then submits a signed
    * transfer. Resolves when a node has accepted it.
    * @throws CodedError NR-LIB-FUNDS, NR-LIB-TX when the node refuses it, NR-NODE-*
+   * @example const { tx } = await cluster.transfer({ from, to, value: 10n });
    */
   transfer(payment: {
     readonly from: Wallet;
@@ -85,25 +92,34 @@ export interface DeployedCluster<Wallets extends object = object> extends AsyncD
     /** Name of the node to submit to; by default the first running one. */
     readonly via?: string;
   }): Promise<{ readonly tx: TxHash; readonly node: string }>;
-  /** Waits until the canonical chain holds a transaction, with at least `depth` blocks on top of it (0 by default). */
+  /**
+   * Waits until the canonical chain holds a transaction, with at least `depth` blocks on top of it (0 by default).
+   * @example await cluster.waitForTransaction(sent.tx, { within: "30s", depth: 2 });
+   */
   waitForTransaction(tx: TxHash, options: Within & { readonly depth?: number }): Promise<void>;
-  /** Waits until every running node, or each of `nodes`, has a chain of at least this height. */
+  /**
+   * Waits until every running node, or each of `nodes`, has a chain of at least this height.
+   * @example await cluster.waitForHeight(10, { within: "60s" });
+   */
   waitForHeight(height: number, options: Within & { readonly nodes?: readonly string[] }): Promise<void>;
   /**
    * Waits for a condition, which it checks 40 times a second.
    * @param look returns true if the condition holds, or else a description of the current state for the timeout error
    * @throws CodedError NR-CORE-DEADLINE
+   * @example await cluster.waitFor("two nodes", () => cluster.running.length === 2 || "not yet", { within: "10s" });
    */
   waitFor(what: string, look: () => true | string | Promise<true | string>, options: Within): Promise<void>;
   /**
    * Runs steps, as a scenario's `.steps` does, and resolves with their result. After a failed step, the run has failed
    * and runs no more.
    * @throws CodedError NR-STEP-FAILED with the step's line, NR-STEP-USE
+   * @example await cluster.steps(({ nodes, expect }) => expect(nodes).toShareTip());
    */
   steps<Result>(steps: StepsFunction<Wallets, Result>): Promise<Result>;
   /**
-   * Judges the run by the plan's expectations, takes everything down, and resolves with the report that `run.json`
+   * Judges the run by the plan's checks, takes everything down, and resolves with the report that `run.json`
    * holds. Never rejects. Further calls return the same report.
+   * @example const { verdict } = await cluster.close();
    */
   close(): Promise<RunReport>;
 }

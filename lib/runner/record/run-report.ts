@@ -47,7 +47,7 @@ export interface RunReport extends TestFields {
   readonly verdict: Verdict;
   /** Reason for the verdict, in one sentence. */
   readonly why: string;
-  /** The expectations that gave the run its verdict; empty if it passed. {@link readReport} adds it to older reports. */
+  /** The checks that gave the run its verdict; empty if it passed. {@link readReport} adds it to older reports. */
   readonly decidedBy?: readonly string[] | undefined;
   /** Start time, in ISO 8601. */
   readonly startedAt: string;
@@ -73,7 +73,7 @@ export interface RunReport extends TestFields {
   readonly build: string;
   /** What the plan predicted for a healthy network. */
   readonly forecast: Forecast;
-  /** The judgement of each expectation. */
+  /** The judgement of each check. */
   readonly expectations: readonly JudgedExpectation[];
   /** The stages that the run went through, with their times. */
   readonly stages: readonly StageTiming[];

@@ -16,22 +16,34 @@ export class BenchBuilder {
     this.#set({}, at);
   }
 
-  /** Sets the requests to measure; `"info"` by default. */
+  /**
+   * Sets the requests to measure; `"info"` by default.
+   * @example .endpoints("info", "block")
+   */
   endpoints(...endpoints: Endpoint[]): this {
     return this.#set({ endpoints }, callSite(this.endpoints));
   }
 
-  /** Sets the nodes to measure; the first by default. */
+  /**
+   * Sets the nodes to measure; the first by default.
+   * @example .nodes("validator-1")
+   */
   nodes(...nodes: string[]): this {
     return this.#set({ nodes }, callSite(this.nodes));
   }
 
-  /** Sets the number of requests for each node, endpoint and phase: 100 to 2,000, and 200 by default. */
+  /**
+   * Sets the number of requests for each node, endpoint and phase: 100 to 2,000, and 200 by default.
+   * @example .samples(500)
+   */
   samples(samples: number): this {
     return this.#set({ samples }, callSite(this.samples));
   }
 
-  /** Limits the p95 of every node, endpoint and phase. `expectThreshold` limits single metrics. */
+  /**
+   * Limits the p95 of every node, endpoint and phase. `expectThreshold` limits single metrics.
+   * @example .p95("50ms")
+   */
   p95(p95: Duration): this {
     return this.#set({ p95 }, callSite(this.p95));
   }

@@ -98,7 +98,10 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
     return new ChaosRestartBuilder(this.draft, this.component, this.apply()).setAll(options as RestartOptions, at);
   }
 
-  /** Restarts nodes one by one, each after the previous one has recovered. */
+  /**
+   * Restarts nodes one by one, each after the previous one has recovered.
+   * @example .rollingRestart({ at: "20s", pause: "5s" })
+   */
   rollingRestart(options: RollingRestart): this {
     return this.#add("rolling-restart", options, callSite(this.rollingRestart));
   }
@@ -111,27 +114,42 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
     return this.#add("upgrade", options, callSite(this.upgrade));
   }
 
-  /** Shuts nodes down, and starts them again after `for`. */
+  /**
+   * Shuts nodes down, and starts them again after `for`.
+   * @example .stop({ at: "20s", for: "10s" })
+   */
   stop(options: LastingFault): this {
     return this.#add("stop", options, callSite(this.stop));
   }
 
-  /** Kills nodes, and starts them again after `for`. */
+  /**
+   * Kills nodes, and starts them again after `for`.
+   * @example .kill({ every: "40s", for: "5s" })
+   */
   kill(options: LastingFault): this {
     return this.#add("kill", options, callSite(this.kill));
   }
 
-  /** Freezes nodes for a time: they still accept connections but don't respond. */
+  /**
+   * Freezes nodes for a time: they still accept connections but don't respond.
+   * @example .pause({ at: "20s", for: "6s" })
+   */
   pause(options: LastingFault): this {
     return this.#add("pause", options, callSite(this.pause));
   }
 
-  /** Stops nodes, deletes their state and starts them after `for`, so they must fetch the whole chain again. */
+  /**
+   * Stops nodes, deletes their state and starts them after `for`, so they must fetch the whole chain again.
+   * @example .wipe({ at: "40s", targets: "validator-2" })
+   */
   wipe(options: LastingFault): this {
     return this.#add("wipe", options, callSite(this.wipe));
   }
 
-  /** Makes the nodes' disk writes fail for a time, so nodes may exit. Then frees the disks and restarts the nodes. */
+  /**
+   * Makes the nodes' disk writes fail for a time, so nodes may exit. Then frees the disks and restarts the nodes.
+   * @example .diskFull({ at: "20s", for: "10s" })
+   */
   diskFull(options: LastingFault): this {
     return this.#add("disk-full", options, callSite(this.diskFull));
   }
@@ -144,17 +162,26 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
     return this.#add("power-cut", options, callSite(this.powerCut));
   }
 
-  /** Lets nodes declare themselves as providers of Blend. */
+  /**
+   * Lets nodes declare themselves as providers of Blend.
+   * @example .declare({ at: "20s", targets: "validator-2" })
+   */
   declare(options: ProviderChange): this {
     return this.#add("declare", options, callSite(this.declare));
   }
 
-  /** Lets providers of Blend withdraw their declarations. */
+  /**
+   * Lets providers of Blend withdraw their declarations.
+   * @example .withdraw({ at: "2m", targets: "validator-2" })
+   */
   withdraw(options: ProviderChange): this {
     return this.#add("withdraw", options, callSite(this.withdraw));
   }
 
-  /** Starts nodes during the run, not at its beginning. */
+  /**
+   * Starts nodes during the run, not at its beginning.
+   * @example .join({ at: "30s", targets: "validator-2" })
+   */
   join(options: Join): this {
     return this.#add("join", options, callSite(this.join));
   }
@@ -168,12 +195,18 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
     return this.#add("partition", options, callSite(this.partition));
   }
 
-  /** Delays messages on links. A slot or more is refused, because blocks would arrive too late. */
+  /**
+   * Delays messages on links. A slot or more is refused, because blocks would arrive too late.
+   * @example .delay({ at: "20s", delay: "300ms", jitter: "100ms" })
+   */
   delay(options: Delay): this {
     return this.#add("delay", options, callSite(this.delay));
   }
 
-  /** Drops a share of the messages on links. */
+  /**
+   * Drops a share of the messages on links.
+   * @example .loss({ at: "20s", loss: 0.1 })
+   */
   loss(options: Loss): this {
     return this.#add("loss", options, callSite(this.loss));
   }
@@ -194,7 +227,10 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
     return this.#add("bandwidth", options, callSite(this.bandwidth));
   }
 
-  /** Sets nodes' clocks ahead or behind for a time. */
+  /**
+   * Sets nodes' clocks ahead or behind for a time.
+   * @example .clockOffset({ at: "20s", offset: "-4s" })
+   */
   clockOffset(options: ClockOffset): this {
     return this.#add("clock-offset", options, callSite(this.clockOffset));
   }
@@ -202,12 +238,16 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
   /**
    * Limits how many nodes faults may take down at the same time.
    * @param count a whole number from 1; 1 by default
+   * @example .maxUnavailable(2)
    */
   maxUnavailable(count: number): this {
     return this.set(this.maxUnavailable, "maxUnavailable", ChaosOptionsSchema.entries.maxUnavailable, count);
   }
 
-  /** Lets faults other than `wipe` take down half of the stake or more. The remaining nodes must keep making blocks. */
+  /**
+   * Lets faults other than `wipe` take down half of the stake or more. The remaining nodes must keep making blocks.
+   * @example .allowQuorumLoss()
+   */
   allowQuorumLoss(): this {
     return this.turnOn(this.allowQuorumLoss, "allowsQuorumLoss");
   }
@@ -246,27 +286,42 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
 
 /** Configures random restarts. More faults can follow in the same chain of calls. */
 export class ChaosRestartBuilder extends ChaosBuilder {
-  /** Sets the shortest time between two restarts; above 0, `"10s"` by default. */
+  /**
+   * Sets the shortest time between two restarts; above 0, `"10s"` by default.
+   * @example chaos.restart().minDelay("20s")
+   */
   minDelay(delay: Duration): this {
     return this.#option("minDelay", callSite(this.minDelay), delay);
   }
 
-  /** Sets the longest time between two restarts; at least `minDelay`, `"30s"` by default. */
+  /**
+   * Sets the longest time between two restarts; at least `minDelay`, `"30s"` by default.
+   * @example chaos.restart().maxDelay("40s")
+   */
   maxDelay(delay: Duration): this {
     return this.#option("maxDelay", callSite(this.maxDelay), delay);
   }
 
-  /** Sets the shortest time before the same node is restarted again; at least `minDelay`, `"60s"` by default. */
+  /**
+   * Sets the shortest time before the same node is restarted again; at least `minDelay`, `"60s"` by default.
+   * @example chaos.restart().targetCooldown("90s")
+   */
   targetCooldown(pause: Duration): this {
     return this.#option("targetCooldown", callSite(this.targetCooldown), pause);
   }
 
-  /** Includes or excludes validators; included by default. A single validator is never restarted. */
+  /**
+   * Includes or excludes validators; included by default. A single validator is never restarted.
+   * @example chaos.restart().includeValidators(false)
+   */
   includeValidators(include: boolean): this {
     return this.#option("includeValidators", callSite(this.includeValidators), include);
   }
 
-  /** Includes or excludes executors; included by default. */
+  /**
+   * Includes or excludes executors; included by default.
+   * @example chaos.restart().includeExecutors(false)
+   */
   includeExecutors(include: boolean): this {
     return this.#option("includeExecutors", callSite(this.includeExecutors), include);
   }

@@ -8,6 +8,7 @@ export class DataAvailabilityBuilder extends WorkloadBuilder {
   /**
    * Sets the total number of channels. It is not a rate: the name comes from the Rust framework.
    * @param count at least 1; 1 by default. `headroomPercent` adds more
+   * @example .channelRate(2)
    */
   channelRate(count: number): this {
     return this.set(this.channelRate, "channels", channels, count);
@@ -17,6 +18,7 @@ export class DataAvailabilityBuilder extends WorkloadBuilder {
    * Sets the number of blobs per block over all channels.
    * @param perBlock above 0, can be a fraction; 1 by default. Refused if the channels can't carry it: each carries
    *   `pipeline` messages per block on nodes with predictable message ids, and about 0.15 on real nodes
+   * @example .blobRate(0.5)
    */
   blobRate(perBlock: number): this {
     return this.set(this.blobRate, "blobRate", blobRate, perBlock);
@@ -25,6 +27,7 @@ export class DataAvailabilityBuilder extends WorkloadBuilder {
   /**
    * Opens additional channels.
    * @param percent of the channels, rounded up; 20 by default
+   * @example .headroomPercent(50)
    */
   headroomPercent(percent: number): this {
     return this.set(this.headroomPercent, "headroomPercent", headroomPercent, percent);
@@ -33,6 +36,7 @@ export class DataAvailabilityBuilder extends WorkloadBuilder {
   /**
    * Sets the size of each blob.
    * @param bytes at least 1, at most 2.8 MiB; 248 by default
+   * @example .blobSize(64_000)
    */
   blobSize(bytes: number): this {
     return this.set(this.blobSize, "blobSize", blobSize, bytes);
@@ -41,6 +45,7 @@ export class DataAvailabilityBuilder extends WorkloadBuilder {
   /**
    * Limits the messages in flight per channel. Only matters on nodes with predictable message ids.
    * @param depth 1 to 64; 4 by default
+   * @example .pipeline(8)
    */
   pipeline(depth: number): this {
     return this.set(this.pipeline, "pipeline", pipeline, depth);

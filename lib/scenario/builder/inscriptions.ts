@@ -8,6 +8,7 @@ export class InscriptionsBuilder extends WorkloadBuilder {
   /**
    * Sets the number of inscriptions per block over all channels.
    * @param perBlock above 0, can be a fraction; 1 by default
+   * @example .rate(2)
    */
   rate(perBlock: number): this {
     delete this.component.options["per"];
@@ -17,6 +18,7 @@ export class InscriptionsBuilder extends WorkloadBuilder {
   /**
    * Sets the number of inscriptions per second over all channels.
    * @param perSecond above 0, can be a fraction
+   * @example .ratePerSecond(1)
    */
   ratePerSecond(perSecond: number): this {
     this.component.options["per"] = "second";
@@ -26,6 +28,7 @@ export class InscriptionsBuilder extends WorkloadBuilder {
   /**
    * Sets the number of channels.
    * @param count at least 1; by default twice as many as the rate needs
+   * @example .channels(8)
    */
   channels(count: number): this {
     return this.set(this.channels, "channels", channels, count);
@@ -34,6 +37,7 @@ export class InscriptionsBuilder extends WorkloadBuilder {
   /**
    * Sets the size of each message.
    * @param bytes 1 to 1,000,000; 100 by default
+   * @example .size(500)
    */
   size(bytes: number): this {
     return this.set(this.size, "size", size, bytes);

@@ -10,7 +10,7 @@ import type { Site } from "./part.ts";
 export interface KnownBugOptions {
   /** Says in one line what the node does wrong. */
   readonly title: string;
-  /** The name of the expectation that detects the bug. */
+  /** The name of the check that detects the bug. */
   readonly expectation: ExpectationName;
   /** The kind of violation that the bug causes, such as `log-error`. */
   readonly kind: string;

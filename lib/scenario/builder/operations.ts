@@ -145,6 +145,7 @@ export class OperationsBuilder extends WorkloadBuilder {
   /**
    * Sets the number of operations per block. One operation can have several transactions.
    * @param perBlock above 0, can be a fraction; 1 by default
+   * @example .rate(2)
    */
   rate(perBlock: number): this {
     return this.set(this.rate, "rate", rate, perBlock);
@@ -153,6 +154,7 @@ export class OperationsBuilder extends WorkloadBuilder {
   /**
    * Chooses the kinds of operation, which take turns.
    * @param kinds by default all that the chain has, except the two bursts
+   * @example .kinds(["split", "join"])
    */
   kinds(kinds: readonly OperationKind[]): this {
     this.optionsPart(callSite(this.kinds)).set(
@@ -166,6 +168,7 @@ export class OperationsBuilder extends WorkloadBuilder {
   /**
    * Chooses what is wrong with the transactions of the kind `wrong`.
    * @param flaws by default all that the chain can have
+   * @example .kinds(["wrong"]).flaws(["no-fee"])
    */
   flaws(flaws: readonly Flaw[]): this {
     this.optionsPart(callSite(this.flaws)).set(this.component.options, "flaws", readNames("flaws", flaws, FLAWS));
@@ -175,12 +178,16 @@ export class OperationsBuilder extends WorkloadBuilder {
   /**
    * Limits the size of valid messages.
    * @param bytes at least 1; by default the node's own limit
+   * @example .maxBytes(10_000)
    */
   maxBytes(bytes: number): this {
     return this.set(this.maxBytes, "maxBytes", maxBytes, bytes);
   }
 
-  /** Gives kinds, nodes and ages very uneven random weights, and begins several operations at once. */
+  /**
+   * Gives kinds, nodes and ages very uneven random weights, and begins several operations at once.
+   * @example .uneven()
+   */
   uneven(): this {
     return this.turnOn(this.uneven, "uneven");
   }
@@ -216,6 +223,7 @@ export class OddRequestsBuilder extends WorkloadBuilder {
   /**
    * Sets the number of requests per second over all nodes.
    * @param perSecond above 0 and at most 1,000; 5 by default
+   * @example .ratePerSecond(10)
    */
   ratePerSecond(perSecond: number): this {
     return this.set(this.ratePerSecond, "rate", OddRequestsOptionsSchema.entries.rate, perSecond);
@@ -224,6 +232,7 @@ export class OddRequestsBuilder extends WorkloadBuilder {
   /**
    * Chooses the routes to ask.
    * @param routes such as `POST /mantle/status`; by default all
+   * @example .routes(["POST /mantle/status"])
    */
   routes(routes: readonly string[]): this {
     this.optionsPart(callSite(this.routes)).set(this.component.options, "routes", readNames("routes", routes));

@@ -10,7 +10,7 @@ import {
 import type { Draft } from "./draft.ts";
 import type { Site } from "./part.ts";
 
-/** New options for custom components, by paths such as `workloads.reads`. */
+/** Options that replace those of the copied workloads and checks. Each key is a path such as `workloads.reads`. */
 export type PartOptions = Readonly<Record<string, JsonObject>>;
 
 /** The settings that `withPartsOf` never copies. */

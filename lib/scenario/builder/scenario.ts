@@ -70,6 +70,7 @@ import { addBuiltIn } from "./workload-builder.ts";
  * Begins the description of a scenario. End the description with `.build()`, and export the result.
  * @param name the scenario's title in reports, which may be any text. The names of files and labels are derived from
  * the title.
+ * @example const plan = scenario("smoke").topologyWith((t) => t.validators(2)).build();
  */
 export function scenario(name: string): ScenarioBuilder {
   return new ScenarioBuilder(name, callStack(scenario));
@@ -110,7 +111,10 @@ export class ScenarioBuilder<Wallets extends object = object> {
     return this;
   }
 
-  /** Returns the network's builder, on which you chain calls until `.apply()` returns to the scenario. */
+  /**
+   * Returns the network's builder, on which you chain calls until `.apply()` returns to the scenario.
+   * @example .topology().validators(3).apply()
+   */
   topology(): TopologyBuilder {
     return this.#topology;
   }
@@ -132,7 +136,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
 
   /**
    * Names a build or a configuration that nodes can start with, or be upgraded to. By default, nodes start with the
-   * first program that you name. Naming a second program adds the expectation `compatibility`.
+   * first program that you name. Naming a second program adds the check `compatibility`.
    * @example .program("old", { release: "0.3.5" }).program("new", { file: "target/release/logos-blockchain-node" })
    */
   program(name: string, options: ProgramOptions = {}): this {
@@ -140,7 +144,10 @@ export class ScenarioBuilder<Wallets extends object = object> {
     return this;
   }
 
-  /** Passes the scenario to a function, for calls that several scenarios share. */
+  /**
+   * Passes the scenario to a function, for calls that several scenarios share.
+   * @example .map((shared) => shared.wallets(10))
+   */
   map(change: (scenario: this) => ScenarioBuilder | void): this {
     this.draft.part("map", callSite(this.map)).configure("map", this, change);
     return this;
@@ -149,6 +156,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   /**
    * Creates genesis wallets with 100 tokens each.
    * @param users number of wallets, 1 to 1,000,000; none by default
+   * @example .wallets(50)
    */
   wallets(users: number): this {
     const at = callSite(this.wallets);
@@ -176,6 +184,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   /**
    * Sets the notes of `node.wallet`, from which each `logos` node pays its own fees. Other nodes have no such wallet.
    * @param notes 1 to 20 values in the chain's smallest units; up to 20 notes of 100,000,000 by default
+   * @example .nodeWallets([5_000_000, 5_000_000])
    */
   nodeWallets(notes: readonly number[]): this {
     setNodeWallets(this.draft, notes, callSite(this.nodeWallets));
@@ -188,33 +197,42 @@ export class ScenarioBuilder<Wallets extends object = object> {
     return this.#wallets(call, users, () => totalFunds, callSite(this.initializeWallet));
   }
 
-  /** Creates genesis wallets that share `totalFunds` evenly. If there is a remainder, the first wallets get one more token. */
+  /**
+   * Creates genesis wallets that share `totalFunds` evenly. If there is a remainder, the first wallets get one more token.
+   * @example .withWalletConfig({ totalFunds: 10_000, users: 20 })
+   */
   withWalletConfig(config: WalletConfig): this {
     const at = callSite(this.withWalletConfig);
     const given = this.draft.part("wallets", at).options("withWalletConfig", config, ["totalFunds", "users"]);
     return this.#wallets("withWalletConfig", given.users, () => given.totalFunds, at);
   }
 
-  /** Adds transfers between wallets, and returns their builder, whose `.apply()` returns to the scenario. */
+  /**
+   * Adds transfers between wallets, and returns their builder, whose `.apply()` returns to the scenario.
+   * @example .transactions().rate(2).apply()
+   */
   transactions(): TransactionsBuilder {
     return new TransactionsBuilder(this.draft, addBuiltIn(this.draft, transactions, callSite(this.transactions)), this);
   }
 
   /**
-   * Adds transfers between wallets, and the expectation `transaction-inclusion`.
+   * Adds transfers between wallets, and the check `transaction-inclusion`.
    * @example .transactionsWith((txs) => txs.rate(5).users(20))
    */
   transactionsWith(closure: (txs: TransactionsBuilder) => TransactionsBuilder | ScenarioBuilder | void): this {
     return this.#workloadWith(this.transactionsWith, transactions, TransactionsBuilder, closure);
   }
 
-  /** Adds inscriptions and blobs, and returns their builder, whose `.apply()` returns to the scenario. */
+  /**
+   * Adds inscriptions and blobs, and returns their builder, whose `.apply()` returns to the scenario.
+   * @example .da().blobRate(1).apply()
+   */
   da(): DataAvailabilityBuilder {
     return new DataAvailabilityBuilder(this.draft, addBuiltIn(this.draft, dataAvailability, callSite(this.da)), this);
   }
 
   /**
-   * Adds inscriptions and blobs on channels, and the expectation `data-availability`.
+   * Adds inscriptions and blobs on channels, and the check `data-availability`.
    * @example .daWith((da) => da.channelRate(1).blobRate(2))
    */
   daWith(closure: (da: DataAvailabilityBuilder) => DataAvailabilityBuilder | ScenarioBuilder | void): this {
@@ -222,7 +240,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Adds a workload that writes messages to channels, and the expectation `transaction-inclusion`. Inscriptions work
+   * Adds a workload that writes messages to channels, and the check `transaction-inclusion`. Inscriptions work
    * with every kind of node that has a blockchain.
    * @example .inscriptionsWith((messages) => messages.rate(2).size(500))
    */
@@ -231,7 +249,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Adds valid and invalid transactions of every kind and size, and the expectation `operations`. This workload has its
+   * Adds valid and invalid transactions of every kind and size, and the check `operations`. This workload has its
    * own wallets, and works only with nodes that the run starts.
    * @example .operationsWith((ops) => ops.rate(2).kinds(["split", "join", "rivals", "wrong"]))
    */
@@ -241,7 +259,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Adds HTTP requests with unusual values to every route, and the expectation `odd-requests`. This workload works only
+   * Adds HTTP requests with unusual values to every route, and the check `odd-requests`. This workload works only
    * with nodes that the run starts.
    * @example .oddRequestsWith((requests) => requests.ratePerSecond(10))
    */
@@ -251,33 +269,42 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Adds a peer that offers invalid blocks and faulty downloads to the run's own nodes, and the expectation `test-peer`.
+   * Adds a peer that offers invalid blocks and faulty downloads to the run's own nodes, and the check `test-peer`.
    * @example .testPeerWith((peer) => peer.send("false-leader-proof"))
    */
   testPeerWith(closure: (peer: TestPeerBuilder) => TestPeerBuilder | ScenarioBuilder | void): this {
     return this.#workloadWith(this.testPeerWith, testPeer, TestPeerBuilder, closure);
   }
 
-  /** Prepares the network for `testPeer` in steps, and adds the expectation `test-peer`. */
+  /**
+   * Prepares the network for `testPeer` in steps, and adds the check `test-peer`.
+   * @example .allowTestPeer()
+   */
   allowTestPeer(): this {
     addBuiltIn(this.draft, testPeer, callSite(this.allowTestPeer)).options["bySteps"] = true;
     return this;
   }
 
-  /** Allows workloads to restart, stop and kill nodes, which the backend and the kind of node must support. */
+  /**
+   * Allows workloads to restart, stop and kill nodes, which the backend and the kind of node must support.
+   * @example .enableNodeControl()
+   */
   enableNodeControl(): this {
     this.draft.part("nodeControl", callSite(this.enableNodeControl)).wrote();
     this.draft.document.nodeControl = true;
     return this;
   }
 
-  /** Adds faults, and returns their builder, whose `.apply()` returns to the scenario. */
+  /**
+   * Adds faults, and returns their builder, whose `.apply()` returns to the scenario.
+   * @example .chaos().kill({ at: "20s" }).apply()
+   */
   chaos(): ChaosBuilder {
     return new ChaosBuilder(this.draft, addBuiltIn(this.draft, chaos, callSite(this.chaos)), this);
   }
 
   /**
-   * Adds faults, and the expectation `fault-recovery`. Needs `enableNodeControl()`.
+   * Adds faults, and the check `fault-recovery`. Needs `enableNodeControl()`.
    * @example .chaosWith((chaos) => chaos.restart({ minDelay: "10s", maxDelay: "20s", targetCooldown: "30s" }))
    */
   chaosWith(closure: (chaos: ChaosBuilder) => ChaosBuilder | ChaosRestartBuilder | ScenarioBuilder | void): this {
@@ -286,8 +313,9 @@ export class ScenarioBuilder<Wallets extends object = object> {
 
   /**
    * Runs a cluster of your own program instead of blockchain nodes, unless `--node-kind` is set. Custom nodes don't
-   * support transactions, blobs or expectations about a blockchain.
+   * support transactions, blobs or checks about a blockchain.
    * @param kind the result of `nodeKind()`
+   * @example .withNodeKind(etcd)
    */
   withNodeKind(kind: CustomNodeKind): this {
     setNodeKind(this.draft, kind, callSite(this.withNodeKind));
@@ -303,7 +331,10 @@ export class ScenarioBuilder<Wallets extends object = object> {
     return this;
   }
 
-  /** Adds a custom workload, with the expectations that it brings. */
+  /**
+   * Adds a custom workload, with the checks that it brings.
+   * @example .withWorkload({ name: "note", start: async (ctx) => ctx.events.emit("warning", { text: "started" }) })
+   */
   withWorkload(workload: CustomWorkload): this {
     addWorkload(this.draft, workload, callSite(this.withWorkload));
     return this;
@@ -321,6 +352,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   /**
    * Starts the network from a snapshot, with its chain, keys and wallets. `--snapshot` overrides the path.
    * @param path the snapshot's folder, relative to the working directory
+   * @example .fromSnapshot("snapshots/funded")
    */
   fromSnapshot(path: string): this {
     const part = this.draft.part("", callSite(this.fromSnapshot));
@@ -351,7 +383,10 @@ export class ScenarioBuilder<Wallets extends object = object> {
     return this;
   }
 
-  /** Sets the bounds within which `nomos-run explore` varies the scenario. An ordinary run ignores these bounds. */
+  /**
+   * Sets the bounds within which `nomos-run explore` varies the scenario. An ordinary run ignores these bounds.
+   * @example .exploreWith({ nodes: [3, 6], faults: ["kill", "partition"] })
+   */
   exploreWith(bounds: ExploreOptions): this {
     takeBounds(this.draft, bounds, callSite(this.exploreWith));
     return this;
@@ -360,24 +395,34 @@ export class ScenarioBuilder<Wallets extends object = object> {
   /**
    * Copies the steps, custom code, tasks and similar parts of another plan, but not its network, traffic, faults or
    * limits.
+   * @example .withPartsOf(plan)
    */
   withPartsOf(other: WrittenPlan, options: PartOptions = {}): this {
     takePartsOf(this.draft, other, options, callSite(this.withPartsOf));
     return this;
   }
 
-  /** Returns this builder unchanged, so that an extra `.apply()` in a chain of calls does no harm. */
+  /**
+   * Returns this builder unchanged, so that an extra `.apply()` in a chain of calls does no harm.
+   * @example .wallets(10).apply()
+   */
   apply(): this {
     return this;
   }
 
-  /** Adds a custom expectation. */
+  /**
+   * Adds a custom check.
+   * @example .withExpectation({ name: "mine", judge: () => ({ outcome: "passed", summary: "all is well" }) })
+   */
   withExpectation(expectation: CustomExpectation): this {
     addExpectation(this.draft, expectation, callSite(this.withExpectation));
     return this;
   }
 
-  /** Expects the chain to grow as fast as its stake allows. The same as `expect("liveness")`. */
+  /**
+   * Expects the chain to grow as fast as its stake allows. The same as `expect("liveness")`.
+   * @example .expectConsensusLiveness()
+   */
   expectConsensusLiveness(): this {
     setExpectation(this.draft, "liveness", {}, callSite(this.expectConsensusLiveness));
     return this;
@@ -397,6 +442,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   /**
    * Expects that no value appears or disappears. At the end, all balances on all validators must match the transfers in the
    * chain, no note may be spent twice, and mempools must be empty. Needs wallets. The same as `expect("conservation")`.
+   * @example .wallets(10).expectConservation()
    */
   expectConservation(): this {
     setExpectation(this.draft, "conservation", {}, callSite(this.expectConservation));
@@ -406,6 +452,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   /**
    * Expects every node to make its fair share of the blocks, by stake. Needs about 80 slots for five equal nodes; `plan`
    * shows how many. The same as `expect("fair-share")`.
+   * @example .expectFairShare()
    */
   expectFairShare(): this {
     setExpectation(this.draft, "fair-share", {}, callSite(this.expectFairShare));
@@ -423,7 +470,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Adds a limit on a measured value: a metric of another expectation, by its name in reports; a metric from every node's
+   * Adds a limit on a measured value: a metric of another check, by its name in reports; a metric from every node's
    * `/metrics`, or the resource usage of its process, both sampled once a second; or a metric that a custom workload
    * records with `ctx.metric`. Functions reduce samples to one value: `min`, `max`, `mean`, `last`, and percentiles such as
    * `p95` or `p99.5`; for nodes also `increase`, for custom metrics also `count` and `sum`.
@@ -484,7 +531,10 @@ export class ScenarioBuilder<Wallets extends object = object> {
     return this;
   }
 
-  /** Lets known bugs fail the run like new ones, as `--fail-on-known-bugs` does. */
+  /**
+   * Lets known bugs fail the run like new ones, as `--fail-on-known-bugs` does.
+   * @example .failOnKnownBugs()
+   */
   failOnKnownBugs(): this {
     return this.#failOnKnownBugs(callSite(this.failOnKnownBugs));
   }
@@ -519,7 +569,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Adds a built-in expectation, or changes the options of one that is on by default.
+   * Adds a built-in check, or changes the options of one that is on by default.
    * @param options the options to change; all others keep their defaults
    * @example .expect("data-availability", { minIncludedPercent: 99 })
    */
@@ -530,7 +580,8 @@ export class ScenarioBuilder<Wallets extends object = object> {
 
   /**
    * Expects two nodes to disagree about a final block, as after a partition that outlasts finality. Without this call, such
-   * a partition is refused. Replaces the expectation `agreement`; nodes need not return to one chain.
+   * a partition is refused. Replaces the check `agreement`; nodes need not return to one chain.
+   * @example .expectDivergence()
    */
   expectDivergence(): this {
     const at = callSite(this.expectDivergence);
@@ -540,9 +591,10 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Switches off an expectation that is on by default or that a workload brings.
+   * Switches off a check that is on by default or that a workload brings.
    * @param name `"agreement"`, `"no-unexpected-exit"`, `"transaction-inclusion"`, `"data-availability"`,
-   *   `"fault-recovery"`, or the name of a custom expectation
+   *   `"fault-recovery"`, or the name of a custom check
+   * @example .without("keep-up")
    */
   without(name: ExpectationName | (string & {})): this {
     switchOff(this.draft, name, callSite(this.without));
@@ -551,6 +603,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
 
   /**
    * Changes the title that reports show. The test keeps its name, so its plan's digest and its baselines stay valid.
+   * @example .title("A late node catches up")
    */
   title(text: string): this {
     setTitle(this.draft, text, callSite(this.title));
@@ -599,6 +652,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
    * Sets how long the workloads send traffic and inject faults, before the run waits for finality and judges the
    * result. In a scenario with steps, the duration is the time limit for all steps, and is `"1h"` by default.
    * @param length at least two slots; `"60s"` by default. `plan` shows the shortest length for judging liveness
+   * @example .withRunDuration("2m")
    */
   withRunDuration(length: Duration): this {
     const read = readDuration("withRunDuration", length);
@@ -609,6 +663,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   /**
    * Sets the seed for everything random in the run: keys, the lottery, fault times. The same seed gives the same plan.
    * @param text not empty; random by default, and printed. `--seed` and NOMOS_RUN_SEED override it
+   * @example .seed("nightly")
    */
   seed(text: string): this {
     this.draft.part("", callSite(this.seed)).set(this.draft.document, "seed", readSeed(text));
@@ -629,6 +684,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   /**
    * Keeps the real proofs of real nodes, even in a search or with `--proofs dev`. A scenario needs them if an app makes
    * its own proofs.
+   * @example .realProofs()
    */
   realProofs(): this {
     this.draft.part("proofs", callSite(this.realProofs)).wrote();
@@ -636,18 +692,27 @@ export class ScenarioBuilder<Wallets extends object = object> {
     return this;
   }
 
-  /** Sets the base URL of a Prometheus-compatible query API, for `expectPromql` and `ctx.telemetry.prometheus`. */
+  /**
+   * Sets the base URL of a Prometheus-compatible query API, for `expectPromql` and `ctx.telemetry.prometheus`.
+   * @example .withMetricsQueryUrl("http://localhost:9090")
+   */
   withMetricsQueryUrl(url: string): this {
     return this.#observe("metricsQueryUrl", "withMetricsQueryUrl", url, callSite(this.withMetricsQueryUrl));
   }
 
-  /** Sets the full OTLP URL to which real nodes push metrics over HTTP. The embedded node doesn't push any. */
+  /**
+   * Sets the full OTLP URL to which real nodes push metrics over HTTP. The embedded node doesn't push any.
+   * @example .withMetricsOtlpIngestUrl("http://localhost:9090/api/v1/otlp/v1/metrics")
+   */
   withMetricsOtlpIngestUrl(url: string): this {
     const at = callSite(this.withMetricsOtlpIngestUrl);
     return this.#observe("metricsOtlpIngestUrl", "withMetricsOtlpIngestUrl", url, at);
   }
 
-  /** Sets the URL of Grafana, which `plan` shows. */
+  /**
+   * Sets the URL of Grafana, which `plan` shows.
+   * @example .withGrafanaUrl("http://localhost:3000")
+   */
   withGrafanaUrl(url: string): this {
     return this.#observe("grafanaUrl", "withGrafanaUrl", url, callSite(this.withGrafanaUrl));
   }
@@ -661,7 +726,10 @@ export class ScenarioBuilder<Wallets extends object = object> {
     return this;
   }
 
-  /** Sets node control and the URLs for metrics in one call, and replaces all earlier values of these settings. */
+  /**
+   * Sets node control and the URLs for metrics in one call, and replaces all earlier values of these settings.
+   * @example .withCapabilities({ nodeControl: true })
+   */
   withCapabilities(capabilities: Capabilities): this {
     const at = callSite(this.withCapabilities);
     const known = ["nodeControl", ...OBSERVABILITY_URLS] as const;
@@ -680,6 +748,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
    * Checks the scenario and returns its plan.
    * @throws the error NR-PLAN-REFUSED (a RefusedPlan), which lists all problems that don't depend on the backend. In a
    * scenario file, an invalid plan is reported only when you select it, so the file's other plans stay usable.
+   * @example .build()
    */
   build(): WrittenPlan<Wallets> {
     this.draft.marks.spans = spansOf(this.#begun, this.build);

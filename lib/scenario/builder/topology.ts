@@ -26,17 +26,26 @@ export class TopologyBuilder {
     this.#scenario = scenario;
   }
 
-  /** Connects every node to the first node only, which is the default layout. */
+  /**
+   * Connects every node to the first node only, which is the default layout.
+   * @example .networkStar().validators(4)
+   */
   networkStar(): this {
     return this.#layout("star", callSite(this.networkStar));
   }
 
-  /** Connects each node to the one before it and the one after it. */
+  /**
+   * Connects each node to the one before it and the one after it.
+   * @example .networkChain().validators(4)
+   */
   networkChain(): this {
     return this.#layout("chain", callSite(this.networkChain));
   }
 
-  /** Connects all nodes to each other. */
+  /**
+   * Connects all nodes to each other.
+   * @example .networkFull().validators(4)
+   */
   networkFull(): this {
     return this.#layout("full", callSite(this.networkFull));
   }
@@ -44,6 +53,7 @@ export class TopologyBuilder {
   /**
    * Leaves all nodes stopped, so that your steps start each node and choose its peers. A layout such as `networkStar()`
    * then has no effect.
+   * @example .validators(3).startedBySteps()
    */
   startedBySteps(): this {
     this.#draft.part("topology.startedBySteps", callSite(this.startedBySteps)).wrote();
@@ -54,6 +64,7 @@ export class TopologyBuilder {
   /**
    * Sets the number of validators, the nodes that make blocks: `validator-0`, `validator-1` ...
    * @param count 0 to 65,000; 0 by default, but a network has at least one node
+   * @example .validators(3)
    */
   validators(count: number): this {
     return this.#nodes("validators", count, callSite(this.validators));
@@ -62,6 +73,7 @@ export class TopologyBuilder {
   /**
    * Sets the number of executors, validators that also disperse blobs: `executor-0`, `executor-1` ...
    * @param count 0 to 65,000; 0 by default
+   * @example .executors(1)
    */
   executors(count: number): this {
     return this.#nodes("executors", count, callSite(this.executors));
@@ -76,6 +88,7 @@ export class TopologyBuilder {
    * Changes one node's configuration file: the patch is merged into it, objects key by key.
    * @param index position among all nodes: validators first, then executors
    * @param patch a plain JSON object
+   * @example .nodeConfigPatch(0, { logLevel: "DEBUG" })
    */
   nodeConfigPatch(index: number, patch: { readonly [key: string]: Json }): this {
     const read = readJsonObject(`nodeConfigPatch(${shown(index)}, ...)`, patch);
@@ -88,6 +101,7 @@ export class TopologyBuilder {
    * Sets a node's stake, which determines how often the node makes a block compared with the other nodes.
    * @param index position among all nodes: validators first, then executors
    * @param value the value of the note that holds the stake, at least 1; 1,000 by default
+   * @example .stake(0, 5_000)
    */
   stake(index: number, value: number): this {
     const read = readWhole(`stake(${shown(index)}, ${shown(value)})`, value, 1);
@@ -96,7 +110,10 @@ export class TopologyBuilder {
     return this;
   }
 
-  /** Gives the second node the stake key of the first node, so that both nodes make blocks in the same slots. */
+  /**
+   * Gives the second node the stake key of the first node, so that both nodes make blocks in the same slots.
+   * @example .validators(3).sharedStake()
+   */
   sharedStake(): this {
     this.#draft.part("topology.sharedStake", callSite(this.sharedStake)).wrote();
     this.#draft.document.topology.sharedStake = true;
@@ -118,6 +135,7 @@ export class TopologyBuilder {
   /**
    * Sets the length of a slot, which is `"2s"` by default. Real nodes need slots of whole seconds. CONSENSUS_SLOT_TIME
    * and `--profile fast` override the slot length.
+   * @example .slotDuration("1s")
    */
   slotDuration(length: Duration): this {
     return this.#consensus("slotMs", callSite(this.slotDuration), readSlot(length));
@@ -126,6 +144,7 @@ export class TopologyBuilder {
   /**
    * Sets the security parameter k: the depth at which a block is final, and the longest possible fork.
    * @param k at least 1; 10 by default. CONSENSUS_SECURITY_PARAM and `--profile fast` override the security parameter.
+   * @example .securityParam(30)
    */
   securityParam(k: number): this {
     return this.#consensus("k", callSite(this.securityParam), readWhole("securityParam", k, 1));
@@ -134,6 +153,7 @@ export class TopologyBuilder {
   /**
    * Sets the active slot coefficient f: the probability that a slot gets a block when all nodes are running.
    * @param f above 0, at most 1; 0.9 by default. CONSENSUS_ACTIVE_SLOT_COEFF overrides it
+   * @example .activeSlotCoeff(0.5)
    */
   activeSlotCoeff(f: number): this {
     return this.#consensus("f", callSite(this.activeSlotCoeff), readCoefficient(f));
@@ -142,12 +162,16 @@ export class TopologyBuilder {
   /**
    * Sets which of two equally long chains an embedded node keeps.
    * @param rule `"smaller-id"`, the default, makes nodes agree immediately; `"first-seen"` is the real node's rule
+   * @example .tieBreak("first-seen")
    */
   tieBreak(rule: Consensus["tieBreak"]): this {
     return this.#consensus("tieBreak", callSite(this.tieBreak), readTieBreak(rule));
   }
 
-  /** Returns the scenario's builder, so that a chain of calls can continue. */
+  /**
+   * Returns the scenario's builder, so that a chain of calls can continue.
+   * @example .validators(3).apply().wallets(10)
+   */
   apply(): ScenarioBuilder {
     return this.#scenario;
   }

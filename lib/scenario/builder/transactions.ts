@@ -100,6 +100,7 @@ export class TransactionsBuilder extends WorkloadBuilder {
    * Sets the number of transactions per block over the whole network, spread evenly over time.
    * @param perBlock above 0, can be a fraction; 1 by default, `users / 3` at most. A wallet sends again only when its last
    *   transaction is two blocks deep
+   * @example .rate(5)
    */
   rate(perBlock: number): this {
     return this.#claimLoad("rate", callSite(this.rate)) ? this.set(this.rate, "rate", rate, perBlock) : this;
@@ -109,6 +110,7 @@ export class TransactionsBuilder extends WorkloadBuilder {
    * Sets the number of transactions per second over the whole network, instead of `rate`. A profile that shortens slots
    * doesn't change it.
    * @param perSecond above 0, can be a fraction. Refused if the wallets can't send that much, as with `rate`
+   * @example .ratePerSecond(2)
    */
   ratePerSecond(perSecond: number): this {
     if (!this.#claimLoad("ratePerSecond", callSite(this.ratePerSecond))) return this;
@@ -139,7 +141,7 @@ export class TransactionsBuilder extends WorkloadBuilder {
 
   /**
    * Searches for the highest rate at which the given share of the transactions is included in time. It tries one rate after
-   * another, and lets the network recover in between. The result is an interval, which the expectation `transaction-limit`
+   * another, and lets the network recover in between. The result is an interval, which the check `transaction-limit`
    * judges. `plan` shows how long the search can take. Refused if the drive is too short or if there are too few wallets.
    * @example txs.users(250).findLimit({ percentile: 95, within: "10s", from: 1, to: 30, precision: 0.1 })
    */
@@ -174,6 +176,7 @@ export class TransactionsBuilder extends WorkloadBuilder {
   /**
    * Sets how many wallets take part, starting with the first.
    * @param count at least 1, at most the number of wallets; all of them by default
+   * @example .users(20)
    */
   users(count: number): this {
     return this.set(this.users, "users", users, count);
@@ -203,8 +206,9 @@ export class TransactionsBuilder extends WorkloadBuilder {
 
   /**
    * Mixes invalid transactions with the others. Each is sent to every running node. If one of them gets into a block, the
-   * expectation `transaction-inclusion` fails.
+   * check `transaction-inclusion` fails.
    * @param options `percent` of all transactions; `kinds` to send in turn, all of them by default
+   * @example .invalid({ percent: 10 })
    */
   invalid(options: InvalidShare): this {
     const at = callSite(this.invalid);

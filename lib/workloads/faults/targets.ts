@@ -24,35 +24,50 @@ export interface TargetChoice {
 /** The targets of a fault: one or more nodes by name, or a choice. */
 export type FaultTargets = string | readonly string[] | TargetChoice;
 
-/** Chooses one random node such that more than half of the stake stays up without it. */
+/**
+ * Chooses one random node such that more than half of the stake stays up without it.
+ * @example chaos.kill({ at: "20s", targets: one("validator") })
+ */
 export function one(role?: TargetRole): TargetChoice {
   return { pick: "one", role: role ?? null };
 }
 
-/** Chooses as many random nodes as possible that together have less than half of the stake. */
+/**
+ * Chooses as many random nodes as possible that together have less than half of the stake.
+ * @example chaos.partition({ at: "20s", targets: minority() })
+ */
 export function minority(role?: TargetRole): TargetChoice {
   return { pick: "minority", role: role ?? null };
 }
 
-/** Chooses just enough random nodes to have more than half of the stake. */
+/**
+ * Chooses just enough random nodes to have more than half of the stake.
+ * @example chaos.allowQuorumLoss().pause({ at: "20s", targets: majority() })
+ */
 export function majority(role?: TargetRole): TargetChoice {
   return { pick: "majority", role: role ?? null };
 }
 
 /**
  * Chooses random nodes that together have at most this share of the stake, but at least one node.
- * @example .restart({ at: "20s", targets: share(1 / 3) })
+ * @example chaos.restart({ at: "20s", targets: share(1 / 3) })
  */
 export function share(part: number, role?: TargetRole): TargetChoice {
   return { pick: "share", role: role ?? null, share: part };
 }
 
-/** Chooses every node. */
+/**
+ * Chooses every node.
+ * @example chaos.rollingRestart({ at: "20s", targets: all("executor") })
+ */
 export function all(role?: TargetRole): TargetChoice {
   return { pick: "all", role: role ?? null };
 }
 
-/** Chooses the node that made the newest block when the fault begins, if the node kind shows which one that is. */
+/**
+ * Chooses the node that made the newest block when the fault begins, if the node kind shows which one that is.
+ * @example chaos.kill({ at: "20s", targets: leaders() })
+ */
 export function leaders(): TargetChoice {
   return { pick: "leaders", role: null };
 }

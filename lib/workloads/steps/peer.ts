@@ -36,7 +36,10 @@ export type TestPeer = (options: { readonly to: { readonly name: string } }) => 
 
 /** The waits for what the test peer has offered. */
 export interface PeerWaits {
-  /** Checks that the node doesn't have the invalid block that the test peer offered. */
+  /**
+   * Checks that the node doesn't have the invalid block that the test peer offered.
+   * @example await expect(node).toRefuse(await peer.offer("false-leader-proof"));
+   */
   toRefuse(offer: PeerOffer, options?: WaitOptions): Promise<void>;
 }
 
@@ -122,7 +125,7 @@ export function peerWaits({ ctx }: StepTools, nodes: readonly string[], check: C
         throw wrongUse(`toRefuse: ${shown(offer)} is no offer`, "Pass the awaited result of peer.offer(...).");
       const { block, isCopy, outcome, said } = tried;
       if (outcome === "untested" || outcome === "inapplicable") {
-        const hint = "See docs/reference/test-peer.md.";
+        const hint = "See docs/test-peer.md.";
         throw new CodedError("NR-PEER-UNTESTED", `the case ${offer.case} was not tested: ${said}`, { hint });
       }
       if (block === undefined) {

@@ -29,29 +29,59 @@ export interface ServiceState {
 
 /** A service, whether it runs or not. Requests go to its first port. */
 export interface StepService extends Pick<Service, "name" | "isRunning" | "address" | "write">, NodeRoutes {
-  /** Starts the service, and waits until it is ready. */
+  /**
+   * Starts the service, and waits until it is ready.
+   * @example await indexer.start();
+   */
   start(options?: ServiceStart): Promise<void>;
-  /** Stops the service and starts it again with its stored state. */
+  /**
+   * Stops the service and starts it again with its stored state.
+   * @example await indexer.restart({ args: ["--verbose"] });
+   */
   restart(options?: ServiceStart): Promise<void>;
-  /** Shuts the service down: SIGTERM, and SIGKILL after 5 s. */
+  /**
+   * Shuts the service down: SIGTERM, and SIGKILL after 5 s.
+   * @example await indexer.stop();
+   */
   stop(): Promise<void>;
-  /** Kills the service with SIGKILL. */
+  /**
+   * Kills the service with SIGKILL.
+   * @example await indexer.kill();
+   */
   kill(): Promise<void>;
-  /** Deletes the state of the stopped service. */
+  /**
+   * Deletes the state of the stopped service.
+   * @example await indexer.wipe();
+   */
   wipe(): Promise<void>;
-  /** Copies the state of the stopped service into the run folder. */
+  /**
+   * Copies the state of the stopped service into the run folder.
+   * @example const state = await indexer.save();
+   */
   save(): Promise<ServiceState>;
-  /** Replaces the state of the stopped service. */
+  /**
+   * Replaces the state of the stopped service.
+   * @example await indexer.restore(await indexer.save());
+   */
   restore(state: ServiceState): Promise<void>;
-  /** Returns all lines that the service has logged so far, including before its restarts. */
+  /**
+   * Returns all lines that the service has logged so far, including before its restarts.
+   * @example const lines = indexer.log();
+   */
   log(): readonly string[];
 }
 
 /** The waits for a service, or for each of several. */
 export interface ServiceWaits extends Pick<StateWaits, "toLog"> {
-  /** Waits until each service passes its check for readiness. */
+  /**
+   * Waits until each service passes its check for readiness.
+   * @example await expect(indexer).toBeReady();
+   */
   toBeReady(options?: WaitOptions): Promise<void>;
-  /** Waits until each service has exited. A service that exits by itself needs the option `mayExit`. */
+  /**
+   * Waits until each service has exited. A service that exits by itself needs the option `mayExit`.
+   * @example await expect(indexer).toExit();
+   */
   toExit(options?: WaitOptions): Promise<void>;
 }
 

@@ -14,7 +14,10 @@ export interface Snapshot {
   readonly name: string;
   /** The absolute path of the snapshot's folder, which you can pass to `fromSnapshot` or `--snapshot`. */
   readonly path: string;
-  /** Returns the state that was saved from a node, which you can pass to `restore` of any node. */
+  /**
+   * Returns the state that was saved from a node, which you can pass to `restore` of any node.
+   * @example const state = snapshot.of(node);
+   */
   of(node: StepNode): SavedState;
 }
 
@@ -31,9 +34,13 @@ export interface Snapshots {
   /**
    * Saves the nodes' states. Running nodes are stopped while their states are copied, and then started again.
    * @param name 1 to 63 letters, digits, dashes and underscores
+   * @example const snapshot = await snapshots.save("funded");
    */
   save(name: string, options?: SaveOptions): Promise<Snapshot>;
-  /** Opens a saved snapshot of the current chain; by default the snapshot that the run started from. */
+  /**
+   * Opens a saved snapshot of the current chain; by default the snapshot that the run started from.
+   * @example const snapshot = await snapshots.open("snapshots/funded");
+   */
   open(path?: string): Promise<Snapshot>;
 }
 

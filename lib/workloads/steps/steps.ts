@@ -38,25 +38,52 @@ export interface Steps<Wallets extends object = object> {
   readonly nodes: readonly [...Four, ...Four, ...Four, ...Four, ...StepNode[]];
   /** The wallets that the scenario declares with `.wallet`, by their names. */
   readonly wallets: Wallets;
-  /** Returns a service that `.service` declared. */
+  /**
+   * Returns a service that `.service` declared.
+   * @example const indexer = service("indexer");
+   */
   readonly service: (name: string) => StepService;
-  /** Waits for nodes, transactions and wallets, or checks a value. */
+  /**
+   * Waits for nodes, transactions and wallets, or checks a value.
+   * @example await expect(nodes).toReachHeight(5);
+   */
   readonly expect: Expect;
-  /** Has a method for each fault of `chaosWith`, which injects that fault right away. */
+  /**
+   * Has a method for each fault of `chaosWith`, which injects that fault right away.
+   * @example await faults.partition({ targets: node, for: "8s" });
+   */
   readonly faults: StepFaults;
-  /** Returns a peer that offers invalid blocks to a node. The scenario needs `allowTestPeer()`. */
+  /**
+   * Returns a peer that offers invalid blocks to a node. The scenario needs `allowTestPeer()`.
+   * @example const peer = await testPeer({ to: node });
+   */
   readonly testPeer: TestPeer;
   /** Saves the nodes' states, for `node.restore` or a later run. */
   readonly snapshots: Snapshots;
-  /** Groups several steps under one title in the terminal and the report. */
+  /**
+   * Groups several steps under one title in the terminal and the report.
+   * @example await step("the node restarts", () => node.restart());
+   */
   readonly step: <T>(title: string, steps: () => Promise<T>, options?: GroupOptions) => Promise<T>;
-  /** Waits for a custom condition, for which you write the title and the failure message. */
+  /**
+   * Waits for a custom condition, for which you write the title and the failure message.
+   * @example await until({ subject: "the node", verb: "run", look: () => ({ holds: node.isRunning, seen: "stopped" }) });
+   */
   readonly until: Until;
-  /** Waits for a fixed time, which is virtual in a simulation. Waiting for a condition is usually more reliable. */
+  /**
+   * Waits for a fixed time, which is virtual in a simulation. Waiting for a condition is usually more reliable.
+   * @example await sleep("10s");
+   */
   readonly sleep: (time: Duration) => Promise<void>;
-  /** Shows a value as a step in the terminal and the report, without judging it. */
+  /**
+   * Shows a value as a step in the terminal and the report, without judging it.
+   * @example record("height", node.chain().height);
+   */
   readonly record: (label: string, value: unknown) => void;
-  /** Keeps the network up while a person appends commands to a file, until a line `end`. */
+  /**
+   * Keeps the network up while a person appends commands to a file, until a line `end`.
+   * @example await byHand("commands.txt");
+   */
   readonly byHand: ByHand;
   /** The context that custom workloads get: the plan, the clock, random numbers and commands. */
   readonly ctx: RunContext;

@@ -12,27 +12,60 @@ type Amount = number | bigint;
  * wait, if the value is polled.
  */
 export interface ValueChecks<T, Rest extends readonly unknown[], Result> {
-  /** Compares deeply. A number equals a bigint of the same value. */
+  /**
+   * Compares deeply. A number equals a bigint of the same value.
+   * @example expect(await node.channels()).toEqual([]);
+   */
   toEqual(expected: T extends Amount ? Amount : T, ...rest: Rest): Result;
-  /** The same as `toEqual`. */
+  /**
+   * The same as `toEqual`.
+   * @example await expect(() => node.pendingCount()).toBe(0);
+   */
   toBe(expected: T extends Amount ? Amount : T, ...rest: Rest): Result;
-  /** Compares only the members that `expected` has, at any depth. */
+  /**
+   * Compares only the members that `expected` has, at any depth.
+   * @example expect(node.chain()).toMatchObject({ height: 0 });
+   */
   toMatchObject(expected: object, ...rest: Rest): Result;
-  /** The value counts as true in a condition. */
+  /**
+   * The value counts as true in a condition.
+   * @example expect(node.isRunning).toBeTruthy();
+   */
   toBeTruthy(...rest: Rest): Result;
-  /** The value is above the limit. */
+  /**
+   * The value is above the limit.
+   * @example expect(tx.fee).toBeGreaterThan(0);
+   */
   toBeGreaterThan(limit: Amount, ...rest: Rest): Result;
-  /** The value is at least the limit. */
+  /**
+   * The value is at least the limit.
+   * @example expect(tx.fee).toBeGreaterThanOrEqual(tx.minFee);
+   */
   toBeGreaterThanOrEqual(limit: Amount, ...rest: Rest): Result;
-  /** The value is below the limit. */
+  /**
+   * The value is below the limit.
+   * @example expect(tx.fee).toBeLessThan(1_000);
+   */
   toBeLessThan(limit: Amount, ...rest: Rest): Result;
-  /** The value is at most the limit. */
+  /**
+   * The value is at most the limit.
+   * @example expect(tx.fee).toBeLessThanOrEqual(1_000);
+   */
   toBeLessThanOrEqual(limit: Amount, ...rest: Rest): Result;
-  /** The text or list has this length. */
+  /**
+   * The text or list has this length.
+   * @example expect(await wallet.notes()).toHaveLength(2);
+   */
   toHaveLength(length: number, ...rest: Rest): Result;
-  /** Looks for an equal item in a list or another collection, or for a part of a text. */
+  /**
+   * Looks for an equal item in a list or another collection, or for a part of a text.
+   * @example expect(await node.channels()).toContain(tx.channel);
+   */
   toContain(item: unknown, ...rest: Rest): Result;
-  /** Looks for a pattern in a text. A text in its place is taken literally. */
+  /**
+   * Looks for a pattern in a text. A text in its place is taken literally.
+   * @example expect(node.address).toMatch(/quic/);
+   */
   toMatch(pattern: RegExp | string, ...rest: Rest): Result;
 }
 

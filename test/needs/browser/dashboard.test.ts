@@ -83,7 +83,7 @@ test("the report's first screen explains a run", async (t) => {
     assert.match(await page.locator(".sentence").innerText(), /p90 latency was [\d.]+s, limit 5s/);
     assert.match(
       await page.locator(".description").innerText(),
-      /4 validators[^]*embedded[^]*1\.0\.0[^]*4 tx\/block[^]*kill/,
+      /4 validators[^]*embedded[^]*1\.1\.0[^]*4 tx\/block[^]*kill/,
     );
     assert.match(await page.locator(".tile.broken").innerText(), /^p90 latency\n[\d.]+s\nlimit 5s$/);
     assert.match(await page.locator(".cause").first().innerText(), /^\d+\nwhile validator-0 was down/);

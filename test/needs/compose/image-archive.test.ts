@@ -95,11 +95,11 @@ test("rejects an archive for another architecture or build before loading it", a
     [await archive("other.tar", image(other, {})), new RegExp(`is for ${other}, but the engine's machine is `)],
     [
       await archive("nobody.tar", image(engine.architecture, {})),
-      /contains another program, but this program is 1\.0\.0/,
+      /contains another program, but this program is 1\.1\.0/,
     ],
     [
       await archive("old.tar", image(engine.architecture, { "nomos-run.build": "0.0.9 (abc)" })),
-      /contains 0\.0\.9 \(abc\), but this program is 1\.0\.0/,
+      /contains 0\.0\.9 \(abc\), but this program is 1\.1\.0/,
     ],
   ] as const;
   for (const [path, message] of odd) {

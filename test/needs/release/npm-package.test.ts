@@ -244,18 +244,18 @@ describe("the manual's examples with the package", { skip: !existsSync(UNDER_DEN
     return stdout;
   };
 
-  test("the README's task runs under Node, and that task and a guide's scenario run after deno install", (t) => {
-    const [install = ""] = /^ {4}tar xzf.*?\n\n/ms.exec(read("docs/reference/executable.md")) ?? [];
+  test("a guide's task runs under Node, and that task and a guide's scenario run after deno install", (t) => {
+    const [install = ""] = /^tar xzf[^`]*/m.exec(read("docs/install.md")) ?? [];
     sh(folder, install.replace("VERSION", "*"));
     return undisturbed(t, async (cwd) => {
-      const [, tasks = ""] = blocks("README.md");
+      const [tasks = ""] = blocks("docs/tasks.md").map((code) => code.replace(/^export default .*/ms, ""));
       const [scenario = ""] = blocks("docs/step-by-step.md");
-      writeFileSync(join(cwd, "a.scenario.ts"), scenario.replace(".steps(", '.setup("amounts").steps('));
+      writeFileSync(join(cwd, "a.scenario.ts"), scenario.replace(".steps(", '.setup("salaries").steps('));
       writeFileSync(join(cwd, "nomos.tasks.ts"), tasks);
       const underNode = `${process.execPath} ${folder}/node_modules/nomos-run/cli.js`;
       const underDeno = `${folder}/deno/bin/nomos-run`;
       for (const program of [underNode, underDeno]) {
-        assert.match(sh(cwd, `${program} task amounts --force --verbose`), /^amounts: \$ seq/m);
+        assert.match(sh(cwd, `${program} task salaries --force --verbose`), /^salaries: \$ seq/m);
       }
       // Other tests of this file run a local network under Node.
       for (const program of variants({ usual: [underDeno], thorough: [underNode] })) {
@@ -265,7 +265,7 @@ describe("the manual's examples with the package", { skip: !existsSync(UNDER_DEN
   });
 
   test("the library works in Deno.test", () => {
-    writeFileSync(join(folder, "deno.test.ts"), blocks("docs/reference/executable.md").join(""));
+    writeFileSync(join(folder, "deno.test.ts"), blocks("docs/install.md").join(""));
     assert.match(sh(folder, "deno test -A deno.test.ts"), /1 passed/);
   });
 });

@@ -16,13 +16,13 @@ const QUESTIONS: readonly (readonly [string, RegExp])[] = [
   ["How do I install nomos-run?", /docs\/install\.|#install-run-and-test/],
   ["How do I write my first test?", /docs\/tutorial\./],
   ["Why did my run fail?", /docs\/failures\./],
-  ["How can I crash a node during a test?", /docs\/inject-faults\.|reference\/faults\.html#kill|#act-on-nodes/],
+  ["How can I crash a node during a test?", /docs\/inject-faults\.|#(chaos|node)kill|#start-stop-and-connect-nodes/],
   ["How do I run the tests in GitHub Actions?", /docs\/ci\./],
-  ["How do I use my own node binary?", /docs\/real-nodes\.|\/#real-nodes/],
-  ["What does exit code 2 mean?", /verdicts\.html#(verdicts|.*exit)|(failures|ci|concepts)\.html#.*(exit|verdict)/],
+  ["How do I use my own node binary?", /docs\/real-nodes\.|\/#test-real-nodes/],
+  ["What does exit code 2 mean?", /failures\.html#verdicts-and-exit-codes/],
   ["How do I compare two builds?", /docs\/compare-builds\.|#did-my-change-break-the-node/],
   ["Can I run it on Kubernetes?", /docs\/docker-and-kubernetes\./],
-  ["How do I check the balance of a wallet?", /docs\/wallets\.|steps-wallets\.html#.*balance/],
+  ["How do I check the balance of a wallet?", /docs\/wallets\.|api\.html#(walletbalance|tohavebalance)/],
 ];
 
 execFileSync("npm", ["run", "build", "--prefix", "site"], { cwd: ROOT, stdio: "pipe", encoding: "utf8" });
@@ -91,7 +91,7 @@ test("the search answers everyday questions in its first three hits, and asks no
 test("pages with pictures, tables and long code fit the screen of a phone", async (t) => {
   const { page, troubles } = await open(await launch(t), url);
   await page.setViewportSize({ width: 390, height: 844 });
-  for (const file of ["index.html", "docs/reference/commands.html", "docs/reference/api-library.html"]) {
+  for (const file of ["index.html", "docs/reference/commands.html", "docs/reference/api.html"]) {
     await page.goto(url + file);
     assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 390, file);
   }

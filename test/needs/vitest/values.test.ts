@@ -140,7 +140,7 @@ for (const [name, rows] of Object.entries(TABLES)) {
   });
 }
 
-/** The differences that docs/reference/steps.md lists. */
+/** The intended differences from Vitest. docs/step-by-step.md lists the main ones. */
 const DIFFERENCES: readonly (readonly [Row, ours: Answer, theirs: Answer])[] = [
   [[{ a: new Set([5n]) }, "toEqual", { a: new Set([5]) }], "yes", "no"],
   [[{ a: 1 }, "toBe", { a: 1 }], "yes", "no"],

@@ -58,14 +58,20 @@ test("docs searches for words that name no page, and each hit's command prints i
   assert.equal((await ask(["docs", "reference/accept.md"], { cwd })).code, 64, "a path is no question");
 });
 
-test("explain describes a check, a rule and a kind of violation, and suggests the nearest name", async (t) => {
+test("docs prints each released page, or the page that took its subject", async (t) => {
   const cwd = scratch(t);
-  const explain = (name: string) => ask(["explain", name], { cwd });
-  assert.match((await explain("liveness")).stdout, /^liveness: a check\n[^]*Passes if: the chain grew[^]*gap-too-long/);
-  assert.match(
-    (await explain("slots-rise")).stdout,
-    /^slots-rise: part of the check chain-rules\n[^]*later slot than its parent/,
-  );
-  assert.match((await explain("status-5xx")).stdout, /of the check operations\n[^]*of the check odd-requests\n/);
-  assert.match((await explain("slot-rise")).stderr, /NR-CLI-VALUE[^]*Did you mean slots-rise/);
+  const titleOf = async (name: string) => /^(?:<!--.*\n)?# (.*)/.exec((await ask(["docs", name], { cwd })).stdout)?.[1];
+  for (const path of readFileSync(join(import.meta.dirname, "released-pages.txt"), "utf8")
+    .trim()
+    .split("\n")) {
+    assert.ok(await titleOf(path), path);
+  }
+  for (const name of ["faults", "reference/faults", "docs/reference/faults.md#gone"]) {
+    assert.equal(await titleOf(name), "Inject faults", name);
+  }
+});
+
+test("docs points to explain for a name that the manual doesn't list", async (t) => {
+  const { stdout } = await ask(["docs", "NR-HOST-LOOPBACK"], { cwd: scratch(t) });
+  assert.match(stdout, /^NR-HOST-LOOPBACK\n.*loopback device.*\n {2}nomos-run explain NR-HOST-LOOPBACK\n/);
 });

@@ -50,7 +50,7 @@ test("reports typos in scenarios as compile errors, but accepts all examples", a
   const header = 'import { scenario } from "nomos-run"; const s = scenario("typed");';
   await writeFile(join(folder, "typos.ts"), [header, ...TYPOS].join("\n"));
   await writeFile(join(folder, "fine.ts"), [header, ...FINE].join("\n"));
-  const page = await readFile(join(ROOT, "docs/reference/scenarios.md"), "utf8");
+  const page = await readFile(join(ROOT, "docs/network.md"), "utf8");
   const examples = [...page.matchAll(/```ts\n(import .*?)```/gs)].map((match) => match[1] as string);
   assert.equal(examples.length, 2);
   for (const [i, example] of examples.entries()) await writeFile(join(folder, `docs${i}.ts`), example);

@@ -12,7 +12,7 @@ describe("help and version", { concurrency: 4 }, () => {
     const { code, stdout, stderr } = await nomosRun(t, ["--version"], { cwd });
     assert.deepEqual([code, stderr], [0, ""]);
     // The commit, with a plus if there are uncommitted changes, and the digest of the sources.
-    assert.match(stdout, /^nomos-run 1\.0\.0 \([0-9a-f]{12}\+?, [0-9a-f]{12}\) \w+-\w+ Node \d+\.\d+\.\d+\n$/);
+    assert.match(stdout, /^nomos-run 1\.1\.0 \([0-9a-f]{12}\+?, [0-9a-f]{12}\) \w+-\w+ Node \d+\.\d+\.\d+\n$/);
   });
 
   it("shows help and exits with 64 when no command is given", async (t) => {

@@ -69,7 +69,7 @@ describe("run", { concurrency: 2 }, () => {
       assert.deepEqual([report.inventory.created, report.inventory.removed], [3, 3]);
       const load = readEvents(folder).find((event) => event.type === "machine.load");
       assert.equal(load !== undefined, process.platform === "linux");
-      assert.match(report.build, /^1\.0\.0 \([0-9a-f]{12}\+?, [0-9a-f]{12}\)$/);
+      assert.match(report.build, /^1\.1\.0 \([0-9a-f]{12}\+?, [0-9a-f]{12}\)$/);
       assert.deepEqual(markedProcesses(report.runId), []);
 
       assertMatchesSchemas(folder);

@@ -15,7 +15,10 @@ test("explain describes any error code, and lists them all when given none", asy
   assert.match(short.stdout, /^NR-PLAN-NO-NODES: The network has no nodes \(exit code 64\)\n\n {2}The error's message/);
   assert.match((await ask(["explain", "chain-rules (price-off-rule): too high"], { cwd })).stdout, /^price-off-rule: /);
   const all = await ask(["explain"], { cwd });
-  assert.match(all.stdout, /^NR-CHAIN-BLOB-INCONSISTENT {2,}A blob's shares don't form a valid codeword\n/);
+  assert.match(
+    all.stdout,
+    /^NR-CHAIN-BLOB-INCONSISTENT {2,}A blob's shares don't form a valid codeword \(exit code 3\)\n/,
+  );
 });
 
 test("env shows each value and its source, and which variables are invalid or have no effect", async (t) => {

@@ -5,7 +5,7 @@ const ROOT = join(import.meta.dirname, "../../..");
 
 /** A piece of TypeScript in a page. */
 export interface Code {
-  /** `docs/reference/faults.md:7`, its first line. */
+  /** `docs/traffic.md:7`, its first line. */
   readonly at: string;
   readonly text: string;
 }
@@ -72,7 +72,9 @@ export function taskPages(): string[] {
 
 /** Builder calls that the docs show outside a scenario: `.wallets(10)`. */
 export function fragments(): Code[] {
+  // The examples of the API have a test of their own.
   return pages()
+    .filter((page) => page !== "docs/reference/api.md")
     .flatMap(blocksOf)
     .filter(({ language, text }) => (language === "ts" || language === "indented") && /^\s*\.\w+\(/.test(text));
 }

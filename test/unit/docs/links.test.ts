@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import test from "node:test";
+import { allEntries } from "../../../lib/cli/manual/glossary.ts";
 import { pages } from "./extract.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
-const REFERENCE = "docs/reference/README.md";
 
 /** Returns the anchors that GitHub gives a page's headings. */
 function anchorsOf(page: string): readonly string[] {
@@ -37,23 +37,28 @@ test("links between README and docs lead to files and headings that exist", () =
 test("README links to every page, or to an index that does", () => {
   const isLinked = (page: string, index: string) =>
     page === index || readFileSync(join(ROOT, index), "utf8").includes(`](${relative(dirname(index), page)})`);
-  const indexOf = (page: string) => {
-    if (page.startsWith("docs/contributing/")) return "CONTRIBUTING.md";
-    return page !== REFERENCE && page.startsWith(dirname(REFERENCE)) ? REFERENCE : "README.md";
-  };
+  const indexOf = (page: string) => (page.startsWith("docs/contributing/") ? "CONTRIBUTING.md" : "README.md");
   assert.deepEqual(
     pages().filter((page) => !isLinked(page, indexOf(page))),
     [],
   );
 });
 
-test("every page named in the sources exists", () => {
-  const named = globSync("lib/**/*.ts", { cwd: ROOT }).flatMap((file) =>
-    [...readFileSync(join(ROOT, file), "utf8").matchAll(/docs\/[\w/-]+\.md/g)].map(([page]) => page),
-  );
+test("every page and section that a message, a hint or a comment names exists", () => {
+  const files = globSync(["lib/**/*.ts", "{scenarios,examples,assets/pipelines}/**/*.{ts,mjs,py,sh,yml}"], {
+    cwd: ROOT,
+  });
+  const texts = [
+    ...files.filter((file) => !file.includes("node_modules")).map((file) => readFileSync(join(ROOT, file), "utf8")),
+    ...allEntries().flatMap(({ more }) => (more?.includes("#") ? `nomos-run docs ${more}` : [])),
+  ];
+  const named = texts.flatMap((text) => [
+    ...text.matchAll(/(?:docs\/([\w/-]+)\.md|nomos-run docs ([\w/-]+))(?:#([\w-]+))?/g),
+  ]);
   assert.ok(named.length > 0);
-  assert.deepEqual(
-    named.filter((page) => !existsSync(join(ROOT, page))),
-    [],
-  );
+  const broken = named.filter(([, path, name, anchor]) => {
+    const page = `docs/${path ?? name}.md`;
+    return !existsSync(join(ROOT, page)) || (anchor !== undefined && !anchorsOf(page).includes(anchor));
+  });
+  assert.deepEqual([...new Set(broken.map(([pointer]) => pointer))], []);
 });

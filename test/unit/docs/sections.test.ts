@@ -11,6 +11,7 @@ import { DataAvailabilityOptionsSchema } from "../../../lib/workloads/traffic/da
 import { OPERATION_KINDS } from "../../../lib/workloads/traffic/operations/kinds.ts";
 import { LimitOptionsSchema, TransactionsOptionsSchema } from "../../../lib/workloads/traffic/transactions/options.ts";
 import { defaultText } from "../../../scripts/generate/options.ts";
+import { fragments } from "./extract.ts";
 
 const DOCS = join(import.meta.dirname, "../../../docs");
 
@@ -22,7 +23,7 @@ function sections(page: string, level: "##" | "###"): ReadonlyMap<string, string
 
 /** Calls of a builder that the page shows on lines of their own. */
 function examplesIn(text: string): readonly string[] {
-  return [...text.matchAll(/^(?: {4}|`)(\..*\))`?$/gm)].map(([, call = ""]) => call);
+  return [...text.matchAll(/^ {2}(\..*\))$/gm)].map(([, call = ""]) => call);
 }
 
 /** A scenario with everything that expectations and workloads require, except chaos. */
@@ -44,36 +45,41 @@ function call(receiver: unknown, example: string): unknown {
   });
 }
 
-/** The checks that need a section. A check without options needs only its generated row in the table. */
-const WITH_SECTIONS = new Map(
-  [...BUILT_IN_EXPECTATIONS].filter(
-    ([kind, { options }]) =>
-      Object.keys(options.entries).length > 0 || sections("reference/expectations.md", "##").has(kind),
-  ),
-);
+test("docs/checks.md has an example of every check that a scenario must ask for", () => {
+  const found = sections("checks.md", "###");
+  for (const { kind, comes } of BUILT_IN_EXPECTATIONS.values()) {
+    if (comes !== "on-request") continue;
+    const [example = ""] = examplesIn(found.get(kind) ?? "");
+    assert.ok(example !== "" && call(wide(), example), `${kind} has no section with an example`);
+  }
+});
 
-for (const [page, kinds] of [
-  ["reference/workloads.md", BUILT_IN_WORKLOADS],
-  ["reference/expectations.md", WITH_SECTIONS],
-] as const) {
-  test(`docs/${page} has a section with an example for everything that is built in`, () => {
-    const found = sections(page, "##");
-    for (const kind of kinds.keys()) {
-      const examples = examplesIn(found.get(kind) ?? "");
-      assert.ok(examples.length > 0, `${kind} has no section with an example`);
-      for (const example of examples) assert.ok(call(wide(), example), example);
-    }
-  });
-}
+test("docs/traffic.md has an example of every built-in workload that has no page of its own", () => {
+  const shown = fragments()
+    .filter(({ at }) => at.startsWith("docs/traffic.md"))
+    .map(({ text }) =>
+      call(
+        api
+          .scenario("traffic")
+          .topologyWith((t) => t.validators(3).executors(1))
+          .wallets(400),
+        text,
+      ),
+    )
+    .flatMap((builder) => (builder as api.ScenarioBuilder).withRunDuration("30m").build().document.workloads)
+    .map(({ kind }) => kind);
+  assert.deepEqual([...BUILT_IN_WORKLOADS.keys()].filter((kind) => !shown.includes(kind)).toSorted(), [
+    "chaos",
+    "test-peer",
+  ]);
+});
 
-test("docs/reference/faults.md has a section with an example for every kind of fault", () => {
-  const found = sections("reference/faults.md", "###");
+test("docs/inject-faults.md has a row with an example for every kind of fault", () => {
+  const rows = [...readFileSync(join(DOCS, "inject-faults.md"), "utf8").matchAll(/^\| `(\.(\w+)\(.*?\))` \|/gm)];
   const others = ["constructor", "apply", "maxUnavailable", "allowQuorumLoss"];
   const faults = Object.getOwnPropertyNames(ChaosBuilder.prototype).filter((name) => !others.includes(name));
-  assert.deepEqual([...found.keys()].toSorted(), faults.toSorted());
-  for (const [fault, text] of found) {
-    const [example = ""] = examplesIn(text);
-    assert.ok(example.startsWith(`.${fault}(`), `${fault} has no example`);
+  assert.deepEqual(rows.map(([, , fault = ""]) => fault).toSorted(), faults.toSorted());
+  for (const [, example = ""] of rows) {
     const written = wide()
       .chaosWith((chaos) => call(chaos.maxUnavailable(3), example) as typeof chaos)
       .build();
@@ -81,8 +87,8 @@ test("docs/reference/faults.md has a section with an example for every kind of f
   }
 });
 
-test("docs/reference/workloads.md has a row for every kind of operation", () => {
-  const rows = (sections("reference/workloads.md", "##").get("operations") ?? "").split("\n");
+test("docs/traffic.md has a row for every kind of operation", () => {
+  const rows = (sections("traffic.md", "##").get("Operations") ?? "").split("\n");
   const hasRow = (kind: string) =>
     rows.some((row) => row.startsWith("| ") && row.split(" | ")[0]?.includes(`\`${kind}\``));
   assert.deepEqual(
@@ -91,9 +97,9 @@ test("docs/reference/workloads.md has a row for every kind of operation", () => 
   );
 });
 
-test("docs/reference/workloads.md lists every traffic option with its default", () => {
-  const { transactions = "", "data-availability": blobs = "" } = Object.fromEntries(
-    sections("reference/workloads.md", "##"),
+test("docs/traffic.md lists every traffic option with its default", () => {
+  const { Transactions: transactions = "", "Blobs and data availability": blobs = "" } = Object.fromEntries(
+    sections("traffic.md", "##"),
   );
   for (const [text, { entries }] of [
     [transactions, TransactionsOptionsSchema],

@@ -1,15 +1,8 @@
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
-import { join } from "node:path";
 import test from "node:test";
 import type { CustomExpectation, CustomWorkload } from "../../../lib/index.ts";
 import { scenario } from "../../../lib/index.ts";
 import { isWrittenPlan } from "../../../lib/plan/written.ts";
-import { ChaosBuilder, ChaosRestartBuilder } from "../../../lib/scenario/builder/chaos.ts";
-import { DataAvailabilityBuilder } from "../../../lib/scenario/builder/data-availability.ts";
-import { ScenarioBuilder } from "../../../lib/scenario/builder/scenario.ts";
-import { TopologyBuilder } from "../../../lib/scenario/builder/topology.ts";
-import { TransactionsBuilder } from "../../../lib/scenario/builder/transactions.ts";
 
 const workload: CustomWorkload = {
   name: "noise",
@@ -187,24 +180,6 @@ test("later builder calls don't change a plan that was already built", () => {
 
 test("only the result of build() counts as a plan", () => {
   for (const value of [null, undefined, {}, [], "plan", scenario("open")]) assert.equal(isWrittenPlan(value), false);
-});
-
-test("the reference mentions every builder method", async () => {
-  const read = (name: string) => readFile(join(import.meta.dirname, `../../../docs/reference/${name}.md`), "utf8");
-  const page = (await Promise.all(["api-builder", "scenarios", "workloads", "faults"].map(read))).join("\n");
-  const classes = [
-    ScenarioBuilder,
-    TopologyBuilder,
-    TransactionsBuilder,
-    DataAvailabilityBuilder,
-    ChaosBuilder,
-    ChaosRestartBuilder,
-  ];
-  const internal = ["constructor", "setAll"];
-  const missing = classes
-    .flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype))
-    .filter((name) => !internal.includes(name) && !new RegExp(`\\b${name}\\b`).test(page));
-  assert.deepEqual(missing, []);
 });
 
 test("the option `for` of expectPromql defaults to 0", () => {

@@ -6,7 +6,7 @@ import { smallestPassing } from "./bisect.ts";
 
 /*
  * Searches for the highest rate that a network sustains. Each probe holds one rate, and checks whether one transaction
- * per slot was included in time. docs/background/judgement.md explains why.
+ * per slot was included in time. The transactions of one slot wait for the same block, so they are one sample.
  */
 
 /** Range and precision of the search, and the required confidence. */

@@ -15,7 +15,7 @@ const positive = v.pipe(v.number(), v.gtValue(0));
 const count = v.pipe(v.number(), v.integer(), v.minValue(1));
 const name = v.pipe(v.string(), v.nonEmpty(), v.maxLength(200));
 
-/** The embedded node's configuration file. docs/background/embedded-node.md describes every field. */
+/** The embedded node's configuration file. docs/background/embedded-node.md lists its fields. */
 export const NodeConfigSchema = v.strictObject({
   version: v.literal(1),
   name,

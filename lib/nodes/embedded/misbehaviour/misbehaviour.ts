@@ -13,106 +13,106 @@ const by = v.pipe(
 
 /** The `misbehave` field of an embedded node's configuration: a kind of misbehaviour and its options. */
 export const MisbehaviourSchema = v.variant("kind", [
-  /** Produces blocks and builds on them, but sends them to nobody. */
+  /** The node produces blocks and builds on them, but sends them to nobody. */
   v.strictObject({ kind: v.literal("withhold-blocks"), percent, fromSlot }),
-  /** Follows the chain, but makes no blocks: from its first start, or once it starts from a stored chain. */
+  /** The node follows the chain, but makes no blocks: from its first start, or once it starts from a stored chain. */
   v.strictObject({ kind: v.literal("stop-leading"), afterRestart: v.optional(v.boolean(), false) }),
-  /** Accepts transactions from clients and neighbours, but drops them. */
+  /** The node accepts transactions from clients and neighbours, but drops them. */
   v.strictObject({ kind: v.literal("drop-transactions"), percent, fromSlot }),
-  /** Keeps transactions and includes them in its own blocks, but sends them to nobody. */
+  /** The node keeps transactions and includes them in its own blocks, but sends them to nobody. */
   v.strictObject({ kind: v.literal("withhold-transactions"), percent, fromSlot }),
-  /** Accepts transactions from clients, but none from its neighbours. */
+  /** The node accepts transactions from clients, but none from its neighbours. */
   v.strictObject({ kind: v.literal("ignore-gossiped-transactions"), fromSlot }),
-  /** Doesn't return the transactions of abandoned blocks to its mempool. */
+  /** The node doesn't return the transactions of abandoned blocks to its mempool. */
   v.strictObject({ kind: v.literal("lose-abandoned-transactions") }),
-  /** Signs two blocks for a slot that it leads. Some neighbours get one, the rest get the other. */
+  /** The node signs two blocks for a slot that it leads. Some neighbours get one, the rest get the other. */
   v.strictObject({ kind: v.literal("equivocate"), percent, fromSlot }),
-  /** Reports its chain to clients and neighbours as it was `slots` slots ago. */
+  /** The node reports its chain to clients and neighbours as it was `slots` slots ago. */
   v.strictObject({ kind: v.literal("serve-old-tip"), slots: whole, fromSlot }),
-  /** Reports its tip's height plus `by`, which may be negative. */
+  /** The node reports its tip's height plus `by`, which may be negative. */
   v.strictObject({ kind: v.literal("lie-about-height"), by, fromSlot }),
-  /** Loads only its final blocks when it restarts. */
+  /** The node loads only its final blocks when it restarts. */
   v.strictObject({ kind: v.literal("forget-recent-blocks") }),
-  /** Reports the genesis as its last final block for three slots after each start. */
+  /** The node reports the genesis as its last final block for three slots after each start. */
   v.strictObject({ kind: v.literal("forget-final-block") }),
-  /** Finalises a block when k plus `by` blocks are on top of it. */
+  /** The node finalises a block when k plus `by` blocks are on top of it. */
   v.strictObject({ kind: v.literal("misplace-final-block"), by }),
-  /** In every tenth slot, reports its chain without the last two blocks. */
+  /** In every tenth slot, the node reports its chain without the last two blocks. */
   v.strictObject({ kind: v.literal("step-back"), fromSlot }),
-  /** Keeps the branch that it saw first, whatever the rule for ties. */
+  /** The node keeps the branch that it saw first, whatever the rule for ties. */
   v.strictObject({ kind: v.literal("keep-first-branch") }),
-  /** Enters the lottery only in every fifth slot. */
+  /** The node enters the lottery only in every fifth slot. */
   v.strictObject({ kind: v.literal("lead-rarely") }),
-  /** Builds on the parent of its tip in every fifth slot. */
+  /** The node builds on the parent of its tip in every fifth slot. */
   v.strictObject({ kind: v.literal("build-on-old-block") }),
-  /** Answers each request for the status of transactions with an error. */
+  /** The node answers each request for the status of transactions with an error. */
   v.strictObject({ kind: v.literal("fail-statuses"), fromSlot }),
-  /** Answers each request for a balance with an error that names its tip. */
+  /** The node answers each request for a balance with an error that names its tip. */
   v.strictObject({ kind: v.literal("fail-balances"), fromSlot }),
-  /** Begins each slot one slot too soon. */
+  /** The node begins each slot one slot too soon. */
   v.strictObject({ kind: v.literal("run-ahead") }),
-  /** Reports slot 0 for the first block from `fromSlot` on. */
+  /** The node reports slot 0 for the first block from `fromSlot` on. */
   v.strictObject({ kind: v.literal("misdate-block"), fromSlot }),
-  /** Leaves the oldest id out of each list of headers. */
+  /** The node leaves the oldest id out of each list of headers. */
   v.strictObject({ kind: v.literal("cut-headers"), fromSlot }),
-  /** Doesn't serve blocks that are more than k slots older than its last final one. */
+  /** The node doesn't serve blocks that are more than k slots older than its last final one. */
   v.strictObject({ kind: v.literal("lose-old-blocks"), percent, fromSlot }),
-  /** Reports a wrong slot for blocks that are more than k slots older than its last final one. */
+  /** The node reports a wrong slot for blocks that are more than k slots older than its last final one. */
   v.strictObject({ kind: v.literal("change-old-blocks"), percent, fromSlot }),
-  /** Leaves blocks out of its stream of final blocks. */
+  /** The node leaves blocks out of its stream of final blocks. */
   v.strictObject({ kind: v.literal("skip-final-blocks"), percent, fromSlot }),
-  /** Sends blocks twice in its stream of final blocks. */
+  /** The node sends blocks twice in its stream of final blocks. */
   v.strictObject({ kind: v.literal("repeat-final-blocks"), percent, fromSlot }),
-  /** Does nothing for `slots` slots, but still responds to chain queries. */
+  /** The node does nothing for `slots` slots, but still responds to chain queries. */
   v.strictObject({ kind: v.literal("doze"), slots: whole, fromSlot }),
-  /** Accepts, relays and proposes transactions with spent inputs, and accepts blocks that contain them. */
+  /** The node accepts, relays and proposes transactions with spent inputs, and accepts blocks that contain them. */
   v.strictObject({ kind: v.literal("accept-double-spends") }),
-  /** Accepts and proposes blocks that have the same payment twice. */
+  /** The node accepts and proposes blocks that have the same payment twice. */
   v.strictObject({ kind: v.literal("include-twice") }),
-  /** Adds 1 to a leader note with every payment. */
+  /** The node adds 1 to a leader note with every payment. */
   v.strictObject({ kind: v.literal("mint-value") }),
-  /** Reports a balance that is 1 too high for every key that has received a note. */
+  /** The node reports a balance that is 1 too high for every key that has received a note. */
   v.strictObject({ kind: v.literal("miscount-balances"), fromSlot }),
-  /** Lists and counts notes that are spent. */
+  /** The node lists and counts notes that are spent. */
   v.strictObject({ kind: v.literal("keep-spent-notes"), fromSlot }),
-  /** Lists the transactions of its chain as pending until they are final. */
+  /** The node lists the transactions of its chain as pending until they are final. */
   v.strictObject({ kind: v.literal("keep-included"), fromSlot }),
-  /** Doesn't know the status of transactions from before its last start. */
+  /** The node doesn't know the status of transactions from before its last start. */
   v.strictObject({ kind: v.literal("forget-statuses") }),
-  /** Reports the last but one message of a channel as its tip. */
+  /** The node reports the last but one message of a channel as its tip. */
   v.strictObject({ kind: v.literal("lag-channel-tips"), fromSlot }),
-  /** Doesn't know the status of the transactions in its mempool. */
+  /** The node doesn't know the status of the transactions in its mempool. */
   v.strictObject({ kind: v.literal("hide-pending"), fromSlot }),
-  /** Counts one more transaction than its mempool has. */
+  /** The node counts one more transaction than its mempool has. */
   v.strictObject({ kind: v.literal("miscount-pending"), fromSlot }),
   /**
-   * Answers queries for notes and balances from its tip instead of the requested block. With `slots`, it does so only
-   * for blocks that are at least that much older.
+   * The node answers queries for notes and balances from its tip instead of the requested block. With `slots`, it
+   * does so only for blocks that are at least that much older.
    */
   v.strictObject({ kind: v.literal("ignore-named-block"), slots: v.optional(whole), fromSlot }),
-  /** Acknowledges shares but doesn't keep them. */
+  /** The node acknowledges shares but doesn't keep them. */
   v.strictObject({ kind: v.literal("lose-shares"), percent, fromSlot }),
-  /** Serves shares with one byte changed. */
+  /** The node serves shares with one byte changed. */
   v.strictObject({ kind: v.literal("corrupt-shares"), percent, fromSlot }),
-  /** Keeps shares but doesn't serve them. */
+  /** The node keeps shares but doesn't serve them. */
   v.strictObject({ kind: v.literal("withhold-shares"), percent, fromSlot }),
-  /** Stops working, but still responds to chain queries. */
+  /** The node stops working, but still responds to chain queries. */
   v.strictObject({ kind: v.literal("stall"), fromSlot }),
-  /** Logs the panic of a task, and keeps running. */
+  /** The node logs the panic of a task, and keeps running. */
   v.strictObject({ kind: v.literal("panic-in-task"), fromSlot }),
-  /** Logs an error in every tenth slot, and keeps running. */
+  /** The node logs an error in every tenth slot, and keeps running. */
   v.strictObject({ kind: v.literal("keep-logging-errors"), fromSlot }),
-  /** Keeps running when it is asked to stop. */
+  /** The node keeps running when it is asked to stop. */
   v.strictObject({ kind: v.literal("hang-at-stop") }),
-  /** Exits with an error when it is asked to stop. */
+  /** The node exits with an error when it is asked to stop. */
   v.strictObject({ kind: v.literal("crash-at-stop") }),
-  /** Ignores its peers after a pause. */
+  /** The node ignores its peers after a pause. */
   v.strictObject({ kind: v.literal("ban-peers-after-pause"), percent }),
-  /** Doesn't store the chain that it downloads after a wipe, and so can't start again. */
+  /** The node doesn't store the chain that it downloads after a wipe, and so can't start again. */
   v.strictObject({ kind: v.literal("skip-storing-download") }),
-  /** Imports no more blocks once it has been restarted, paused and cut off. */
+  /** The node imports no more blocks once it has been restarted, paused and cut off. */
   v.strictObject({ kind: v.literal("leak-import-workers") }),
-  /** Accepts blocks without checking their root, signature, proof and transactions' signatures. */
+  /** The node accepts blocks without checking their root, signature, proof and transactions' signatures. */
   v.strictObject({ kind: v.literal("trust-blocks") }),
 ]);
 

@@ -1,4 +1,4 @@
-/** The node settings that a search may vary between runs. `docs/reference/steps-chain.md` gives the reasons. */
+/** The node settings that a search may vary between runs. `docs/real-nodes.md` has their usual values. */
 
 import { epochSlots } from "../../../model/node/chain-definition.ts";
 import type { NodeSettings, SafeRange, VariedSettings } from "../../../model/node/node-settings.ts";

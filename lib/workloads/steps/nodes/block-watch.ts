@@ -5,14 +5,23 @@ import { servicesFor } from "./service-calls.ts";
 
 /** The blocks that a node has accepted since `watchBlocks`, on any branch. It ends when the node stops. */
 export interface BlockWatch {
-  /** Returns the blocks that have been collected so far, in the order in which they arrived. */
+  /**
+   * Returns the blocks that have been collected so far, in the order in which they arrived.
+   * @example const accepted = watch.blocks();
+   */
   blocks(): readonly AcceptedBlock[];
-  /** Returns each group of two or more blocks that were made in the same slot with the same stake. */
+  /**
+   * Returns each group of two or more blocks that were made in the same slot with the same stake.
+   * @example await expect(() => watch.siblings().length).toBeGreaterThan(0);
+   */
   siblings(): readonly (readonly AcceptedBlock[])[];
 }
 
 export interface BlockWatcher {
-  /** Begins to collect every block that a `logos` node accepts, including those that never become its tip. */
+  /**
+   * Begins to collect every block that a `logos` node accepts, including those that never become its tip.
+   * @example const watch = await node.watchBlocks();
+   */
   watchBlocks(): Promise<BlockWatch>;
 }
 

@@ -14,11 +14,18 @@ export interface BlockReads {
   /**
    * Returns the gas prices after a block, by default the tip. A node forgets the prices of blocks that are older than
    * its last final block.
+   * @example const prices = await node.gasPrices();
    */
   gasPrices(block?: BlockRef): Promise<GasPrices>;
-  /** Returns the operations of all transactions of a block, in order. */
+  /**
+   * Returns the operations of all transactions of a block, in order.
+   * @example const operations = await node.operations(tx.block());
+   */
   operations(block: BlockRef): Promise<readonly BlockOperation[]>;
-  /** Returns the events of a block and of its transactions, in order. */
+  /**
+   * Returns the events of a block and of its transactions, in order.
+   * @example const events = await node.events(tx.block());
+   */
   events(block: BlockRef): Promise<readonly LedgerEvent<Loose>[]>;
 }
 

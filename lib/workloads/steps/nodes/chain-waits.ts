@@ -16,17 +16,35 @@ export interface CompareOptions extends WaitOptions {
 
 /** Waits for the chains of nodes. */
 export interface ChainWaits {
-  /** Waits until each node's chain has at least this height. */
+  /**
+   * Waits until each node's chain has at least this height.
+   * @example await expect(nodes).toReachHeight(10, { within: "60s" });
+   */
   toReachHeight(height: number, options?: WaitOptions): Promise<void>;
-  /** Waits until each node's chain is this many blocks longer than it is now. */
+  /**
+   * Waits until each node's chain is this many blocks longer than it is now.
+   * @example await expect(node).toAdvance(3);
+   */
   toAdvance(blocks: number, options?: WaitOptions): Promise<void>;
-  /** Waits until each node has a final block at this height or above. */
+  /**
+   * Waits until each node has a final block at this height or above.
+   * @example await expect(nodes).toFinalizeHeight(5);
+   */
   toFinalizeHeight(height: number, options?: WaitOptions): Promise<void>;
-  /** Waits until all nodes have the same tip. */
+  /**
+   * Waits until all nodes have the same tip.
+   * @example await expect(nodes).toShareTip();
+   */
   toShareTip(options?: CompareOptions): Promise<void>;
-  /** Waits until all nodes have the same last final block, whose height must be at least `minHeight`. */
+  /**
+   * Waits until all nodes have the same last final block, whose height must be at least `minHeight`.
+   * @example await expect(nodes).toShareFinalBlock({ minHeight: 5 });
+   */
   toShareFinalBlock(options?: CompareOptions): Promise<void>;
-  /** Waits until all nodes are on one chain, except for at most this many blocks at the end of each. */
+  /**
+   * Waits until all nodes are on one chain, except for at most this many blocks at the end of each.
+   * @example await expect(nodes).toBeWithinBlocks(2);
+   */
   toBeWithinBlocks(blocks: number, options?: CompareOptions): Promise<void>;
 }
 

@@ -29,9 +29,16 @@ export interface ChannelMessage {
 
 /** Reads channels from a node's own chain. These calls aren't steps, so `expect(() => ...)` can repeat them. */
 export interface ChannelReads {
-  /** Returns the ids of all channels that have a message, oldest channel first. */
+  /**
+   * Returns the ids of all channels that have a message, oldest channel first.
+   * @example const channels = await node.channels();
+   */
   channels(): Promise<readonly string[]>;
-  /** Returns the inscriptions of a channel, oldest first. @param channel a name, or an id of 64 hex digits */
+  /**
+   * Returns the inscriptions of a channel, oldest first.
+   * @param channel a name, or an id of 64 hex digits
+   * @example const messages = await node.messages("news");
+   */
   messages(channel: string): Promise<readonly ChannelMessage[]>;
 }
 
@@ -44,7 +51,10 @@ export interface MessageOptions extends WaitOptions {
 }
 
 export interface ChannelWaits {
-  /** Waits until a channel has exactly these texts in each node's chain. */
+  /**
+   * Waits until a channel has exactly these texts in each node's chain.
+   * @example await expect(nodes).toHaveMessages("news", ["hello"]);
+   */
   toHaveMessages(channel: string, texts: readonly string[], options?: MessageOptions): Promise<void>;
 }
 

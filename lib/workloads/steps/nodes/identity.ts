@@ -37,7 +37,7 @@ export function withIdentity<Node extends { readonly name: string }>(tools: Step
     if (value !== undefined) return value;
     throw wrongUse(
       `${kindName(ctx.nodeKind.name)} nodes have no ${property}`,
-      "See docs/reference/steps-nodes.md for what each kind has.",
+      "See docs/step-by-step.md for what each kind has.",
     );
   };
   const getters: Record<keyof Identity, () => string> = {

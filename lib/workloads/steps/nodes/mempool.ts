@@ -3,7 +3,10 @@ import { runningNode } from "./views.ts";
 
 /** Reads a node's mempool. */
 export interface MempoolReads {
-  /** Returns the number of transactions in the node's mempool. */
+  /**
+   * Returns the number of transactions in the node's mempool.
+   * @example const pending = await node.pendingCount();
+   */
   pendingCount(): Promise<number>;
 }
 

@@ -13,18 +13,33 @@ import { nodesText } from "./views.ts";
 
 /** Lets a `logos` node mine rewards by proofs of work. It needs `chainWith({ mining })`. */
 export interface Miner {
-  /** Makes the node search for proofs of work. */
+  /**
+   * Makes the node search for proofs of work.
+   * @example await node.startMining();
+   */
   startMining(): Promise<void>;
-  /** Stops mining. The node keeps the rewards that it has mined. */
+  /**
+   * Stops mining. The node keeps the rewards that it has mined.
+   * @example await node.stopMining();
+   */
   stopMining(): Promise<void>;
-  /** Returns the state of the node's miner. You can poll the state inside `expect(() => ...)`. */
+  /**
+   * Returns the state of the node's miner. You can poll the state inside `expect(() => ...)`.
+   * @example const miner = await node.mining();
+   */
   mining(): Promise<MiningState>;
-  /** Waits until the node has mined a reward, and claims as many rewards as fit into one transaction. */
+  /**
+   * Waits until the node has mined a reward, and claims as many rewards as fit into one transaction.
+   * @example const claim = await node.claimMined(bob);
+   */
   claimMined(to: Recipient, options?: { readonly within?: Duration }): Promise<KnownTransaction>;
 }
 
 export interface MinerWaits {
-  /** Waits until each node has this many mined rewards that it can claim. */
+  /**
+   * Waits until each node has this many mined rewards that it can claim.
+   * @example await expect(node).toHaveMined({ atLeast: 1 });
+   */
   toHaveMined(rewards: Quantity, options?: WaitOptions): Promise<void>;
 }
 

@@ -35,13 +35,25 @@ export interface FundingOptions {
 
 /** Transactions that a node makes itself. */
 export interface OwnTransactions {
-  /** Returns a handle for the transaction with this hash, so that you can pass any transaction to `expect`. */
+  /**
+   * Returns a handle for the transaction with this hash, so that you can pass any transaction to `expect`.
+   * @example await expect(node.transaction(hash)).toBeFinal();
+   */
   transaction(hash: string): KnownTransaction;
-  /** Waits until the node has earned a reward for making a block, and claims the reward. */
+  /**
+   * Waits until the node has earned a reward for making a block, and claims the reward.
+   * @example const claim = await node.claimReward();
+   */
   claimReward(options?: { readonly within?: Duration }): Promise<KnownTransaction>;
-  /** Asks the node to choose the notes and make the proof for a payment, and then submits the payment. */
+  /**
+   * Asks the node to choose the notes and make the proof for a payment, and then submits the payment.
+   * @example const tx = await node.fundPayment(bob, 1_000);
+   */
   fundPayment(to: Recipient, amount: number, options?: FundingOptions): Promise<StepTransaction>;
-  /** Asks the node to fund the fee of a channel's next message, and then signs and submits the message. */
+  /**
+   * Asks the node to fund the fee of a channel's next message, and then signs and submits the message.
+   * @example const tx = await node.fundInscription("hello", { channel: "news" });
+   */
   fundInscription(content: Content, options?: FundingOptions & { readonly channel?: string }): Promise<StepTransaction>;
 }
 

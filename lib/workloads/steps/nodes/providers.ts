@@ -26,14 +26,21 @@ export interface Provider {
   /**
    * Declares the node as a Blend provider, and waits until the node's ledger has the declaration. The declaration locks
    * the largest note of the node's Blend key, or the node's stake if that key has no notes.
+   * @example await node.declare();
    */
   declare(options?: DeclareOptions): Promise<Declaration>;
-  /** Lets the node withdraw its declaration, and waits until its ledger has set `withdrawnEpoch`. */
+  /**
+   * Lets the node withdraw its declaration, and waits until its ledger has set `withdrawnEpoch`.
+   * @example await node.withdraw();
+   */
   withdraw(options?: { readonly within?: Duration }): Promise<Declaration>;
 }
 
 export interface ProviderWaits {
-  /** Waits until each node is declared as a provider in the ledgers, or with `not`, until its declaration is gone. */
+  /**
+   * Waits until each node is declared as a provider in the ledgers, or with `not`, until its declaration is gone.
+   * @example await expect(node).toBeDeclared();
+   */
   toBeDeclared(options?: OnOptions): Promise<void>;
 }
 

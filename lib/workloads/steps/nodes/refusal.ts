@@ -14,6 +14,7 @@ export interface StartWaits {
   /**
    * Starts each node, and waits until it exits with an error. The exit doesn't count as a crash, and later starts don't
    * reuse the options. The step fails as soon as a node goes online.
+   * @example await expect(node).toRefuseToStart({ args: ["--no-such-flag"] });
    */
   toRefuseToStart(options?: RefusedStartOptions): Promise<void>;
 }

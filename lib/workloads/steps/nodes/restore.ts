@@ -18,7 +18,10 @@ export interface SavedState {
 }
 
 export interface Restorable {
-  /** Replaces the node's state with a saved state. A running node is stopped first, and started again afterwards. */
+  /**
+   * Replaces the node's state with a saved state. A running node is stopped first, and started again afterwards.
+   * @example await node.restore(snapshot.of(other));
+   */
   restore(state: SavedState): Promise<void>;
 }
 

@@ -40,15 +40,30 @@ export interface RouteAnswer<Body = Loose> extends NodeResponse {
  * recorded as steps, so the others can be repeated by `expect(() => ...)`.
  */
 export interface NodeRoutes {
-  /** Sends a GET request, and returns the answer's JSON or text. The call fails unless the status is 2xx. */
+  /**
+   * Sends a GET request, and returns the answer's JSON or text. The call fails unless the status is 2xx.
+   * @example const info = await node.get("/cryptarchia/info");
+   */
   get<Body = Loose>(path: string, query?: Query): Promise<Body>;
-  /** Sends JSON to a route, and returns its answer. Fails unless the status is 2xx. */
+  /**
+   * Sends JSON to a route, and returns its answer. Fails unless the status is 2xx.
+   * @example const statuses = await node.post("/mantle/status", [tx.id]);
+   */
   post<Body = Loose>(path: string, body?: unknown): Promise<Body>;
-  /** Sends a request, and returns the answer with its HTTP status, even if the status is an error. */
+  /**
+   * Sends a request, and returns the answer with its HTTP status, even if the status is an error.
+   * @example const { status } = await node.request("/cryptarchia/info");
+   */
   request<Body = Loose>(path: string, options?: RequestOptions): Promise<RouteAnswer<Body>>;
-  /** Returns all lines of a stream that ends by itself. Fails unless the status is 2xx. */
+  /**
+   * Returns all lines of a stream that ends by itself. Fails unless the status is 2xx.
+   * @example const blocks = await node.getLines("/cryptarchia/blocks_range", { blocks_limit: 5 });
+   */
   getLines<Line = Loose>(path: string, query?: Query): Promise<Line[]>;
-  /** Opens a route that streams lines, possibly without end. The stream is closed when the steps end. */
+  /**
+   * Opens a route that streams lines, possibly without end. The stream is closed when the steps end.
+   * @example const stream = await node.stream("/cryptarchia/lib-stream");
+   */
   stream<Line = Loose>(path: string, query?: Query): Promise<NodeStream<Line>>;
 }
 
@@ -64,8 +79,7 @@ export function nodeRoutes(tools: StepTools, name: string): NodeRoutes {
   const refused = (request: NodeRequest, { status, text }: NodeResponse) => {
     const [route = ""] = request.path.split("?");
     if (nodeKindHas(tools.ctx.nodeKind.name, "isEmbedded") && text === REFUSALS.noRoute.text(route)) {
-      const hint =
-        "Correct the path, or run real nodes with --node-bin. docs/background/embedded-node.md lists the routes.";
+      const hint = "Correct the path, or run real nodes with --node-bin. docs/reference/control.md lists the routes.";
       return wrongUse(`embedded nodes such as ${name} have no route ${route}`, hint);
     }
     return failure(

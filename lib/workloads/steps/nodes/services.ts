@@ -6,9 +6,15 @@ import { runningNode } from "./views.ts";
 
 /** Reads what a node knows about the providers of services, such as Blend. */
 export interface ServiceReads {
-  /** Returns the declarations in the ledger at the node's tip, ordered by their ids. */
+  /**
+   * Returns the declarations in the ledger at the node's tip, ordered by their ids.
+   * @example const providers = await node.declarations();
+   */
   declarations(): Promise<readonly Declaration[]>;
-  /** Returns the units that the node's Blend key holds. The rewards of a provider go to that key. */
+  /**
+   * Returns the units that the node's Blend key holds. The rewards of a provider go to that key.
+   * @example const rewards = await node.blendBalance();
+   */
   blendBalance(): Promise<bigint>;
 }
 

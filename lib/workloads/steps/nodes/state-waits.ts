@@ -11,11 +11,20 @@ import { nodesText, runningNode, whyNotOnline } from "./views.ts";
 
 /** Waits for what nodes say about themselves. */
 export interface StateWaits {
-  /** Waits until each node has left its initial download and follows the chain. */
+  /**
+   * Waits until each node has left its initial download and follows the chain.
+   * @example await expect(node).toBeOnline();
+   */
   toBeOnline(options?: WaitOptions): Promise<void>;
-  /** Waits until each node has at least this many peers. */
+  /**
+   * Waits until each node has at least this many peers.
+   * @example await expect(node).toHavePeers(2);
+   */
   toHavePeers(count: number, options?: WaitOptions): Promise<void>;
-  /** Waits until each node has logged a line with this text or pattern, including before its restarts. */
+  /**
+   * Waits until each node has logged a line with this text or pattern, including before its restarts.
+   * @example await expect(node).toLog(/Online/);
+   */
   toLog(line: string | RegExp, options?: LogOptions): Promise<void>;
 }
 

@@ -36,20 +36,36 @@ export interface StartOptions {
 
 /** Starts, connects and stops a node. */
 export interface Lifecycle {
-  /** Starts the node, and waits until it answers requests and has reported its chain. */
+  /**
+   * Starts the node, and waits until it answers requests and has reported its chain.
+   * @example await node.start({ peers: other });
+   */
   start(options?: StartOptions): Promise<void>;
   /**
    * Shuts the node down with SIGTERM, and kills it if it still runs after 5 s. A `logos` node gets SIGINT instead, and
    * has 30 s to shut down.
+   * @example await node.stop();
    */
   stop(): Promise<void>;
-  /** Kills the node with SIGKILL. */
+  /**
+   * Kills the node with SIGKILL.
+   * @example await node.kill();
+   */
   kill(): Promise<void>;
-  /** Stops the node and starts it again with its stored state. */
+  /**
+   * Stops the node and starts it again with its stored state.
+   * @example await node.restart({ patch: { logLevel: "DEBUG" } });
+   */
   restart(options?: StartOptions): Promise<void>;
-  /** Stops the node if it runs, and starts it on its stored state with another of the scenario's programs. */
+  /**
+   * Stops the node if it runs, and starts it on its stored state with another of the scenario's programs.
+   * @example await node.upgrade("new");
+   */
   upgrade(program: string, options?: Omit<StartOptions, "program">): Promise<void>;
-  /** Adds a running node to this one's peers, and waits until the two are connected. */
+  /**
+   * Adds a running node to this one's peers, and waits until the two are connected.
+   * @example await node.connect(other);
+   */
   connect(other: StepNode, options?: { readonly within?: Duration }): Promise<void>;
 }
 
@@ -95,6 +111,9 @@ export interface StepNode
   readonly stakeWallet: StepWallet;
   /** The wallet in which a `logos` node receives its rewards as a Blend provider. The wallet starts empty. */
   readonly blendWallet: StepWallet;
-  /** Returns the chain that the node last reported, even if the node has stopped since. */
+  /**
+   * Returns the chain that the node last reported, even if the node has stopped since.
+   * @example const { height, tip } = node.chain();
+   */
   chain(): NodeChainState;
 }

@@ -9,9 +9,15 @@ import { type Loose, readBody } from "./bodies.ts";
 export interface NodeStream<Line = Loose> extends AsyncIterable<Line> {
   /** All lines that have arrived so far. */
   readonly lines: readonly Line[];
-  /** Waits for the next unread line. The default deadline is long enough for a new block to become final. */
+  /**
+   * Waits for the next unread line. The default deadline is long enough for a new block to become final.
+   * @example const line = await stream.next();
+   */
   next(options?: Pick<WaitOptions, "within">): Promise<Line>;
-  /** Closes the stream before the steps end. */
+  /**
+   * Closes the stream before the steps end.
+   * @example stream.close();
+   */
   close(): void;
 }
 

@@ -13,19 +13,34 @@ import { nodesText, runningNode } from "./views.ts";
 
 /** A node's time, by its own clock. */
 export interface NodeTime {
-  /** Returns the node's present slot, which is 0 until the genesis. */
+  /**
+   * Returns the node's present slot, which is 0 until the genesis.
+   * @example const slot = await node.slot();
+   */
   slot(): Promise<number>;
-  /** Returns the node's current epoch, counted from 0. */
+  /**
+   * Returns the node's current epoch, counted from 0.
+   * @example const epoch = await node.epoch();
+   */
   epoch(): Promise<number>;
 }
 
 /** Waits for the clocks of nodes. A node's ledger reaches the new slot or epoch only with the next block. */
 export interface TimeWaits {
-  /** Waits until each node's clock is at this slot or a later one. */
+  /**
+   * Waits until each node's clock is at this slot or a later one.
+   * @example await expect(nodes).toReachSlot(100);
+   */
   toReachSlot(slot: number, options?: WaitOptions): Promise<void>;
-  /** Waits until each node's clock is in this epoch or a later one. */
+  /**
+   * Waits until each node's clock is in this epoch or a later one.
+   * @example await expect(nodes).toReachEpoch(2);
+   */
   toReachEpoch(epoch: number, options?: WaitOptions): Promise<void>;
-  /** Waits until each node reports that it is waiting for the genesis, or with `not`, until no node does. */
+  /**
+   * Waits until each node reports that it is waiting for the genesis, or with `not`, until no node does.
+   * @example await expect(node).toAwaitGenesis();
+   */
   toAwaitGenesis(options?: WaitOptions): Promise<void>;
 }
 

@@ -38,23 +38,38 @@ export interface RefusalOptions {
 
 /** The waits for a transaction, or for each of several. These waits need only the transaction's hash. */
 export interface InclusionWaits {
-  /** Waits until the transaction is in each node's mempool, which it may leave again with the next block. */
+  /**
+   * Waits until the transaction is in each node's mempool, which it may leave again with the next block.
+   * @example await expect(tx).toBePending({ on: node });
+   */
   toBePending(options?: OnOptions): Promise<void>;
-  /** Waits until the transaction is in a block of each node's chain. */
+  /**
+   * Waits until the transaction is in a block of each node's chain.
+   * @example await expect(tx).toBeIncluded();
+   */
   toBeIncluded(options?: OnOptions): Promise<void>;
-  /** Waits until the transaction is in a final block of each node's chain. */
+  /**
+   * Waits until the transaction is in a final block of each node's chain.
+   * @example await expect(tx).toBeFinal();
+   */
   toBeFinal(options?: OnOptions): Promise<void>;
 }
 
 /** The waits for a signed transaction, or for each of several. */
 export interface TransactionWaits extends InclusionWaits {
-  /** Submits a prepared transaction, and expects the node to refuse it at once. */
+  /**
+   * Submits a prepared transaction, and expects the node to refuse it at once.
+   * @example await expect(tx).toBeRefused({ via: node });
+   */
   toBeRefused(options?: RefusalOptions): Promise<void>;
 }
 
 /** The waits for the mempools of nodes. */
 export interface MempoolWaits {
-  /** Waits until each node's mempool has this many transactions. */
+  /**
+   * Waits until each node's mempool has this many transactions.
+   * @example await expect(nodes).toHavePending(0);
+   */
   toHavePending(count: Quantity, options?: WaitOptions): Promise<void>;
 }
 

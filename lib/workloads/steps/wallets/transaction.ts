@@ -31,25 +31,37 @@ export class KnownTransaction {
     labels.set(this, label);
   }
 
-  /** Returns the block that contains the transaction in a node's chain; by default the first running node's. */
+  /**
+   * Returns the block that contains the transaction in a node's chain; by default the first running node's.
+   * @example const height = tx.block({ on: node })?.height;
+   */
   block(options: { readonly on?: NodeRef } = {}): SeenBlock | undefined {
     return this.#blockOn(this.#nodeOf("block", options));
   }
 
-  /** Returns true if the transaction is in a node's mempool now; by default the first running node's. */
+  /**
+   * Returns true if the transaction is in a node's mempool now; by default the first running node's.
+   * @example const isPending = await tx.isPending();
+   */
   async isPending(options: { readonly on?: NodeRef } = {}): Promise<boolean> {
     const { client } = runningNode(this.#tools, this.#nodeOf("isPending", options));
     const [status] = await client.txStatus([this.id], { signal: this.#tools.ctx.signal });
     return status?.type === "pending";
   }
 
-  /** Returns the ledger events of an included transaction from a `logos` node; by default the first running node. */
+  /**
+   * Returns the ledger events of an included transaction from a `logos` node; by default the first running node.
+   * @example const events = await tx.events();
+   */
   async events(options: { readonly on?: NodeRef } = {}): Promise<readonly LedgerEvent<Loose>[]> {
     const { node, block } = this.#placeFor("events", options);
     return (await blockReads(this.#tools, node).events(block)).filter(({ tx }) => tx === this.id);
   }
 
-  /** Returns the amount that the transaction pays to a wallet or key, once it is in a `logos` node's chain. */
+  /**
+   * Returns the amount that the transaction pays to a wallet or key, once it is in a `logos` node's chain.
+   * @example const units = await tx.paidTo(bob);
+   */
   async paidTo(to: { readonly key: string } | string, options: { readonly on?: NodeRef } = {}): Promise<number> {
     const key = typeof to === "object" ? to?.key : to;
     if (!HEX_32.test(key)) throw wrongUse(`${shown(to)} is neither a wallet nor a key`, "Write tx.paidTo(bob).");
@@ -107,7 +119,10 @@ export class StepTransaction extends KnownTransaction {
     issued.set(this, tx);
   }
 
-  /** Sends the transaction to one or more nodes. You can submit the same transaction again. */
+  /**
+   * Sends the transaction to one or more nodes. You can submit the same transaction again.
+   * @example await tx.submit({ via: node });
+   */
   submit(options: SubmitOptions = {}): Promise<void> {
     const tools = this.#tools;
     const tx = issued.get(this) as Issued;
@@ -121,7 +136,10 @@ export class StepTransaction extends KnownTransaction {
     });
   }
 
-  /** Sends the transaction to one node, and returns the node's reason for refusing it, or null if it is accepted. */
+  /**
+   * Sends the transaction to one node, and returns the node's reason for refusing it, or null if it is accepted.
+   * @example const refusal = await tx.trySubmit();
+   */
   trySubmit(options: { readonly via?: NodeRef } = {}): Promise<string | null> {
     const tools = this.#tools;
     const tx = issued.get(this) as Issued;
@@ -133,6 +151,7 @@ export class StepTransaction extends KnownTransaction {
   /**
    * Returns the transaction's minimum fee at the current prices of a node, by default the node that the transaction was
    * prepared with.
+   * @example const fee = await tx.minFeeNow();
    */
   async minFeeNow(options: { readonly on?: NodeRef } = {}): Promise<number> {
     const tools = this.#tools;

@@ -16,11 +16,20 @@ import { accountOf, checkKnownOn, type StepWallet } from "./wallet.ts";
 
 /** The waits for a wallet, or for each of several. */
 export interface WalletWaits {
-  /** Waits until the wallet's notes add up to this many units. */
+  /**
+   * Waits until the wallet's notes add up to this many units.
+   * @example await expect(bob).toHaveBalance(1_000);
+   */
   toHaveBalance(units: Quantity, options?: OnOptions): Promise<void>;
-  /** Waits until the wallet has this many notes, or notes of exactly these values in any order. */
+  /**
+   * Waits until the wallet has this many notes, or notes of exactly these values in any order.
+   * @example await expect(bob).toHaveNotes([400, 600]);
+   */
   toHaveNotes(notes: Quantity | readonly number[], options?: OnOptions): Promise<void>;
-  /** Waits until no pending transaction of your steps spends a note of the wallet. */
+  /**
+   * Waits until no pending transaction of your steps spends a note of the wallet.
+   * @example await expect(wallet).toBeSettled();
+   */
   toBeSettled(options?: OnOptions): Promise<void>;
 }
 

@@ -81,7 +81,10 @@ export class Spender {
     this.#isSent = isSent;
   }
 
-  /** Pays an amount, which arrives as one note. */
+  /**
+   * Pays an amount, which arrives as one note.
+   * @example const tx = await wallet.pay(bob, 1_000);
+   */
   pay(to: Recipient, amount: number, options?: PaymentOptions): Promise<StepTransaction>;
   /** With a list of payments, pays several amounts in one transaction. */
   pay(payments: Payments, options?: PaymentOptions): Promise<StepTransaction>;
@@ -94,7 +97,10 @@ export class Spender {
     return this.#issue("pay", payment(payments), options as PaymentOptions | undefined, ["invalid"]);
   }
 
-  /** Pays an amount `count` times, each in a transaction of its own, as one step. */
+  /**
+   * Pays an amount `count` times, each in a transaction of its own, as one step.
+   * @example const payments = await wallet.payMany(5, bob, 1_000, { chained: true });
+   */
   payMany(count: number, to: Recipient, amount: number, options: ManyOptions = {}): Promise<StepTransactions> {
     checkKeys("payMany", options, ["via", "fee", "within", "chained"]);
     const { chained: isChained = false, ...others } = options;
@@ -110,6 +116,7 @@ export class Spender {
    * Splits the wallet's money into `count` notes of the given value. A split into more than 254 notes takes several
    * chained transactions. Such a split returns its last transaction, whose `fee` and `submit` cover all transactions of
    * the split.
+   * @example await wallet.split(10, 5_000);
    */
   split(count: number, value: number, options?: TransactionOptions): Promise<StepTransaction> {
     const request = this.#request("split", split(this.#account(), count, value), options);
@@ -119,23 +126,35 @@ export class Spender {
     throw wrongUse("a split that takes several transactions can't have a feePayer", "Split at most 254 notes at once.");
   }
 
-  /** Merges all notes of the wallet, or the notes in the option `spend`, into one note. */
+  /**
+   * Merges all notes of the wallet, or the notes in the option `spend`, into one note.
+   * @example await wallet.join();
+   */
   join(options?: TransactionOptions): Promise<StepTransaction> {
     return this.#issue("join", join(this.#account()), options);
   }
 
-  /** Pays all notes of the wallet, or the notes in the option `spend`, to the recipient as one note. */
+  /**
+   * Pays all notes of the wallet, or the notes in the option `spend`, to the recipient as one note.
+   * @example await wallet.sweep(bob);
+   */
   sweep(to: Recipient, options?: TransactionOptions): Promise<StepTransaction> {
     return this.#issue("sweep", sweep(recipientOf(to)), options);
   }
 
-  /** Writes a message to a channel. The first message opens the channel. */
+  /**
+   * Writes a message to a channel. The first message opens the channel.
+   * @example await wallet.inscribe("hello", { channel: "news" });
+   */
   inscribe(content: Content, options?: ChannelOptions): Promise<StepTransaction> {
     const purpose = inscription(this.#tools, content, options?.channel ?? this.#account().name);
     return this.#issue("inscribe", purpose, options, ["channel"]);
   }
 
-  /** Moves a note of exactly this value into an open channel. Only `logos` nodes support deposits. */
+  /**
+   * Moves a note of exactly this value into an open channel. Only `logos` nodes support deposits.
+   * @example await wallet.deposit(5_000, { channel: "news" });
+   */
   deposit(value: number, options?: ChannelOptions): Promise<StepTransaction> {
     const purpose = deposit(this.#tools, value, options?.channel ?? this.#account().name);
     return this.#issue("deposit", purpose, options, ["channel"]);
@@ -197,7 +216,10 @@ export class StepWallet extends Spender {
     return accountOf(this).key;
   }
 
-  /** Returns the wallet's notes at a node's tip, smallest first. */
+  /**
+   * Returns the wallet's notes at a node's tip, smallest first.
+   * @example const notes = await wallet.notes({ on: node });
+   */
   async notes(options: NotesOptions = {}): Promise<readonly WalletNote[]> {
     const tools = this.#tools;
     checkKeys("reading a wallet", options, ["on", "promised"]);
@@ -212,7 +234,10 @@ export class StepWallet extends Spender {
     return notes.filter(counts).map(({ id, value }) => ({ id, value }));
   }
 
-  /** Returns the sum of the wallet's notes at a node's tip. */
+  /**
+   * Returns the sum of the wallet's notes at a node's tip.
+   * @example const units = await wallet.balance();
+   */
   async balance(options: NotesOptions = {}): Promise<number> {
     return total(await this.notes(options));
   }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { CHECK_TEXTS } from "../../../../lib/cli/manual/check-texts.ts";
 import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history.ts";
 import { nameViolation } from "../../../../lib/expectations/titles.ts";
 import { scenario } from "../../../../lib/index.ts";
@@ -45,16 +45,10 @@ function failuresIn(kind: string, more: Partial<JudgedExpectation>, { events } =
 
 const titlesOf = (failures: readonly Failure[]) => failures.map(({ trace }) => trace?.title);
 
-/** Returns the kinds in the manual's tables of violations, without those that are only warnings. */
+/** Returns the kinds that `explain` describes, without those that are only warnings. */
 function documentedKinds(): readonly string[] {
-  const page = readFileSync(new URL("../../../../docs/reference/expectations.md", import.meta.url), "utf8");
-  return (page.match(/(?:^\|.*\n)+/gm) ?? []).flatMap((table) => {
-    const [head = [], , ...rows] = table.split("\n").map((line) => line.split("|"));
-    const column = head.findIndex((cell) => /^ (kinds? of )?violation $/i.test(cell));
-    return rows
-      .filter((cells) => !cells.some((cell) => cell.startsWith(" Warning")))
-      .flatMap((cells) => cells[column]?.match(/(?<=`)[a-z][\w-]+(?=`)/g) ?? []);
-  });
+  const described = Object.values(CHECK_TEXTS).flatMap(({ violations = [] }) => violations);
+  return described.flatMap(({ kinds, isWarning }) => (isWarning ? [] : kinds)).filter((kind) => !kind.includes(" "));
 }
 
 test("every kind of violation has a short title without numbers", () => {

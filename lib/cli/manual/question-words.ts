@@ -1,0 +1,31 @@
+/** The words that the searches of `docs` and of the website treat specially. */
+
+import { stemmer } from "stemmer";
+
+/** These words form a question, but say nothing about its subject. */
+export const STOP_WORDS = new Set(
+  `a about an and are as at be between by can could d did do does during for from get has have how i if in into is it its
+  ll m me mean my of on or our s should so t that the their there this to ve want was we what when where whether which
+  will with would you your`.split(/\s+/),
+);
+
+/** Most questions have one of these words. At full weight, a heading with such a word would outrank the real subject. */
+export const WEAK_TERMS = new Set(
+  "add make network node nomos nomos-run own run scenario see set test use work".split(" ").map(stemmer),
+);
+
+/** The manual's words for what people often call otherwise. A question looks for both. */
+export const SYNONYMS = new Map(
+  Object.entries({
+    binary: "bin",
+    crash: "kill",
+    custom: "own",
+    faster: "fast",
+    k8s: "kubernetes",
+    latency: "delay",
+    reproduce: "replay",
+    rerun: "replay",
+    split: "partition",
+    timeout: "deadline",
+  }).map(([asked, written]) => [stemmer(asked), stemmer(written)]),
+);

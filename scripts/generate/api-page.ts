@@ -1,0 +1,111 @@
+/** Generates docs/reference/api.md from the doc comments of the exports of `nomos-run`. */
+import { EXPLAINED, PARTS, type Part, UNLISTED_MEMBERS, UNLISTED_TYPES } from "./api-places.ts";
+import { entryOf, exampleOf, listOf, prose } from "./api-text.ts";
+import { type Declaration, lookUp, type Member } from "./declarations.ts";
+import { readPage } from "./marked-tables.ts";
+import { publicDeclarations, typeNames } from "./public-api.ts";
+
+export const API_PAGE = "docs/reference/api.md";
+
+/** A function, method or property on the page. */
+export interface Item extends Member {
+  /** The file that declares it. */
+  readonly file: string;
+  /** The value on which the page shows it, such as `node`. */
+  readonly receiver: string | undefined;
+}
+
+/** @param read returns a guide's text, by its path from the root */
+export function apiPage(read = readPage): readonly [page: string, text: string] {
+  const parts = PARTS.map((part) => ({ ...part, items: itemsOf(part) }));
+  const methods = parts.flatMap(({ items }) => items.filter(isMethod));
+  const blocks = [
+    "<!-- Made by scripts/generate.ts from the types and comments that lib/index.ts exports. -->\n# The API",
+    "This page has an entry for each function and method, followed by the [types of their options](#types-of-options). Your editor shows the same descriptions with the full types, and also describes the results.",
+    ...parts.flatMap(({ title, about, items }) => {
+      const properties = items.filter((item) => !isMethod(item));
+      const list = properties.map((item) => listOf([item], item.receiver)).join("\n");
+      return [`## ${title}`, about, list, ...items.filter(isMethod).map((item) => entryOf(item, item.receiver))];
+    }),
+    "## Types of options",
+    ...optionBlocks(optionTypesOf(methods), read),
+  ];
+  return [API_PAGE, `${blocks.filter(Boolean).join("\n\n")}\n`];
+}
+
+/** Returns the items of a part, without former names. @throws Error if a name isn't that of one declaration */
+export function itemsOf({ names }: Part): readonly Item[] {
+  const all = publicDeclarations();
+  return names.split(" ").flatMap((written) => {
+    const [, receiver, name = ""] = /^(?:(.+)\.)?(\w+)$/.exec(written) ?? [];
+    const [one, ...others] = all.filter((declaration) => declaration.name === name);
+    if (!one || others.length > 0) throw new Error(`${name} isn't the name of exactly one public declaration`);
+    return (one.members.length > 0 ? listedMembers(one) : [one]).map((item) => ({ ...item, file: one.file, receiver }));
+  });
+}
+
+/** A property with an example holds a function. */
+export function isMethod(member: Member): boolean {
+  return /^\w+\??[(<]/.test(member.signatures[0] ?? "") || exampleOf(member) !== undefined;
+}
+
+function listedMembers({ name, members }: Declaration): readonly Member[] {
+  return members.filter(
+    (member) => !UNLISTED_MEMBERS[name]?.includes(member.name) && !/^(?:A|The) former /.test(member.comment),
+  );
+}
+
+/** Returns the types that the methods' arguments name, directly or through other such types, in alphabetical order. */
+export function optionTypesOf(methods: readonly Item[]): readonly Declaration[] {
+  const known = new Set(publicDeclarations());
+  const inParts = PARTS.flatMap(({ names }) => names.match(/\b[A-Z]\w+/g) ?? []);
+  const namedIn = (file: string, texts: readonly string[]) =>
+    typeNames(texts.join(" "))
+      .flatMap((name) => lookUp(file, name) ?? [])
+      .filter((one) => known.has(one) && !inParts.includes(one.name) && !UNLISTED_TYPES.includes(one.name));
+  const withoutResult = (signature: string) => signature.replace(/^(.*\))(?::| =>) .*$/, "$1");
+  const found = new Set(methods.flatMap(({ file, signatures }) => namedIn(file, signatures.map(withoutResult))));
+  for (const one of found) {
+    const fields = listedMembers(one).filter((member) => !isMethod(member));
+    for (const other of namedIn(one.file, [
+      ...one.bases,
+      ...one.signatures,
+      ...fields.flatMap(({ signatures }) => signatures),
+    ]))
+      found.add(other);
+  }
+  return [...found]
+    .filter((one) => one.members.length > 0 || isPlainAlias(one))
+    .toSorted((a, b) => a.name.localeCompare(b.name, "en"));
+}
+
+/** A type that the compiler computes from others tells a reader nothing. */
+function isPlainAlias({ signatures: [signature], comment }: Declaration): boolean {
+  return signature !== undefined && comment !== "" && !/typeof|keyof|extends|`/.test(signature);
+}
+
+function optionBlocks(types: readonly Declaration[], read: typeof readPage): readonly string[] {
+  const guideOf = ({ name }: Declaration) =>
+    Object.keys(EXPLAINED).find((page) => EXPLAINED[page]?.split(" ").includes(name));
+  const guides = Object.entries(EXPLAINED).map(([page, names]) => {
+    const title = /^# (.*)$/m.exec(read(`docs/${page}`))?.[1];
+    return `- [${title}](../${page}): ${names.replaceAll(/\w+/g, "`$&`").replaceAll(" ", ", ")}`;
+  });
+  const entries = types.flatMap((one) => {
+    if (isPlainAlias(one)) return [`### ${one.name}`, listOf([one]).slice("- ".length)];
+    const guide = guideOf(one);
+    const text = guide ? read(`docs/${guide}`) : "";
+    const members = listedMembers(one).filter(
+      ({ name }) => !new RegExp(`(?:[\`.]|[{,] |^ +)${name}\\b`, "m").test(text),
+    );
+    if (members.length === 0) return [];
+    const bases = types
+      .filter(({ name }) => typeNames(one.bases.join(" ")).includes(name))
+      .map(({ name }) => `\`${name}\``);
+    const lead = guide
+      ? [`[The guide](../${guide}) describes the other members of this type.`]
+      : [prose(one.comment), bases.length > 0 ? `This type also has members of ${bases.join(" and ")}.` : ""];
+    return [`### ${one.name}`, lead.join(" ").trim(), listOf(members)];
+  });
+  return ["The guides describe the following types, and this section has the others.", guides.join("\n"), ...entries];
+}

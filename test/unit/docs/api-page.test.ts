@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { apiPage, isMethod, itemsOf, optionTypesOf } from "../../../scripts/generate/api-page.ts";
+import { EXPLAINED, PARTS, UNLISTED_MEMBERS, UNLISTED_TYPES } from "../../../scripts/generate/api-places.ts";
+import { entryOf, listOf } from "../../../scripts/generate/api-text.ts";
+import { readPage } from "../../../scripts/generate/marked-tables.ts";
+import { publicDeclarations } from "../../../scripts/generate/public-api.ts";
+
+const all = publicDeclarations();
+const options = optionTypesOf(PARTS.flatMap(itemsOf)).map(({ name }) => name);
+
+test("every public function, and every type with methods, is on the page of the API or is left out on purpose", () => {
+  const placed = [...PARTS.flatMap(({ names }) => names.match(/\w+(?= |$)/g) ?? []), ...options, ...UNLISTED_TYPES];
+  const missing = all.filter((one) => !placed.includes(one.name) && [one, ...one.members].some(isMethod));
+  assert.deepEqual(
+    missing.map(({ name }) => name),
+    [],
+  );
+});
+
+test("each entry has an anchor of its own, and a method without an example is refused", () => {
+  const anchors = (apiPage()[1].match(/^#+ .*/gm) ?? []).map((line) => line.replaceAll(/^#+ |\./g, "").toLowerCase());
+  assert.ok(anchors.includes("withrunduration") && anchors.includes("nodestart"));
+  assert.deepEqual(
+    anchors.filter((anchor, i) => anchors.indexOf(anchor) < i),
+    [],
+  );
+  assert.throws(
+    () => entryOf({ name: "stop", signatures: ["stop()"], comment: "Stops." }, "node"),
+    /needs an @example/,
+  );
+});
+
+test("an option that its guide doesn't mention is listed on the page of the API", () => {
+  assert.doesNotMatch(apiPage()[1], /^- `warmUp\?/m);
+  assert.match(apiPage((page) => readPage(page).replaceAll("warmUp", ""))[1], /^- `warmUp\?: Duration`: Time at/m);
+});
+
+test("every type and member that the page leaves out exists", () => {
+  const known = all.flatMap(({ name, members }) => [name, ...members.map((member) => `${name}.${member.name}`)]);
+  const members = Object.entries(UNLISTED_MEMBERS).flatMap(([type, names]) => names.map((name) => `${type}.${name}`));
+  const explained = Object.values(EXPLAINED).flatMap((names) => names.split(" "));
+  assert.deepEqual(
+    [...UNLISTED_TYPES, ...members, ...explained].filter((name) => !known.includes(name)),
+    [],
+  );
+});
+
+test("a shortened signature still shows which arguments are optional", () => {
+  const shown = (signature: string) => listOf([{ name: "", signatures: [signature], comment: "Text." }], "tx");
+  assert.equal(
+    shown("paidTo(to: { key: string } | string, options: { on?: NodeRef } = {}): Promise<number>"),
+    "- `tx.paidTo(to: { key: string } | string, options?: { on?: StepNode }): Promise<number>`: Text.",
+  );
+});

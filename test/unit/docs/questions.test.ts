@@ -1,0 +1,46 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { searchSections, sectionsOf } from "../../../lib/cli/manual/search.ts";
+import { readPage } from "../../../scripts/generate/marked-tables.ts";
+import { pages } from "./extract.ts";
+
+/** Everyday questions, each with the sections that answer it. */
+const QUESTIONS: readonly (readonly [string, RegExp])[] = [
+  ["how do I install nomos-run", /^docs\/install#(install|the-npm)/],
+  ["write my first test", /tutorial#/],
+  ["why did my run fail", /failures#(find-why|.*cause|.*why)/],
+  ["what does exit code 2 mean", /failures#verdicts-and-exit-codes/],
+  ["restart a node", /inject-faults#restart|step-by-step#start-stop/],
+  ["how can I crash a node during a test", /inject-faults#restart|step-by-step#start-stop|#(chaos|node)kill/],
+  ["split the network in two", /inject-faults#network-partitions|#chaospartition/],
+  ["add latency between nodes", /inject-faults#network-partitions|#chaosdelay/],
+  ["run tests in GitHub Actions", /ci#write-a-pipeline/],
+  ["use my own node binary", /real-nodes#(use-real|say-where|test-a-dev)/],
+  ["compare two builds", /compare-builds#compare/],
+  ["can I run it on Kubernetes", /kubernetes#run-it-on-a-kubernetes/],
+  ["check the balance of a wallet", /wallets#wait-for-a-transaction-or-a-balance|#walletbalance|#tohavebalance/],
+  ["write a custom workload", /extending#write-a-workload/],
+  ["disable a check", /checks#change-a-limit-or-disable|api#without/],
+  ["make the tests run faster", /#the-profile-fast|#the-fast-clock|network#simulation/],
+  ["where are the logs of the nodes", /failures#(the-run-folder|.*logs)|commands#logs/],
+  ["test a reorg in my app", /control#reorganisations|own-tests#.*reorg/],
+  ["rerun a failed test with the same seed", /failures#reproduce|network#simulation/],
+  ["download the circuits", /tasks#download-the-node-and-its-circuits/],
+  ["keep the network running after the test", /own-tests#keep-the-network-running/],
+  ["run only some tests", /many-runs#run-only-some-tests/],
+  ["what is inconclusive", /failures#(verdicts|.*inconclusive)/],
+];
+
+const sections = pages()
+  .filter((page) => !/contributing/i.test(page))
+  .flatMap((page) => sectionsOf(page, readPage(page)));
+
+test("docs answers everyday questions in its first three hits", () => {
+  const unanswered = QUESTIONS.flatMap(([question, answer]) => {
+    const hits = searchSections(sections, question, 3).map(
+      ({ page, anchor }) => `${page.replace(".md", "")}#${anchor}`,
+    );
+    return hits.some((hit) => answer.test(hit)) ? [] : [`${question}: ${hits.join(", ")}`];
+  });
+  assert.deepEqual(unanswered, []);
+});
