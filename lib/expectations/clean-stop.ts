@@ -2,7 +2,10 @@ import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { largest } from "../core/statistics/extremes.ts";
 import type { EventOf } from "../model/events/events.ts";
+import { costlyProof, foldProving } from "../model/evidence/folds/proving.ts";
 import { atTime, counted, duration, seconds } from "../model/evidence/text.ts";
+import type { Evidence } from "../model/expectation.ts";
+import { providersOf } from "../model/node/chain-definition.ts";
 import type { Violation } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { notJudged } from "./judging/judgements.ts";
@@ -52,7 +55,7 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
     const judgedAt = events.find((event) => event.type === "stage.started" && event.stage === "judge")?.seq ?? Infinity;
     const atEnd = stops.filter(({ seq }) => seq > judgedAt).length;
     const slowestMs = largest(stops.map(({ ms }) => ms));
-    const violations = stops.flatMap((stop) => findingOf(stop, stop.seq > judgedAt, withinMs) ?? []);
+    const violations = stops.flatMap((stop) => findingOf(stop, stop.seq > judgedAt, withinMs, evidence) ?? []);
     const all = counted(stops.length, violations.length === 0 ? "clean stop" : "stop");
     const when = atEnd === stops.length ? "all" : atEnd || "none";
     return judgeViolations(evidence, {
@@ -69,7 +72,7 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
   },
 };
 
-function findingOf(stop: Stop, atEnd: boolean, withinMs: number | null): Violation | undefined {
+function findingOf(stop: Stop, atEnd: boolean, withinMs: number | null, evidence: Evidence): Violation | undefined {
   const { node, t, ms, asked, outcome, code, signal, panic } = stop;
   const request = `${asked} ${atEnd ? "at the end of the run" : atTime(t - ms)}`;
   const found = (kind: string, text: string, fields: Violation["fields"] = {}) => ({
@@ -89,9 +92,17 @@ function findingOf(stop: Stop, atEnd: boolean, withinMs: number | null): Violati
   }
   const late = { lateSinceMs: t - ms };
   if (outcome === "killed") {
-    return { ...found("no-stop", `was still running ${seconds(ms)} after ${request}, and was killed`), ...late };
+    const text = `was still running ${seconds(ms)} after ${request}, and was killed`;
+    return { ...found("no-stop", text, { wasProving: wasProving(node, t - ms, evidence) }), ...late };
   }
   if (withinMs === null || ms <= withinMs) return undefined;
   const text = `took ${duration(ms)} to stop after ${request}; at most ${formatDuration(withinMs)} allowed`;
   return { ...found("slow-stop", text, { ms }), ...late, lateByMs: ms - withinMs };
+}
+
+/** Returns true if a node was probably making a slow proof at this time. A provider of Blend makes them all the time. */
+function wasProving(node: string, t: number, { plan, events }: Evidence): boolean {
+  if (!costlyProof(events)) return false;
+  const spans = foldProving(events).get(node) ?? [];
+  return providersOf(plan).includes(node) || spans.some(({ from, to }) => from <= t && t <= to);
 }

@@ -112,6 +112,16 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     confirmedIn: AUGUST_2026,
   },
   {
+    // Every stop ends in a panic, whose hook calls `exit`. That destroys the thread pool of rapidsnark, and blocks for
+    // ever if a proof is waiting for the pool.
+    id: "exit-during-proof",
+    title: "a node that is stopped while it makes a proof can hang in its exit, until it is killed",
+    expectation: "clean-stop",
+    kind: "no-stop",
+    where: { wasProving: true },
+    confirmedIn: AUGUST_2026,
+  },
+  {
     id: "withdrawal-lost",
     title: "a withdrawal gets the same nonce as the node's pending proof of activity, and is dropped without a word",
     expectation: "chain-rules",

@@ -28,7 +28,7 @@ export function slotForProofs(proofMs: number): number {
   return 1_000 * Math.ceil((BLOCK_PROOFS * proofMs) / MOST_PROVING / 1_000);
 }
 
-const costlyProof = (events: readonly RunEvent[]) =>
+export const costlyProof = (events: readonly RunEvent[]) =>
   events.filter((event) => event.type === "proof.timed").find(({ ms }) => ms >= COSTLY_PROOF_MS);
 
 /**
