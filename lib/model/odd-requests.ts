@@ -65,6 +65,8 @@ export interface RouteSample {
   readonly ownFields?: "all" | readonly string[];
   /** Set if the node's own state, such as its mempool, decides whether it takes a request. */
   readonly isOwnDecision?: true;
+  /** Set if that state also decides whether the node answers with a server error. */
+  readonly hasOwnErrors?: true;
   /** Set if a request takes a proof or reserves a note, so that a comparison sends only a few. */
   readonly isCostly?: true;
   /** Set if the answer has a value on each line. */

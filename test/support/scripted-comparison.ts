@@ -74,12 +74,18 @@ function trialOf(shown: readonly Shown[] | null, side: Side): Trial {
 
 const BUILDS = { old: { name: "old", nodes: [] }, new: { name: "new", nodes: [] } };
 
-function scenarioNamed(file: string, trial?: number): Scenario {
+function scenarioNamed(file: string, trial: number): Scenario {
   return onBuilds({ type: "file", file, round: 1 }, { builds: BUILDS }, trial);
 }
 
+/** All nodes of an upgrade start with the old build, so the builds have no places. */
+function upgradeNamed(file: string): Scenario {
+  const programsOn = (side: Side) => (side === "mixed" ? [BUILDS.old, BUILDS.new] : [BUILDS[side]]);
+  return { id: file, jobFor: (side) => ({ type: "file", file, round: 1, programs: programsOn(side) }) };
+}
+
 function runOf(job: Job): ScriptedRun {
-  const side = job.both ? "mixed" : (job.programs?.[0]?.name as Side);
+  const side = job.both || job.programs?.length === 2 ? "mixed" : (job.programs?.[0]?.name as Side);
   return { scenario: job.type === "file" ? job.file : "", side, isSwapped: job.both?.isSwapped === true };
 }
 
@@ -111,7 +117,7 @@ export async function compared(
   const ways = {
     mixed: () => scenarioNamed("mixed network", 0),
     acrossEpochs: () => scenarioNamed("mixed network across epochs", 0),
-    upgradeOfAll: (rollback: boolean) => scenarioNamed(rollback ? "rollback" : "upgrade"),
+    upgradeOfAll: (rollback: boolean) => upgradeNamed(rollback ? "rollback" : "upgrade"),
   };
   questions.openCompatibility(ways, true);
   questions.decider.start();

@@ -55,6 +55,7 @@ import {
   publishComparison,
   readOldBuild,
   searchResult,
+  withBugPages,
 } from "../search/against.ts";
 import { searchClock } from "../search/clock.ts";
 import { panelOf, serveSearch } from "../search/live.ts";
@@ -268,7 +269,7 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
   await session.workers.lines?.finish();
   await search.shrink();
   const changed = comparison && (await changedCode(comparison, session.workers.lines?.counts.stored ?? [], tools));
-  const result = searchResult(search, assumptions, args, changed);
+  const result = withBugPages(searchResult(search, assumptions, args, changed), search);
   const recorded = { ...result, history: history() };
   const shownPage = page && (await page.finish(recorded)) ? session.shown(page.path) : null;
   if (job) job.leaveResult(recorded);

@@ -15,6 +15,7 @@ import type { ChangedCode } from "../../search/compare/changed-code.ts";
 import type { Comparison } from "../../search/compare/comparison.ts";
 import { OLD_NAME, oldBuildNamed } from "../../search/compare/old-build.ts";
 import { comparedVerdict, type Outcome } from "../../search/compare/outcome.ts";
+import { withPages } from "../../search/compare/pages.ts";
 import { outcomeOf } from "../../search/compare/summary.ts";
 import type { Exploration } from "../../search/explore/exploring.ts";
 import { type ExploreResult, exploreResult } from "../../search/explore/results.ts";
@@ -136,6 +137,17 @@ export function searchResult(
     }),
   );
   return { ...result, ...comparedVerdict(comparison), comparison };
+}
+
+/** Gives each new bug of a comparison's last result a page. A failed write is only a warning. */
+export function withBugPages(result: SearchResult, { comparison, options }: Exploration): SearchResult {
+  if (!result.comparison || !comparison) return result;
+  try {
+    return { ...result, comparison: withPages(result.comparison, comparison.questions, options) };
+  } catch (thrown) {
+    options.session.note(`warning: ${printable(errorText(thrown))}`);
+    return result;
+  }
 }
 
 /** Removes an earlier comparison's page, so that it isn't mistaken for the result if this one ends with an error. */

@@ -18,7 +18,7 @@ import type { Failure } from "../triage/failure.ts";
 import { findingNamed, findingOf, type Observation, observationsOf, wasJudged } from "../triage/observations.ts";
 import { failedToStart } from "../triage/start-failure.ts";
 import { asError, hasEndedEarly, isCutByItsTheme, type Trial } from "../trial.ts";
-import type { BothBuilds } from "../workers/protocol.ts";
+import type { BothBuilds, Job } from "../workers/protocol.ts";
 import { compareMetrics, MIN_PAIRS, type Pair, pairsOf } from "./metrics.ts";
 import type { Case } from "./question.ts";
 import { Questions } from "./questions.ts";
@@ -69,6 +69,8 @@ export class Comparison {
   readonly #scenarios: Scenarios;
   readonly #calm: Scenario;
   readonly #timed: Scenario;
+  /** The first scenario of each theme that the nodes seemed not to support. */
+  readonly #lacking = new Map<string, Scenario>();
   #trials = 0;
 
   constructor({ builds, accept }: Against, options: Options) {
@@ -212,7 +214,8 @@ export class Comparison {
     await measure(this.queue, { ...measurement, keeps, onRefusal });
   }
 
-  #take({ purpose, scenario, side, trial, seconds }: EndedRun): void {
+  #take({ purpose, scenario, side, job, trial, seconds }: EndedRun): void {
+    if (purpose === "trial" && !this.isSameFile) this.#tryLackedThemes(job, trial, scenario.trial);
     if (purpose === "trial") this.#takeTrial(trial, side, scenario.trial, seconds);
     else if (["start", "confirm", "difference"].includes(purpose)) {
       this.#options.session.log(runLine(scenario, side, trial, this.questions.compatibility?.wayOf(scenario)));
@@ -251,6 +254,23 @@ export class Comparison {
   #observe(found: Case, side: Side): void {
     this.countAnswers(found.first);
     this.questions.take(found, side);
+  }
+
+  /** Lets the old build draw a trial whose theme the nodes lacked. Only a run that is drawn judges its themes. */
+  #tryLackedThemes(ofTrial: Job, { run }: Trial, number: number | undefined): void {
+    const { both: _, ...job } = ofTrial;
+    for (const theme of Object.keys(run?.coverage.leftOut ?? {}).filter((one) => !this.#lacking.has(one))) {
+      const scenario = this.#scenarios.of(job, number);
+      this.#lacking.set(theme, scenario);
+      this.queue.spawn(this.#run("confirm", scenario, "old"));
+    }
+  }
+
+  /** Returns true if a theme that a trial has lacked took effect on the old build alone. */
+  worksOnOld(theme: string): boolean {
+    const scenario = this.#lacking.get(theme);
+    const controls = scenario ? this.queue.table.resultsOf(scenario, "old") : [];
+    return controls.some(({ run }) => run?.coverage.themes.includes(theme));
   }
 
   countAnswers(trial: Trial): void {

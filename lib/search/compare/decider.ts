@@ -87,7 +87,7 @@ export class Decider {
 
   /** True if the runs so far prove a new bug that isn't accepted. */
   get hasFailed(): boolean {
-    this.#hasFailed ??= this.questions.some((one) => this.#counts(one) && this.rulingOf(one).state === "new");
+    this.#hasFailed ??= this.questions.some((one) => this.rulingOf(one).state === "new" && !this.#isAccepted(one));
     return this.#hasFailed;
   }
 
@@ -108,12 +108,12 @@ export class Decider {
     await this.#changes.until(() => !questions.some((one) => this.#active.has(one)));
   }
 
-  #counts({ mayFail, name }: Question): boolean {
-    return mayFail && !isAccepted(name, this.#options.accept);
+  #isAccepted({ name }: Question): boolean {
+    return isAccepted(name, this.#options.accept);
   }
 
   #isPursued(question: Question): boolean {
-    if (!this.#counts(question)) return false;
+    if (!question.mayFail || this.#isAccepted(question)) return false;
     const { state, next } = this.rulingOf(question);
     return state === "new" || (state === "undecided" && next?.purpose === "confirm");
   }

@@ -23,14 +23,16 @@ export interface Surroundings {
   readonly accept: readonly string[];
   /** The assumptions of nomos-run that only the new build breaks, each with the difference. */
   readonly assumptions: Readonly<Record<string, string>>;
+  /** The themes that only the old build supports, each with the reason. */
+  readonly lostThemes?: readonly (readonly [string, string])[];
   shown(path: string): string;
 }
 
 export function entriesFrom(questions: Questions, findings: readonly Finding[], given: Surroundings): Entry[] {
   const { compatibility, observations, disagreements } = questions;
-  const { accept, assumptions } = given;
+  const { accept, assumptions, lostThemes = [] } = given;
   const entriesOf = (question: Question) => entryOf(question, findings, given) ?? [];
-  const parts = partsOfSplit(observations, accept);
+  const parts = questions.acceptedSplit ? [] : partsOfSplit(observations, accept);
   const split = splitEntry(parts, questions, given);
   const reworded = observations.filter(({ isReworded }) => isReworded);
   const ways = compatibility?.questions.flatMap(entriesOf) ?? [];
@@ -48,12 +50,17 @@ export function entriesFrom(questions: Questions, findings: readonly Finding[], 
     // These come first, because they stop an operator from using the build at all.
     ...(split ? [split] : []),
     ...ways.filter(({ name }) => name !== "mixed network across epochs" || split?.state !== "new"),
-    ...observations.flatMap(ofObservation),
-    ...untriedCrashes(questions, findings),
-    ...disagreements.flatMap(entriesOf),
+    // These differences leave parts of the node untested, so they mustn't hide behind others.
     ...Object.entries(assumptions)
       .filter(([name]) => !Object.hasOwn(LOG_LINES, name))
       .map(([name, what]): Entry => ({ state: "differs", name: `assumption ${name}`, what })),
+    ...lostThemes.map(([theme, why]): Entry => {
+      const what = `only the old build supports it, so it isn't tested: ${why}`;
+      return { state: "differs", name: `theme ${theme}`, what };
+    }),
+    ...observations.flatMap(ofObservation),
+    ...untriedCrashes(questions, findings),
+    ...disagreements.flatMap(entriesOf),
     ...wordingEntry(reworded, assumptions),
   ];
   return withSymptoms(distinct(entries), questions, accept);
@@ -63,7 +70,7 @@ export function entriesFrom(questions: Questions, findings: readonly Finding[], 
 function entryOf(question: Question, findings: readonly Finding[], { shown }: Surroundings): Entry | undefined {
   const { state } = question.rule();
   if (!state) return undefined;
-  const { best, observation, ...described } = question.describe();
+  const { best, observation, disagreement: _, ...described } = question.describe();
   const { failure, lead } = observation ?? {};
   const finding = observation && findingOf(observation, findings);
   const folder = best?.side === "mixed" ? best.first.run?.folder : null;
@@ -74,6 +81,7 @@ function entryOf(question: Question, findings: readonly Finding[], { shown }: Su
     title: finding?.title ?? described.title,
     harm: finding?.harm ?? (failure ? harmOf([failure], [], true) : lead && "lateness"),
     path: finding?.page ?? finding?.file ?? (folder ? shown(folder) : undefined),
+    page: finding?.page ?? undefined,
     isPrivate: (failure && mayBeAttack(failure, finding)) || undefined,
   };
 }

@@ -38,6 +38,8 @@ export const EntrySchema = v.object({
   evidence: v.optional(v.string()),
   /** The path of the finding's page or run folder. */
   path: v.optional(v.string()),
+  /** The page that describes the bug. Absent in results of 1.0. */
+  page: v.optional(v.string()),
   /**
    * Set if the only evidence for `in both` is a known bug, a saved file or an observation with many causes. Other
    * shards can overrule such an entry.

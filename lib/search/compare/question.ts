@@ -1,5 +1,6 @@
 /** The terms in which a comparison asks whether something is new. `decider.ts` has the procedure. */
 
+import type { Disagreement } from "../observed.ts";
 import type { Side } from "../runs/entries.ts";
 import type { Scenario } from "../runs/table.ts";
 import type { Observation } from "../triage/observations.ts";
@@ -44,12 +45,13 @@ export interface Description extends Pick<Entry, "title" | "counts" | "route" | 
   /** The case with the strongest evidence, and the side on which it ran. */
   readonly best?: (Case & { readonly side: Side }) | undefined;
   readonly observation?: Observation;
+  readonly disagreement?: Disagreement;
 }
 
 export interface Question {
   /** The name of its entry. Questions about one thing on different sides share it. */
   readonly name: string;
-  /** True if the answer can fail the comparison. */
+  /** True if the question is about a bug, so that the verdict waits for its answer. */
   readonly mayFail: boolean;
   /** Reads the table of runs, and changes nothing. */
   rule(): Ruling;

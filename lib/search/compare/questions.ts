@@ -5,6 +5,7 @@ import { coverage } from "../../expectations/coverage.ts";
 import type { Side } from "../runs/entries.ts";
 import type { Scenario, Table } from "../runs/table.ts";
 import type { Failure } from "../triage/failure.ts";
+import { roleOf } from "../triage/identity.ts";
 import {
   findingOf,
   hasManyCauses,
@@ -12,6 +13,7 @@ import {
   isFault,
   type Observation,
   observationsOf,
+  wasJudged,
 } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
 import { Decider, type DeciderOptions } from "./decider.ts";
@@ -22,7 +24,7 @@ import { DisagreementQuestion, disagreementKey, disagreementsOf } from "./rules/
 import { type Background, ObservationQuestion, observationKey } from "./rules/observation.ts";
 import { swapOf } from "./scenarios.ts";
 import type { Seen } from "./seen.ts";
-import { followsSplit, SPLIT, splitIn } from "./split.ts";
+import { followsSplit, isSplit, SPLIT, splitIn } from "./split.ts";
 import { Symptoms } from "./symptoms.ts";
 
 interface Options extends DeciderOptions, Pick<Background, "smaller"> {
@@ -135,10 +137,21 @@ export class Questions {
   /** Returns true if an incompatibility, or a run of the new build alone, explains what a mixed network has shown. */
   #isExplained(scenario: Scenario, trial: Trial, observation: Observation): boolean {
     if (this.compatibility?.speaksFor(scenario, trial)) return true;
-    if (this.acceptedSplit && followsSplit(trial, observation)) return true;
+    if (this.acceptedSplit && this.#isPartOfSplit(scenario, trial, observation)) return true;
     if (!hasManyCauses(observation)) return this.seen.by.new.has(observation);
     const state = this.#observations.get(observationKey("new", observation))?.state;
     return state === "new" || state === "undecided";
+  }
+
+  /** Returns true if the accepted split of the builds can have caused an observation. */
+  #isPartOfSplit(scenario: Scenario, trial: Trial, observation: Observation): boolean {
+    // No old node is left after an upgrade of all nodes, so there are no two builds to split.
+    const way = this.compatibility?.wayOf(scenario);
+    if (way === "upgrade" || way === "rollback" || !followsSplit(trial, observation)) return false;
+    // A broken rule needs a run of the new build alone, which then raises its own question if it breaks the rule too.
+    const { failure } = observation;
+    const needsRun = failure && roleOf(failure) === "proof" && !isSplit(failure) && scenario.trial !== undefined;
+    return !needsRun || this.#table.resultsOf(scenario, "new").some(wasJudged);
   }
 
   /** Waits until a failure is decided or the budget ends. Returns true if it is old, or a symptom of another new bug. */

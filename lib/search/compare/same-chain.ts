@@ -23,7 +23,8 @@ export function mismatchesOf(route: RouteSample, first: Answer, second: Answer):
     return [{ topic: "value", subject: first.route, fails: true, values: [quotedBody(first), quotedBody(second)] }];
   if (first.status !== second.status) {
     if (first.status === null || second.status === null) return silenceMismatch(first, second);
-    if (route.isOwnDecision && ![first, second].some(lacksRoute)) return [];
+    const isBroken = (answer: Answer) => lacksRoute(answer) || (Number(answer.status) >= 500 && !route.hasOwnErrors);
+    if (route.isOwnDecision && !isBroken(first) && !isBroken(second)) return [];
     return statusMismatch(requestName(first), first, second);
   }
   if (!isSuccess(first) || first.text === second.text) return [];

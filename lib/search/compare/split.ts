@@ -13,7 +13,7 @@ import { swapOf } from "./scenarios.ts";
 /** The name of the entry, which a split in a calm network has too. */
 export const SPLIT: Way = "mixed network";
 
-function isSplit(failure: Failure): boolean {
+export function isSplit(failure: Failure): boolean {
   const kind = failure.expectation;
   return (
     kind === compatibility.kind || isExpectationThat("forbidsForks")({ kind }) || troubleOf(failure)?.isAstray === true

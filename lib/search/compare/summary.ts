@@ -28,7 +28,8 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
   const { questions, identities, queue, cutTrials, answers, answeredThemes, sharesChain } = comparison;
   const { compatibility, observations } = questions;
   const { against, accept, spoiltThemes = [], lackedThemes = {} } = given;
-  const entries = entriesFrom(questions, search.failures, given);
+  const lostThemes = Object.entries(lackedThemes).filter(([theme]) => comparison.worksOnOld(theme));
+  const entries = entriesFrom(questions, search.failures, { ...given, lostThemes });
   const isDoubted = (way: Way) =>
     entries.some(({ name }) => name === way) ||
     observations.some(

@@ -31,16 +31,18 @@ const MAX_ITEMS = 30;
 
 const MAX_BRIEF_ROWS = 3;
 
+const placeOf = ({ page, path }: Entry) => page ?? path;
+
 /** Returns the new bugs of a comparison, worst first. */
 export function newBugsOf(outcome: Outcome): ListedBug[] {
   return entriesOf(outcome).new.map((entry) => {
-    const { name, title, what, counts, evidence, path, isPrivate } = entry;
+    const { name, title, what, counts, evidence, isPrivate } = entry;
     const rate = counts && `${counts.hits} of ${counted(counts.repeats, "run")}; old build 0 of ${counts.controls}`;
     return {
       title: title ?? [name, what].filter(Boolean).join(": "),
       reason: counts ? undefined : evidence,
       facts: [rate, otherWays(symptomsOf(entry, outcome).length), isPrivate && "keep it private"],
-      place: path,
+      place: placeOf(entry),
     };
   });
 }
@@ -101,7 +103,7 @@ export function comparisonText(outcome: Outcome, screen: Screen): string {
         [state, what && !path ? `${name}: ${what}` : name],
         ["", state === "differs" || state === "unconfirmed" ? null : evidence],
         ...symptomsOf(entry, outcome).map((symptom): Row => ["", `also ${symptom.name}`]),
-        ["", path, "whole"],
+        ["", placeOf(entry), "whole"],
       ];
     });
   };
@@ -170,7 +172,8 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
   const entries = entriesOf(outcome);
   const { verdict, why } = comparedVerdict(outcome, ({ name, isPrivate }) => (isPrivate ? PRIVATE : name));
   const item = (entry: Entry, mark = "-") => {
-    const { name, title, what, evidence, path, isPrivate } = entry;
+    const { name, title, what, evidence, isPrivate } = entry;
+    const place = placeOf(entry);
     // Hide the whole entry, because even its evidence can quote a panic.
     if (isPrivate) return `${mark} ${PRIVATE}`;
     const symptoms = symptomsOf(entry, outcome).map((one) => (one.isPrivate ? PRIVATE : code(one.name)));
@@ -179,7 +182,7 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
       `${code(name)}${what ? `: ${prose(what)}` : ""}`,
       evidence && prose(evidence),
       symptoms.length > 0 && `Also seen as ${symptoms.join(", ")}`,
-      path && code(path),
+      place && code(place),
     ];
     return `${mark} ${lines.filter(Boolean).join(`  \n${" ".repeat(mark.length + 1)}`)}`;
   };

@@ -27,8 +27,12 @@ export function disagreementTitle({ topic, subject, values: [old, mine] }: Disag
 }
 
 /** @param known the description of a known bug, if the observation is one */
-export function observationTitle({ topic, subject, failure, lead }: Observation, known?: string): string | undefined {
+export function observationTitle(
+  { topic, subject, value, failure, lead }: Observation,
+  known?: string,
+): string | undefined {
   if (topic === "operation") return `A node doesn't take the operation ${subject}`;
+  if (topic === "status") return `${subject} gives the server error ${value}`;
   if (topic === "answer") return `${subject} gives an empty or cut-off answer`;
   if (lead?.stem !== undefined) return `A node logs the error "${lead.stem}"`;
   const text = known ?? failure?.trace?.title ?? failure?.summary ?? lead?.title ?? lead?.text;

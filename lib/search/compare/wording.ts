@@ -36,15 +36,8 @@ export function wordsIn(events: readonly RunEvent[]): Pick<Observed, "errors" | 
 /** Returns the start of the logged error that an observation is about, if any. */
 export const stemIn = ({ lead, failure }: Observation) => lead?.stem ?? failure?.trace?.stem;
 
-/**
- * Returns true if two runs of a scenario have the same symptom, and each is named after a warning that the other node
- * never logged. Such warnings may be one line in two wordings, so they don't tell the bugs apart.
- */
-export function isAlikeButForWords(one: Failure, other?: Failure): boolean {
-  const [own, its] = [troubleOf(one)?.warning, troubleOf(other)?.warning];
-  if (own === undefined || its === undefined || !other || keyOf(one) !== keyOf(other)) return false;
-  return !one.trace?.signs?.includes(its) && !other.trace?.signs?.includes(own);
-}
+/** An error counts as rare beside one that this many times as many runs have logged. */
+const RARER = 4;
 
 const errorsOf = ({ run }: Trial) => run?.observed?.errors ?? [];
 
@@ -64,7 +57,16 @@ export function answersAlike(trial: Trial, side: Side, { failure }: Observation)
 class Said {
   /** The logged errors by their stems. */
   readonly errors = new Map<string, LoggedError>();
+  /** The number of runs with each of these errors. */
+  readonly runs = new Map<string, number>();
+  /** The unusual warnings of nodes in trouble, in runs without the other build. */
+  readonly warnings = new Set<string>();
   readonly answers = new Set<string>();
+
+  addError(error: LoggedError): void {
+    this.errors.set(error.stem, error);
+    this.runs.set(error.stem, (this.runs.get(error.stem) ?? 0) + 1);
+  }
 }
 
 export class Wording {
@@ -74,8 +76,21 @@ export class Wording {
   /** @param isGeneral false if the run's answers say nothing about other scenarios */
   add(trial: Trial, side: Side, isGeneral = true): void {
     const of = (isNew: boolean) => (isNew ? this.#new : this.#old);
-    for (const error of errorsOf(trial)) of(error.isNew).errors.set(error.stem, error);
+    for (const error of errorsOf(trial)) of(error.isNew).addError(error);
+    const signs = side === "mixed" ? [] : trial.failures.flatMap(({ trace }) => trace?.signs ?? []);
+    for (const sign of signs) of(side === "new").warnings.add(sign);
     if (isGeneral) for (const { isNew, answer } of answersIn(trial, side)) of(isNew).answers.add(answer);
+  }
+
+  /**
+   * Returns true if two runs of a scenario have the same symptom, and each is named after a warning that the other
+   * build never logged. Such warnings may be one line in two wordings, so they don't tell the bugs apart.
+   */
+  isAlikeButForWords(one: Failure, other?: Failure): boolean {
+    const [own, its] = [troubleOf(one)?.warning, troubleOf(other)?.warning];
+    if (own === undefined || its === undefined || !other || keyOf(one) !== keyOf(other)) return false;
+    if (one.trace?.signs?.includes(its) || other.trace?.signs?.includes(own)) return false;
+    return ![this.#old, this.#new].some(({ warnings }) => warnings.has(own) && warnings.has(its));
   }
 
   /** Returns true if a build has given the same status to every request behind a failure. */
@@ -87,19 +102,28 @@ export class Wording {
   /**
    * Returns true if only one build logs an error, and the other build has a counterpart: in the same scenarios, the
    * same module logs an error that the first build never does. Errors that always come together need one each.
+   * A much rarer error of the old build is no counterpart, unless most of its own runs of those scenarios log it.
    * @param side the side that has shown the observation
-   * @param runsOf returns the runs of those scenarios
+   * @param runsOf returns all runs of those scenarios, and those of the old build alone
    */
-  isReworded(observation: Observation, side: Side, runsOf: () => readonly Trial[]): boolean {
+  isReworded(
+    observation: Observation,
+    side: Side,
+    runsOf: () => Record<"runs" | "controls", readonly Trial[]>,
+  ): boolean {
     const stem = stemIn(observation) ?? "";
     const [own, other] = this.#new.errors.has(stem) ? [this.#new, this.#old] : [this.#old, this.#new];
     const error = own.errors.get(stem);
     // The new build may also cause a grave error in an old node.
     if (stem === "" || !error || other.errors.has(stem) || (error.isGrave && side !== "old")) return false;
-    const runs = runsOf();
+    const { runs, controls } = runsOf();
     const unknownTo = ({ errors }: Said, trial: Trial) =>
       new Set(errorsOf(trial).flatMap((one) => (one.module === error.module && !errors.has(one.stem) ? one.stem : [])));
-    const counterparts = new Set(runs.flatMap((trial) => [...unknownTo(own, trial)]));
+    const isFrequent = (counterpart: string) =>
+      own === this.#old ||
+      RARER * (other.runs.get(counterpart) ?? 0) >= (own.runs.get(stem) ?? 0) ||
+      2 * controls.filter((trial) => unknownTo(own, trial).has(counterpart)).length > controls.length;
+    const counterparts = new Set(runs.flatMap((trial) => [...unknownTo(own, trial)]).filter(isFrequent));
     const hits = runs.map((trial) => unknownTo(other, trial)).filter((stems) => stems.has(stem));
     const together = [...(hits[0] ?? [stem])].filter((one) => hits.every((stems) => stems.has(one)));
     return counterparts.size >= together.length;

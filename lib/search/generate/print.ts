@@ -2,7 +2,7 @@ import * as v from "valibot";
 import { EXPECTATIONS, hasTrait } from "../../expectations/built-in.ts";
 import { hasSteps } from "../../model/steps.ts";
 import { DEFAULT_FUNDS_PER_WALLET, DEFAULT_STEPS_MS } from "../../plan/bounds.ts";
-import type { JsonObject, WrittenComponent, WrittenDocument } from "../../plan/written.ts";
+import type { JsonObject, WrittenComponent, WrittenDocument, WrittenProgram } from "../../plan/written.ts";
 import { changed, isEqual, walletsOfWorkloads } from "./document.ts";
 import { call, closureCall, comment, durationText, literal, secretReader, withDurations } from "./source-text.ts";
 import { ownOptions, searched } from "./workloads.ts";
@@ -21,8 +21,17 @@ export interface Lender {
   readonly taskPaths: readonly string[];
 }
 
-/** Writes a document whose schedule is fixed as a scenario file. @param heading the lines of the opening comment */
-export function scenarioSource(document: WrittenDocument, heading: readonly string[], lender: Lender | null): string {
+/**
+ * Writes a document whose schedule is fixed as a scenario file.
+ * @param heading the lines of the opening comment
+ * @param programs the builds of a scenario that needs more than one
+ */
+export function scenarioSource(
+  document: WrittenDocument,
+  heading: readonly string[],
+  lender: Lender | null,
+  programs: readonly WrittenProgram[] = [],
+): string {
   const { name, seed, durationMs, chain, snapshot, nodeControl, workloads, expectations, without } = document;
   const hasUsualLimit = hasSteps(document) && durationMs === DEFAULT_STEPS_MS;
   const calls = [
@@ -31,6 +40,7 @@ export function scenarioSource(document: WrittenDocument, heading: readonly stri
     ...(document.nodeEnv ? [call("nodeEnv", document.nodeEnv)] : []),
     ...(document.proofs ? [call("realProofs")] : []),
     ...(snapshot === undefined ? [] : [call("fromSnapshot", snapshot)]),
+    ...programs.map(programCall),
     ...walletCalls(document),
     ...(nodeControl ? [call("enableNodeControl")] : []),
     ...workloads.filter(({ custom }) => !custom).map((one) => searched(one).print(ownOptions(one))),
@@ -45,6 +55,15 @@ export function scenarioSource(document: WrittenDocument, heading: readonly stri
   const imports = ['import { scenario } from "nomos-run";', ...(lender ? lenderImports(lender) : [])];
   const body = [`export default scenario(${literal(name)})`, ...calls].join("\n  ");
   return [...heading.map(comment), ...imports, "", ...secretReader(document), body, ""].join("\n");
+}
+
+function programCall({ name, source, patch, embeddedPatch, nodes }: WrittenProgram): string {
+  return call("program", name, {
+    ...(source && { [source.type]: source.name }),
+    ...(patch && { patch }),
+    ...(embeddedPatch && { embeddedPatch }),
+    ...(nodes.length > 0 && { nodes: [...nodes] }),
+  });
 }
 
 function chainOptions(chain: NonNullable<WrittenDocument["chain"]>): JsonObject {

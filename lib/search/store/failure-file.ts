@@ -343,7 +343,7 @@ function demandsOf({ expectation }: Failure, { plan, forecast }: ResolvedPlan): 
     );
 }
 
-function lenderOf({ plan: { document, customs, marks }, path, name }: LoadedScenario, folder: string): Lender {
+export function lenderOf({ plan: { document, customs, marks }, path, name }: LoadedScenario, folder: string): Lender {
   const specifier = (file: string) => relative(folder, realpathSync(file)).replace(/^(?!\.\.\/)/, "./");
   const hasTasks = document.setup.some(({ task }) => customs.tasks.has(task));
   const taskPaths = hasTasks ? [path, tasksFileBeside(path) ?? []].flat().map(specifier) : [];

@@ -55,7 +55,8 @@ const FILLERS = new Set(
   ),
 );
 
-function fewWords(text: string, most: number): string[] {
+/** Returns the first telling words of a text, for the name of a file. */
+export function fewWords(text: string, most = MAX_FILE_WORDS): string[] {
   const words =
     text
       .replace(/'s\b|'|\bN\b/g, "")

@@ -182,7 +182,11 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
     "at a block that isn't final": material.liveBlocks.map((tip) => ({ url: { tip } })),
   })),
   // Only a node that has vouchers looks the block up.
-  { ...own(probed(get("/leader/claim/vouchers", atTip), tipProbes), "vouchers"), isOwnDecision: true },
+  {
+    ...own(probed(get("/leader/claim/vouchers", atTip), tipProbes), "vouchers"),
+    isOwnDecision: true,
+    hasOwnErrors: true,
+  },
   probed(
     get("/wallet/{pk}/balance", ({ key, tip }) => ({ pk: key, tip })),
     (material) => ({

@@ -156,6 +156,7 @@ export class DisagreementQuestion implements Question {
     const where = `${nodes[1]} and ${nodes[0]} ${request ? `disagreed about ${request}` : "differed on one chain"}`;
     const doubt = isUnsteady ? "; a block may have arrived between their answers" : "";
     return {
+      disagreement,
       best: { ...best, side: "mixed" },
       ...(this.mayFail && { title: disagreementTitle(disagreement), counts: this.#countsOf(best) }),
       route: routeIn(subject),

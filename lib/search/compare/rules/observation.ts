@@ -30,7 +30,7 @@ import { type Case, type Description, isSaved, type Question, type Round, type R
 import { ALONE } from "../scenarios.ts";
 import type { Seen } from "../seen.ts";
 import { observationTitle, REASON_CHARACTERS } from "../titles.ts";
-import { answersAlike, isAlikeButForWords } from "../wording.ts";
+import { answersAlike } from "../wording.ts";
 import { type Counts, isBeyondChance, LOOKS, MAX_CHANCE, USUAL_PROOF_RUNS } from "./chance.ts";
 
 /** The evidence of a comparison beyond a question's own cases. */
@@ -137,7 +137,7 @@ export class ObservationQuestion implements Question {
     const [best] = open;
     if (!best) return { state: null };
     if (this.#proves(best) || this.#provingTrials) {
-      if (!isFault(observation)) return { state: "differs" };
+      if (!isFault(observation)) return { state: this.#isNewServerError(best) ? "new" : "differs" };
       return { state: side === "old" ? "fixed" : "new" };
     }
     const next = this.#nextRound(open);
@@ -168,7 +168,10 @@ export class ObservationQuestion implements Question {
       first,
       ...[this.side, this.otherSide].flatMap((side) => table.resultsOf(scenario, side)),
     ];
-    return seen.wording.isReworded(this.observation, this.side, () => this.#cases.flatMap(runsOf));
+    return seen.wording.isReworded(this.observation, this.side, () => ({
+      runs: this.#cases.flatMap(runsOf),
+      controls: this.#cases.flatMap(({ scenario }) => table.resultsOf(scenario, "old")),
+    }));
   }
 
   /** The cases in which only this side has shown the observation, the strongest evidence first. */
@@ -202,7 +205,7 @@ export class ObservationQuestion implements Question {
 
   get #counted(): CountedCase[] {
     const { observation, side, otherSide } = this;
-    const { table } = this.#background;
+    const { table, seen } = this.#background;
     return this.#cases.map((found) => {
       const { scenario, first } = found;
       const shows = showing(observation, first);
@@ -210,7 +213,7 @@ export class ObservationQuestion implements Question {
       const showsAlike = (trial: Trial) =>
         breaksNodeAlike(observation, first, trial) ||
         trial.failures.some((one) => observationKey(side, findingOf(one)) === observationKey(side, observation)) ||
-        trial.failures.some((one) => isAlikeButForWords(one, observation.failure)) ||
+        trial.failures.some((one) => seen.wording.isAlikeButForWords(one, observation.failure)) ||
         answersAlike(trial, otherSide, observation) ||
         shows(trial);
       const repeats = table.resultsOf(scenario, side).filter((trial) => trial !== first);
@@ -390,7 +393,7 @@ export class ObservationQuestion implements Question {
     const common = {
       observation,
       best: best && { ...best, side },
-      title: isFault(observation) ? observationTitle(observation, known) : undefined,
+      title: isFault(observation) || this.#isNewServerError(best) ? observationTitle(observation, known) : undefined,
       counts: counts && { hits: counts.hits, repeats: counts.repeats, controls: counts.controls },
       route: value === "" ? undefined : routeIn(subject),
     };
@@ -417,14 +420,26 @@ export class ObservationQuestion implements Question {
     return `${own}, and the ${otherSide} build's run couldn't decide it: ${wholeWords(why, REASON_CHARACTERS)}`;
   }
 
-  /** Returns the observed value, with the old build's. */
-  #changeIn(best: Case | undefined): string {
+  /** Returns the other values that the old build has given, in this case if it has any. */
+  #oldValuesIn(best: Case | undefined): readonly string[] {
     const { observation } = this;
-    const { topic, value } = observation;
     const { table, seen } = this.#background;
     const controls = best ? table.resultsOf(best.scenario, "old") : [];
     const here = [...new Set(controls.flatMap((trial) => shownIn(trial).of(observation)))];
-    const old = (here.length > 0 ? here : seen.by.old.of(observation)).filter((one) => one !== value);
+    return (here.length > 0 ? here : seen.by.old.of(observation)).filter((one) => one !== observation.value);
+  }
+
+  /** Returns true if the observation is a request's status, and only the new build gives it a server error. */
+  #isNewServerError(best: Case | undefined): boolean {
+    const { topic, value } = this.observation;
+    const hasError = (statuses: string) => statuses.split(FIELD_SEPARATOR).some((status) => Number(status) >= 500);
+    return topic === "status" && hasError(value) && !this.#oldValuesIn(best).some(hasError);
+  }
+
+  /** Returns the observed value, with the old build's. */
+  #changeIn(best: Case | undefined): string {
+    const { topic, value } = this.observation;
+    const old = this.#oldValuesIn(best);
     if (old.length === 0) return value;
     const [mine, theirs] = [value.split(FIELD_SEPARATOR), old.flatMap((one) => one.split(FIELD_SEPARATOR))];
     const [lost, gained] = [theirs.filter((one) => !mine.includes(one)), mine.filter((one) => !theirs.includes(one))];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { before, type TestContext, test } from "node:test";
 import { must } from "../../../../lib/core/errors.ts";
 import type { JsonObject } from "../../../../lib/plan/written.ts";
@@ -12,9 +12,11 @@ import {
   type Outcome,
   toAccept,
 } from "../../../../lib/search/compare/outcome.ts";
+import { withPages } from "../../../../lib/search/compare/pages.ts";
 import type { Case } from "../../../../lib/search/compare/question.ts";
 import { Scenarios } from "../../../../lib/search/compare/scenarios.ts";
 import { outcomeOf } from "../../../../lib/search/compare/summary.ts";
+import { briefRows } from "../../../../lib/search/compare/text.ts";
 import { Exploration } from "../../../../lib/search/explore/exploring.ts";
 import { settingsDigest } from "../../../../lib/search/explore/given-settings.ts";
 import { exploreResult } from "../../../../lib/search/explore/results.ts";
@@ -252,7 +254,8 @@ test("a comparison passes if a bug of both builds ends each trial of one theme, 
   });
 });
 
-test("a comparison passes without a theme that two trials found unsupported, and names it", async (t) => {
+/** Compares two builds with a theme that the new one lacks. */
+async function lackingTheme(t: TestContext, isOldToo: boolean) {
   const { search } = await comparing(t)(HARMLESS, HEALTHY, { ...SECOND_SHARD, settles: false });
   const carried = { themes: [transfers, invalidBlocks].map(placed), leftOut: {} };
   const themed = new Exploration({ ...search.options, carried, trials: 3, shard: WHOLE.shard });
@@ -263,14 +266,29 @@ test("a comparison passes without a theme that two trials found unsupported, and
   t.mock.method(workers, "run", async (...[job, ...rest]: Parameters<typeof run>) => {
     if (job.type !== "draw" || !job.mix?.includes(invalidBlocks.name)) return await run(job, ...rest);
     const trial = await run({ ...job, mix: [transfers.name] }, ...rest);
+    if (!isOldToo && trial.run && job.programs?.[0]?.name === "old")
+      return { ...trial, run: { ...trial.run, coverage: { ...trial.run.coverage, themes: [invalidBlocks.name] } } };
     const coverage = { ...trial.run?.coverage, themes: [], leftOut: { [invalidBlocks.name]: "unknown names" } };
     return { ...trial, verdict: "inconclusive", run: { ...trial.run, coverage } } as Trial;
   });
   await themed.runSaved();
   await themed.search();
   const given = { ...GIVEN, lackedThemes: themed.coverage.leftOut };
-  const { verdict, why } = comparedVerdict(outcomeOf(comparison, exploreResult(themed), given));
-  assert.deepEqual([verdict, why.split("; ").at(-1)], ["passed", "left out invalid-blocks"], why);
+  return outcomeOf(comparison, exploreResult(themed), given);
+}
+
+test("a comparison passes without a theme that two trials found unsupported, and names it", async (t) => {
+  const outcome = await lackingTheme(t, true);
+  const { verdict, why } = comparedVerdict(outcome);
+  assert.deepEqual([verdict, why.split("; ").at(-1), namesIn(outcome)], ["passed", "left out invalid-blocks", {}], why);
+});
+
+test("a theme that only the new build lacks is the first difference on the screen", async (t) => {
+  const outcome = await lackingTheme(t, false);
+  assert.deepEqual(briefRows(outcome)[0]?.slice(0, 2), [
+    "differs",
+    "theme invalid-blocks: only the old build supports it, so it isn't tested: unknown names",
+  ]);
 });
 
 test("a crash that appeared only during shrinking is undecided, because the old build hasn't run its scenario", async (t) => {
@@ -513,4 +531,65 @@ test("unknown log lines are one difference, but any other broken assumption leav
   assert.equal(endWith(lines).verdict, "passed");
   assert.match(endWith(lines).why, /; 1 difference: wording$/);
   assert.equal(endWith({ ...lines, "SIGINT ends a node": "it runs on" }).verdict, "inconclusive");
+});
+
+/** Writes the pages of a comparison. Returns the page of an entry, and the job that runs its scenario. */
+async function pageOf(
+  name: RegExp,
+  { outcome, search, comparison }: Awaited<ReturnType<ReturnType<typeof comparing>>>,
+) {
+  const write = () =>
+    withPages(outcome, comparison.questions, search.options).entries.find((one) => name.test(one.name));
+  const page = resolve(shared.session.folder, must(write()?.page, "the page"));
+  assert.equal(resolve(shared.session.folder, write()?.page ?? ""), page, "the next comparison replaces the page");
+  const file = page.replace(/md$/, "ts");
+  const job = { type: "file", file, round: 1 } as const;
+  return { page, text: readFileSync(page, "utf8"), file, job, write };
+}
+
+test("a differing answer gets a page with the request and both answers, and a scenario with both builds", async (t) => {
+  const paying = scenario("small")
+    .topologyWith((nodes) => nodes.networkFull().validators(3))
+    .wallet("alice", { notes: [500] })
+    .withRunDuration("30s")
+    .exploreWith({ nodes: 3, faultCount: 0 })
+    .build();
+  const options = { ...SECOND_SHARD, untilFailure: true, accept: ["finding *"] };
+  const result = await comparing(t, paying)(buggy("miscount-balances"), HEALTHY, options);
+  const { page, text, file, job, write } = await pageOf(/^value GET .wallet.{pk}.balance balance$/, result);
+  assert.equal(basename(page), "get-wallet-pk-balance-gives-balance.md");
+  assert.match(text, /request:\n\n```text\nGET .*balance.*old build on \S+ `\d+`\n- The new build on \S+ `\d+`/s);
+  const { run } = await shared.session.workers.run(job, AbortSignal.timeout(300_000));
+  assert.ok(run?.observed?.disagreements.some(({ subject }) => subject.endsWith("balance")));
+  writeFileSync(file, "// mine");
+  assert.match(write()?.page ?? "", /-2\.md$/);
+  assert.equal(readFileSync(file, "utf8"), "// mine");
+});
+
+test("a new logged error gets a scenario that fails on the new build", async (t) => {
+  const result = await comparing(t)(buggy("keep-logging-errors"), HEALTHY, SECOND_SHARD);
+  const { job } = await pageOf(/^lead /, result);
+  const verdictOn = async (side: "old" | "new") => {
+    const programs = [result.comparison.builds[side]];
+    return (await shared.session.workers.run({ ...job, programs }, AbortSignal.timeout(300_000))).verdict;
+  };
+  assert.deepEqual([await verdictOn("new"), await verdictOn("old")], ["failed", "passed"]);
+});
+
+test("a failed upgrade gets a scenario that upgrades the nodes to the new build", async (t) => {
+  const result = await comparing(t)(buggy("panic-in-task"), HEALTHY, { settles: false });
+  const { workers } = shared.session;
+  const run = workers.run.bind(workers);
+  const failures = [{ expectation: "compatibility", finding: "", summary: "a node can't read its state" }];
+  t.mock.method(workers, "run", async (...given: Parameters<typeof run>) => {
+    const trial = await run(...given);
+    return given[0].programs?.length === 2 ? ({ ...trial, verdict: "failed", failures } as Trial) : trial;
+  });
+  await result.search.runSaved();
+  await result.search.queue.finish();
+  const outcome = outcomeOf(result.comparison, exploreResult(result.search), GIVEN);
+  const { page, job } = await pageOf(/^upgrade$/, { ...result, outcome });
+  assert.equal(basename(page), "fail-after-upgrade-new-build.md");
+  const { verdict, run: ran } = await run(job, AbortSignal.timeout(300_000));
+  assert.deepEqual([verdict, ran?.coverage.faults], ["failed", ["upgrade"]]);
 });

@@ -232,3 +232,11 @@ test("a route whose status depends on the node's own state must still exist and 
     "fails status GET /x: 200 | no answer",
   ]);
 });
+
+test("a server error counts even on a route whose status depends on the node's own state", () => {
+  const route = { isOwnDecision: true } as const;
+  const [refusal, error] = [answer("unknown", 404), answer("oops", 500)];
+  assert.match(mismatches(refusal, error, route).join(), /^fails status GET \/x: 404 .* \| 500/);
+  assert.match(mismatches(error, refusal, route).join(), /^differs status/);
+  assert.deepEqual(mismatches(refusal, error, { ...route, hasOwnErrors: true }), []);
+});

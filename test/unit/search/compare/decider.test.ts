@@ -129,3 +129,26 @@ test("a steady bug fails the comparison with all its symptoms, and accepting one
   });
   await fc.assert(property, { seed: 1, numRuns: repeats({ usual: 40, thorough: 1_000 }) });
 });
+
+test("a split explains a failure only if every run with that failure has split", async () => {
+  let runs = 0;
+  const { outcome } = await compared(({ scenario, side }) => {
+    if (scenario !== "2" || side !== "mixed") return [];
+    return runs++ === 0 ? ["split", "rule"] : ["rule"];
+  });
+  assert.deepEqual(listed(outcome, "new"), [[NAMES.rule]]);
+});
+
+test("an accepted split excuses no rule that the new build breaks alone, and no failure after an upgrade", async () => {
+  const newWith = async (script: Script) =>
+    listed((await compared(script, { accept: ["mixed network"] })).outcome, "new", "undecided").flat();
+  const splitting =
+    (mixed: Shown[], alone: Shown[]): Script =>
+    ({ scenario, side }) =>
+      scenario === "1" ? { mixed, new: alone, old: [] }[side] : [];
+  assert.deepEqual(await newWith(splitting(["split", "rule"], [])), []);
+  assert.deepEqual(await newWith(splitting(["split", "rule"], ["rule"])), [NAMES.rule]);
+  const afterUpgrade: Script = (run) =>
+    run.scenario === "rollback" && run.side === "mixed" ? ["astray"] : splitting(["split"], [])(run);
+  assert.deepEqual(await newWith(afterUpgrade), [NAMES.astray]);
+});

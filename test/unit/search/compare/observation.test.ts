@@ -469,3 +469,13 @@ test("a question's first proof goes before a quicker one's tenth repeat, and a v
     inOrder.toSorted((a, b) => a - b),
   );
 });
+
+test("a server error that only the new build gives is a bug, but any other change of a status only differs", () => {
+  const stateWith = (old: string, mine: string) =>
+    decided((side) => answering(side === "new" ? mine : old)(), answering(mine)).state;
+  assert.deepEqual([stateWith("400", "500"), stateWith("200", "200, 503")], ["new", "new"]);
+  assert.deepEqual(
+    [stateWith("400", "404"), stateWith("500", "400"), stateWith("500", "503")],
+    Array(3).fill("differs"),
+  );
+});

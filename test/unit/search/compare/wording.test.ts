@@ -4,7 +4,7 @@ import type { NodeKind } from "../../../../lib/model/node/node-kind.ts";
 import type { WrittenDocument } from "../../../../lib/plan/written.ts";
 import { ObservationQuestion } from "../../../../lib/search/compare/rules/observation.ts";
 import { Seen } from "../../../../lib/search/compare/seen.ts";
-import { isAlikeButForWords, Wording, wordsIn } from "../../../../lib/search/compare/wording.ts";
+import { Wording, wordsIn } from "../../../../lib/search/compare/wording.ts";
 import type { LoggedError } from "../../../../lib/search/observed.ts";
 import type { Side } from "../../../../lib/search/runs/entries.ts";
 import type { Scenario } from "../../../../lib/search/runs/table.ts";
@@ -117,7 +117,37 @@ test("a failure is old if the old build gives each of its requests the same stat
 
 test("the warnings in the names of two symptoms tell them apart only if one node has logged both", () => {
   const behind = (...signs: string[]) => failureWith({ identity: astray(signs[0]), signs });
-  assert.equal(isAlikeButForWords(behind("no parent"), behind("parent is missing")), true);
-  assert.equal(isAlikeButForWords(behind("no parent"), behind("bad proof", "no parent")), false);
-  assert.equal(isAlikeButForWords(behind("no parent"), behind()), false);
+  assert.equal(new Wording().isAlikeButForWords(behind("no parent"), behind("parent is missing")), true);
+  assert.equal(new Wording().isAlikeButForWords(behind("no parent"), behind("bad proof", "no parent")), false);
+  assert.equal(new Wording().isAlikeButForWords(behind("no parent"), behind()), false);
+});
+
+test("a rare error of the old build doesn't excuse a frequent new one, unless the old build alone logs it there", () => {
+  const frequent = Array.from({ length: 5 }, () => ["mixed", runWith({ errors: [mine("bad proof")] })] as const);
+  const first = ["mixed", runWith({ errors: [mine("bad proof"), old("no parent")] })] as const;
+  const after = (...more: (readonly [Side, Trial])[]) =>
+    questionOn(logging("bad proof"), [first, ...more]).question.isReworded;
+  assert.deepEqual([after(), after(...frequent)], [true, false]);
+  assert.equal(after(...frequent, ["old", runWith({ errors: [] })]), false);
+  assert.equal(after(...frequent, ["old", runWith({ errors: [old("no parent")] })]), true);
+});
+
+test("two warnings are no rewording of each other once either build has logged both", () => {
+  const behind = (warning: string) => ({
+    ...runWith({}),
+    failures: [{ ...failureWith({ identity: astray(warning), signs: [warning] }), savedName: undefined }],
+  });
+  const stateAfter = (side: Side, elsewhere: Trial) => {
+    const first = behind("bad proof");
+    const observation = findingOf(first.failures[0] ?? assert.fail());
+    const { question, seen } = questionOn(observation, [
+      ["new", first],
+      ["old", behind("no parent")],
+    ]);
+    seen.add({ scenario: { ...SCENARIO, id: "other" }, first: elsewhere, seconds: 1 }, side);
+    return question.state;
+  };
+  assert.equal(stateAfter("new", behind("no peer")), "in both");
+  assert.equal(stateAfter("new", behind("no parent")), "undecided");
+  assert.equal(stateAfter("old", behind("bad proof")), "undecided");
 });

@@ -1,0 +1,120 @@
+/** Writes a page and a scenario for each new bug that no finding describes, such as an answer that differs. */
+
+import { mkdirSync, readFileSync, realpathSync } from "node:fs";
+import { join } from "node:path";
+import { logErrors } from "../../expectations/log-errors.ts";
+import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
+import { attempt } from "../../host/files/attempt.ts";
+import { writeError } from "../../host/files/disk-errors.ts";
+import { isTaken } from "../../host/files/own-files.ts";
+import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
+import type { FindingsOptions } from "../explore/saved-scenarios.ts";
+import { scenarioSource } from "../generate/print.ts";
+import { withExpectation } from "../generate/themes/theme.ts";
+import type { Disagreement } from "../observed.ts";
+import { lenderOf, proofsOf, runCommand } from "../store/failure-file.ts";
+import { fewWords } from "../triage/finding-title.ts";
+import { block, code, isUnedited, prose, sealed } from "../triage/markdown.ts";
+import { stepsInWords } from "../triage/steps-in-words.ts";
+import type { Entry } from "./entry.ts";
+import { entriesOf, type Outcome, symptomsOf } from "./outcome.ts";
+import { programsFor } from "./places.ts";
+import type { Description } from "./question.ts";
+import type { Questions } from "./questions.ts";
+import { partsOfSplit, SPLIT } from "./split.ts";
+
+/** The files in this folder don't end in `.scenario.ts`, so no search runs them as saved findings. */
+const FOLDER = "differences";
+
+type Place = Pick<FindingsOptions, "saved" | "session" | "setting">;
+
+/**
+ * Writes the missing pages, and returns the outcome with their paths.
+ * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
+ */
+export function withPages(outcome: Outcome, questions: Questions, place: Place): Outcome {
+  const pages = new Map<Entry, string>();
+  for (const entry of entriesOf(outcome).new.filter(({ page }) => page === undefined)) {
+    const named = questions.decider.questions.filter((one) => place.session.hide(one.name) === entry.name);
+    const ofSplit = entry.name === SPLIT ? partsOfSplit(questions.observations, outcome.accept) : [];
+    const described = [...named, ...ofSplit].find((one) => one.rule().state === "new")?.describe();
+    const page = described && writePage(entry, described, symptomsOf(entry, outcome), place);
+    if (page) pages.set(entry, page);
+  }
+  const entries = outcome.entries.map((entry) => (pages.has(entry) ? { ...entry, page: pages.get(entry) } : entry));
+  return { ...outcome, entries };
+}
+
+function writePage(entry: Entry, described: Description, symptoms: readonly Entry[], place: Place): string | undefined {
+  const { saved, session, setting } = place;
+  const { best, disagreement } = described;
+  const run = best?.first.run;
+  if (!best || !run) return undefined;
+  const folder = join(saved, FOLDER);
+  try {
+    mkdirSync(folder, { recursive: true });
+  } catch (thrown) {
+    throw writeError(folder, thrown, "file");
+  }
+  const title = entry.title ?? entry.name;
+  // The numbers and ids in the title of a differing answer change from run to run.
+  const words = fewWords(session.hide(title).replace(/\b(\d\w*|\w{21,})/g, ""));
+  const stem = freeStem(join(folder, words.join("-")), entry);
+  const document = failingOn(described, run.document);
+  const how = { clock: run.clock ?? "real", proofs: proofsOf(document, session) } as const;
+  const command = runCommand(session.shown(`${stem}.ts`), setting, session, how);
+  const lender = setting.original && lenderOf(setting.original, realpathSync(folder));
+  const heading = [title, command];
+  const { hide } = session;
+  const source = scenarioSource(hide(document), hide(heading), hide(lender), hide(programsOf(described, document)));
+  const also = symptoms.map((one) => `- ${code(one.name)}${one.what ? `: ${prose(one.what)}` : ""}`);
+  const steps = stepsInWords(hide(document)).map((step, i) => `${i + 1}. ${prose(step)}`);
+  const parts = [
+    `# ${prose(title)}`,
+    ...(entry.isPrivate ? ["**Keep this page private.** A stranger may be able to cause this bug."] : []),
+    `${code(entry.name)}${entry.what ? `: ${prose(entry.what)}` : ""}`,
+    ...(entry.evidence ? [`Evidence: ${prose(entry.evidence)}.`] : []),
+    ...(disagreement ? answersOf(hide(disagreement)) : []),
+    ...(also.length > 0 ? ["## The same runs have also shown", also.join("\n")] : []),
+    "## How to repeat it",
+    steps.join("\n"),
+    block(command, "sh"),
+    ...(disagreement ? ["Only a comparison compares the nodes, so this run may pass although they differ."] : []),
+    block(source, "ts"),
+    ...(run.folder ? [`The logs of the first run are in ${code(session.shown(run.folder))}.`] : []),
+  ];
+  writeFileAtomicallySync(`${stem}.ts`, source);
+  writeFileAtomicallySync(`${stem}.md`, sealed(hide(parts)));
+  return session.shown(`${stem}.md`);
+}
+
+function answersOf({ request, subject, nodes, values }: Disagreement): string[] {
+  const answers = ["old", "new"].map((build, i) => `- The ${build} build on ${nodes[i]}: ${code(values[i] ?? "")}`);
+  const asked = request === undefined ? [] : ["Both nodes got this request:", block(request)];
+  return ["## What differs", ...asked, `They differ in ${code(subject)}:`, answers.join("\n")];
+}
+
+/** Adds the check that fails on a logged error or a known bug. Other bugs need none, or have none. */
+function failingOn({ observation }: Description, document: WrittenDocument): WrittenDocument {
+  if (observation?.topic === "known bug") return { ...document, failOnKnownFaults: true };
+  const stem = observation?.lead?.stem;
+  return stem === undefined ? document : withExpectation(document, logErrors.kind, { failOn: [stem] });
+}
+
+/** Returns both builds in their places. A scenario of the new build alone names no program. */
+function programsOf({ best }: Description, document: WrittenDocument): readonly WrittenProgram[] {
+  if (best?.side !== "mixed") return [];
+  const { both, programs = [] } = best.scenario.jobFor("mixed", 1);
+  return both ? programsFor(document, both) : programs;
+}
+
+/** Returns a path, without an extension, that is free or has an earlier comparison's unedited files for this entry. */
+function freeStem(wanted: string, { name }: Entry): string {
+  const read = (path: string) => attempt(() => readFileSync(path, "utf8")) ?? "";
+  for (let number = 1; ; number++) {
+    const stem = number === 1 ? wanted : `${wanted}-${number}`;
+    if (!isTaken(`${stem}.md`) && !isTaken(`${stem}.ts`)) return stem;
+    const page = read(`${stem}.md`);
+    if (isUnedited(page) && page.includes(`\n${code(name)}`) && page.includes(read(`${stem}.ts`))) return stem;
+  }
+}
