@@ -12,6 +12,7 @@ import { mayFailRequests } from "./judging/fault-times.ts";
 import { inWindow } from "./judging/judgements.ts";
 import { judgeViolations, kindsBy, merged } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { lostOverRestarts } from "./operations/held.ts";
 import { lateEffects } from "./operations/late-effects.ts";
 import { handOvers, neverDone, unexplainedResends } from "./operations/repaired-operations.ts";
 import { withUnsent } from "./operations/unsent-actions.ts";
@@ -100,6 +101,7 @@ function judge(evidence: Evidence, window: Window): Judgement {
     ...groups.flatMap(bothIncluded),
     ...events.filter((event) => event.type === "operation.funded").flatMap(fundedTwice),
     ...missing.flat().flatMap(leftOut),
+    ...lostOverRestarts(evidence),
     ...lateEffects(evidence, window, timeline),
     ...lives.flatMap((life) => life.offers.flatMap((one) => misanswered(life, one, isFormKnown, isExcused(one)))),
     ...resends,

@@ -231,6 +231,7 @@ const LEDGER = {
   "funded-but-left-out": "a node funds a transaction but leaves it out of its own block",
   "funded-twice": "a node's wallet gives the same note to two payments",
   "unlocked-note-unusable": "a node's wallet doesn't pay with a note whose lock has ended",
+  "mempool-lost": "a node's mempool loses its transactions in a restart",
   "reward-lost": "a node has no reward to claim for its blocks of an earlier epoch",
   "claim-left-out": "no block takes a node's claims of a reward",
 } satisfies Titles;

@@ -222,6 +222,8 @@ export const TRAFFIC_EVENTS = {
     /** Set if the node's words are known to mean that it has nothing to claim. */
     hasNoReward: v.optional(v.literal(true)),
   }),
+  /** After a restart, a node was asked for a transaction that its mempool had `forMs` earlier. */
+  "operation.held": v.object({ n: int, node: id, tx: id, isKept: v.boolean(), forMs: ms }),
   /** For `forMs`, a node's wallet kept refusing a payment that needs a note whose lock has ended. */
   "operation.unfunded": v.object({ n: int, node: id, note: id, said: v.string(), forMs: ms }),
   /**

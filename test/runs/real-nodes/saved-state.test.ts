@@ -63,9 +63,14 @@ describe("the first trial of the theme saved-state", { concurrency: 2 }, () => {
     });
   }
 
-  // About one run in fifty has no block of that node.
-  it("the trial finds a node that forgets its rewards", THOROUGH, async (t) => {
-    const { found, output } = await run(t, "forgets-vouchers");
-    assert.ok(found.includes("reward-lost validator-2"), output);
-  });
+  // These depend on the slots that the node wins, so a few runs in a hundred can't show them.
+  for (const [change, finding] of [
+    ["forgets-vouchers", "reward-lost validator-2"],
+    ["forgets-mempool", "mempool-lost validator-2"],
+  ] as const) {
+    it(`the trial finds a node with the fault ${change}`, THOROUGH, async (t) => {
+      const { found, output } = await run(t, change);
+      assert.ok(found.includes(finding), output);
+    });
+  }
 });

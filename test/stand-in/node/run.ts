@@ -42,6 +42,7 @@ export async function run(user: UserConfig, deployment: Deployment): Promise<voi
   const replayed = chain.tip.height - chain.final.height;
   const heights = `tip_height=${chain.tip.height} lib_height=${chain.final.height}`;
   const node = new Node({ user, deployment, chain, peers, log, name });
+  storage.keep(node.mempool);
   warnOfSkippedEpochs(node);
   admitTestPeer(node);
   // The real node logs nothing if the port is taken.

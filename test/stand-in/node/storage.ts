@@ -14,8 +14,9 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { Chain } from "../chain/chain.ts";
 import { fork } from "../chain/fork.ts";
+import type { Mempool } from "../chain/mempool.ts";
 import type { Rules } from "../chain/rules.ts";
-import type { Block } from "../chain/types.ts";
+import type { Block, Transaction } from "../chain/types.ts";
 import { isChanged, STATE_FORMAT } from "../command/formats.ts";
 import { hasForks } from "../command/version.ts";
 import type { UserConfig } from "../config/user.ts";
@@ -86,6 +87,22 @@ export class Storage {
     chain.on("block", ({ block }) => this.append({ block }));
     chain.on("final", ({ id }) => this.append({ final: id }));
     return chain;
+  }
+
+  /** Fills a mempool with what it had at the last orderly stop, and saves it at the next one. */
+  keep(mempool: Mempool): void {
+    const file = join(this.folder, "mempool.json");
+    const saved = existsSync(file) && !isChanged("forgets-mempool") ? readFileSync(file, "utf8") : "[]";
+    rmSync(file, { force: true });
+    for (const transaction of JSON.parse(saved) as Transaction[]) mempool.add(transaction);
+    process.once("exit", () => {
+      try {
+        if (mempool.waiting.size > 0) writeFileSync(file, JSON.stringify([...mempool.waiting.values()]));
+      } catch {
+        // The disk may be full or gone, and half a file must not break the next start.
+        rmSync(file, { force: true });
+      }
+    });
   }
 
   private read(): Line[] {

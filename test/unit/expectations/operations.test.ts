@@ -117,3 +117,13 @@ test("a leader's own blocks must take one of its three claims", () => {
   assert.deepEqual(violations(lost()), ["claim-left-out"]);
   assert.deepEqual(violations(lost().block(31, { txs: ["claim-25"] })), []);
 });
+
+test("a mempool must outlast an orderly restart, but neither a kill nor a block of its own node", () => {
+  const after = ({ isKept = false, signal = null as string | null, ledAt = 2_000 }) => {
+    const run = begun().at(ledAt, "block.proposed", { node, block: "b1", at: ledAt });
+    run.at(21_000, "node.ended", { node, start: 1, expected: true, why: "asked", signal });
+    return violations(run.at(40_000, "operation.held", { n: 0, node, tx: "t", isKept, forMs: 20_000 }));
+  };
+  assert.deepEqual(after({}), ["mempool-lost"]);
+  assert.deepEqual([{ isKept: true }, { signal: "SIGKILL" }, { ledAt: 39_000 }].map(after), [[], [], []]);
+});

@@ -192,6 +192,8 @@ const restartingTwice: Add = (document, draw) => {
     { kind: "message", wallet: 1, ...after },
     { kind: "declaration", wallet: 0, node, seed: PLAIN },
     { kind: "funded", wallet: 0, ...after },
+    { kind: "held", wallet: 4, node },
+    { kind: "held", wallet: 1, node },
   ]);
   const later = sending(5, () => [{ kind: "reward", wallet: 4, node }], RESTARTS.second + traffic.RESTART_BLOCKS);
   // With this stake, the node nearly always has a reward to lose, and its forks still stay short.

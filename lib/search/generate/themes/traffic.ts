@@ -90,6 +90,7 @@ const OF_OTHER_THEMES: readonly OperationKind[] = [
   "count-burst",
   "unlock",
   "reward",
+  "held",
 ];
 export const PLAIN_KINDS = OPERATION_KINDS.filter((kind) => !OF_OTHER_THEMES.includes(kind));
 

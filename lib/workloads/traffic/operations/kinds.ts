@@ -8,6 +8,7 @@ import {
   threadBurst,
   withdrawal,
 } from "./channels.ts";
+import { held } from "./held.ts";
 import type { KindOfOperation } from "./kind.ts";
 import { reward, unlock } from "./later-epochs.ts";
 import {
@@ -49,9 +50,10 @@ export const KINDS = {
   sequencers,
   unlock,
   reward,
+  held,
 } as const satisfies Record<string, KindOfOperation>;
 
 export type OperationKind = keyof typeof KINDS;
 export const OPERATION_KINDS = Object.keys(KINDS) as OperationKind[];
 /** The kinds that a workload sends if its scenario names none. */
-export const USUAL_KINDS = OPERATION_KINDS.filter((kind) => !KINDS[kind].isBurst && !KINDS[kind].takesEpochs);
+export const USUAL_KINDS = OPERATION_KINDS.filter((kind) => !KINDS[kind].isBurst && !KINDS[kind].isSlow);

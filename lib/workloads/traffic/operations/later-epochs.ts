@@ -31,7 +31,7 @@ async function afterBlocks(action: ActionRun, blocks: number): Promise<void> {
 export const unlock: KindOfOperation = {
   needs: "declarations",
   sizes: {},
-  takesEpochs: true,
+  isSlow: true,
   words: () => "declare a provider, withdraw it, and spend its note once the lock has ended",
   async run(action) {
     const { feed, signal } = action.ctx;
@@ -72,7 +72,7 @@ async function fundWith(action: ActionRun, note: OwnedNote): Promise<void> {
 export const reward: KindOfOperation = {
   needs: "node-wallet",
   sizes: {},
-  takesEpochs: true,
+  isSlow: true,
   words: () => "let the node claim the reward for a block of an earlier epoch, and spend that reward",
   async run(action) {
     const { feed, signal } = action.ctx;

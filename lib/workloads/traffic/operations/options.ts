@@ -14,7 +14,7 @@ const someOf = <T extends string>(all: readonly T[]) =>
 export const OperationsOptionsSchema = v.strictObject({
   /** Operations per block. One operation can have several transactions. */
   rate: v.optional(positive, 1),
-  /** The kinds to send. null means all that the chain has, except bursts and those that take epochs. */
+  /** The kinds to send. null means all that the chain has, except bursts and those that wait for an epoch or a restart. */
   kinds: someOf(OPERATION_KINDS),
   /** The flaws of the kind `wrong`. null means all that the chain can have. */
   flaws: someOf(FLAWS),
