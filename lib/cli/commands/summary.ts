@@ -40,6 +40,7 @@ export const summaryCommand: CommandDetail = {
       repeatable: true,
     },
     { flags: "--no-report", summary: "Write neither summary.html nor search.html" },
+    { flags: "--verbose", summary: "Also show what each search has covered, and its leads" },
     OUT_OPTION,
   ],
   examples: [

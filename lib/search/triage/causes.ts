@@ -60,8 +60,12 @@ const OTHER_SIGNALS = ["SIGSEGV", "SIGBUS", "SIGFPE", "SIGKILL"];
 const MAX_SIGNS = 20;
 const MAX_DETAILS = 5;
 
-/** The causes that mean a node has fallen out of step. Such a node fails whichever expectation notices it first. */
-const ASTRAY: readonly Cause[] = ["forked", "behind", "unheard"];
+/** The causes that mean a node has fallen out of step, each with its title. */
+const ASTRAY: Readonly<Partial<Record<Cause, string>>> = {
+  forked: "a node follows another branch than the others",
+  behind: "a node stays behind the others",
+  unheard: "a node's blocks don't reach the other nodes",
+};
 /** These causes name a node only because a fault hit it. */
 const INNOCENT: readonly Cause[] = ["fault", "away", "ahead", "not-joined"];
 
@@ -359,7 +363,9 @@ function symptomTrace(own: Case, warningsOf: (node: string) => Warnings): Traced
   const ofNode = culprit?.node === node ? culprit : undefined;
   const fork = history.nodes.find(({ name }) => name === node)?.fork;
   const atMs = fork?.t ?? ofNode?.firstAt ?? violation?.lateSinceMs ?? history.end;
-  const isAstray = Boolean(fork) || (ofNode !== undefined && ASTRAY.includes(ofNode.cause));
+  const astray = fork ? ASTRAY.forked : ofNode && ASTRAY[ofNode.cause];
+  // A figure that breaks its limit doesn't say what the node did.
+  const isFigure = !violation && own.failure.finding !== "" && !isNodeBehind;
   const warnings = warningsOf(node);
   const { near, looping, earlier } = tellingWarnings(warnings, atMs);
   const warning = near ?? looping ?? earlier;
@@ -367,9 +373,14 @@ function symptomTrace(own: Case, warningsOf: (node: string) => Warnings): Traced
   const fault = history.faults.findLast(
     ({ by, targets, inForce }) => by === undefined && inForce && inForce.from <= atMs && targets.includes(node),
   );
-  const trouble = { isAstray, warning, formerWarning: near ?? earlier, fault: fault?.harm.effect };
+  const trouble = {
+    isAstray: astray !== undefined,
+    warning,
+    formerWarning: near ?? earlier,
+    fault: fault?.harm.effect,
+  };
   const signs = [...new Set([warning ?? [], ...warnings.keys()].flat())].slice(0, MAX_SIGNS);
-  return { identity: { kind: "symptom", ofNode: trouble }, node, atMs, signs };
+  return { identity: { kind: "symptom", ofNode: trouble }, node, atMs, signs, title: isFigure ? astray : undefined };
 }
 
 /** The times at which a node logged each of its unusual warnings, by the message without numbers and ids. */

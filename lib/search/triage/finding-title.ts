@@ -70,8 +70,9 @@ export function fileNamesFor(failure: Failure): readonly [string, ...string[]] {
   const { title, story } = failure.trace ?? {};
   const panic = panicOf(failure);
   // The whole path of a panic would leave no room for its message.
-  const sourceFile = /([\w-]+)\.\w+(:\d+)*$/.exec(panic?.location ?? "")?.[1] ?? "";
-  const text = panic ? `panic ${sourceFile} ${panic.start}` : title;
+  const parts = panic?.location?.replace(/\.\w+(:\d+)*$/, "").split("/") ?? [];
+  const source = parts.findLast((part) => !["src", "lib", "mod", "main"].includes(part)) ?? "";
+  const text = panic ? `panic ${source} ${panic.start}` : title;
   const name = fewWords(text ?? "", MAX_FILE_WORDS).join(" ");
   if (text === undefined || name === "") return [checkOf(failure)];
   const trigger = story?.triggers.findLast(({ of, isCommon }) => of === "node" && !isCommon);

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { test } from "node:test";
+import { builtIn } from "../../../../lib/cli/registry.ts";
 import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history.ts";
 import { liveness } from "../../../../lib/expectations/liveness.ts";
 import { nameViolation, quoted } from "../../../../lib/expectations/titles.ts";
@@ -15,6 +17,8 @@ import { titleOf } from "../../../../lib/search/triage/finding-title.ts";
 import { bugOf, keyOf, troubleOf, withFormerName } from "../../../../lib/search/triage/identity.ts";
 import { isAccepted, nameOf, observationsOf } from "../../../../lib/search/triage/observations.ts";
 import { bundlesOf } from "../../../../lib/search/triage/symptoms.ts";
+import { tracedFailures } from "../../../../lib/search/workers/remains.ts";
+import { readRecordedRun } from "../../../../lib/suites/recorded/recorded-run.ts";
 import { astray, caused, panicked, type Script } from "../../../support/failures.ts";
 import { optionsOf, Recording } from "../../../support/recording.ts";
 import { simulate } from "../../../support/simulate.ts";
@@ -344,6 +348,14 @@ test("a lagging node's bug is named after a warning that it keeps logging, but n
   const failures = failuresOf({ verdict: "failed", ...remains }, remains);
   const [late] = traced(failures, { ...remains, history, usualErrors: LOGOS_USUAL_ERRORS });
   assert.equal(troubleOf(late)?.warning, "cancelling the download");
+});
+
+test("if a figure breaks its limit because a node is out of step, the title says what the node did", () => {
+  const folder = join(import.meta.dirname, "../../../batch/released/5ceec8b/local-chaos");
+  const { lock, events, report } = readRecordedRun(folder);
+  const kind = builtIn().registry.nodeKinds.get(lock.plan.nodeKind) ?? assert.fail("no such node kind");
+  const [failure] = tracedFailures({ folder, plan: lock.plan, events, report }, kind);
+  assert.equal(failure?.trace?.title, "a node stays behind the others");
 });
 
 test("late transactions don't hide an invalid one that the same check has seen", () => {

@@ -253,7 +253,7 @@ test("the title of a finding about a node's exit is truncated at a word boundary
 });
 
 test("a finding's files are named after its title in a few words, and then after what tells it from another", () => {
-  const panic = { location: "core/src/channel/config.rs:7:1", message: "index out of bounds: the len is 1" };
+  const panic = { location: "core/config/src/lib.rs:7:1", message: "index out of bounds: the len is 1" };
   const failures = [
     ...failuresIn("ledger", { violations: [violation("spent-note-listed", {})] }),
     ...failuresIn("log-errors", { violations: [violation("panic", panic)] }),
