@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { WAYS } from "../../../../lib/search/compare/entry.ts";
 import { comparedVerdict, entriesOf, type Outcome, symptomsOf } from "../../../../lib/search/compare/outcome.ts";
 import { disagreementsOf } from "../../../../lib/search/compare/rules/disagreement.ts";
-import { nameOf, observationsOf } from "../../../../lib/search/triage/observations.ts";
+import { findingOf, nameOf, observationsOf } from "../../../../lib/search/triage/observations.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 import { repeats } from "../../../support/repeats.ts";
 import { compared, isAnswer, NAMES, type Script, type Shown } from "../../../support/scripted-comparison.ts";
@@ -89,7 +89,9 @@ test("whatever only the new build has shown ends as an entry, whenever the budge
     const { outcome, runs } = await compared(script, { trials: 4, maxRuns, jobs, accept });
     const holding = listed(outcome, "new", "undecided").flat();
     const all = [...holding, ...listed(outcome, "open lead", "unconfirmed").flat()];
-    const ofOld = runs.flatMap(({ side, trial }) => (side === "old" ? namesIn(trial) : []));
+    // The old build has shown a failure even if a crash of that run explains it.
+    const allIn = (trial: Trial) => [...namesIn(trial), ...trial.failures.map(findingOf).map(nameOf)];
+    const ofOld = runs.flatMap(({ side, trial }) => (side === "old" ? allIn(trial) : []));
     const isSplit = (trial: Trial) => trial.failures.some(({ summary }) => summary === "split" || summary === "astray");
     const hasWay = WAYS.some((way) => holding.includes(way));
 
@@ -99,7 +101,7 @@ test("whatever only the new build has shown ends as an entry, whenever the budge
       // An entry for the split of the builds stands for all that only split networks have shown.
       if (hasWay && own.every(({ side, trial }) => side === "mixed" && isSplit(trial))) continue;
       // The old build's own failure in that run explains why the builds parted.
-      if (short === "split" && own.every(({ trial }) => namesIn(trial).some((one) => ofOld.includes(one)))) continue;
+      if (short === "split" && own.every(({ trial }) => allIn(trial).some((one) => ofOld.includes(one)))) continue;
       const isFailure = short !== "error" && !isAnswer(short);
       assert.ok((isFailure ? holding : all).includes(name), `${name} is dropped`);
       if (isFailure) assert.notEqual(comparedVerdict(outcome).verdict, "passed");
