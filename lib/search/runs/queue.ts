@@ -279,7 +279,8 @@ export class Queue {
       const { job, side, keeps, onRefusal } = request;
       turn.request = request;
       const ran = await session.workers.run(job, signal, keeps).catch(onRefusal);
-      const seconds = Math.round(10 * (session.seconds - turn.since)) / 10;
+      // A run without a length would rank before all others.
+      const seconds = Math.max(1, Math.round(10 * (session.seconds - turn.since))) / 10;
       this.#accountOf(purpose).seconds += seconds;
       if (ran.verdict === "interrupted") return ran;
       const scenario = typeof request.scenario === "function" ? request.scenario(ran) : request.scenario;
