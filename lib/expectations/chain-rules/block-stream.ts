@@ -71,9 +71,11 @@ function streamsOf(facts: Facts): readonly Stream[] {
   return streams;
 }
 
-/** Returns the time until which the run watched this start of a node. */
-function endOf({ all, events }: Facts, { ended }: Life): number {
-  return Math.min(ended?.t ?? Infinity, (all("chain.audited").at(-1) ?? events.at(-1))?.t ?? 0);
+/** Returns the time until which this start of a node had to serve the run. `clean-stop` judges a slow stop. */
+function endOf({ all, events }: Facts, { node, start, ended }: Life): number {
+  const stop = all("node.stopped").find((one) => one.node === node && one.start === start);
+  const askedAt = stop ? stop.t - stop.ms : Infinity;
+  return Math.min(askedAt, ended?.t ?? Infinity, (all("chain.audited").at(-1) ?? events.at(-1))?.t ?? 0);
 }
 
 /**

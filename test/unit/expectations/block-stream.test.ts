@@ -105,6 +105,16 @@ test("a stream of new blocks may neither fall silent nor end while its node runs
   assert.deepEqual(found(closed("node").at(6_000, "node.ended", { ...ofStart, expected: true, why: "asked" })), []);
 });
 
+test("a node that hangs after the request to stop has ended its stream of new blocks rightly", () => {
+  const stop = { ...ofStart, ms: 30_000, asked: "SIGINT", outcome: "killed", code: null, signal: "SIGKILL" } as const;
+  const killedAt = (t: number) =>
+    streamed(opened(FORK), "b1")
+      .at(5_000, "blocks.closed", { ...ofStart, by: "node" })
+      .at(t, "node.stopped", stop)
+      .at(t, "node.ended", { ...ofStart, expected: true, why: "asked" });
+  assert.deepEqual([34_900, 90_000].map(killedAt).map(found), [[], ["ended"]]);
+});
+
 test("each line of a stream of new blocks must fit the block and the node's chain", () => {
   const withLast = (line: Line) => found(streamed(opened(FORK), "b1", "b2", { ...RIVAL, ...line }));
   assert.deepEqual(withLast({ tipSlot: 1 }), ["wrong tip's slot"]);
