@@ -100,14 +100,16 @@ function heading({ name, seconds, seed, clock, proofs, comparison }: SearchResul
 }
 
 function listed(failure: ExploreResult["failures"][number] | Finding): ListedBug {
-  const { title, runs, shrunk, symptoms, harm, page, file } = failure;
+  const { title, runs, shrunk, symptoms, otherFiles = [], harm, page, file } = failure;
   const { failed = 0, runs: repeats = 0 } = shrunk?.rate ?? {};
   const others = new Set(symptoms.filter((name) => name !== checkOf(failure)));
+  // Findings that have joined this one may fail the same check.
+  const ways = Math.max(others.size, otherFiles.length);
   const rate = repeats > 0 ? `${failed} of ${counted(repeats, "run")}` : `seen in ${counted(runs, "run")}`;
   const doubt = shrunk?.withRealProofs === "not shown" && "only seen with dev proofs";
   return {
     title,
-    facts: [rate, doubt, otherWays(others.size), harm && isPrivate(harm) && "keep it private"],
+    facts: [rate, doubt, otherWays(ways), harm && isPrivate(harm) && "keep it private"],
     place: page ?? file,
   };
 }

@@ -76,6 +76,7 @@ const failure = v.object({
   steps: strings,
   symptoms: strings,
   linked: strings,
+  otherFiles: strings,
   page: v.nullish(v.string()),
   folder: v.nullish(v.string()),
   command: v.optional(v.string()),

@@ -39,6 +39,17 @@ test("the summary of a plain search names the themes that the budget of its shar
   assert.equal(joinSearches(paths, folder)[0]?.why, "no failure in 2 trials; no trial judged blend");
 });
 
+test("the summary counts a finding that has joined another one of the same check", (t) => {
+  const folder = scratch(t);
+  const path = join(folder, "search.json");
+  const joined = { symptoms: ["own"], otherFiles: ["b.scenario.ts"] };
+  const failures = [{ expectation: "own", finding: "", summary: "", file: "a.scenario.ts", ...joined }];
+  writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(STORED, "utf8")), failures, comparison: undefined }));
+  const [search = assert.fail()] = joinSearches([path], folder);
+  const text = shardsOutput(search, { write: () => undefined, columns: () => 80, color: false });
+  assert.match(text, /also seen in 1 other way/);
+});
+
 test("the summary of shards fits one screen, with the verdict first and one entry for each bug", (t) => {
   const folder = scratch(t);
   const bug = (name: string, harm: string, title: string) => {
