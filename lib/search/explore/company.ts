@@ -7,6 +7,7 @@
  *    because two bugs that every trial has would always come together.
  * 4. It is no crash, or its own shrunk scenario shows the head too.
  * 5. Both are new, or both come from earlier searches.
+ * 6. The head hasn't joined another finding. It then isn't shrunk, so nothing would ever test the third rule.
  *
  * A finding that has joined keeps its files, and is evidence on its head's page. It isn't shrunk until a run parts them.
  */
@@ -54,9 +55,9 @@ export class Company {
 
   /** Returns the finding that stands for a group's bug. That is the group itself unless it has joined another. */
   headOf(group: Group, all: readonly Group[], harmOf: (group: Group) => Harm): Group {
-    const candidates = [group, ...all.filter((other) => this.#mayJoin(group, other))];
-    const [head = group] = candidates.sort((a, b) => tellingOrder(a, b, harmOf));
-    return head === group ? group : this.headOf(head, all, harmOf);
+    const order = (a: Group, b: Group) => tellingOrder(a, b, harmOf);
+    const candidates = all.filter((other) => this.#mayJoin(group, other) && order(other, group) < 0);
+    return candidates.sort(order).find((other) => this.headOf(other, all, harmOf) === other) ?? group;
   }
 
   #mayJoin(group: Group, head: Group): boolean {

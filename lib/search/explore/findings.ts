@@ -44,6 +44,8 @@ type Origin = { readonly number: number } | { readonly path: string; readonly is
 type Summary = { readonly title: string; readonly harm: Harm };
 type Run = Sighting["run"] & Pick<Group, "hasOtherCrash">;
 
+const failuresOf = (groups: readonly Group[]) => groups.map(({ file }) => file.evidence.failure);
+
 /** The bugs that a search has found, each with its scenario file and its page. */
 export class Findings {
   /** One group for each key, in the order in which they were found. */
@@ -328,18 +330,20 @@ export class Findings {
 
   /** Returns the title of a finding, and the worst harm of it and of those that have joined it. */
   summaryOf(group: Group): Summary {
-    const { title, harm } = this.#ownSummaryOf(group);
-    const harms = [harm, ...this.joinedTo(group).map((other) => this.#ownSummaryOf(other).harm)];
+    const others = this.joinedTo(group);
+    // Only this finding is shrunk, so only its experiments can show that traffic alone causes the others.
+    const { title, harm } = this.#ownSummaryOf(group, failuresOf(others));
+    const harms = [harm, ...others.map((other) => this.#ownSummaryOf(other).harm)];
     return { title, harm: WORST_FIRST.find((one) => harms.includes(one)) ?? harm };
   }
 
   /** If an earlier search shrank the finding, its stored title and harm are used. */
-  #ownSummaryOf(group: Group): Summary {
+  #ownSummaryOf(group: Group, ofJoined: readonly Failure[] = []): Summary {
     const { memory, saved } = this.#options;
-    const { file, document } = group;
+    const { file, document, shrunk } = group;
     const { title, harm } = (file.written ? undefined : memory?.findingIn(relative(saved, file.path))) ?? {};
     if (title !== undefined && harm !== undefined) return { title, harm };
-    const described = file.describe(file.written?.document ?? document, group);
+    const described = file.describe(file.written?.document ?? document, { shrunk, ofJoined });
     return { title: described.title, harm: described.harm };
   }
 
@@ -365,11 +369,11 @@ export class Findings {
     file.writePage({
       ...pageFacts(group),
       joined: { ...group.joined, ...Object.fromEntries(sources) },
-      ofJoined: others.map((other) => other.file.evidence.failure),
+      ofJoined: failuresOf(others),
       linkTo,
     });
     memory?.describeFinding(relative(saved, file.path), {
-      ...this.#ownSummaryOf(group),
+      ...this.#ownSummaryOf(group, failuresOf(others)),
       key: sharedKeyOf(file.failure),
       rest: session.hide(panicOf(file.failure)?.rest),
       ...(file.mayWritePage && { symptoms: [...symptoms.keys()].sort() }),

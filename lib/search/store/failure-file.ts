@@ -258,14 +258,14 @@ export class FailureFile {
   }
 
   /** Returns the title and the harm of the finding, based on the experiments so far. */
-  describe(document: WrittenDocument, { shrunk }: Pick<PageFacts, "shrunk">) {
+  describe(document: WrittenDocument, { shrunk, ofJoined = [] }: Pick<PageFacts, "shrunk" | "ofJoined">) {
     const { failure, symptoms } = this.evidence;
     const needs = this.experiments.needs(this.#written?.smallest ?? document);
     const isShrunk = isFinished(shrunk) || needs.length > 0;
     return {
       needs,
       title: this.#session.hide(titleOf(failure, this.experiments.triggers(failure), document, isShrunk)),
-      harm: harmOf([failure, ...symptoms], needs, faultsOf(document).length > 0),
+      harm: harmOf([failure, ...symptoms, ...ofJoined], needs, faultsOf(document).length > 0),
     };
   }
 

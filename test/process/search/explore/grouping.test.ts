@@ -153,6 +153,42 @@ test("a finding has the worst harm of those that have joined it, and a private o
   assert.deepEqual(await joined(failure("theft", { rule: "value-created" })), [["theft", "money"]]);
 });
 
+test("a failure doesn't reach a finding whose shrunk scenario lacks it, through another one that has joined", async (t) => {
+  const { findings, names } = await search(t);
+  const all = [failure("panic", { role: "crash" }), ERROR, failure("a")];
+  findings.add(ran([]), 1);
+  findings.add(cutShort(ran(all)), 2);
+  const panic = must(findings.named("panic"), "the crash");
+  const { queue } = scriptedQueue((job) => {
+    const { document } = job.type === "document" ? job : must(panic.file.written, "the file");
+    return has(document, "kill")
+      ? cutShort(ran(all.slice(0, has(document, "pause") ? 3 : 2), document))
+      : ran([], document);
+  });
+  await findings.shrink(panic, { queue, jobs: 1, isRough: true });
+  assert.deepEqual([names(), findings.unshrunk], [["panic", "a"], [findings.named("a")]]);
+});
+
+test("a finding is private if traffic alone causes a standstill that has joined it", async (t) => {
+  const sending = scenario("traffic")
+    .topologyWith((topology) => topology.networkFull().validators(3))
+    .wallets(4)
+    .transactionsWith((transactions) => transactions.rate(1))
+    .withRunDuration("4m")
+    .build().document;
+  const both = [ERROR, failure("stall", { role: "symptom", rule: "chain-stalled" })];
+  const { findings, finish, read } = await search(t);
+  findings.add(ran([]), 2);
+  findings.add(ran(both, sending), 3);
+  assert.match(read("log-errors-error.md"), /isn't known yet whether an attacker/);
+  await finish((document) => (document !== written.document && document.workloads.length > 0 ? both : []));
+  assert.deepEqual(
+    [...findings.groups].map(([bug, group]) => [bug, findings.summaryOf(group).harm]),
+    [["error", "attack"]],
+  );
+  assert.match(read("log-errors-error.md"), /belongs in a private report/);
+});
+
 test("with any trials, each bug is a finding or has joined one that came in all its trials, and no crash has joined", async (t) => {
   const all = [failure("a"), failure("b"), ERROR, ...["x", "y"].map((bug) => failure(bug, { role: "crash" }))];
   // The digits of each number choose the failures of three trials.
