@@ -1,12 +1,11 @@
 /** Writes a page and a scenario for each new bug that no finding describes, such as an answer that differs. */
 
-import { mkdirSync, readFileSync, realpathSync } from "node:fs";
+import { mkdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { logErrors } from "../../expectations/log-errors.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
-import { attempt } from "../../host/files/attempt.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
-import { isTaken } from "../../host/files/own-files.ts";
+import { isOwnFile, isTaken } from "../../host/files/own-files.ts";
 import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
 import type { FindingsOptions } from "../explore/saved-scenarios.ts";
 import { scenarioSource } from "../generate/print.ts";
@@ -24,7 +23,7 @@ import type { Questions } from "./questions.ts";
 import { partsOfSplit, SPLIT } from "./split.ts";
 
 /** The files in this folder don't end in `.scenario.ts`, so no search runs them as saved findings. */
-const FOLDER = "differences";
+export const DIFFERENCES_FOLDER = "differences";
 
 type Place = Pick<FindingsOptions, "saved" | "session" | "setting">;
 
@@ -50,7 +49,7 @@ function writePage(entry: Entry, described: Description, symptoms: readonly Entr
   const { best, disagreement } = described;
   const run = best?.first.run;
   if (!best || !run) return undefined;
-  const folder = join(saved, FOLDER);
+  const folder = join(saved, DIFFERENCES_FOLDER);
   try {
     mkdirSync(folder, { recursive: true });
   } catch (thrown) {
@@ -110,11 +109,14 @@ function programsOf({ best }: Description, document: WrittenDocument): readonly 
 
 /** Returns a path, without an extension, that is free or has an earlier comparison's unedited files for this entry. */
 function freeStem(wanted: string, { name }: Entry): string {
-  const read = (path: string) => attempt(() => readFileSync(path, "utf8")) ?? "";
   for (let number = 1; ; number++) {
     const stem = number === 1 ? wanted : `${wanted}-${number}`;
-    if (!isTaken(`${stem}.md`) && !isTaken(`${stem}.ts`)) return stem;
-    const page = read(`${stem}.md`);
-    if (isUnedited(page) && page.includes(`\n${code(name)}`) && page.includes(read(`${stem}.ts`))) return stem;
+    const file = `${stem}.ts`;
+    // The page quotes the whole scenario, so its checksum covers both files.
+    const isOurs = (page: string) =>
+      isUnedited(page) &&
+      page.includes(`\n${code(name)}`) &&
+      (!isTaken(file) || isOwnFile(file, (source) => page.includes(block(source, "ts"))));
+    if (isTaken(`${stem}.md`) ? isOwnFile(`${stem}.md`, isOurs) : !isTaken(file)) return stem;
   }
 }

@@ -9,6 +9,7 @@ import { attempt } from "../../../host/files/attempt.ts";
 import { writeError } from "../../../host/files/disk-errors.ts";
 import { isTaken } from "../../../host/files/own-files.ts";
 import { documentIn } from "../../../host/run-folder/regular-file.ts";
+import { DIFFERENCES_FOLDER } from "../../../search/compare/pages.ts";
 import { LEADS_FOLDER } from "../../../search/explore/leads.ts";
 import { ERROR_FILE, LAYOUT_FILE, type Layout, LayoutSchema } from "./job-folder.ts";
 
@@ -17,7 +18,7 @@ export const SEEN = "findings";
 /** Added to the name of a fetched finding if the user has edited the local file with that name. */
 const BESIDE = ".from-cluster";
 
-const IN_LEADS = new RegExp(`^${LEADS_FOLDER}/`);
+const SUBFOLDER = new RegExp(`^(${LEADS_FOLDER}|${DIFFERENCES_FOLDER})/`);
 
 interface Harvest {
   readonly files: Pick<PodFiles, "list" | "copy" | "copyRun">;
@@ -44,8 +45,8 @@ export async function fetchFindings(
 ): Promise<void> {
   const from = join(layout.folder, layout.saved);
   const incoming = join(folder, "incoming");
-  // Copy only the files at the top level and in the folder of leads. Skip hidden files, which are still being written.
-  const names = (await files.list(from, signal)).filter((name) => /^[^./][^/]*$/.test(name.replace(IN_LEADS, "")));
+  // Copy only the files at the top level and in our subfolders. Skip hidden files, which are still being written.
+  const names = (await files.list(from, signal)).filter((name) => /^[^./][^/]*$/.test(name.replace(SUBFOLDER, "")));
   for (const name of names) {
     await files.copy(join(from, name), incoming, signal);
     const [seenPath, path] = [join(folder, SEEN, name), join(saved, name)];

@@ -561,9 +561,12 @@ test("a differing answer gets a page with the request and both answers, and a sc
   assert.match(text, /request:\n\n```text\nGET .*balance.*old build on \S+ `\d+`\n- The new build on \S+ `\d+`/s);
   const { run } = await shared.session.workers.run(job, AbortSignal.timeout(300_000));
   assert.ok(run?.observed?.disagreements.some(({ subject }) => subject.endsWith("balance")));
-  writeFileSync(file, "// mine");
-  assert.match(write()?.page ?? "", /-2\.md$/);
-  assert.equal(readFileSync(file, "utf8"), "// mine");
+  const withoutHeading = readFileSync(file, "utf8").replace(/^.*\n/, "");
+  for (const edited of ["// mine", withoutHeading, ""]) {
+    writeFileSync(file, edited);
+    assert.match(write()?.page ?? "", /-2\.md$/);
+    assert.equal(readFileSync(file, "utf8"), edited);
+  }
 });
 
 test("a new logged error gets a scenario that fails on the new build", async (t) => {
