@@ -52,6 +52,7 @@ export class ComparisonObserver {
     const facts = isMixed(plan) ? [] : [...shapeOf(this.#lastAnswers), ...factsIn(events), ...depthIn(events, plan)];
     const buildOf = buildsIn(events);
     const lives = this.#first && this.#last ? livesBetween(this.#first, this.#last) : [];
+    this.#pairing.record(this.#sampler.ownDecisions.disagreements);
     compareRequests(this.#pairing, events, this.#routes);
     this.#pairing.record(costlierIn(lives.map((life) => ({ ...life, ...buildOf(life.after.node) }))));
     const repairs = events.filter(

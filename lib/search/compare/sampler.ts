@@ -14,6 +14,7 @@ import { materialFor } from "../../workloads/traffic/odd-requests/workload.ts";
 import type { Disagreement } from "../observed.ts";
 import { type Answer } from "./answers.ts";
 import { FollowedStream } from "./followed-stream.ts";
+import { OwnDecisions } from "./own-decisions.ts";
 import { buildsIn, keyOf, Pairing } from "./pairing.ts";
 import { isDecision, mismatchesOf, NO_ANSWER } from "./same-chain.ts";
 
@@ -81,6 +82,7 @@ export async function visitStreams(ctx: RunContext): Promise<void> {
 }
 
 export class Sampler {
+  readonly ownDecisions = new OwnDecisions();
   readonly #pairing: Pairing;
   /** Each stream, by its node's start and its route. */
   readonly #streams = new Map<string, FollowedStream>();
@@ -185,6 +187,7 @@ export class Sampler {
       });
     const request = Object.values(requestOf(route, parts)).join(" ").trim();
     const answers = (await Promise.all(asked)).flat();
+    if (route.isOwnDecision) this.ownDecisions.add(answers, request);
     return this.#pairing.compare(answers, (old, other) => mismatchesOf(route, old, other), request);
   }
 

@@ -161,13 +161,15 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
     get("/cryptarchia/blocks/{id}/events", ({ tip }) => ({ id: tip })),
     ofBlock,
   ),
-  // Whether a node finds a transaction depends on how the node received that transaction.
+  // Whether a node finds a transaction depends on how the node received that transaction. A build with the known
+  // bug `transaction-lookup` answers 500 whenever it finds one.
   {
     ...probed(
       get("/cryptarchia/transaction/{id}", ({ tx }) => ({ id: tx })),
       ({ tx, unknown }) => ({ included: withId(tx), unknown: withId(unknown) }),
     ),
     isOwnDecision: true,
+    hasOwnErrors: true,
   },
   probed(
     get("/channel/{id}", ({ unknown }) => ({ id: unknown })),

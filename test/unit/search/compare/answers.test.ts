@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { RouteSample } from "../../../../lib/model/odd-requests.ts";
+import { LOGOS_SAMPLES } from "../../../../lib/nodes/logos/api/samples.ts";
 import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import type { Answer } from "../../../../lib/search/compare/answers.ts";
 import { joinFacts, shapeOf } from "../../../../lib/search/compare/answers.ts";
@@ -239,4 +240,9 @@ test("a server error counts even on a route whose status depends on the node's o
   assert.match(mismatches(refusal, error, route).join(), /^fails status GET \/x: 404 .* \| 500/);
   assert.match(mismatches(error, refusal, route).join(), /^differs status/);
   assert.deepEqual(mismatches(refusal, error, { ...route, hasOwnErrors: true }), []);
+});
+
+test("nodes of one build may differ in whether they look a transaction up, and the known bug then gives 500", () => {
+  const route = LOGOS_SAMPLES.find(({ path }) => path === "/cryptarchia/transaction/{id}");
+  assert.deepEqual(mismatches(answer("Not found", 404), answer("Internal server error", 500), route), []);
 });

@@ -24,7 +24,7 @@ const programs = [
 type Change = (client: NodeClient, clockOf: () => Clock) => Partial<NodeClient>;
 
 /** Compares two builds whose clients are changed in these ways. */
-async function compared(changes: { readonly old?: Change; readonly new?: Change }) {
+async function compared(changes: { readonly old?: Change; readonly new?: Change }, ownPath?: string) {
   let clock: Clock | undefined;
   const clockOf = () => must(clock, "the run's clock");
   const altered = (bound: BoundNodes): BoundNodes => ({
@@ -39,7 +39,13 @@ async function compared(changes: { readonly old?: Change; readonly new?: Change 
     const prepared = await referenceKind.program.prepare(request);
     return { ...prepared, bind: (binding, context) => prepared.bind(binding, context).then(altered) };
   };
-  const nodeKind = { ...referenceKind, program: { ...referenceKind.program, prepare } };
+  const samples = referenceKind.chain.routes?.() ?? [];
+  const routes = () => samples.map((one) => (one.path === ownPath ? { ...one, isOwnDecision: true as const } : one));
+  const nodeKind = {
+    ...referenceKind,
+    chain: { ...referenceKind.chain, routes },
+    program: { ...referenceKind.program, prepare },
+  };
   const observer = new (class extends ComparisonObserver {
     override observe(ctx: RunContext): Promise<void> {
       clock = ctx.clock;
@@ -178,4 +184,27 @@ test("enough clients leave a stream to show a node that keeps a file and a threa
     leaks.filter(({ fails }) => fails).map(({ subject }) => subject),
     ["growth of open files", "growth of threads"],
   );
+});
+
+test("a route of the node's own decision may refuse some requests, but not all that the other build takes", async () => {
+  const refusing =
+    (every: number): Change =>
+    (client, clockOf) => {
+      let count = 0;
+      return forHeaders(async (request) => {
+        const response = await client.transport.request(request);
+        return ++count % every === 0 ? { ...response, status: 404, text: "Not found" } : response;
+      })(client, clockOf);
+    };
+  const foundWith = async (changes: Parameters<typeof compared>[0]) =>
+    (await compared(changes, "/cryptarchia/headers")).disagreements?.map(({ subject, fails, values }) => [
+      subject,
+      fails,
+      ...values,
+    ]);
+  assert.deepEqual(await foundWith({ new: refusing(1) }), [["GET /cryptarchia/headers", true, "200", "404 Not found"]]);
+  assert.deepEqual(await foundWith({ old: refusing(1) }), [
+    ["GET /cryptarchia/headers", false, "404 Not found", "200"],
+  ]);
+  assert.deepEqual(await foundWith({ new: refusing(2) }), []);
 });
