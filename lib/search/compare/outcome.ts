@@ -73,7 +73,10 @@ export function symptomsOf(bug: Entry, { entries, accept }: Outcome): Entry[] {
     undecided: ["undecided"],
   };
   if (bug.symptomOf !== undefined || isAccepted(bug.name, accept)) return [];
-  return entries.filter(({ symptomOf, state }) => symptomOf === bug.name && covered[bug.state]?.includes(state));
+  return entries.filter(
+    ({ symptomOf, state, name }) =>
+      symptomOf === bug.name && covered[bug.state]?.includes(state) && !isAccepted(name, accept),
+  );
 }
 
 /** A build that can't replace the old one comes first. Then the harm decides. */

@@ -136,8 +136,13 @@ export class Questions {
 
   /** Returns true if an incompatibility, or a run of the new build alone, explains what a mixed network has shown. */
   #isExplained(scenario: Scenario, trial: Trial, observation: Observation): boolean {
-    if (this.compatibility?.speaksFor(scenario, trial)) return true;
-    if (this.acceptedSplit && this.#isPartOfSplit(scenario, trial, observation)) return true;
+    const way = this.compatibility?.wayOf(scenario);
+    // No old node is left after an upgrade of all nodes, so there are no two builds to split.
+    const isUpgrade = way === "upgrade" || way === "rollback";
+    // A node may refuse the other build's stored state by crashing, but not its messages.
+    const mayBeWay = isUpgrade || roleOf(observation.failure) !== "crash";
+    if (mayBeWay && this.compatibility?.speaksFor(scenario, trial)) return true;
+    if (this.acceptedSplit && !isUpgrade && this.#isPartOfSplit(scenario, trial, observation)) return true;
     if (!hasManyCauses(observation)) return this.seen.by.new.has(observation);
     const state = this.#observations.get(observationKey("new", observation))?.state;
     return state === "new" || state === "undecided";
@@ -145,9 +150,7 @@ export class Questions {
 
   /** Returns true if the accepted split of the builds can have caused an observation. */
   #isPartOfSplit(scenario: Scenario, trial: Trial, observation: Observation): boolean {
-    // No old node is left after an upgrade of all nodes, so there are no two builds to split.
-    const way = this.compatibility?.wayOf(scenario);
-    if (way === "upgrade" || way === "rollback" || !followsSplit(trial, observation)) return false;
+    if (!followsSplit(trial, observation)) return false;
     // A broken rule needs a run of the new build alone, which then raises its own question if it breaks the rule too.
     const { failure } = observation;
     const needsRun = failure && roleOf(failure) === "proof" && !isSplit(failure) && scenario.trial !== undefined;

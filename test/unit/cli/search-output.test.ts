@@ -92,3 +92,9 @@ test("the title of a differing answer names the request, the field and both valu
   );
   assert.equal(title("status", "GET /a (old block)", ["200", "404"]), "GET /a (old block) gives 404 instead of 200");
 });
+
+test("an accepted symptom is listed as accepted, and its name isn't called unmatched", () => {
+  const lines = linesOf({ ...outcomeWith([finding(1), TIP]), accept: [TIP.name] }).join("\n");
+  assert.match(lines, /besides +1 accepted/);
+  assert.doesNotMatch(lines, /unmatched|also seen/);
+});

@@ -63,7 +63,7 @@ const MAX_BLIND = 3;
 const MISSED_REPEATS = 3;
 /** A symptom with many causes counts as old once both builds have shown it in this many scenarios. */
 const ENOUGH_SHARED = 3;
-/** A question keeps at most this many cases, to limit the memory of a long search. One case can decide for all. */
+/** A question keeps at most this many open cases, to limit the memory of a long search. One case can decide for all. */
 const MAX_CASES = 4;
 
 /** A split of a network without faults is proved by this many repeats, and as many runs of the old build. */
@@ -118,12 +118,22 @@ export class ObservationQuestion implements Question {
   add(found: Case): void {
     if (this.#cases.some(({ scenario }) => scenario.id === found.scenario.id)) return;
     this.#scenarios++;
-    // Saved files don't count towards the limit, because their results don't apply to other scenarios.
-    const general = this.#cases.filter(({ scenario }) => !isSaved(scenario));
-    const isNeeded = this.#isPerScenario
-      ? this.#sharedCases < this.#enoughShared
-      : general.length < MAX_CASES || general.every(({ seconds }) => found.seconds < seconds);
-    if (isNeeded) this.#cases.push(found);
+    if (this.#isPerScenario ? this.#sharedCases < this.#enoughShared : this.#hasRoomFor(found)) this.#cases.push(found);
+  }
+
+  /** A case counts towards the limit only if it can decide for other scenarios, which a saved file never can. */
+  #hasRoomFor(found: Case): boolean {
+    const isSpent = (one: CountedCase) =>
+      one.isShared || this.#isExplained(one) || (this.observation.lead && one.repeats > 0 && one.hits === 0);
+    const isOpen = this.mayFail && !this.#background.seen.has("old", this.observation) && !this.isReworded;
+    const cases = isOpen ? this.#counted.filter((one) => !isSpent(one)) : this.#cases;
+    const general = cases.filter(({ scenario }) => !isSaved(scenario));
+    return general.length < MAX_CASES || general.every(({ seconds }) => found.seconds < seconds);
+  }
+
+  #isExplained({ scenario, showings }: CountedCase): boolean {
+    const { isExplained } = this.#background;
+    return this.side === "mixed" && showings.every((trial) => isExplained(scenario, trial, this.observation));
   }
 
   get cases(): readonly Case[] {
@@ -144,7 +154,8 @@ export class ObservationQuestion implements Question {
     if (open.some((one) => this.#isDecisive(one))) return { state: "undecided", next };
     if (mayFail) return { state: observation.lead ? "open lead" : "in both", next };
     const isLikely = observation.failure || (best.hits > 0 && best.hits === best.repeats);
-    return { state: isLikely && best.controls > 0 ? "unconfirmed" : null, next };
+    if (!isLikely || best.controls === 0) return { state: null, next };
+    return { state: next && this.#isNewServerError(best) ? "undecided" : "unconfirmed", next };
   }
 
   get state(): State | null {
@@ -177,16 +188,13 @@ export class ObservationQuestion implements Question {
   /** The cases in which only this side has shown the observation, the strongest evidence first. */
   get openCases(): CountedCase[] {
     if (this.isShared) return [];
-    const isExplained = ({ scenario, showings }: CountedCase) =>
-      this.side === "mixed" &&
-      showings.every((trial) => this.#background.isExplained(scenario, trial, this.observation));
     const rankOf = (one: CountedCase) => {
       if (this.#proves(one)) return 0;
       if (one.hits > 0) return 1;
       return one.repeats < MISSED_REPEATS ? 2 : 3;
     };
     return this.#counted
-      .filter((one) => !one.isShared && !isExplained(one))
+      .filter((one) => !one.isShared && !this.#isExplained(one))
       .sort((a, b) => rankOf(a) - rankOf(b) || a.seconds - b.seconds);
   }
 

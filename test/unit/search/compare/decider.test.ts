@@ -154,3 +154,19 @@ test("an accepted split excuses no rule that the new build breaks alone, and no 
     run.scenario === "rollback" && run.side === "mixed" ? ["astray"] : splitting(["split"], [])(run);
   assert.deepEqual(await newWith(afterUpgrade), [NAMES.astray]);
 });
+
+test("an accepted split of a calm network excuses no crash", async () => {
+  for (const way of ["mixed network", "mixed network across epochs"]) {
+    const crashing: Script = ({ scenario, side }) => (scenario === way && side === "mixed" ? ["split", "crash"] : []);
+    const { outcome } = await compared(crashing, { accept: [way] });
+    assert.deepEqual(listed(outcome, "new"), [[NAMES.crash]], way);
+  }
+});
+
+test("splits that an old bug explains in four scenarios don't excuse a split in a fifth", async () => {
+  const { outcome } = await compared(({ scenario, side }) => {
+    if (scenario === "6") return ["split"];
+    return Number(scenario) && side !== "new" ? ["split", "rule"] : [];
+  });
+  assert.equal(comparedVerdict(outcome).verdict, "failed");
+});

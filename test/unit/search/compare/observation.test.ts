@@ -479,3 +479,19 @@ test("a server error that only the new build gives is a bug, but any other chang
     Array(3).fill("differs"),
   );
 });
+
+test("a server error that has repeated only on the new build is undecided until its proof ends", () => {
+  const { question, run } = asking(answering("500"));
+  run(1, "old", answering("400"), 2);
+  run(1, "new", answering("500"), 2);
+  assert.equal(question.state, "undecided");
+});
+
+test("a logged error that didn't repeat in four scenarios is still tested in a fifth", () => {
+  const { question, see, decide } = asking(lead);
+  for (const number of [2, 3, 4]) see(number);
+  decide(clean);
+  see(5);
+  decide((side) => (side === "new" ? lead() : clean()));
+  assert.equal(question.state, "new");
+});
