@@ -6,8 +6,8 @@ import type { LibraryOptions } from "../runner/library/options.ts";
 import type { Parts } from "../runner/start.ts";
 
 /**
- * Boots a plan's network and returns a handle to its nodes, faults, chain and wallets. Doesn't start the plan's
- * workloads. A guardian process removes the network when this process ends, however it ends.
+ * Boots a plan's network and returns a handle to its nodes, faults, chain and wallets. `deploy` doesn't start the
+ * plan's workloads. A guardian process removes the network when this process ends, however it ends.
  * @example
  * await using cluster = await deploy(plan, { profile: "fast" });
  * await cluster.waitForHeight(10, { within: "30s" });
@@ -24,7 +24,8 @@ export async function deploy<Wallets extends object = object>(
 }
 
 /**
- * Boots a plan's network, drives and judges it, and takes it down. Failures during the run become the verdict.
+ * Starts a plan's network, runs its workloads and checks, and takes the network down. Failures during the run become
+ * the verdict.
  * @example
  * const { verdict, why } = await run(plan, { seed: "7" });
  * @throws CodedError NR-LIB-*, NR-PLAN-REFUSED, NR-HOST-NODE before anything starts

@@ -46,7 +46,7 @@ export interface HeadChange {
  */
 export interface BlockFeed {
   /**
-   * Returns the canonical tip, or genesis (height 0) before the first block.
+   * Returns the newest block of the longest chain, or the genesis block (height 0) before the first block.
    * @example const { height } = feed.head();
    */
   head(): SeenBlock;

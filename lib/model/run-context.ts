@@ -54,7 +54,7 @@ export interface RunContext {
   /**
    * Records one sample of a metric, on which the scenario can set thresholds. The workload or check must declare
    * the metric in `metrics`. A metric whose name ends in `Ms` is a time in milliseconds.
-   * @param node the node that the sample belongs to; judgements then name it
+   * @param node the node that the sample belongs to, which the results of thresholds then name
    * @throws TypeError when the metric isn't declared or the value is not a finite number
    * @example ctx.metric("readMs", 12, "validator-0");
    */

@@ -1,5 +1,5 @@
 /** Generates docs/reference/api.md from the doc comments of the exports of `nomos-run`. */
-import { EXPLAINED, PARTS, type Part, UNLISTED_MEMBERS, UNLISTED_TYPES } from "./api-places.ts";
+import { EXPLAINED, LISTED_TYPES, PARTS, type Part, UNLISTED_MEMBERS, UNLISTED_TYPES } from "./api-places.ts";
 import { entryOf, exampleOf, listOf, prose } from "./api-text.ts";
 import { type Declaration, lookUp, type Member } from "./declarations.ts";
 import { readPage } from "./marked-tables.ts";
@@ -7,7 +7,7 @@ import { publicDeclarations, typeNames } from "./public-api.ts";
 
 export const API_PAGE = "docs/reference/api.md";
 
-/** A function, method or property on the page. */
+/** A public function, method or property. */
 export interface Item extends Member {
   /** The file that declares it. */
   readonly file: string;
@@ -17,18 +17,17 @@ export interface Item extends Member {
 
 /** @param read returns a guide's text, by its path from the root */
 export function apiPage(read = readPage): readonly [page: string, text: string] {
-  const parts = PARTS.map((part) => ({ ...part, items: itemsOf(part) }));
-  const methods = parts.flatMap(({ items }) => items.filter(isMethod));
+  const parts = PARTS.map((part) => ({ ...part, methods: itemsOf(part).filter(isMethod) }));
   const blocks = [
     "<!-- Made by scripts/generate.ts from the types and comments that lib/index.ts exports. -->\n# The API",
-    "This page has an entry for each function and method, followed by the [types of their options](#types-of-options). Your editor shows the same descriptions with the full types, and also describes the results.",
-    ...parts.flatMap(({ title, about, items }) => {
-      const properties = items.filter((item) => !isMethod(item));
-      const list = properties.map((item) => listOf([item], item.receiver)).join("\n");
-      return [`## ${title}`, about, list, ...items.filter(isMethod).map((item) => entryOf(item, item.receiver))];
-    }),
-    "## Types of options",
-    ...optionBlocks(optionTypesOf(methods), read),
+    "This page has an example of each function and method. After [`init`](../install.md#set-up-your-editor-and-shell), your editor also shows the types of the arguments, and describes every option, property, result and error.",
+    ...parts.flatMap(({ title, about, methods }) => [
+      `## ${title}`,
+      about,
+      ...methods.map((method) => entryOf(method, method.receiver)),
+    ]),
+    "## Options",
+    ...optionBlocks(optionTypesOf(parts.flatMap(({ methods }) => methods)), read),
   ];
   return [API_PAGE, `${blocks.filter(Boolean).join("\n\n")}\n`];
 }
@@ -75,37 +74,23 @@ export function optionTypesOf(methods: readonly Item[]): readonly Declaration[] 
       found.add(other);
   }
   return [...found]
-    .filter((one) => one.members.length > 0 || isPlainAlias(one))
+    .filter((one) => one.members.length > 0)
     .toSorted((a, b) => a.name.localeCompare(b.name, "en"));
-}
-
-/** A type that the compiler computes from others tells a reader nothing. */
-function isPlainAlias({ signatures: [signature], comment }: Declaration): boolean {
-  return signature !== undefined && comment !== "" && !/typeof|keyof|extends|`/.test(signature);
 }
 
 function optionBlocks(types: readonly Declaration[], read: typeof readPage): readonly string[] {
   const guideOf = ({ name }: Declaration) =>
     Object.keys(EXPLAINED).find((page) => EXPLAINED[page]?.split(" ").includes(name));
-  const guides = Object.entries(EXPLAINED).map(([page, names]) => {
-    const title = /^# (.*)$/m.exec(read(`docs/${page}`))?.[1];
-    return `- [${title}](../${page}): ${names.replaceAll(/\w+/g, "`$&`").replaceAll(" ", ", ")}`;
-  });
   const entries = types.flatMap((one) => {
-    if (isPlainAlias(one)) return [`### ${one.name}`, listOf([one]).slice("- ".length)];
     const guide = guideOf(one);
+    if (!guide && !LISTED_TYPES.includes(one.name)) return [];
     const text = guide ? read(`docs/${guide}`) : "";
     const members = listedMembers(one).filter(
       ({ name }) => !new RegExp(`(?:[\`.]|[{,] |^ +)${name}\\b`, "m").test(text),
     );
     if (members.length === 0) return [];
-    const bases = types
-      .filter(({ name }) => typeNames(one.bases.join(" ")).includes(name))
-      .map(({ name }) => `\`${name}\``);
-    const lead = guide
-      ? [`[The guide](../${guide}) describes the other members of this type.`]
-      : [prose(one.comment), bases.length > 0 ? `This type also has members of ${bases.join(" and ")}.` : ""];
-    return [`### ${one.name}`, lead.join(" ").trim(), listOf(members)];
+    const lead = guide ? `[The guide](../${guide}) describes the rest of \`${one.name}\`.` : prose(one.comment);
+    return [`### ${one.name}`, lead, listOf(members)];
   });
-  return ["The guides describe the following types, and this section has the others.", guides.join("\n"), ...entries];
+  return ["The guides describe the usual options, and this section adds some that they leave out.", ...entries];
 }

@@ -3,7 +3,7 @@
 export interface Part {
   readonly title: string;
   readonly about: string;
-  /** The functions of the part, and the types whose members it lists. `node.Lifecycle` shows them on `node`. */
+  /** The functions of the part, and the types whose methods it lists. `node.Lifecycle` shows them on `node`. */
   readonly names: string;
 }
 
@@ -40,12 +40,12 @@ export const PARTS: readonly Part[] = [
   {
     title: "Tools of steps",
     about:
-      "The function that you give to `steps` receives an object with these members. See [Test step by step](../step-by-step.md).",
+      "The function that you give to `steps` receives an object with `nodes`, `wallets`, `ctx` and these tools. See [Test step by step](../step-by-step.md).",
     names: "tools.Steps snapshots.Snapshots snapshot.Snapshot peer.StepPeer",
   },
   {
     title: "Nodes in steps",
-    about: "Each element of `nodes` has these members.",
+    about: "Each element of `nodes` has these methods.",
     names:
       "node.StepNode node.Identity node.NodeFolder node.Lifecycle node.Restorable node.NodeRoutes stream.NodeStream node.NodeTime node.MempoolReads node.BlockReads node.BlockWatcher watch.BlockWatch node.ChannelReads node.OwnTransactions node.Provider node.ServiceReads node.Miner",
   },
@@ -56,7 +56,7 @@ export const PARTS: readonly Part[] = [
   },
   {
     title: "Services in steps",
-    about: "`service(name)` returns these members. A service also has a node's methods for routes, such as `get`.",
+    about: "The result of `service(name)` has these methods, and also a node's methods for routes, such as `get`.",
     names: "indexer.StepService indexer.Service",
   },
   {
@@ -92,16 +92,19 @@ export const PARTS: readonly Part[] = [
 export const EXPLAINED: Readonly<Record<string, string>> = {
   "checks.md": "ConvergenceLimit LogPatterns",
   "extending.md": "Expectation Workload CustomWorkload WrittenWorkload CustomPart ServiceCode",
+  "find-bugs.md": "ExploreOptions",
   "forks-and-epochs.md": "BlendOptions EpochOptions",
   "inject-faults.md":
     "FaultTimes NodeFault LastingFault LinkFault Bandwidth ClockOffset Delay Flap Join Loss Partition PowerCut ProviderChange RollingRestart",
   "known-faults.md": "KnownBugOptions",
   "many-runs.md": "RunCondition FailOptions ProjectConfig",
-  "reference/search.md": "ExploreOptions",
   "tasks.md": "TaskDefinition TaskOption",
-  "traffic.md": "Stage LimitOfRate TransferShares GroupShares InvalidShare ActionOptions OddRequestOptions",
+  "traffic.md": "Stage LimitOfRate TransferShares GroupShares InvalidShare",
   "upgrade.md": "ProgramOptions Upgrade",
 };
+
+/** The options that the page of the API lists in full. Options that are in neither list are left to editors. */
+export const LISTED_TYPES: readonly string[] = ["SettingsOptions", "WaitOptions"];
 
 /** Types that few users need, that are results, or that only repeat flags. Only editors describe them. */
 export const UNLISTED_TYPES: readonly string[] = [

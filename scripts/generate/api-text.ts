@@ -12,7 +12,7 @@ export function entryOf(member: Member, receiver: string | undefined): string {
   if (example === undefined) throw new Error(`the comment of ${name} needs an @example`);
   // The example in a builder's comment continues a chain of calls.
   const shown = receiver && example.startsWith(".") ? receiver + example : example;
-  const forms = signatures.map((one) => code(brief(one))).join(", ");
+  const forms = [...new Set(signatures.map(withoutTypes))].map(code).join(", ");
   return [
     `### ${receiver ? `${receiver}.` : ""}${name}`,
     `${forms}: ${prose(comment)}`,
@@ -25,33 +25,41 @@ export function exampleOf({ comment }: Member): string | undefined {
   return /@example\s([^]*?)(?=\n@|\n\n|$)/.exec(comment)?.[1];
 }
 
-/** Returns a list of members. @param receiver the value that has them, such as `node` */
-export function listOf(members: readonly Member[], receiver?: string): string {
-  const form = (signature: string) => code(`${receiver ? `${receiver}.` : ""}${brief(signature)}`);
-  return members.map(({ signatures, comment }) => `- ${signatures.map(form).join(", ")}: ${prose(comment)}`).join("\n");
+/** Returns a list of options with their types. */
+export function listOf(members: readonly Member[]): string {
+  const forms = ({ signatures }: Member) => signatures.map((one) => code(brief(one))).join(", ");
+  return members.map((member) => `- ${forms(member)}: ${prose(member.comment)}`).join("\n");
 }
 
-/** Leaves out the parts of a signature that only the compiler needs, and the plain types of arguments. */
+/** Returns a method's name with the names of its arguments. A property that holds a function has only its name. */
+function withoutTypes(signature: string): string {
+  const [, name = "", rest = ""] = /^(\w+)\??(.*)$/s.exec(brief(signature).replaceAll("=>", "")) ?? [];
+  if (rest.startsWith(":")) return name;
+  const open: string[] = [];
+  let list = "";
+  for (const character of rest) {
+    if (")]}>".includes(character) && open.pop() === "(" && open.length === 0) break;
+    if (open.join("") === "(") list += character;
+    if ("([{<".includes(character)) open.push(character);
+  }
+  const names = list.split(",").flatMap((one) => {
+    const [written] = /[.\w]+/.exec(one) ?? [];
+    return written === undefined ? [] : written + (/^\s*\w+\?|=/.test(one) ? "?" : "");
+  });
+  return `${name}(${names.join(", ")})`;
+}
+
+/** Leaves out the parts of a signature that only the compiler needs, and the last argument that all waits share. */
 function brief(signature: string): string {
   return signature
-    .replace(/^get (\w+)\(\)/, "$1")
-    .replace(/^(\w+)<[^(]*\bextends\b[^(]*>\(/, "$1(")
-    .replace(/^(\w+\??)<\w+ = Loose>\(/, "$1(")
-    .replace(/\((\w+): \(\w+: (\w+)\) => [\w |]+\bvoid\)/, "($1: ($2) => ...)")
     .replace(/(\w+)(: (?:\w+|\{[^{}]*\})) = \{\}/, "$1?$2")
     .replace(/^(\w+\?: .*) \| undefined$/, "$1")
     .replaceAll(/Readonly<(Record<[^<>]*>)>/g, "$1")
-    .replace(/\): (?:this|void|Promise<void>|Result|ScenarioBuilder<.*>)$/, ")")
-    .replace(/(?:, )?(?:options\?: WaitOptions|\.\.\.rest: Rest|signal\?: AbortSignal)\)$/, ")")
-    .replace(": T extends Amount ? Amount : T", "")
-    .replace(/^\w+\??\([^{]*/, (start) => start.replaceAll(/: (?:string|number|AbortSignal)(?=[,)])/g, ""))
-    .replace(" = | ", " = ")
-    .replace(/\[(?:\.\.\.Four, )+\.\.\.(StepNode\[\])\]/, "$1")
-    .replaceAll(/\bNodeRef\b/g, "StepNode")
-    .replaceAll("<Loose>", "");
+    .replace(/(?:, )?(?:options\?: WaitOptions|\.\.\.rest: Rest|signal\?: AbortSignal)\)/, ")")
+    .replaceAll(/\bNodeRef\b/g, "StepNode");
 }
 
-/** Joins a doc comment into one line, and turns its tags into sentences. */
+/** Joins a doc comment into one line, and turns its tags into sentences. Leaves out examples and errors. */
 export function prose(comment: string): string {
   return comment
     .replaceAll(/\{@link ([^}]+)\}/g, "`$1`")
@@ -59,10 +67,10 @@ export function prose(comment: string): string {
     .map((part) => {
       const [, tag, rest = ""] = /^(?:@(\w+) ?)?(.*)$/.exec(part.replaceAll(/\s+/g, " ")) ?? [];
       if (tag === undefined) return rest;
-      if (tag === "example") return "";
-      const text = rest.replace(/\.?$/, ".").replace(/^CodedError /, "");
-      const isParameter = tag === "param" || tag === "typeParam";
-      return isParameter ? text.replace(/^[\w.]+/, "`$&`:") : `${tag[0]?.toUpperCase()}${tag.slice(1)} ${text}`;
+      if (tag === "example" || tag === "throws") return "";
+      const text = rest.replace(/\.?$/, ".");
+      if (tag === "param" || tag === "typeParam") return text.replace(/^[\w.]+/, "Argument `$&`:");
+      return `${tag[0]?.toUpperCase()}${tag.slice(1)} ${text}`;
     })
     .filter(Boolean)
     .join(" ")

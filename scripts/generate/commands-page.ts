@@ -1,4 +1,4 @@
-import { COMMON_OPTIONS, type Command, loadCommand, type OptionSpec } from "../../lib/cli/command.ts";
+import { type Command, loadCommand, type OptionSpec } from "../../lib/cli/command.ts";
 import { COMMANDS } from "../../lib/cli/commands.ts";
 import { EXIT } from "../../lib/cli/exit-codes.ts";
 import { readFlag } from "../../lib/cli/read-arguments.ts";
@@ -34,20 +34,10 @@ command with exit code ${EXIT.refused} before anything starts, and any other err
     nomos-run explain errors             # lists all error codes
 `;
 
-/** Flags used by at least this many commands are listed once, among the shared flags. */
-const SHARED_FROM = 3;
-
-/** A set of flags that the same commands share. */
-interface Group {
-  readonly commands: readonly string[];
-  readonly options: readonly OptionSpec[];
-}
-
-/** Returns `docs/reference/commands.md`: every command and every flag, as `--help` describes them. */
+/** Returns `docs/reference/commands.md`: every command, and the flags of the two that users call most. */
 export async function commandsPage(): Promise<string> {
   const commands = await Promise.all(COMMANDS.map(loadCommand));
-  const groups = sharedGroups(commands);
-  const sections = new Map(commands.map((command) => [command, sectionOf(command, groups)]));
+  const flagsOf = (wanted: string) => flagList(commands.find(({ name }) => name === wanted)?.options ?? []);
   return [
     "<!-- Made by scripts/generate.ts from lib/cli/commands.ts and lib/cli/commands/. -->",
     "# Commands",
@@ -56,25 +46,19 @@ export async function commandsPage(): Promise<string> {
     "",
     table(
       ["Command", "Meaning"],
-      [...sections].map(([command, { length }]) => {
-        const shown = `\`${usage(command)}\``;
-        return [length > 0 ? `[${shown}](#${command.name})` : shown, plain(command.summary).replaceAll("|", "\\|")];
-      }),
+      commands.map((command) => [`\`${usage(command)}\``, plain(command.summary).replaceAll("|", "\\|")]),
     ),
     "",
-    "## Shared flags",
+    "## Flags of `run`",
     "",
-    "Every command takes these flags:",
+    ...flagsOf("run"),
     "",
-    ...flagList(COMMON_OPTIONS),
+    "## Flags of `explore`",
     "",
-    ...groups.flatMap((group) => [
-      `The commands ${group.commands.map((name) => `\`${name}\``).join(", ")} take these flags:`,
-      "",
-      ...flagList(group.options),
-      "",
-    ]),
-    ...[...sections.values()].flat(),
+    "The command `explore` takes the flags of `run` that choose the nodes, and also these flags:",
+    "",
+    ...flagsOf("explore").filter((line) => !flagsOf("run").includes(line)),
+    "",
     LOOK_UP,
     "## Former names",
     "",
@@ -83,21 +67,6 @@ export async function commandsPage(): Promise<string> {
     table(["Former name", "Name"], [...formerNames(commands), ...FORMER_VALUES]),
     "",
   ].join("\n");
-}
-
-function keyOf({ flags, summary }: OptionSpec): string {
-  return `${flags}\n${summary}`;
-}
-
-function sharedGroups(commands: readonly Command[]): Group[] {
-  const uses = commands.flatMap(({ name, options }) => options.map((option) => ({ name, option })));
-  const shared = [...Map.groupBy(uses, ({ option }) => keyOf(option)).values()]
-    .filter(({ length }) => length >= SHARED_FROM)
-    .flatMap((same) => same.slice(0, 1).map(({ option }) => ({ option, names: same.map(({ name }) => name) })));
-  return [...Map.groupBy(shared, ({ names }) => `${names}`).values()].map((alike) => ({
-    commands: alike[0]?.names ?? [],
-    options: alike.map(({ option }) => option),
-  }));
 }
 
 function formerNames(commands: readonly Command[]): (readonly string[])[] {
@@ -118,14 +87,6 @@ function formerNames(commands: readonly Command[]): (readonly string[])[] {
 
 function usage({ name, parameters }: Command): string {
   return `${name} ${parameters}`.trimEnd();
-}
-
-/** Returns a command's section, or nothing if it has no flags of its own. */
-function sectionOf({ name, options }: Command, groups: readonly Group[]) {
-  const mine = groups.filter(({ commands }) => commands.includes(name)).flatMap((group) => group.options);
-  const own = options.filter((option) => !mine.some((other) => keyOf(other) === keyOf(option)));
-  if (own.length === 0) return [];
-  return [`## ${name}`, "", ...flagList(own), ""];
 }
 
 function flagList(options: readonly OptionSpec[]): string[] {

@@ -1,9 +1,9 @@
 import { THEMES } from "../../lib/search/generate/themes/themes.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
 
-/** Returns the rules of the search with its table of themes. */
+/** Returns `docs/find-bugs.md` with its table of themes. */
 export function searchPage() {
-  return pageWithTables("docs/reference/search.md", {
+  return pageWithTables("docs/find-bugs.md", {
     themes: () =>
       table(
         ["Theme", "What happens"],

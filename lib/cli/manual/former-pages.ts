@@ -8,6 +8,7 @@ const TAKEN_OVER: Readonly<Record<string, readonly string[]>> = {
   extending: ["reference/own-pieces", "reference/services", "reference/library"],
   failures: ["reference/why", "reference/verdicts", "reference/reporters", "reference/run-folder", "reference/events"],
   features: ["reference/features"],
+  "find-bugs": ["reference/search"],
   "forks-and-epochs": ["reference/steps-services", "reference/steps-chain"],
   "inject-faults": ["reference/faults"],
   install: ["reference/executable"],

@@ -81,7 +81,7 @@ export interface NodeControl {
    */
   kill(name: string, signal?: AbortSignal): Promise<void>;
   /**
-   * Freezes all threads, so the node still accepts connections but never answers. Does nothing to a paused node.
+   * Freezes all threads, so the node still accepts connections but never answers. A paused node stays as it is.
    * @example await control.pause("validator-1");
    */
   pause(name: string, signal?: AbortSignal): Promise<void>;
@@ -91,13 +91,15 @@ export interface NodeControl {
    */
   resume(name: string, signal?: AbortSignal): Promise<void>;
   /**
-   * Deletes a stopped node's on-disk state, but keeps its configuration and addresses. Rejects if the node is running.
+   * Deletes a stopped node's on-disk state, but keeps its configuration and addresses. The call rejects if the node is
+   * running.
    * @example await control.wipe("validator-1");
    */
   wipe(name: string, signal?: AbortSignal): Promise<void>;
   /**
-   * Replaces the conditions that earlier calls have set; those of planned faults stay. Resolves once every running,
-   * unpaused node has applied them. Nodes that start, restart, join or resume later apply them immediately.
+   * Replaces the conditions of links that earlier calls have set, but keeps the conditions that other faults have set.
+   * Resolves once every running, unpaused node has applied them. Nodes that start, restart, join or resume later apply
+   * them immediately.
    * @example await control.setLinks([{ from: "validator-0", to: "validator-1", delayMs: 200, jitterMs: 0, loss: 0 }]);
    */
   setLinks(conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void>;
@@ -107,7 +109,8 @@ export interface NodeControl {
    */
   setClockOffset(name: string, offsetMs: number, signal?: AbortSignal): Promise<void>;
   /**
-   * Sets the condition of a node's disk. A node may exit while its disk is full. Needs `disk.full` or `disk.power-cut`.
+   * Sets the condition of a node's disk. A node may exit while its disk is full. The call needs the capability
+   * `disk.full` or `disk.power-cut`.
    * @example await control.setDisk?.("validator-1", "full");
    */
   readonly setDisk?: (name: string, condition: DiskCondition, signal?: AbortSignal) => Promise<void>;

@@ -111,14 +111,14 @@ export interface DeployedCluster<Wallets extends object = object> extends AsyncD
   waitFor(what: string, look: () => true | string | Promise<true | string>, options: Within): Promise<void>;
   /**
    * Runs steps, as a scenario's `.steps` does, and resolves with their result. After a failed step, the run has failed
-   * and runs no more.
+   * and runs no further steps.
    * @throws CodedError NR-STEP-FAILED with the step's line, NR-STEP-USE
    * @example await cluster.steps(({ nodes, expect }) => expect(nodes).toShareTip());
    */
   steps<Result>(steps: StepsFunction<Wallets, Result>): Promise<Result>;
   /**
    * Judges the run by the plan's checks, takes everything down, and resolves with the report that `run.json`
-   * holds. Never rejects. Further calls return the same report.
+   * holds. `close` never rejects. Further calls return the same report.
    * @example const { verdict } = await cluster.close();
    */
   close(): Promise<RunReport>;

@@ -187,8 +187,8 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
   }
 
   /**
-   * Splits the network into sides that can't communicate. Refused if it would outlast finality, unless the scenario calls
-   * `expectDivergence()`.
+   * Splits the network into sides that can't communicate. A partition in which both sides could finalise blocks is
+   * refused, unless the scenario calls `expectDivergence()`.
    * @example .partition({ at: "20s", for: "8s", targets: minority() })
    */
   partition(options: Partition): this {
@@ -196,7 +196,7 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
   }
 
   /**
-   * Delays messages on links. A slot or more is refused, because blocks would arrive too late.
+   * Delays messages on links. A delay of a slot or more is refused, because blocks would arrive too late.
    * @example .delay({ at: "20s", delay: "300ms", jitter: "100ms" })
    */
   delay(options: Delay): this {
@@ -220,7 +220,8 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
   }
 
   /**
-   * Limits the bandwidth of links; excess traffic waits. Works only on backends that run nodes in containers.
+   * Limits the bandwidth of links, so that excess traffic waits. This fault needs containers, `logos` nodes or custom
+   * nodes.
    * @example .bandwidth({ at: "20s", for: "20s", rate: "64kbit", targets: "validator-1" })
    */
   bandwidth(options: Bandwidth): this {

@@ -6,7 +6,8 @@ const { channels, blobRate, headroomPercent, blobSize, pipeline } = DataAvailabi
 /** Configures inscriptions and blobs: one inscription per channel, and blobs on all channels in turn. Needs an executor. */
 export class DataAvailabilityBuilder extends WorkloadBuilder {
   /**
-   * Sets the total number of channels. It is not a rate: the name comes from the Rust framework.
+   * Sets the total number of channels. Despite its name, which comes from the Rust framework, `channelRate` sets no
+   * rate.
    * @param count at least 1; 1 by default. `headroomPercent` adds more
    * @example .channelRate(2)
    */
@@ -16,8 +17,9 @@ export class DataAvailabilityBuilder extends WorkloadBuilder {
 
   /**
    * Sets the number of blobs per block over all channels.
-   * @param perBlock above 0, can be a fraction; 1 by default. Refused if the channels can't carry it: each carries
-   *   `pipeline` messages per block on nodes with predictable message ids, and about 0.15 on real nodes
+   * @param perBlock above 0, can be a fraction; 1 by default. The scenario is refused if its channels can't carry that
+   *   rate. Each channel carries `pipeline` messages per block on nodes with predictable message ids, and about 0.15 on
+   *   real nodes
    * @example .blobRate(0.5)
    */
   blobRate(perBlock: number): this {
@@ -43,7 +45,8 @@ export class DataAvailabilityBuilder extends WorkloadBuilder {
   }
 
   /**
-   * Limits the messages in flight per channel. Only matters on nodes with predictable message ids.
+   * Limits how many messages of one channel may be pending at once. The limit matters only on nodes whose message ids
+   * are known in advance.
    * @param depth 1 to 64; 4 by default
    * @example .pipeline(8)
    */

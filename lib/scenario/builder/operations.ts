@@ -153,7 +153,7 @@ export class OperationsBuilder extends WorkloadBuilder {
 
   /**
    * Chooses the kinds of operation, which take turns.
-   * @param kinds by default all that the chain has, except the two bursts
+   * @param kinds by default all that the chain has, except `held`, `reward`, `unlock` and the three bursts
    * @example .kinds(["split", "join"])
    */
   kinds(kinds: readonly OperationKind[]): this {
@@ -185,7 +185,7 @@ export class OperationsBuilder extends WorkloadBuilder {
   }
 
   /**
-   * Gives kinds, nodes and ages very uneven random weights, and begins several operations at once.
+   * Lets the seed favour some kinds of operation and some nodes, and begins up to eight operations at once.
    * @example .uneven()
    */
   uneven(): this {
@@ -193,7 +193,7 @@ export class OperationsBuilder extends WorkloadBuilder {
   }
 
   /**
-   * Adds a time in which no operation begins. Without `at`, it is at the start of the drive.
+   * Adds a time in which no operation begins. Without `at`, the idle time begins when the traffic would start.
    * @example .idle({ at: "30s", for: "2m" })
    */
   idle(time: { readonly at?: Duration; readonly for: Duration }): this {

@@ -304,7 +304,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Adds faults, and the check `fault-recovery`. Needs `enableNodeControl()`.
+   * Adds faults, and the check `fault-recovery`. The scenario must also call `enableNodeControl()`.
    * @example .chaosWith((chaos) => chaos.restart({ minDelay: "10s", maxDelay: "20s", targetCooldown: "30s" }))
    */
   chaosWith(closure: (chaos: ChaosBuilder) => ChaosBuilder | ChaosRestartBuilder | ScenarioBuilder | void): this {
@@ -430,7 +430,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
 
   /**
    * Expects all nodes to return to one chain after every fault, within a time limit. That chain must include the blocks
-   * that the network had when the fault ended. Without faults, this applies to the whole run.
+   * that the network had when the fault ended. In a run without faults, the time limit applies throughout the run.
    * @param limit `within`: at least two slots; `"10s"` by default, and more for real nodes
    * @example .expectConvergence({ within: "10s" })
    */
@@ -441,7 +441,8 @@ export class ScenarioBuilder<Wallets extends object = object> {
 
   /**
    * Expects that no value appears or disappears. At the end, all balances on all validators must match the transfers in the
-   * chain, no note may be spent twice, and mempools must be empty. Needs wallets. The same as `expect("conservation")`.
+   * chain, no note may be spent twice, and mempools must be empty. The scenario needs wallets. The same as
+   * `expect("conservation")`.
    * @example .wallets(10).expectConservation()
    */
   expectConservation(): this {
@@ -450,8 +451,8 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Expects every node to make its fair share of the blocks, by stake. Needs about 80 slots for five equal nodes; `plan`
-   * shows how many. The same as `expect("fair-share")`.
+   * Expects every node to make its fair share of the blocks, by stake. The check needs about 80 slots for five equal
+   * nodes, and `plan` shows how many your scenario needs. The same as `expect("fair-share")`.
    * @example .expectFairShare()
    */
   expectFairShare(): this {
@@ -460,8 +461,8 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Limits each node's CPU and memory usage. Works with the local backend on Linux. The same as `expect("resources",
-   * limits)`.
+   * Limits each node's CPU and memory usage. The check works with the backend `local` on Linux. The same as
+   * `expect("resources", limits)`.
    * @example .expectResources({ maxCpuPercent: 50, maxResidentMiB: 200 })
    */
   expectResources(limits: ExpectationOptions<"resources">): this {
@@ -486,8 +487,8 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Sets a limit for every series of a PromQL query, which is evaluated once a second. Needs `withMetricsQueryUrl` or
-   * NOMOS_METRICS_QUERY_URL.
+   * Sets a limit for every series of a PromQL query, which is evaluated once a second. The query needs
+   * `withMetricsQueryUrl` or NOMOS_METRICS_QUERY_URL.
    * @param options `for`: the time that a series must stay beyond the limit to fail; 0 by default
    * @example .expectPromql("max(nomos_run_node_height) - min(nomos_run_node_height)", "<", 4, { for: "30s" })
    */
@@ -512,7 +513,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Requires or forbids patterns in the lines of nodes' logs. Each call adds to them.
+   * Requires or forbids patterns in the lines of nodes' logs. Each call adds to the patterns of earlier calls.
    * @example .expectLog({ mustNot: /panic|unhandled/i })
    * @example .expectLog({ must: /Online/, nodes: ["validator-0"] })
    */
@@ -557,9 +558,9 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Requires the run to reach a state; otherwise it is inconclusive.
+   * Makes the run inconclusive unless it reaches the given state at least once.
    * @param name the state's name in reports: letters, digits, dashes and underscores
-   * @param state a predefined state, or a predicate on the evidence
+   * @param state a predefined state, or a function that tests the recorded events
    * @example .sometimes("forked", { fork: true })
    * @example .sometimes("refused", ({ events }) => events.some(({ type }) => type === "tx.refused"))
    */

@@ -107,9 +107,9 @@ export class TransactionsBuilder extends WorkloadBuilder {
   }
 
   /**
-   * Sets the number of transactions per second over the whole network, instead of `rate`. A profile that shortens slots
-   * doesn't change it.
-   * @param perSecond above 0, can be a fraction. Refused if the wallets can't send that much, as with `rate`
+   * Sets the number of transactions per second over the whole network, instead of `rate`. `--profile fast` doesn't
+   * change a rate per second.
+   * @param perSecond above 0, can be a fraction. The scenario is refused if its wallets can't send that much
    * @example .ratePerSecond(2)
    */
   ratePerSecond(perSecond: number): this {
@@ -119,9 +119,9 @@ export class TransactionsBuilder extends WorkloadBuilder {
   }
 
   /**
-   * Sets different rates for consecutive parts of the drive, instead of `rate`. The rate of a stage is constant, or changes
-   * linearly if `to` is set. Nothing is sent after the last stage. Refused if the stages last longer than the drive, or if
-   * the wallets can't send that much.
+   * Sets different rates for consecutive parts of the run, instead of `rate`. The rate of a stage is constant, or
+   * changes linearly if `to` is set. Nothing is sent after the last stage. The scenario is refused if the stages last
+   * longer than the run, or if the wallets can't send that much.
    * @example txs.stages([{ for: "30s", rate: 1 }, { for: "60s", rate: 1, to: 10 }, { for: "30s", rate: 10 }])
    */
   stages(list: readonly Stage[]): this {
@@ -140,9 +140,10 @@ export class TransactionsBuilder extends WorkloadBuilder {
   }
 
   /**
-   * Searches for the highest rate at which the given share of the transactions is included in time. It tries one rate after
-   * another, and lets the network recover in between. The result is an interval, which the check `transaction-limit`
-   * judges. `plan` shows how long the search can take. Refused if the drive is too short or if there are too few wallets.
+   * Searches for the highest rate at which the given share of the transactions is included in time. The search tries
+   * one rate after another, and lets the network recover in between. The result is an interval, which the check
+   * `transaction-limit` judges. `plan` shows how long the search can take. The scenario is refused if the run is too
+   * short for the search, or has too few wallets.
    * @example txs.users(250).findLimit({ percentile: 95, within: "10s", from: 1, to: 30, precision: 0.1 })
    */
   findLimit(limit: LimitOfRate): this {
@@ -205,8 +206,8 @@ export class TransactionsBuilder extends WorkloadBuilder {
   }
 
   /**
-   * Mixes invalid transactions with the others. Each is sent to every running node. If one of them gets into a block, the
-   * check `transaction-inclusion` fails.
+   * Mixes invalid transactions with the others. Each invalid transaction is sent to every running node. If one of them
+   * gets into a block, the check `transaction-inclusion` fails.
    * @param options `percent` of all transactions; `kinds` to send in turn, all of them by default
    * @example .invalid({ percent: 10 })
    */

@@ -65,7 +65,7 @@ export function all(role?: TargetRole): TargetChoice {
 }
 
 /**
- * Chooses the node that made the newest block when the fault begins, if the node kind shows which one that is.
+ * Chooses the node that has made the newest block when the fault begins. The nodes must show who made each block.
  * @example chaos.kill({ at: "20s", targets: leaders() })
  */
 export function leaders(): TargetChoice {

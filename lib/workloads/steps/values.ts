@@ -63,7 +63,7 @@ export interface ValueChecks<T, Rest extends readonly unknown[], Result> {
    */
   toContain(item: unknown, ...rest: Rest): Result;
   /**
-   * Looks for a pattern in a text. A text in its place is taken literally.
+   * Looks for a regular expression in a text. If you pass a string instead, the text must contain that string.
    * @example expect(node.address).toMatch(/quic/);
    */
   toMatch(pattern: RegExp | string, ...rest: Rest): Result;

@@ -20,7 +20,7 @@ const QUESTIONS: readonly (readonly [string, RegExp])[] = [
   ["How do I run the tests in GitHub Actions?", /docs\/ci\./],
   ["How do I use my own node binary?", /docs\/real-nodes\.|\/#test-real-nodes/],
   ["What does exit code 2 mean?", /failures\.html#verdicts-and-exit-codes/],
-  ["How do I compare two builds?", /docs\/compare-builds\.|#did-my-change-break-the-node/],
+  ["How do I compare two builds?", /docs\/compare-builds\./],
   ["Can I run it on Kubernetes?", /docs\/docker-and-kubernetes\./],
   ["How do I check the balance of a wallet?", /docs\/wallets\.|api\.html#(walletbalance|tohavebalance)/],
 ];

@@ -69,6 +69,7 @@ test("docs prints each released page, or the page that took its subject", async 
   for (const name of ["faults", "reference/faults", "docs/reference/faults.md#gone"]) {
     assert.equal(await titleOf(name), "Inject faults", name);
   }
+  assert.equal(await titleOf("search"), "Search for bugs");
 });
 
 test("docs points to explain for a name that the manual doesn't list", async (t) => {

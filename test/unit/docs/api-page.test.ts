@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { apiPage, isMethod, itemsOf, optionTypesOf } from "../../../scripts/generate/api-page.ts";
-import { EXPLAINED, PARTS, UNLISTED_MEMBERS, UNLISTED_TYPES } from "../../../scripts/generate/api-places.ts";
+import {
+  EXPLAINED,
+  LISTED_TYPES,
+  PARTS,
+  UNLISTED_MEMBERS,
+  UNLISTED_TYPES,
+} from "../../../scripts/generate/api-places.ts";
 import { entryOf, listOf } from "../../../scripts/generate/api-text.ts";
 import { readPage } from "../../../scripts/generate/marked-tables.ts";
 import { publicDeclarations } from "../../../scripts/generate/public-api.ts";
@@ -41,15 +47,28 @@ test("every type and member that the page leaves out exists", () => {
   const members = Object.entries(UNLISTED_MEMBERS).flatMap(([type, names]) => names.map((name) => `${type}.${name}`));
   const explained = Object.values(EXPLAINED).flatMap((names) => names.split(" "));
   assert.deepEqual(
-    [...UNLISTED_TYPES, ...members, ...explained].filter((name) => !known.includes(name)),
+    [...LISTED_TYPES, ...UNLISTED_TYPES, ...members, ...explained].filter((name) => !known.includes(name)),
     [],
   );
 });
 
 test("a shortened signature still shows which arguments are optional", () => {
-  const shown = (signature: string) => listOf([{ name: "", signatures: [signature], comment: "Text." }], "tx");
+  const shown = (signature: string) => listOf([{ name: "", signatures: [signature], comment: "Text." }]);
   assert.equal(
     shown("paidTo(to: { key: string } | string, options: { on?: NodeRef } = {}): Promise<number>"),
-    "- `tx.paidTo(to: { key: string } | string, options?: { on?: StepNode }): Promise<number>`: Text.",
+    "- `paidTo(to: { key: string } | string, options?: { on?: StepNode }): Promise<number>`: Text.",
+  );
+});
+
+test("an entry shows the names of a method's arguments, and leaves their types and its errors to the editor", () => {
+  const signatures = [
+    "pay<T extends { a: 1 }>(to: Map<string, number>, check: (a: T, b: T) => void, options: { on?: NodeRef } = {}): T",
+    "pay(to: T extends A ? A : T, check: null, options?: Via): void",
+    "pay(...all: readonly Payment[]): void",
+  ];
+  const comment = "Pays.\n@throws CodedError NR-STEP-USE\n@example pay(bob)";
+  assert.equal(
+    entryOf({ name: "pay", signatures, comment }, undefined),
+    "### pay\n\n`pay(to, check, options?)`, `pay(...all)`: Pays.\n\n    pay(bob)",
   );
 });

@@ -17,6 +17,7 @@ const QUESTIONS: readonly (readonly [string, RegExp])[] = [
   ["run tests in GitHub Actions", /ci#write-a-pipeline/],
   ["use my own node binary", /real-nodes#(use-real|say-where|test-a-dev)/],
   ["compare two builds", /compare-builds#compare/],
+  ["check each pull request", /compare-builds#check-each-pull-request/],
   ["can I run it on Kubernetes", /kubernetes#run-it-on-a-kubernetes/],
   ["check the balance of a wallet", /wallets#wait-for-a-transaction-or-a-balance|#walletbalance|#tohavebalance/],
   ["write a custom workload", /extending#write-a-workload/],

@@ -46,7 +46,7 @@ export interface NodeRoutes {
    */
   get<Body = Loose>(path: string, query?: Query): Promise<Body>;
   /**
-   * Sends JSON to a route, and returns its answer. Fails unless the status is 2xx.
+   * Sends JSON to a route, and returns its answer. The call fails unless the status is 2xx.
    * @example const statuses = await node.post("/mantle/status", [tx.id]);
    */
   post<Body = Loose>(path: string, body?: unknown): Promise<Body>;
@@ -56,7 +56,7 @@ export interface NodeRoutes {
    */
   request<Body = Loose>(path: string, options?: RequestOptions): Promise<RouteAnswer<Body>>;
   /**
-   * Returns all lines of a stream that ends by itself. Fails unless the status is 2xx.
+   * Returns all lines of a stream that ends by itself. The call fails unless the status is 2xx.
    * @example const blocks = await node.getLines("/cryptarchia/blocks_range", { blocks_limit: 5 });
    */
   getLines<Line = Loose>(path: string, query?: Query): Promise<Line[]>;

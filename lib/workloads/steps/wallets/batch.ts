@@ -25,7 +25,7 @@ export interface StepTransactions extends ReadonlyArray<StepTransaction> {
   /** The units that they pay as fees, in all. */
   readonly fee: number;
   /**
-   * Sends them in their order, as one step. By default, they go to the node that they were built on.
+   * Sends the transactions in their order, as one step. By default, they go to the node that they were prepared with.
    * @example await payments.submit({ via: node });
    */
   submit(options?: Via): Promise<void>;
