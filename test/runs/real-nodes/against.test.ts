@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
+import type { Outcome } from "../../../lib/search/compare/outcome.ts";
 import { writeStandIn } from "../../support/planted-builds.ts";
 import { nomosRun, scratch } from "../../support/program.ts";
+import { STEADY_CLOCK } from "./steady-clock.ts";
 
 /** One node makes all blocks. The empty task makes the search skip its slow first check of the build. */
 const scenarioWith = (calls = "") => `import { scenario, task } from "nomos-run";
@@ -72,6 +74,18 @@ describe("explore --against", { concurrency: 2 }, () => {
     const joined = await nomosRun(t, ["summary"], { cwd });
     assert.deepEqual([shard.code, joined.code], [0, 0], shard.stdout + shard.stderr + joined.stdout);
     assert.match(joined.stdout, /PASSED +nothing new, and both builds are the same file; 1 in both/);
+  });
+
+  it("explore --against writes a page and a scenario for a new bug that no finding describes", async (t) => {
+    const { cwd, explore } = project(t, { STAND_IN_STATE_FORMAT: "1" });
+    const flags = ["--against", "./old", "--to", "found", "--until-failure", "--json", ...STEADY_CLOCK];
+    const { code, stdout, stderr } = await explore(flags);
+    assert.equal(code, 1, stdout + stderr);
+    const { entries }: Outcome = JSON.parse(stdout).comparison;
+    const page = entries.find(({ name }) => name === "upgrade")?.page ?? "";
+    assert.match(page, /^found\/differences\/.*\.md$/, stdout);
+    assert.match(readFileSync(join(cwd, page), "utf8"), /^# Nodes fail after an upgrade/);
+    assert.ok(existsSync(join(cwd, page.replace(/md$/, "ts"))));
   });
 
   it("explore --against doesn't take two wrapper scripts for one build because they have the same text", async (t) => {
