@@ -6,7 +6,7 @@ import type { ResolvedPlan } from "../../plan/resolve.ts";
 import { roster } from "../../plan/topology/topology.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { RETURN_MS } from "../../workloads/faults/checks/cuts.ts";
-import { kindOf } from "../../workloads/faults/kinds.ts";
+import { faultHas, kindOf } from "../../workloads/faults/kinds.ts";
 import { FIRST_WAIT_MS } from "../../workloads/faults/moments.ts";
 import { actionsOf, withActions } from "../generate/actions.ts";
 import { afterFinality, atLatest } from "../generate/after-finality.ts";
@@ -60,14 +60,14 @@ export const CUTS: readonly Cut[] = [
 
 /** The order for real nodes. A run's cost is its length there, so the cuts that shorten the run come first. */
 export const CHEAPEST_FIRST: readonly Cut[] = [
-  ...new Set([quicker, fewerExpectations, tellingActions, lessWaiting, ...CUTS]),
+  ...new Set([quicker, fewerExpectations, tellingActions, soundDisks, lessWaiting, ...CUTS]),
 ];
 
 /** The cuts that remove whole parts. The others may only make a failure rarer. */
 export const CUTS_OF_PARTS: readonly Cut[] = [lessTraffic, fewerFaults, fewerActions, fewerNodes];
 
 /** A search has only a few runs for each finding, and spends them on these cuts. */
-export const ROUGH_CUTS: readonly Cut[] = [tellingActions, quicker, ...CUTS_OF_PARTS, earlierEnd];
+export const ROUGH_CUTS: readonly Cut[] = [tellingActions, soundDisks, quicker, ...CUTS_OF_PARTS, earlierEnd];
 
 /** The cuts that gain enough to be tried with many seeds. */
 export const BOLD_CUTS: readonly Cut[] = [fewerFaults, lessTraffic, lessWaiting];
@@ -206,6 +206,19 @@ export function* lessWaiting(document: WrittenDocument, resolved: ResolvedPlan):
     }
   }
 }
+
+/** A fault of the disk ends with a restart. If the restart alone shows the bug, the title shouldn't blame the disk. */
+function* soundDisks(document: WrittenDocument): Generator<Candidate> {
+  const faults = faultsOf(document);
+  const sound = faults.map((fault) =>
+    "forMs" in fault && (faultHas(fault.kind, "fillsDisk") || faultHas(fault.kind, "erasesState"))
+      ? { ...fixedFault({ kind: "kill", targets: fault.targets, forMs: fault.forMs }, fault.atMs), ...momentOf(fault) }
+      : fault,
+  );
+  if (sound.some((fault, i) => fault !== faults[i])) yield ["sound disks", withFaults(document, sound)];
+}
+
+const momentOf = (fault: FixedFault) => "when" in fault && fault.when !== undefined && { when: fault.when };
 
 function* simplerFaults(document: WrittenDocument, { plan }: ResolvedPlan): Generator<Candidate> {
   const faults = faultsOf(document);

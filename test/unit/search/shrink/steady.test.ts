@@ -70,3 +70,35 @@ test("shrinking reverts the changes whose runs failed only by chance", async () 
   );
   assert.deepEqual([end, stopMs(best), best.topology.validators], ["smallest", 20_000, 1]);
 });
+
+test("a search's shrinking keeps a full disk only if a plain restart doesn't show the bug", async () => {
+  const written = scenario("disk")
+    .topologyWith((t) => t.validators(3))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.diskFull({ at: "10s", targets: "validator-2", for: "7s" }))
+    .withRunDuration("2m")
+    .build();
+  const wanted = { expectation: "no-contradiction", finding: "contradictions", summary: "" };
+  const faultsLeft = async (causes: readonly string[]) => {
+    let best = written.document;
+    const options = shrinkingWith({
+      failure: wanted,
+      isExact: false,
+      isRough: true,
+      jobs: 1,
+      planner: plannerOf(written),
+      signal: new AbortController().signal,
+      run: (document) =>
+        faultsOf(document).some(({ kind }) => causes.includes(kind))
+          ? { verdict: "failed", why: "", failures: [wanted] }
+          : { verdict: "passed", why: "", failures: [] },
+      onSmaller: (smaller) => void (best = smaller),
+    });
+    await new Shrinker(best, options).shrink();
+    return faultsOf(best).map(({ kind }) => kind);
+  };
+  assert.deepEqual(
+    [await faultsLeft(["disk-full", "kill"]), await faultsLeft(["disk-full"])],
+    [["kill"], ["disk-full"]],
+  );
+});
