@@ -1,3 +1,5 @@
+import { names } from "../../model/evidence/text.ts";
+
 /**
  * The log lines that `doctor` looks for, each with what only that line can show. A build may reword them, which fails
  * nothing. docs/contributing/words.md lists every place that reads a node's words.
@@ -8,3 +10,12 @@ export const LOG_LINES = {
   "the log line for a loaded chain": "lost blocks that peers replace after a restart",
   "the log line for skipped epochs": "estimates of the stake",
 } as const;
+
+/** Returns true if an assumption of `doctor` is only about the words of the log. */
+export const isOfWording = (assumption: string): boolean => Object.hasOwn(LOG_LINES, assumption);
+
+/** Says what a run can't test on a build that breaks these assumptions. Null if none of them is about its log. */
+export function untestedForWording(broken: readonly string[]): string | null {
+  const untested = Object.entries(LOG_LINES).flatMap(([name, what]) => (broken.includes(name) ? what : []));
+  return untested.length > 0 ? `not tested, because the log has other words: ${names(untested)}` : null;
+}

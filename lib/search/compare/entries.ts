@@ -1,7 +1,7 @@
 /** Turns the rulings of a comparison into its entries. */
 
 import { few, names } from "../../model/evidence/text.ts";
-import { LOG_LINES } from "../../nodes/logos/log-lines.ts";
+import { isOfWording, untestedForWording } from "../../nodes/logos/log-lines.ts";
 import type { ExploreResult } from "../explore/results.ts";
 import { isFinished } from "../store/failure-file.ts";
 import type { Failure } from "../triage/failure.ts";
@@ -52,7 +52,7 @@ export function entriesFrom(questions: Questions, findings: readonly Finding[], 
     ...ways.filter(({ name }) => name !== "mixed network across epochs" || split?.state !== "new"),
     // These differences leave parts of the node untested, so they mustn't hide behind others.
     ...Object.entries(assumptions)
-      .filter(([name]) => !Object.hasOwn(LOG_LINES, name))
+      .filter(([name]) => !isOfWording(name))
       .map(([name, what]): Entry => ({ state: "differs", name: `assumption ${name}`, what })),
     ...lostThemes.map(([theme, why]): Entry => {
       const what = `only the old build supports it, so it isn't tested: ${why}`;
@@ -170,9 +170,9 @@ function isOfLog({ topic, subject }: Observation, { seen }: Questions): boolean 
 /** Returns one entry for everything that the new build logs in other words. It names what a run then can't test. */
 function wordingEntry(reworded: readonly ObservationQuestion[], assumptions: Surroundings["assumptions"]): Entry[] {
   const stems = new Set(reworded.flatMap(({ observation }) => stemIn(observation) ?? []));
-  const untested = Object.entries(LOG_LINES).flatMap(([name, what]) => (Object.hasOwn(assumptions, name) ? what : []));
+  const untested = untestedForWording(Object.keys(assumptions));
   const parts = [
-    ...(untested.length > 0 ? [`not tested, because the log has other words: ${names(untested)}`] : []),
+    ...(untested ? [untested] : []),
     ...(stems.size > 0 ? [`the builds word errors differently: ${few([...stems].map((stem) => `"${stem}"`))}`] : []),
   ];
   return parts.length > 0 ? [{ state: "differs", name: "wording", what: parts.join("; ") }] : [];

@@ -3,6 +3,7 @@
 import { meanOf } from "../../core/statistics/student.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { Verdict } from "../../model/verdict.ts";
+import { isOfWording, untestedForWording } from "../../nodes/logos/log-lines.ts";
 import { chance } from "../../plan/shown.ts";
 import { linesRows } from "../../report/lines-rows.ts";
 import { printable } from "../../report/printable.ts";
@@ -199,13 +200,15 @@ export function actionRows(
     },
 ): Row[] {
   const { saved } = result;
+  const differences = Object.entries(result.differences).filter(([name]) => !isOfWording(name));
   const savedBy = Map.groupBy(Object.values(saved), (one) => one);
   return [
     ["saved", [...savedBy].map(([outcome, { length }]) => `${length} ${outcome}`).join(", ")],
     ...Object.entries(saved).map(([file, state]): Row => ["", ADVICE[state] && `${file} ${ADVICE[state]}`]),
     ...Object.entries(result.savedDoubts ?? {}).map(([file, doubt]): Row => ["", `${file} ${doubt}`]),
     ["", savedBy.has("failed") ? 'to let a bug that you track pass, add .fail("its issue") to its scenario' : null],
-    ...Object.entries(result.differences).map(([what, how], i): Row => [i === 0 ? "differs" : "", `${what}: ${how}`]),
+    ...differences.map(([what, how], i): Row => [i === 0 ? "differs" : "", `${what}: ${how}`]),
+    ["wording", untestedForWording(Object.keys(result.differences))],
     ...Object.values(result.untested).map((text, i): Row => [i === 0 ? "untested" : "", text]),
     ...(result.lines ? linesRows(result.lines) : []),
     ["shrinking", result.metByShrinking && `also met ${result.metByShrinking.join("; ")}`],

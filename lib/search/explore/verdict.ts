@@ -9,6 +9,7 @@
 
 import { counted, names } from "../../model/evidence/text.ts";
 import type { Verdict } from "../../model/verdict.ts";
+import { isOfWording } from "../../nodes/logos/log-lines.ts";
 import { actName } from "../../workloads/traffic/operations/plainest.ts";
 import { neverReached } from "../generate/coverage.ts";
 import type { Exploration } from "./exploring.ts";
@@ -42,7 +43,7 @@ export function verdictOf(search: Exploration): { verdict: Verdict; why: string 
   const inconclusive = (why: string) => ({ verdict: "inconclusive", why }) as const;
   const fresh = [...groups.values()].filter(({ isNew }) => isNew).length;
   const news = saved.size > 0 ? `, ${fresh || "none"} new` : "";
-  const differing = Object.keys(options.differences ?? {});
+  const differing = Object.keys(options.differences ?? {}).filter((name) => !isOfWording(name));
   const doubt = differing.length > 0 ? `; the build also breaks assumptions of nomos-run: ${names(differing)}` : "";
   const { replaced } = search.queue.table;
   const cut = replaced ? `; ${replaced}` : options.session.interrupted.aborted ? "; the search was interrupted" : "";
