@@ -161,10 +161,13 @@ const VARIABLES = {
     "a release such as 0.3.1",
     "release whose configuration format a logos-blockchain-node gets (default: the version it reports)",
   ),
-  devProofs: toggle(
-    "POL_PROOF_DEV_MODE",
-    "like --proofs dev, but a build that can't have dev proofs only gets a warning (default: off)",
-  ),
+  // Anyone can forge dev proofs, so only a clear yes asks for them.
+  devProofs: {
+    name: "POL_PROOF_DEV_MODE",
+    meaning: "like --proofs dev, but a build that can't have dev proofs only gets a warning (default: off)",
+    form: "true, 1, yes or on; anything else means off",
+    parse: isYes,
+  },
   validatorBinary: path("NOMOS_NODE_BIN", "nomos-node to run instead of the embedded node (default: none)"),
   executorBinary: path(
     "NOMOS_EXECUTOR_BIN",
@@ -369,6 +372,10 @@ export function valueInForce(
     return refuse(`${first} contains a password, but plans are printed and recorded`, "Remove it from the URL.");
   }
   return refuse(`${first} is ${shown(env[first])}`, `It must be ${entry.form}; unset it for the default.`);
+}
+
+export function isYes(text: string): boolean {
+  return /^(true|1|yes|on)$/i.test(text);
 }
 
 /** Returns false for an empty text, for `false` and, unless `zeroCounts`, for `0`. */

@@ -21,7 +21,7 @@ export function withAskedProofs(plan: Plan, { document, settings, environment, s
   const asked = document.proofs ?? settings.proofs;
   if (asked && !document.proofs) sources.override("proofs", "--proofs");
   if (asked || plan.snapshot) return withProofs(plan, asked ?? plan.snapshot?.proofs);
-  const variable = environment.from.devProofs;
+  const variable = environment.values.devProofs ? environment.from.devProofs : undefined;
   if (variable) sources.override("proofs", variable);
   return withProofs(plan, (settings.wantsDevProofs ?? variable) ? "dev if possible" : undefined);
 }

@@ -1,13 +1,14 @@
-import { rmSync } from "node:fs";
+import { realpathSync, rmSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { parseDuration, parseQuantity } from "../../core/duration.ts";
 import { errorText } from "../../core/errors.ts";
 import { invalidFlag, optionError } from "../../core/refusals.ts";
 import { cachedTestCopies } from "../../host/dev-proofs/test-copy.ts";
+import { attempt } from "../../host/files/attempt.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
-import { runningFiles } from "../../host/processes/process-table.ts";
+import { filesInUse } from "../../host/processes/process-table.ts";
 import { listRuns } from "../../host/processes/runs.ts";
 import { dropLatest } from "../../host/run-folder/latest.ts";
 import { counted, names } from "../../model/evidence/text.ts";
@@ -86,11 +87,11 @@ async function pruneCopies(args: Arguments, { env, output }: CliContext): Promis
   if (other) throw optionError(`--${other} and --test-copies can't be used together`, "Leave out one of the two.");
   const isDry = args.has("dry-run");
   const copies = await cachedTestCopies(cacheFolder(env));
-  const running = runningFiles().map((path) => basename(path));
+  const used = filesInUse();
   for (const path of copies) {
     // A run starts its nodes again from this file.
-    if (running.includes(basename(path))) {
-      output.write(`kept ${printable(path)}: its nodes are still running\n`);
+    if (used.includes(attempt(() => realpathSync(path)) ?? path)) {
+      output.write(`kept ${printable(path)}: a run still uses it\n`);
       continue;
     }
     if (!isDry) await orWriteError(rm(path, { force: true }), path);

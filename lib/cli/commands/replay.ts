@@ -26,7 +26,12 @@ import { RUN_OPTIONS, runSettings } from "../running/run-flags.ts";
 
 /** Runs a recorded plan again. Its seed gives the same schedule of faults on the same nodes. */
 export const replayCommand: CommandDetail = {
-  options: [...RUN_OPTIONS, NODE_ENV_OPTION, SCENARIO_OPTION],
+  options: [
+    ...RUN_OPTIONS,
+    { flags: "--node-bin <file>", summary: "Executable of the real nodes, if the run had any" },
+    NODE_ENV_OPTION,
+    SCENARIO_OPTION,
+  ],
   fromProject: () => [],
   examples: [
     ["replay latest", "repeat the newest run, even if it was cut off"],
@@ -39,7 +44,7 @@ export const replayCommand: CommandDetail = {
     const folder = await findRunFolder(args.positionals[0] ?? "", args, context);
     const { lock, report } = readPlannedRun(folder);
     const { environment } = lock;
-    const parts = builtIn();
+    const parts = builtIn(args.value("node-bin"));
     const { registry, deployers } = parts;
     const stored = withNodeEnv(withLaterOptions(revealedPlan(lock, context), registry), nodeEnvOf(args));
     const plan = withProofsOfRun(stored, report?.nodeProgram);

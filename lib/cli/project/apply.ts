@@ -5,7 +5,7 @@ import { dirname, resolve } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { valueError } from "../../core/refusals.ts";
 import { attempt } from "../../host/files/attempt.ts";
-import { ENVIRONMENT, type Environment, isOn, valueInForce } from "../../plan/environment.ts";
+import { ENVIRONMENT, type Environment, isOn, isYes, valueInForce } from "../../plan/environment.ts";
 import { twinOf } from "../../plan/original-variables.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import { shortPath } from "../../report/result-lines.ts";
@@ -51,7 +51,7 @@ const ENTRIES: Readonly<Record<Key, Entry>> = {
   nodeImage: { about: "plan" },
   nodeRelease: { about: "plan" },
   nodeEnv: { about: "plan" },
-  proofs: { about: "plan", variables: ["devProofs"] },
+  proofs: { about: "plan" },
   set: { about: "plan" },
   strict: { about: "plan" },
   failOnKnownBugs: { about: "plan" },
@@ -244,6 +244,7 @@ function isBeaten({ key, flag, name, value }: Default, args: Arguments, env: Cli
   const nameOf = (written: string) => /^([^=/]+)=/.exec(written)?.[1];
   // A flag extends these lists instead of replacing them, so that the bugs retired by the project stay retired.
   if (key === "retireBug" || key === "accept") return args.values(flag).includes(value);
+  if (key === "proofs") return args.has(flag) || contradicts(env["POL_PROOF_DEV_MODE"], value);
   if (key === "nodeEnv") return args.values(flag).map(nameOf).includes(name);
   if (key === "set") {
     const isDuration = name === "durationMs" && args.has("duration");
@@ -256,6 +257,12 @@ function isBeaten({ key, flag, name, value }: Default, args: Arguments, env: Cli
   }
   const { flags = [], variables = [] } = ENTRIES[key];
   return [flag, ...flags].some(args.has) || variables.some(isGiven);
+}
+
+/** Other variables count as unset if they are `false`, but that of dev proofs then rules them out. */
+function contradicts(variable: string | undefined, proofs: string): boolean {
+  const text = variable?.trim() ?? "";
+  return text !== "" && isYes(text) !== (proofs === "dev");
 }
 
 /** A variable also counts as set under its alias. */

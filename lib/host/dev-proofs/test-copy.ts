@@ -1,6 +1,6 @@
 /** Makes, recognises and keeps test copies: executables whose light keys give dev proofs. */
 
-import { createReadStream, statSync } from "node:fs";
+import { createReadStream, openSync, statSync } from "node:fs";
 import { readdir, readFile, realpath, rename, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { getOrMake } from "../../core/get-or-make.ts";
@@ -87,7 +87,10 @@ export async function cachedTestCopy(
 ): Promise<string> {
   await checkExecutable(original);
   const folder = cache && join(cache, FOLDER);
-  if (!folder || !isPrivateFolder(folder)) throw new NotCopyable("needs a cache folder that only you can write to");
+  if (!folder || !isPrivateFolder(folder)) {
+    const which = folder ? `, unlike ${folder} or a folder above it` : "";
+    throw new NotCopyable(`needs a cache folder that only you can write to${which} (XDG_CACHE_HOME chooses another)`);
+  }
   const digest = await programDigest(original);
   const start = join(folder, `${COPY_NAME}-${digest.slice(0, DIGITS)}`);
   // A name ends with the copy's own checksum. The faults of a damaged copy would look like bugs of the node.
@@ -95,7 +98,7 @@ export async function cachedTestCopy(
   const isWhole = async (copy: string) =>
     ((await stat(copy)).mode & 0o777) === OWNER_ONLY && (await nameFor(copy)) === copy;
   for (const copy of await cachedTestCopies(cache))
-    if (copy.startsWith(start) && (await ifExists(isWhole(copy)))) return copy;
+    if (copy.startsWith(start) && (await ifExists(isWhole(copy)))) return held(copy);
   const unchecked = `${start}.${crypto.randomUUID()}`;
   try {
     await writeTestCopy(original, unchecked);
@@ -103,10 +106,18 @@ export async function cachedTestCopy(
     const path = await nameFor(unchecked);
     await check(unchecked);
     await orWriteError(rename(unchecked, path), path);
-    return path;
+    return held(path);
   } finally {
     await rm(unchecked, { force: true });
   }
+}
+
+const descriptors = new Map<string, number>();
+
+/** Keeps a copy open until this process ends. `prune` then spares it, even while none of a run's nodes is up. */
+function held(copy: string): string {
+  getOrMake(descriptors, copy, () => openSync(copy, "r"));
+  return copy;
 }
 
 /** Returns the paths of the test copies in the cache. */

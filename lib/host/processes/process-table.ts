@@ -70,10 +70,14 @@ function hasEnded(state: string | undefined): boolean {
   return state === undefined || state === "Z" || state === "X";
 }
 
-/** Returns the files that this user's processes execute. Only Linux tells. */
-export function runningFiles(): string[] {
+/** Returns the files that this user's processes execute, or have open. Only Linux tells. */
+export function filesInUse(): string[] {
   const pids = process.platform === "linux" ? procPids() : [];
-  const links = pids.flatMap((pid) => readProc(pid, "exe", (link) => readlinkSync(link)) ?? []);
+  const links = pids.flatMap((pid) => {
+    const descriptors = attempt(() => readdirSync(`/proc/${pid}/fd`), GONE_OR_FOREIGN) ?? [];
+    const files = ["exe", ...descriptors.map((descriptor) => `fd/${descriptor}`)];
+    return files.flatMap((file) => readProc(pid, file, (link) => readlinkSync(link)) ?? []);
+  });
   // Another file may have taken the name since.
   return links.map((link) => link.replace(/ \(deleted\)$/, ""));
 }

@@ -30,8 +30,8 @@ export interface ChosenBuilds extends Objections {
 }
 
 const UNUSABLE = "dev proofs can't be used, because";
-const COST = "With real proofs, a search takes about ten times as long.";
-const OWN_COPY = "nomos-run task test-copy writes a copy for your own script or image.";
+const COST = "With real proofs, the nodes need about ten times as much CPU time.";
+const OWN_COPY = "nomos-run task test-copy writes a copy to a place of your choice, such as for a script or an image.";
 
 /** Returns the builds as they will run. If one of them has no test copy, all keep their real proofs. */
 export async function chooseProofs(

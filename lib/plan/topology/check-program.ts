@@ -48,6 +48,7 @@ export async function withNamedProgram(
   if (plan.setup || program.source?.(plan).type !== "file") return resolved;
   const prepared = await program.prepare({ plan, runId: "plan" }).catch((thrown: unknown) => {
     if (!(thrown instanceof CodedError) || thrown instanceof RefusedPlan) throw thrown;
+    if (thrown.code === "NR-CORE-INTERRUPTED") throw thrown;
     const { code, message, hint = "Name another program." } = thrown;
     throw refusal(plan, [sources.locate({ code, path: "nodeKind", message, hint })]);
   });

@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import {
   copyFileSync,
+  cpSync,
   existsSync,
   globSync,
   mkdirSync,
@@ -19,7 +20,7 @@ import { exploreCommand } from "../../../lib/cli/commands/explore.ts";
 import { processContext } from "../../../lib/cli/context.ts";
 import { readArguments } from "../../../lib/cli/read-arguments.ts";
 import { Session } from "../../../lib/cli/search/session.ts";
-import { runsTestCopy } from "../../../lib/host/dev-proofs/test-copy.ts";
+import { cachedTestCopy, runsTestCopy } from "../../../lib/host/dev-proofs/test-copy.ts";
 import { standInCheckout } from "../../support/checkout.ts";
 import { keyedNode, lacksCompiler as skip } from "../../support/dev-proofs/keyed-node.ts";
 import { STAND_IN } from "../../support/logos-node.ts";
@@ -145,8 +146,34 @@ test("prune keeps a test copy that is running, because its node may have to rest
   const running = spawn(copy, { argv0: "sh" });
   t.after(() => running.kill());
   await once(running, "spawn");
-  assert.match((await run(["prune", "--test-copies"])).stdout, /^kept .*still running/);
+  assert.match((await run(["prune", "--test-copies"])).stdout, /^kept .*still uses it/);
   assert.equal(copies().length, 1);
+});
+
+test("prune keeps the test copy of a run whose nodes are all stopped, and no copy of another cache", {
+  skip,
+}, async (t) => {
+  const { cwd, node, run, copies } = project(t);
+  const held = await cachedTestCopy(node, join(cwd, "cache/nomos-run"), async () => undefined);
+  assert.match((await run(["prune", "--test-copies"])).stdout, /^kept .*still uses it/);
+  assert.equal(copies().length, 1);
+  cpSync(dirname(held), join(cwd, "other/nomos-run/test-copies"), { recursive: true });
+  assert.match((await run(["prune", "--test-copies"], { XDG_CACHE_HOME: join(cwd, "other") })).stdout, /^deleted /);
+});
+
+test("only a clear yes in POL_PROOF_DEV_MODE asks for dev proofs, and a no beats the project file", {
+  skip,
+}, async (t) => {
+  const { cwd, run } = project(t);
+  const asks = async (value: string) => {
+    const { stdout, stderr } = await run(["plan", "a.scenario.ts", "--node-bin", STAND_IN], {
+      POL_PROOF_DEV_MODE: value,
+    });
+    return /dev proofs can't be used/.test(stdout + stderr);
+  };
+  assert.deepEqual(await Promise.all(["TRUE", "1", "FALSE", "off"].map(asks)), [true, true, false, false]);
+  writeFileSync(join(cwd, "nomos.config.ts"), 'export default { proofs: "dev" };');
+  assert.equal(await asks("false"), false);
 });
 
 test("export refuses dev proofs that it can't give, and names those that it gives", { skip }, async (t) => {
@@ -212,7 +239,7 @@ test("attach and replay know the dev proofs of a run whose plan didn't ask for t
   } finally {
     await run(["down", id]);
   }
-  const replayed = await run(["replay", id], { LOGOS_BLOCKCHAIN_NODE_BIN: STAND_IN });
+  const replayed = await run(["replay", id, "--node-bin", STAND_IN]);
   assert.match(replayed.stderr, /NR-NODE-PROOFS/);
 });
 
