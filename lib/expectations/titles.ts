@@ -111,7 +111,7 @@ const CONSENSUS = {
   }),
   "final-stream-gap": "a node's stream of final blocks skips blocks",
   "final-stream-repeat": "a node's stream of final blocks repeats a height",
-  "final-stream-wrong": "a node's stream of final blocks has a block of another branch",
+  "final-stream-wrong": "a node's stream of final blocks gives a wrong block or height",
   "final-stream-early": "a node streams a block as final before it is final",
   "block-stream-gap": "a node's stream of new blocks leaves out blocks that the node has applied",
   "block-stream-order": "a node's stream of new blocks gives a block before its parent",

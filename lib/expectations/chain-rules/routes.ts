@@ -96,8 +96,22 @@ interface Stream {
 export function* streamsAreWhole(facts: Facts): Iterable<Violation> {
   for (const stream of streamsOf(facts)) {
     facts.tally(stream.lines.length);
+    const mismatches = [...wrongHeights(facts, stream)];
+    yield* mismatches;
+    // A wrong height would also look like a gap, a repeat or another branch.
+    if (mismatches.length > 0) continue;
     yield* wrongLines(facts, stream);
     yield* gaps(facts, stream);
+  }
+}
+
+function* wrongHeights({ blocks }: Facts, { lines }: Stream): Iterable<Violation> {
+  for (const line of lines) {
+    const { block, height, t } = line;
+    const actual = blocks.get(block)?.height ?? height;
+    if (actual === height) continue;
+    const did = `streamed ${short(block)} as final with the height ${height} ${atTime(t)}, but that block is at height ${actual}`;
+    yield breach("final-stream-wrong", line, did, { block, height, actual });
   }
 }
 

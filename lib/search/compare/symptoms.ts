@@ -5,6 +5,7 @@
  * 2. A delay or a logged error belongs to a failure, as long as no run shows it without one.
  * 3. Any other two symptoms belong together as long as no run shows one without the other. That says nothing about
  *    symptoms that most scenarios show, unless both are answers of one route.
+ * 4. A differing answer belongs to a broken rule about the same route, as long as no run shows it without that.
  *
  * The most telling symptom names the bug.
  */
@@ -19,6 +20,12 @@ import { disagreementsOf } from "./rules/disagreement.ts";
 
 /** The most telling come first. */
 const ROLES = ["crash", "proof", "answer", "symptom", "lead"] as const;
+
+/** The violations that say that a route's answer is wrong, with that route. */
+const JUDGED_ROUTES = new Map([
+  ["final-stream-wrong", "GET /cryptarchia/lib-stream"],
+  ["block-stream-wrong", "GET /cryptarchia/events/blocks/stream"],
+]);
 
 interface Run {
   readonly scenario: string;
@@ -48,7 +55,7 @@ export class Symptoms {
     const note = (name: string, role: Symptom["role"], route?: string) =>
       getOrMake(this.#all, name, () => ({ name, role, route, runs: new Set<Run>() })).runs.add(run);
     for (const one of [...observationsOf(trial).filter(isFault), ...trial.failures.map(findingOf)])
-      note(nameOf(one), roleIn(one));
+      note(nameOf(one), roleIn(one), JUDGED_ROUTES.get(one.failure?.finding ?? ""));
     for (const one of disagreementsOf(trial).filter(({ fails, isNoise }) => fails && !isNoise))
       note(nameOf(one), "answer", routeIn(one.subject));
   }
@@ -75,9 +82,12 @@ export class Symptoms {
     const needsBoth = first.role === "answer" || second.role === "answer";
     const runsOf = ({ runs }: Symptom) => [...runs].filter(({ isMixed }) => isMixed || !needsBoth);
     const runs = runsOf(first);
+    const isOfOneRoute = first.route !== undefined && first.route === second.route;
+    if (isOfOneRoute && first.role === "answer" && second.role !== "answer")
+      return runs.every((run) => second.runs.has(run));
     if (runs.length === 0 || runs.length !== runsOf(second).length) return false;
     if (!runs.every((run) => second.runs.has(run))) return false;
-    if (first.route !== undefined && first.route === second.route) return true;
+    if (isOfOneRoute) return true;
     const scenarios = new Set(runs.map(({ scenario }) => scenario));
     return 2 * scenarios.size <= this.#scenarios[needsBoth ? "mixed" : "all"].size;
   }

@@ -190,6 +190,14 @@ test("a node's stream of final blocks must match the node's own chain", () => {
   ]);
 });
 
+test("a stream that gives the right final blocks with wrong heights has no gap and no repeat", () => {
+  const run = grown(begun().at(200, "finals.opened", { node, start, lib: "genesis" }), [1, 2, 3]);
+  for (const [i, height] of [1, 1, 3].entries())
+    run.at(6_500 + i, "finals.streamed", { node, start, height, block: `b${i + 1}` });
+  assert.deepEqual(kinds(run), ["final-stream-wrong"]);
+  assert.match(judge(run).violations?.[0]?.text ?? "", /with the height 1 .*, but that block is at height 2/);
+});
+
 test("HTTP status 500 from a node gives a warning, unless the node was about to exit", () => {
   const erred = { node, start, route: "GET /cryptarchia/headers", status: 500, text: '"oops"' };
   const run = grown(begun(), [1]).at(3_000, "node.erred", erred);

@@ -14,6 +14,8 @@ const NAMES = {
   tip: "value GET /info tip",
   slot: "value GET /info slot",
   balance: "value GET /wallet balance",
+  "stream rule": "finding chain-rules (final-stream-wrong)",
+  "stream line": "value GET /cryptarchia/lib-stream height",
 };
 type Shown = keyof typeof NAMES;
 
@@ -25,7 +27,7 @@ function trialWith(shown: readonly Shown[]): Trial {
     verdict: "failed",
     failures: subjects("finding").map((bug) => ({
       expectation: bug,
-      finding: "",
+      finding: /\((.*)\)/.exec(bug)?.[1] ?? "",
       ...caused({ bug, role: roleOf(bug) }),
     })),
     leads: subjects("lead").map((id) => ({ id, kind: "error" })),
@@ -70,6 +72,12 @@ test("two crashes are two bugs, even if they only come together", () => {
 test("symptoms that most scenarios show are separate bugs, unless they are answers of one route", () => {
   const all: Shown[] = ["tip", "slot", "balance", "rule"];
   assert.deepEqual(groupsOf([all, all, []]), { slot: "tip" });
+});
+
+test("a differing line of a stream belongs to the broken rule about that stream's lines, in however many scenarios", () => {
+  const all: Shown[] = ["stream line", "stream rule", "tip"];
+  assert.deepEqual(groupsOf([all, all, ["stream rule"]]), { "stream line": "stream rule" });
+  assert.deepEqual(groupsOf([all, all, ["stream line"]]), {});
 });
 
 test("a delay or a logged error belongs to a failure until a run shows it without any failure", () => {
