@@ -35,7 +35,7 @@ export interface ProbeMaterial extends RequestMaterial {
   readonly channels: readonly ChannelId[];
   /** The keys of the wallets that every node follows. */
   readonly keys: readonly NotePublicKey[];
-  /** Set in the last round of a short run, which can afford requests for the whole chain. */
+  /** Set in the last round of a short run, which has time to request the whole chain. */
   readonly isSurvey: boolean;
   /** The key of a wallet with several notes that nothing else uses. */
   readonly spareKey: NotePublicKey | undefined;
@@ -65,7 +65,7 @@ export interface RouteSample {
   readonly ownFields?: "all" | readonly string[];
   /** Set if the node's own state, such as its mempool, decides whether it takes a request. */
   readonly isOwnDecision?: true;
-  /** Set if that state also decides whether the node answers with a server error. */
+  /** Set if the node's own state also decides whether it answers with a server error. */
   readonly hasOwnErrors?: true;
   /** Set if a request takes a proof or reserves a note, so that a comparison sends only a few. */
   readonly isCostly?: true;

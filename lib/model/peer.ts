@@ -7,7 +7,9 @@ import type { HeaderId } from "./chain/types.ts";
 /** The kind and name of the workload, and of the expectation that judges it. Embedded nodes admit peers of this name. */
 export const TEST_PEER = "test-peer";
 
-/** What `doctor` calls its check of the peer. A build that fails it loses only the tests that need the peer. */
+/**
+ * The name of `doctor`'s check of the test peer. If a build fails it, only tests that need the test peer are skipped.
+ */
 export const PEER_ASSUMPTION = "the test peer's protocols";
 
 /** The ways in which a block reaches a node. */
@@ -105,7 +107,7 @@ export interface PeerRules {
   readonly limits: readonly PeerLimit[];
   /** The flaws that the peer can forge for these nodes. A forgery without `only` is sent by gossip and by download. */
   readonly forges: { readonly [Flaw in ForgedFlaw]?: { readonly only?: Way; make(material: Material): Offer } };
-  /** A damage returns null if the block's format lacks the part that it changes. */
+  /** The functions that corrupt a block. Each returns null if the block's format lacks the part that it changes. */
   readonly damages: { readonly [Flaw in Damage]?: (block: TrueBlock) => Offer | null };
   /** Returns true if the block has a format that the peer knows. A matching block id proves that. */
   canRead(block: TrueBlock): boolean;

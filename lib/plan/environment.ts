@@ -161,7 +161,7 @@ const VARIABLES = {
     "a release such as 0.3.1",
     "release whose configuration format a logos-blockchain-node gets (default: the version it reports)",
   ),
-  // Anyone can forge dev proofs, so only a clear yes asks for them.
+  // Anyone can forge dev proofs, so only an explicit true value turns them on.
   devProofs: {
     name: "POL_PROOF_DEV_MODE",
     meaning: "like --proofs dev, but a build that can't have dev proofs only gets a warning (default: off)",

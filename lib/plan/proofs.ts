@@ -15,9 +15,9 @@ export function withProofs(given: Plan, proofs: Plan["proofs"]): Plan {
   return proofs && choosesProofs(plan) ? { ...plan, proofs } : plan;
 }
 
-/** Sets the proofs of a plan. The variable and the choice of a search come last, because they are only wishes. */
+/** Sets the proofs of a plan. The environment variable and a search's choice have the lowest precedence. */
 export function withAskedProofs(plan: Plan, { document, settings, environment, sources }: Inputs): Plan {
-  // A scenario's need beats the flag, which may come from the project file, or be meant for a whole suite.
+  // The scenario overrides the flag, because the flag may come from the project file or be meant for a whole suite.
   const asked = document.proofs ?? settings.proofs;
   if (asked && !document.proofs) sources.override("proofs", "--proofs");
   if (asked || plan.snapshot) return withProofs(plan, asked ?? plan.snapshot?.proofs);
@@ -26,7 +26,10 @@ export function withAskedProofs(plan: Plan, { document, settings, environment, s
   return withProofs(plan, (settings.wantsDevProofs ?? variable) ? "dev if possible" : undefined);
 }
 
-/** Returns a recorded plan that asks for the proofs that its run had. A wish may have failed, or a copy was given. */
+/**
+ * Returns a recorded plan with the kind of proofs that its run actually had. That differs from the plan's if no test
+ * copy could be made, or if the user supplied one.
+ */
 export function withProofsOfRun(plan: Plan, found: FoundProgram | undefined): Plan {
   const hadDev = found?.proofs === "dev";
   return !found || hadDev === wantsDevProofs(plan) ? plan : withProofs(plan, hadDev ? "dev" : "real");

@@ -118,7 +118,7 @@ export interface WrittenDocument {
   readonly without: readonly string[];
   readonly knownFaults?: Plan["knownFaults"];
   readonly failOnKnownFaults?: true;
-  /** Set if the scenario can't do with dev proofs. */
+  /** Set if the scenario needs real proofs. */
   readonly proofs?: "real";
   readonly explore?: SearchBounds;
 }

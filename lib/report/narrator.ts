@@ -109,7 +109,9 @@ export class Narrator {
     return isExplained;
   }
 
-  /** A request to a frozen node can time out just after the node was resumed. Any other fault ends its silence. */
+  /**
+   * A request to a paused node can time out just after it resumes. Other faults explain a timeout only while they last.
+   */
   #maySilence(node: string): boolean {
     return this.#faultsOn(node).some(
       ({ kind, isUndone }) =>
@@ -200,7 +202,7 @@ const ON_ONE_LINK: Partial<Record<ControlFault["kind"], string>> = {
   delay: "delaying packets",
 };
 
-/** Trouble on a single link is the fault of neither end, so its line names both. */
+/** A fault on a single link belongs to neither end, so the printed line names both nodes. */
 function doingByCall(fault: ControlFault): string {
   const [link, ...others] = fault.links;
   const action = ON_ONE_LINK[fault.kind];

@@ -33,7 +33,7 @@ import { clamp, heightOf, shortIds } from "./shorten.ts";
 /** The block's maximum height in rows: for a run that passed without remarks or kept nodes, and for any other run. */
 const PASSED_ROWS = 20;
 const OTHER_ROWS = 32;
-/** The block gives up rows so that the run's earlier lines stay on the screen, but only down to this height. */
+/** The verdict shrinks so that the run's earlier lines stay on the screen, but never below this many rows. */
 const FEWEST_ROWS = 16;
 
 /** One way to lay the block out. */

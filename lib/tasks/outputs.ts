@@ -167,14 +167,16 @@ async function place(task: string, outputs: Outputs, made: string, path: string)
     if (!entry.isDirectory()) return await rename(made, path);
     const version = await claimName(task, outputs, path);
     await rename(made, version);
-    // The new link is made in the temporary folder, so that a kill leaves nothing that the record doesn't name.
+    // Make the new link in the temporary folder, so that a kill leaves only files that the task's record lists.
     await linkAtomically(basename(version), path, dirname(made));
   } catch (error) {
     throw error instanceof CodedError ? error : writeError(path, error, "task");
   }
 }
 
-/** Returns a free hidden name beside an output, and enters it in the record before anything has that name. */
+/**
+ * Returns a free hidden name beside an output, and adds it to the task's record before anything is created under it.
+ */
 async function claimName(task: string, outputs: Outputs, path: string, ending = ""): Promise<string> {
   const stored = (await storedRecord(outputs)) ?? { v: 1, task, makings: [], hidden: [] };
   const hidden = stored.hidden ?? (await hiddenOfOlder(stored.makings, outputs));

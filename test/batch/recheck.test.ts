@@ -53,7 +53,7 @@ describe("recheck", () => {
     nomosRun(t, ["recheck", folder, ...args], { cwd: original });
   const refusal = (folder: string, ...args: string[]) => ask(["recheck", folder, ...args], { cwd: original });
 
-  it("gives the same judgement as the run, and leaves its folder unchanged", MAIN_PATH, async (t) => {
+  it("recheck gives the same judgement as the run, and leaves its folder unchanged", MAIN_PATH, async (t) => {
     const folder = copy(t);
     const { code, stdout, stderr } = await recheck(t, folder, "--json");
     assert.deepEqual([code, stderr], [0, ""]);

@@ -20,7 +20,7 @@ export default scenario("own").topologyWith((t) => t.validators(3)).withRunDurat
 }
 
 test(
-  "explore saves the smallest form of a planted bug, runs it first next time, and bisect calls it bad",
+  "explore saves a shrunk scenario for a planted bug and runs it first next time, and bisect marks its failure as bad",
   MAIN_PATH,
   async (t) => {
     const cwd = scratch(t);
@@ -49,7 +49,7 @@ test(
   },
 );
 
-test("sometimes() is judged over the whole search, also across shards, and a pass keeps no folder", async (t) => {
+test("sometimes() is judged over the whole search, also across shards, and a passed search keeps no run folder", async (t) => {
   const cwd = scratch(t);
   const file = writeHealthy(
     cwd,

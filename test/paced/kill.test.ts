@@ -11,7 +11,7 @@ test("a run killed at a random moment leaves no processes behind", async (t) => 
   for (let n = 0; n < RUNNER_KILLS; n++) await t.test(`kill ${n}`, (inner) => killRunner(inner, n));
 });
 
-test("nothing leaks when the runner and the guardian are killed together; if the deputy dies too, clean removes the nodes", async (t) => {
+test("nothing leaks when the runner and the guardian are killed together; if the guardian's backup dies too, clean removes the nodes", async (t) => {
   for (let n = 0; n < GUARDIAN_KILLS; n++) await t.test(`kill ${n}`, (inner) => killGuardianFirst(inner, n));
 });
 

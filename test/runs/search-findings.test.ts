@@ -7,7 +7,7 @@ import { eventually } from "../support/eventually.ts";
 import { nomosRun, scratch, start } from "../support/program.ts";
 import { writeBuggy } from "../support/search.ts";
 
-test("a killed search without a scenario file keeps its coverage, and the next search tries other themes", async (t) => {
+test("the next search resumes from the coverage of a search that was killed, and tries what that search didn't reach", async (t) => {
   const cwd = scratch(t);
   const memory = join(cwd, "nomos-findings/coverage.json");
   const { child, finished } = start(t, ["explore", "--seed", "1", "--jobs", "1"], { cwd });
@@ -26,7 +26,7 @@ test("a killed search without a scenario file keeps its coverage, and the next s
   assert.equal(readFileSync(memory, "utf8"), '{ "mine": true }');
 });
 
-test("a finding's page doesn't overwrite the user's notes, and a new cause isn't merged into a saved finding", async (t) => {
+test("a search keeps the user's notes in a finding's report, and doesn't merge a new cause into a saved finding", async (t) => {
   const cwd = scratch(t);
   const folder = join(cwd, "bug.failures");
   mkdirSync(folder);
@@ -61,7 +61,7 @@ test("a finding's page doesn't overwrite the user's notes, and a new cause isn't
   assert.equal(readFileSync(join(folder, "disagree-final-block.md"), "utf8"), "my notes");
 });
 
-test("two bugs keep their pages in the next search, and a .fail mark covers only its own bug", async (t) => {
+test("two bugs keep their separate reports in the next search, and marking one as .fail doesn't hide the other", async (t) => {
   const cwd = scratch(t);
   const source = `import { scenario } from "nomos-run";
 export default scenario("two").withRunDuration("30s").exploreWith({ nodes: 3, faultCount: 0 })
@@ -108,7 +108,7 @@ test("a search refuses a findings folder whose parent is a file, before any tria
   assert.deepEqual([code, /file is not a folder/.test(stderr)], [64, true]);
 });
 
-test("the page of a bug that a request triggers describes the step, and has curl commands that reproduce it", async (t) => {
+test("the report of a bug that a request triggers describes the request, and has curl commands that reproduce the bug", async (t) => {
   const cwd = scratch(t);
   const send = '.oddRequestsWith((r) => r.send("POST /mantle/status")).withRunDuration("20s").seed("1")';
   await nomosRun(t, [writeBuggy(cwd, { kind: "fail-statuses" }, 1, send), "--backend", "sim"], { cwd });

@@ -10,7 +10,7 @@ import type { DrawJob } from "../../lib/search/workers/protocol.ts";
 import { scratch } from "../support/program.ts";
 import { openSearch } from "../support/search-session.ts";
 
-test("a search grows a chain once, starts later trials from it, and keeps it only for a saved scenario", async (t) => {
+test("a search grows a long chain once, starts later trials from it, and keeps it afterwards only if a saved scenario needs it", async (t) => {
   const written = scenario("long")
     .topologyWith((nodes) => nodes.validators(4))
     .build();

@@ -12,7 +12,7 @@ const HEALTHY = `import { scenario } from "nomos-run";
 export default scenario("calm").topologyWith((t) => t.validators(3))${SMALL}.build();`;
 const QUICK = ["--seed", "1", "--jobs", "1", "--shrink-budget", "0s"];
 
-test("report latest opens a search's page until the next run, and other commands use its failed run", async (t) => {
+test("after a search, report latest opens the search's HTML report, and other commands take latest as its failed run", async (t) => {
   const cwd = scratch(t);
   const say = (...words: string[]) => nomosRun(t, words, { cwd });
   writeFileSync(join(cwd, "calm.scenario.ts"), HEALTHY);
@@ -36,7 +36,7 @@ test("report latest opens a search's page until the next run, and other commands
   assert.match((await say("report", "latest")).stdout, /\/report\.html\n$/);
 });
 
-test("summary joins the pages of copied shards, and a terminal shows a search's runs and findings meanwhile", async (t) => {
+test("summary merges the HTML reports of copied shards, and a terminal shows a search's runs and findings while it runs", async (t) => {
   const cwd = scratch(t);
   const file = writeBuggy(cwd, { kind: "panic-in-task" }, 3, SMALL);
   const shard = (i: number) => [
@@ -94,7 +94,7 @@ export default scenario("odd").topologyWith((t) => t.validators(3))${check}${SMA
 });
 
 test(
-  "the record of an earlier version gives a page without charts, which names the missing shard",
+  "a search that an earlier version recorded gets an HTML report without charts, which names a missing shard",
   MAIN_PATH,
   async (t) => {
     const cwd = scratch(t);

@@ -24,14 +24,18 @@ function withTable(t: TestContext): string {
   return cwd;
 }
 
-test("embedded node processes refuse the whole table of invalid blocks, on the fast clock", MAIN_PATH, async (t) => {
-  const cwd = withTable(t);
-  const { code, stdout } = await nomosRun(t, ["run", "table.scenario.ts", "--clock", "fast", "--seed", "1"], { cwd });
-  assert.equal(code, 0, stdout);
-  const { expectations } = readReport(latestRun(cwd));
-  assert.equal(expectations.find(({ kind }) => kind === "test-peer")?.summary, "33 of 33 offers tested");
-  assert.deepEqual(markedProcesses(basename(latestRun(cwd))), []);
-});
+test(
+  "embedded node processes reject every kind of invalid block from the test peer, on the fast clock",
+  MAIN_PATH,
+  async (t) => {
+    const cwd = withTable(t);
+    const { code, stdout } = await nomosRun(t, ["run", "table.scenario.ts", "--clock", "fast", "--seed", "1"], { cwd });
+    assert.equal(code, 0, stdout);
+    const { expectations } = readReport(latestRun(cwd));
+    assert.equal(expectations.find(({ kind }) => kind === "test-peer")?.summary, "33 of 33 offers tested");
+    assert.deepEqual(markedProcesses(basename(latestRun(cwd))), []);
+  },
+);
 
 test("SIGKILL of the runner leaves no test peer, and a run of embedded nodes loads no QUIC add-on", async (t) => {
   const cwd = withTable(t);

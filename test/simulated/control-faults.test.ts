@@ -77,7 +77,7 @@ for (const [kind, [begin, end, line]] of Object.entries(CALLS)) {
   });
 }
 
-test("a cut by a control call excuses stale state of its node at that time, and nothing else", async () => {
+test("a link cut through the control API excuses only its own node's stale state, and only during the cut", async () => {
   const ran = await run(network().withWorkload(calling(linksOfB({ loss: 1 }), release)));
   const timeline = new Timeline(ran);
   const from = faultsIn(ran)[0]?.intended ?? 0;
@@ -101,7 +101,7 @@ test("a wipe by a control call excuses the final blocks that the node has lost",
   );
 });
 
-test("a call that is refused is no fault, and leaves the links as they were", async () => {
+test("a refused control call isn't recorded as a fault, and leaves the links as they were", async () => {
   const refused = own(async ({ cluster: { control } }) => {
     await assert.rejects(control.wipe(B), { code: "NR-NODE-STATE" });
     await assert.rejects(control.stop("nobody"), { code: "NR-NODE-UNKNOWN" });
@@ -119,7 +119,7 @@ test("a call that is refused is no fault, and leaves the links as they were", as
   assert.equal(Math.round(((faults[0]?.harm.until ?? 0) - (faults[0]?.intended ?? 0)) / 1_000), 30);
 });
 
-test("a refused call is never shown as a fault that took place", async () => {
+test("a refused control call is never shown as a fault that took place", async () => {
   const refused = own(async ({ cluster: { control } }) => {
     await assert.rejects(control.wipe(B));
     await assert.rejects(control.setLinks([{ from: A, to: "nobody", ...CLEAR, delayMs: 50 }]));
@@ -149,7 +149,7 @@ for (const [layout, kind, target, line] of [
   });
 }
 
-test("the calls of steps are faults too, and a step that causes an outage is its only line", async () => {
+test("control calls from steps are recorded as faults, and an outage that a step causes prints only the step's line", async () => {
   const ran = await run(
     network().steps(async ({ nodes: [, b], faults, ctx }) => {
       await b.kill();
@@ -191,7 +191,7 @@ test("a failure names the control call that caused it in one short sentence", SL
   assert.match(failed?.causes?.[0] ?? "", /^killing validator-0 split the star for 26s, and \d+ transactions waited/);
 });
 
-test("a custom workload has the faults of steps, and the run completes the one that outlasts the drive", async () => {
+test("a custom workload can inject the same faults as steps, and the run completes a fault that outlasts the workloads", async () => {
   const injecting = own(async ({ faults }) => {
     await faults.partition({ targets: B, for: "6s" });
     await faults.kill({ targets: C }, () => Promise.resolve());
@@ -278,7 +278,7 @@ for (const [who, splitting] of Object.entries(SPLITS)) {
   });
 }
 
-test("a pause by a control call doesn't excuse a node that goes its own way afterwards", SLOW, async () => {
+test("a pause by a control call doesn't excuse a node that diverges from the others afterwards", SLOW, async () => {
   const { report } = await run(
     network()
       .topologyWith((t) => t.validators(3).nodeConfigPatch(2, { misbehave: { kind: "ban-peers-after-pause" } }))
@@ -306,23 +306,27 @@ test("a run passes even if every node is restarted", SLOW, async () => {
   assert.equal(events.filter(({ type }) => type === "node.started").length, 8);
 });
 
-test("calls that keep all nodes apart leave the run inconclusive, unless they only restart a hub", SLOW, async () => {
-  const stopHub: Calls = (control) => control.stop(A);
-  const cutRest: Calls = (control) => stopHub(control).then(() => control.setLinks(between(B, C)));
-  const undo: Calls = (control) => control.release().then(() => control.start(A));
-  const verdicts = [];
-  for (const builder of [
-    star(30).withWorkload(calling(stopHub, undo)),
-    star(30).withWorkload(calling(stopHub, release)),
-    network().withWorkload(calling(cutRest, undo)),
-  ]) {
-    const { report } = await run(builder);
-    verdicts.push(`${report.verdict}${report.why.startsWith("coverage: every node was cut off") ? ", apart" : ""}`);
-  }
-  assert.deepEqual(verdicts, ["passed", "inconclusive, apart", "inconclusive, apart"]);
-});
+test(
+  "control calls that disconnect all nodes from each other leave the run inconclusive, unless they only restart a hub",
+  SLOW,
+  async () => {
+    const stopHub: Calls = (control) => control.stop(A);
+    const cutRest: Calls = (control) => stopHub(control).then(() => control.setLinks(between(B, C)));
+    const undo: Calls = (control) => control.release().then(() => control.start(A));
+    const verdicts = [];
+    for (const builder of [
+      star(30).withWorkload(calling(stopHub, undo)),
+      star(30).withWorkload(calling(stopHub, release)),
+      network().withWorkload(calling(cutRest, undo)),
+    ]) {
+      const { report } = await run(builder);
+      verdicts.push(`${report.verdict}${report.why.startsWith("coverage: every node was cut off") ? ", apart" : ""}`);
+    }
+    assert.deepEqual(verdicts, ["passed", "inconclusive, apart", "inconclusive, apart"]);
+  },
+);
 
-test("chaos waits for the recovery of a node that a control call holds", SLOW, async () => {
+test("a chaos fault waits for the recovery of a node that a control call keeps paused", SLOW, async () => {
   const pausing = own(async ({ clock, cluster: { control }, signal }) => {
     await clock.sleep(11_000, signal);
     await control.pause(C);

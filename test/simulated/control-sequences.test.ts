@@ -58,7 +58,7 @@ test("no sequence of control calls ends with a verdict that blames a healthy nod
       k: random.pick([10, 15]),
       f: random.pick([0.2, 0.4, 0.5]),
     };
-    // A slow test lets time pass between its calls, which no call can prevent.
+    // A user's slow test lets time pass between its control calls, which the control API can't prevent.
     const idles = seed % 3 === 0;
     const log: string[] = [];
     const { report } = await simulateControl(network, async (client) => {

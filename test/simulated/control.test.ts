@@ -22,7 +22,7 @@ async function assertRefused(error: Promise<{ code: string; message: string } | 
   assert.match(`${code} ${message}`, says);
 }
 
-test("a skip or wait that would make a partition final is refused before any time passes", async () => {
+test("the control API refuses a skip or wait that would let a partition outlast finality, before any time passes", async () => {
   const run = await simulateControl({}, async ({ call, errorOf }) => {
     const { slot } = await call("partition", { targets: "validator-2" });
     const splits = /STATE can't .*validator-2 can't reach validator-0 and validator-1.*splits the chain for good/;
@@ -38,7 +38,7 @@ test("a skip or wait that would make a partition final is refused before any tim
   assertPassed(run);
 });
 
-test("a call that can't fit the time that a network may skip is refused before any time passes", async () => {
+test("the control API refuses a call that would exceed the network's limit on skipped time, before any time passes", async () => {
   const run = await simulateControl({}, async ({ call, errorOf, steps }) => {
     const tooLong = /REQUEST .*can skip at most 168h in all/;
     const soon = (error: ReturnType<typeof errorOf>) => Promise.race([error, steps.sleep("1s").then(() => undefined)]);
@@ -51,7 +51,7 @@ test("a call that can't fit the time that a network may skip is refused before a
   assertPassed(run);
 });
 
-test("a skip stops in time if the hub of a star stops meanwhile", async () => {
+test("a time skip stops before final blocks can conflict if the hub of a star network goes down during it", async () => {
   const run = await simulateControl({ layout: "star" }, async ({ call, errorOf }) => {
     const skipping = errorOf("skip", { duration: "1h" });
     await call("stop", "validator-0");
@@ -62,7 +62,7 @@ test("a skip stops in time if the hub of a star stops meanwhile", async () => {
   assertPassed(run);
 });
 
-test("a skip is refused if it would finalise other blocks than a stopped node has", async () => {
+test("a time skip is refused if it would finalise blocks that conflict with a stopped node's chain", async () => {
   const run = await simulateControl({ nodes: 2, k: 10 }, async ({ call, errorOf }) => {
     await call("stop", "validator-1");
     await call("mine", { blocks: 12 });
@@ -75,7 +75,7 @@ test("a skip is refused if it would finalise other blocks than a stopped node ha
   assertPassed(run);
 });
 
-test("under a partition, a skip to a payment leaves out the nodes that can't get it, and a wait names them", async () => {
+test("during a partition, skipping time until a payment is final ignores cut-off nodes, and waiting for it names them", async () => {
   const run = await simulateControl({ nodes: 5 }, async ({ call, errorOf }) => {
     await call("partition", { targets: "validator-4" });
     const { transaction } = await call("pay", PAYMENT);
@@ -89,7 +89,7 @@ test("under a partition, a skip to a payment leaves out the nodes that can't get
   assertPassed(run);
 });
 
-test("a split that the user's partition causes is inconclusive, and blames no node", async () => {
+test("a chain split that the user's partition causes is inconclusive, and blames no node", async () => {
   const { report } = await simulateControl({ k: 10 }, async ({ call, errorOf, steps }) => {
     await call("partition", { targets: "validator-2" });
     await steps.sleep("5m");
@@ -99,7 +99,7 @@ test("a split that the user's partition causes is inconclusive, and blames no no
   assert.match(report.why, /^agreement: your partition outlasted finality .*validator-2\), so no node is to blame$/);
 });
 
-test("a short partition doesn't excuse a split that grew while the links were healthy", async () => {
+test("a short partition doesn't excuse a chain split that grew while the links were healthy", async () => {
   const { events, plan } = await simulateControl({ k: 10 }, async ({ call, steps }) => {
     await call("partition", { targets: "validator-2" });
     await steps.sleep("5m");
@@ -118,7 +118,7 @@ test("a short partition doesn't excuse a split that grew while the links were he
   assert.deepEqual([judge(events).outcome, judge(healedEarly).outcome], ["inconclusive", "failed"]);
 });
 
-test("a scenario that expects divergence may skip until its sides have split", async () => {
+test("a scenario that expects divergence may skip time until the sides of its partition have diverged", async () => {
   const { report } = await simulateControl({ k: 10, maySplit: true }, async ({ call }) => {
     await call("partition", { targets: "validator-2" });
     await call("skip", { duration: "5m" });
@@ -126,7 +126,7 @@ test("a scenario that expects divergence may skip until its sides have split", a
   assert.match(report.why, /^agreement: your partition outlasted/);
 });
 
-test("heal neither blames nodes that a stopped hub keeps apart, nor says that they have recovered", async () => {
+test("the control API's heal neither blames nodes that a stopped hub keeps apart, nor says that they have recovered", async () => {
   const run = await simulateControl({ layout: "star", k: 40 }, async ({ call }) => {
     await call("partition", { targets: "validator-2" });
     await call("stop", "validator-0");
@@ -139,7 +139,7 @@ test("heal neither blames nodes that a stopped hub keeps apart, nor says that th
   );
 });
 
-test("heal judges the recovery from each of the faults that it ends together", async () => {
+test("the control API's heal judges the recovery from each of the faults that it ends together", async () => {
   const run = await simulateControl({ k: 40, nodes: 4 }, async ({ call }) => {
     await call("delay", { targets: "validator-0", delay: "20ms" });
     await call("partition", { targets: "validator-1" });
@@ -153,7 +153,7 @@ test("heal judges the recovery from each of the faults that it ends together", a
   );
 });
 
-test("mine makes the next blocks on every node, also with little stake left", async () => {
+test("the control API's mine produces the next blocks on every node, even with little stake online", async () => {
   const run = await simulateControl({ nodes: 4 }, async ({ call }) => {
     const before = Math.max(...heightsIn(await call("mine")));
     assert.deepEqual(heightsIn(await call("mine", { blocks: 5 })), Array(4).fill(before + 5));
@@ -163,7 +163,7 @@ test("mine makes the next blocks on every node, also with little stake left", as
   assertPassed(run);
 });
 
-test("a wait skips time only while time alone can end it", async () => {
+test("a wait in the control API skips time only while the passing of time is enough to end it", async () => {
   const run = await simulateControl({}, async ({ call, errorOf, isSkipping, steps }) => {
     const skipsDuring = async (waiting: Promise<unknown>) => {
       await steps.sleep("20ms");
@@ -183,7 +183,7 @@ test("a wait skips time only while time alone can end it", async () => {
 });
 
 for (const layout of ["full", "star"] as const) {
-  test(`reorg takes a reversible payment back in a ${layout} network`, async () => {
+  test(`the control API's reorg reverts a reversible payment in a ${layout} network`, async () => {
     const run = await simulateControl({ layout }, async (client) => {
       const { call } = client;
       for (const [via, index] of [
@@ -203,7 +203,7 @@ for (const layout of ["full", "star"] as const) {
   });
 }
 
-test("reorg refuses a payment that can't be taken back, and changes nothing", async () => {
+test("the control API's reorg refuses a payment that can't be reverted, and changes nothing", async () => {
   const run = await simulateControl({}, async ({ call, errorOf }) => {
     await assertRefused(errorOf("reorg", { transaction: "0".repeat(64) }), /UNKNOWN no call of pay/);
     const { transaction } = await call("pay", PAYMENT);

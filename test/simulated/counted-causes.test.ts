@@ -268,7 +268,7 @@ test(
 );
 
 test(
-  "an exceeded maximum latency shows the slowest transaction, even if another fault delayed more of them",
+  "when the maximum latency is exceeded, the explanation shows the slowest transaction, even if another fault delayed more transactions",
   SLOW,
   async (t) => {
     const builder = fiveWith(0, {})

@@ -30,7 +30,7 @@ const first = drawScenario(smallestSpace(space, calm), { family: "1", trial: "1"
 ]).document;
 
 for (const [form, drawn] of Object.entries({ smallest: smallestSpace(space, calm), usual: space })) {
-  test(`healthy nodes pass the ${form} form of the theme invalid-blocks, with every case tested`, async () => {
+  test(`healthy nodes pass the ${form} variant of the search theme "invalid-blocks", with every case tested`, async () => {
     const { document, themes } = drawScenario(drawn, { family: "1", trial: "1" }, planner, ["invalid-blocks"]);
     assert.deepEqual(themes, ["invalid-blocks"]);
     const run = await simulate({ ...written, document }, { seed: "1" });
@@ -47,7 +47,7 @@ test("an invalid-blocks trial is undecided if its time runs out before its last 
   assert.ok(coverageIn(run).undecided.includes("test-peer"));
 });
 
-test("blocks of an unknown format are neither a pass nor a finding, and the search leaves the theme out", async () => {
+test("if the test peer can't read the nodes' blocks, the trial is inconclusive and the search skips invalid blocks", async () => {
   const chain = must(referenceKind.chain, "a chain");
   const peer = (plan: Plan) => ({ ...must(chain.peer?.(plan), "the peer's rules"), canRead: () => false });
   const nodeKind = { ...referenceKind, chain: { ...chain, peer } };
@@ -69,7 +69,7 @@ test("blocks of an unknown format are neither a pass nor a finding, and the sear
   assert.deepEqual([leftOutAfter(testing, lacking, lacking), leftOutAfter(lacking, lacking, testing)], [[], []]);
 });
 
-test("an invalid-blocks trial reaches its last case even if the node's log has none of the known words", async () => {
+test("an invalid-blocks trial reaches its last case even if the node's log messages are all unknown", async () => {
   const chain = must(referenceKind.chain, "a chain");
   const peer = (plan: Plan) => {
     const rules = must(chain.peer?.(plan), "the peer's rules");
@@ -88,7 +88,7 @@ test("an invalid-blocks trial reaches its last case even if the node's log has n
   assert.ok(waits.length < forgeries.length / 2, `${waits.length} cases waited for the log`);
 });
 
-test("a search leaves the theme out if the nodes can't read what the test peer sends", async () => {
+test('a search skips the theme "invalid-blocks" if the nodes can\'t read what the test peer sends', async () => {
   const chain = must(referenceKind.chain, "a chain");
   const offerOf = ({ id }: { id: string }) => ({ id, gossip: "00", download: "00" });
   const peer = (plan: Plan) => ({ ...must(chain.peer?.(plan), "the peer's rules"), offerOf });
@@ -101,7 +101,7 @@ test("a search leaves the theme out if the nodes can't read what the test peer s
 });
 
 test(
-  "a search's first round finds a node that accepts false proofs, as a private finding that shrinks to one block",
+  "a search's first round finds a node that accepts false proofs, marks it for private disclosure, and shrinks it to one block",
   SLOW,
   async () => {
     let best: typeof first = {

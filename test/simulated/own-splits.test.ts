@@ -42,13 +42,17 @@ function splitTwice(): Promise<SimulatedRun> {
 const judge = ({ plan, events }: Pick<SimulatedRun, "plan" | "events">) =>
   agreement.judge({ plan, events, occupancy: lotteryOf(referenceKind, plan), judgementOf: () => undefined }, {});
 
-test("a split that a workload's own cut causes is inconclusive, and blames no node", SLOW, async () => {
-  const { report } = await splitTwice();
-  assert.equal(report.verdict, "inconclusive", report.why);
-  assert.match(report.why, /agreement: your partition outlasted finality .*, so no node is to blame/);
-});
+test(
+  "a chain split that a custom workload causes by cutting links is inconclusive, and blames no node",
+  SLOW,
+  async () => {
+    const { report } = await splitTwice();
+    assert.equal(report.verdict, "inconclusive", report.why);
+    assert.match(report.why, /agreement: your partition outlasted finality .*, so no node is to blame/);
+  },
+);
 
-test("a cut doesn't excuse a second conflict between nodes on the same side", SLOW, async () => {
+test("a link cut doesn't excuse a second conflict between nodes on the same side of the cut", SLOW, async () => {
   const { plan, events } = await splitTwice();
   const withOneCut = events.map(
     (event): RunEvent =>
@@ -59,7 +63,7 @@ test("a cut doesn't excuse a second conflict between nodes on the same side", SL
   assert.doesNotMatch(summary, new RegExp(C));
 });
 
-test("a cut doesn't excuse nodes that finalise blocks too early", SLOW, async () => {
+test("a link cut doesn't excuse nodes that finalise blocks too early", SLOW, async () => {
   const { plan, events } = await splitTwice();
   const deeper = { ...plan, consensus: { ...plan.consensus, k: 2 * plan.consensus.k } };
   assert.equal(judge({ plan: deeper, events }).outcome, "failed");

@@ -47,7 +47,7 @@ test("healthy nodes pass every test peer case, and keep one chain while the sour
   assert.deepEqual(run.events.findLast((event) => event.type === "links.set")?.conditions, []);
 });
 
-test("a node that trusts blocks fails exactly the cases whose check it lacks, by gossip and download", async () => {
+test("a node that skips a block check fails exactly the test peer's cases for that check, by gossip and by download", async () => {
   const run = await simulate(table(trusting(pair())).build(), { seed: "trusting" });
   assert.equal(judged(run)?.outcome, "failed");
   const taken = triedIn(run).filter(({ outcome }) => outcome === "invalid-block-taken");
@@ -81,7 +81,7 @@ test("a node fails if it refuses a valid block because it remembers the id of a 
   assert.equal(violation.fields["case"], "damaged-signature");
 });
 
-test("cases that the drive has no time for make the run inconclusive", async () => {
+test("a run is inconclusive if it ends before the test peer has tried all its cases", async () => {
   const run = await simulate(table(pair()).withRunDuration("8s").build(), { seed: "short" });
   assert.equal(run.report.verdict, "inconclusive");
   assert.match(judged(run)?.summary ?? "", /^the run ended before \d+ offers/);
@@ -93,7 +93,7 @@ const offering = (network: ScenarioBuilder, name: PeerCase) =>
     .withRunDuration("60s")
     .build();
 
-test("a node whose link falls silent after the last case doesn't pass", async () => {
+test("a node doesn't pass if its link to the test peer falls silent after the last case", async () => {
   let isOver = false;
   const run = await simulate(offering(pair(), "false-leader-proof"), {
     ...dropping(() => isOver),
@@ -136,7 +136,7 @@ for (const name of ["false-signature", "damaged-signature"] as const) {
   });
 }
 
-test("a case counts as untested if the refused block competes with a final block", async () => {
+test("a test peer case counts as untested if the refused block competes with a final block", async () => {
   const hasty = pair().topologyWith((t) => t.securityParam(1).stake(0, 1).activeSlotCoeff(0.9));
   const plan = trusting(hasty).testPeerWith((peer) => peer.send("false-leader-proof", { at: "10s" }));
   const [tried] = triedIn(await simulate(plan.withRunDuration("30s").build(), { seed: "final" }));
@@ -144,7 +144,7 @@ test("a case counts as untested if the refused block competes with a final block
   assert.match(tried.said, /final/);
 });
 
-test("a node that takes false signatures fails even if the newest block's parent is final", async () => {
+test("a node that accepts false signatures fails even if the newest block's parent is final", async () => {
   const hasty = pair().topologyWith((t) => t.securityParam(2).stake(0, 1).activeSlotCoeff(0.5));
   const plan = trusting(hasty).testPeerWith((peer) => peer.send("false-signature", { at: "12s" }));
   const [tried] = triedIn(await simulate(plan.withRunDuration("30s").build(), { seed: "b" }));
@@ -161,7 +161,7 @@ test("the test peer doesn't take valid blocks from a node that shares its stake 
   assertPassed(await simulate(plan.withRunDuration("60s").build(), { seed: "shared" }));
 });
 
-test("plan refuses a source in the middle of a chain, whose cut would split healthy nodes", async () => {
+test("plan refuses to cut off the test peer's source of blocks if that would split a chain topology in two", async () => {
   const chain = scenario("peer").topologyWith((t) => t.validators(5).networkChain().sharedStake());
   const plan = chain.testPeerWith((peer) => peer.send("cut-off", { node: "validator-4" })).withRunDuration("20s");
   await assert.rejects(async () => await simulate(plan.build(), { seed: "chain" }), /would split the network/);
@@ -250,7 +250,7 @@ test("an invalid transaction doesn't count as rejected if the node ignores gossi
 
 const trio = () => pair().topologyWith((t) => t.validators(3).networkFull().securityParam(40));
 
-test("steps refuse an offer during a clock fault", async () => {
+test("steps refuse to offer a test peer's block during a clock fault", async () => {
   const run = await simulateSteps(async ({ nodes: [a], testPeer, faults }) => {
     const peer = await testPeer({ to: a });
     await faults.clockOffset({ targets: a, offset: "-5s" }, () => peer.offer("false-signature"));
@@ -258,7 +258,7 @@ test("steps refuse an offer during a clock fault", async () => {
   assert.match(wrongUseIn(run).message, /the clock of validator-0 is shifted/);
 });
 
-test("steps refuse an offer if a clock fault begins in the middle of it", async () => {
+test("a step that offers a test peer's block is refused if a clock fault begins in the middle of it", async () => {
   const run = await simulateSteps(async ({ nodes: [a], testPeer, faults, sleep }) => {
     const offer = (await testPeer({ to: a })).offer("false-signature");
     await Promise.all([offer, sleep("1s").then(() => faults.clockOffset({ targets: a, offset: "-5s", for: "20s" }))]);
@@ -267,7 +267,7 @@ test("steps refuse an offer if a clock fault begins in the middle of it", async 
 });
 
 for (const time of ["2s", "15s"] as const) {
-  test(`a partition of ${time} during an offer and the test peer's cut don't undo each other`, async () => {
+  test(`a partition of ${time} and the test peer's own link cut don't undo each other while a block is offered`, async () => {
     const run = await simulateSteps(async ({ nodes: [a, , c], testPeer, faults, sleep }) => {
       const offer = (await testPeer({ to: a })).offer("false-signature");
       await Promise.all([offer, sleep("1s").then(() => faults.partition({ targets: c, for: time }))]);
@@ -279,14 +279,14 @@ for (const time of ["2s", "15s"] as const) {
   });
 }
 
-test("no check blames a leader for the blocks that the peer has signed with its key", async () => {
+test("no check blames a leader for the blocks that the test peer has signed with that leader's key", async () => {
   const { report } = await simulate(table(trusting(pair())).build(), { seed: "1" });
   const failed = report.expectations.filter(({ outcome }) => outcome === "failed");
   assert.doesNotMatch(JSON.stringify(failed), /validator-\d (signed|made block)/);
 });
 
 for (const index of [1, 2] as const) {
-  test(`an offer passes while validator-${index} is paused, and the other node is the source`, async () => {
+  test(`the test peer can offer a block while validator-${index} is paused, and takes its valid blocks from the other node`, async () => {
     const run = await simulateSteps(async ({ nodes, testPeer, faults }) => {
       const peer = await testPeer({ to: nodes[0] });
       await faults.pause({ targets: nodes[index] }, () => peer.offer("false-signature"));
@@ -296,7 +296,7 @@ for (const index of [1, 2] as const) {
   });
 }
 
-test("the leadership check says that a shared stake hides who leads", async () => {
+test("the leadership check says that it can't tell which node led if two nodes share a stake", async () => {
   const twins = scenario("twins").topologyWith((t) => t.validators(4).slotDuration("1s").sharedStake());
   const { report } = await simulate(twins.withRunDuration("30s").build(), { seed: "1" });
   assert.equal(

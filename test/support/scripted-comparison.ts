@@ -41,7 +41,7 @@ const FAILURES: Partial<Record<Shown, Cause & { readonly expectation: string }>>
 export const isAnswer = (shown: Shown) => NAMES[shown].startsWith("value ");
 
 export interface ScriptedRun {
-  /** A trial's number, or the name of a way. */
+  /** A trial's number, or the name of a compatibility test such as `upgrade`. */
   readonly scenario: string;
   readonly side: Side;
   readonly isSwapped: boolean;
@@ -78,7 +78,7 @@ function scenarioNamed(file: string, trial: number): Scenario {
   return onBuilds({ type: "file", file, round: 1 }, { builds: BUILDS }, trial);
 }
 
-/** All nodes of an upgrade start with the old build, so the builds have no places. */
+/** All nodes of an upgrade start with the old build, so the builds can't be swapped. */
 function upgradeNamed(file: string): Scenario {
   const programsOn = (side: Side) => (side === "mixed" ? [BUILDS.old, BUILDS.new] : [BUILDS[side]]);
   return { id: file, jobFor: (side) => ({ type: "file", file, round: 1, programs: programsOn(side) }) };

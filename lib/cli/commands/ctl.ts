@@ -142,7 +142,7 @@ export const ctlCommand: CommandDetail = {
   ],
   async run(args, context) {
     const [written = "", ...words] = args.positionals;
-    // Steps let time pass with `sleep`.
+    // Accept `sleep` as an alias of `skip`, because that is its name in steps.
     const word = written === "sleep" ? "skip" : written;
     const request = readVerb(word, words, args);
     const url = urlOf(args.value("run"), context);

@@ -20,7 +20,7 @@ type File = readonly [path: string, content: string];
 
 const MAX_HITS = 6;
 
-/** Gives the manual and the files that it points to to someone who has no checkout. */
+/** Prints or exports the manual and the files that it links to, for users who have no checkout. */
 export const docsCommand: CommandDetail = {
   options: [{ flags: "--to <folder>", summary: "Copy the files into this folder", isOwn: true }],
   examples: [

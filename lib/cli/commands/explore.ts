@@ -67,7 +67,9 @@ import { flagsFor, needsOriginal, openSetting } from "../search/setting.ts";
 import { untilSignal } from "../until-signal.ts";
 
 const FINDINGS = "nomos-findings";
-/** From this budget on, a search with dev proofs gives real ones to some trials. Slow proofs have their own bugs. */
+/**
+ * A search with dev proofs and at least this budget also runs some trials with real proofs, which have their own bugs.
+ */
 const REAL_PROOFS_FROM_MS = 3_600_000;
 
 /** Runs random scenarios, or variations of a given one, and saves the smallest form of each failure. */

@@ -81,7 +81,7 @@ export const pruneCommand: CommandDetail = {
   },
 };
 
-/** The next run with dev proofs makes its copy again. */
+/** Deletes cached test copies. The next run with dev proofs makes its copy again. */
 async function pruneCopies(args: Arguments, { env, output }: CliContext): Promise<number> {
   const other = ["keep", "older-than", "passed"].find(args.has);
   if (other) throw optionError(`--${other} and --test-copies can't be used together`, "Leave out one of the two.");
@@ -89,7 +89,7 @@ async function pruneCopies(args: Arguments, { env, output }: CliContext): Promis
   const copies = await cachedTestCopies(cacheFolder(env));
   const used = filesInUse();
   for (const path of copies) {
-    // A run starts its nodes again from this file.
+    // Keep a copy that a run still uses, because the run restarts its nodes from this file.
     if (used.includes(attempt(() => realpathSync(path)) ?? path)) {
       output.write(`kept ${printable(path)}: a run still uses it\n`);
       continue;

@@ -1,4 +1,6 @@
-/** The pages of the manual, each with the released pages whose subject it has taken. `docs` still knows their names. */
+/**
+ * Maps each page of the manual to the pages of earlier releases that it replaces. `docs` still accepts the old names.
+ */
 const TAKEN_OVER: Readonly<Record<string, readonly string[]>> = {
   README: ["reference/README"],
   "background/embedded-node": ["background/chain"],

@@ -14,7 +14,7 @@ export const WEAK_TERMS = new Set(
   "add make network node nomos nomos-run own run scenario see set test use work".split(" ").map(stemmer),
 );
 
-/** The manual's words for what people often call otherwise. A question looks for both. */
+/** Maps words that people often use to the manual's own terms. A search looks for both. */
 export const SYNONYMS = new Map(
   Object.entries({
     binary: "bin",

@@ -5,14 +5,14 @@ import { stemmer } from "stemmer";
 import { STOP_WORDS, SYNONYMS, WEAK_TERMS } from "./question-words.ts";
 
 export interface Section {
-  /** The path of its page. */
+  /** The path of the section's page. */
   readonly page: string;
   readonly anchor: string;
-  /** The title of its page, and its own heading unless it begins the page. */
+  /** The title of the page, followed by the section's own heading unless the section begins the page. */
   readonly headings: readonly string[];
   /** 1 for the title of a page, 2 for `##`, and so on. */
   readonly level: number;
-  /** Its lines up to the next heading of any level, beginning with its own. */
+  /** The section's lines, from its heading up to the next heading of any level. */
   readonly lines: readonly string[];
 }
 
@@ -83,7 +83,7 @@ export function searchSections(sections: readonly Section[], question: string, m
       return { id, title: headings[0], heading: headings.at(-1), text: withoutLinks(lines.join("\n")) };
     }),
   );
-  // A guide has the usual case, and links to the details.
+  // Rank guides higher, because a guide covers the usual case and links to the details.
   const boostDocument = (id: number) => (/^docs\/[^/]+$/.test(sections[id]?.page ?? "") ? 1.4 : 1);
   const asked = [...new Set(termsOf(question).flatMap((term) => [term, SYNONYMS.get(term) ?? []].flat()))];
   const boostTerm = (term: string) => (WEAK_TERMS.has(term) ? 0.25 : 1);

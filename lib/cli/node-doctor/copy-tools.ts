@@ -2,7 +2,7 @@ import type { CopyTools } from "../../nodes/logos/proofs.ts";
 import type { CliContext } from "../context.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
 
-/** Returns what it takes to make test copies in the user's cache. */
+/** Returns the tools that make test copies in the user's cache. */
 export function copyTools(env: CliContext["env"]): CopyTools {
   return {
     cacheFolder: cacheFolder(env),

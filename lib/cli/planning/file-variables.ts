@@ -1,6 +1,6 @@
 /**
- * Decides where the changes count that a user's files make to the environment. Those of the project file count for the
- * whole command. Those of a scenario file count for its own tests, as if each file had a process of its own.
+ * Scopes the changes that a user's files make to environment variables. The project file's changes apply to the whole
+ * command. A scenario file's changes apply only to its own tests, as if each file had its own process.
  */
 
 import { fileURLToPath } from "node:url";
@@ -69,7 +69,7 @@ class CommandVariables {
     return settings;
   }
 
-  /** Lets the changes of the last file count for the rest of the command, and for the processes that it starts. */
+  /** Keeps the last file's changes for the rest of the command, and for the processes that the command starts. */
   share(): void {
     this.#entered = undefined;
     this.#changes = [];

@@ -5,7 +5,7 @@ import { forgetOwnSecrets, keptSecrets } from "../own-secrets.ts";
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** Keeps hiding the secrets among these variables. One whose name is taken, here or in `others`, gets a number. */
+/** Keeps redacting the secrets among these variables. A name that is taken, here or in `others`, gets a number. */
 export function keepSecrets(variables: Variables, others: Variables): void {
   for (const [name, value] of Object.entries(secretVariables(variables))) {
     const free = freeName(name, value, { ...others, ...keptSecrets });

@@ -35,7 +35,7 @@ import { acceptMarkedEnvFiles } from "./env-files.ts";
 import { variablesOf } from "./file-variables.ts";
 import { adoptScenarioSecrets } from "./node-env-flag.ts";
 
-/** A file that loads for longer than this is named. */
+/** The command names a file that takes longer than this to load. */
 const SLOW_LOAD_SECONDS = 5;
 /** A loading file may wait this long for timers that don't keep the process alive, as with `AbortSignal.timeout`. */
 const IDLE_GRACE_MS = 3_000;

@@ -259,7 +259,9 @@ function isBeaten({ key, flag, name, value }: Default, args: Arguments, env: Cli
   return [flag, ...flags].some(args.has) || variables.some(isGiven);
 }
 
-/** Other variables count as unset if they are `false`, but that of dev proofs then rules them out. */
+/**
+ * Returns true if the variable for dev proofs conflicts with `proofs`. Unlike in other variables, `false` isn't unset.
+ */
 function contradicts(variable: string | undefined, proofs: string): boolean {
   const text = variable?.trim() ?? "";
   return text !== "" && isYes(text) !== (proofs === "dev");

@@ -333,7 +333,9 @@ async function runHere(run: PreparedRun, call: Call, marking: Marking): Promise<
   }
 }
 
-/** Makes a run with the variables of its file. What it changes reaches neither other files nor the line `again`. */
+/**
+ * Makes a run with its file's variables. The run's changes affect neither other files nor the printed rerun command.
+ */
 async function withVariables<T>(run: PreparedRun, context: CliContext, work: () => Promise<T>): Promise<T> {
   const variables = variablesOf(context);
   if (!run.variables) variables.share();

@@ -10,7 +10,7 @@ import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 
-/** The commands that have mentioned the flag. */
+/** The commands that have already suggested `--proofs dev`. */
 const told = new WeakSet<CliContext>();
 
 /** Returns a listener that mentions `--proofs dev`, once for each command, if a run finds its real proofs slow. */
@@ -18,7 +18,7 @@ export function mentionDevProofs(plan: Plan, found: FoundProgram | undefined, co
   return (event: RunEvent): void => {
     if (event.type !== "proof.timed" || event.ms < COSTLY_PROOF_MS || told.has(context)) return;
     const isOpen = choosesProofs(plan) && !plan.proofs && !plan.snapshot && context.env[IS_CHILD] === undefined;
-    // An image or a script gets no test copy.
+    // Don't suggest dev proofs for an image or a script, because neither can get a test copy.
     if (!isOpen || !found || found.proofs || !isAbsolute(found.program)) return;
     if (interpreterLine(found.program) !== undefined) return;
     told.add(context);

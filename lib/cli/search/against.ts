@@ -139,7 +139,7 @@ export function searchResult(
   return { ...result, ...comparedVerdict(comparison), comparison };
 }
 
-/** Gives each new bug of a comparison's last result a page. A failed write is only a warning. */
+/** Writes a report page for each new bug in a comparison's final result. A failed write only gives a warning. */
 export function withBugPages(result: SearchResult, { comparison, options }: Exploration): SearchResult {
   if (!result.comparison || !comparison) return result;
   try {

@@ -103,7 +103,7 @@ function listed(failure: ExploreResult["failures"][number] | Finding): ListedBug
   const { title, runs, shrunk, symptoms, otherFiles = [], harm, page, file } = failure;
   const { failed = 0, runs: repeats = 0 } = shrunk?.rate ?? {};
   const others = new Set(symptoms.filter((name) => name !== checkOf(failure)));
-  // Findings that have joined this one may fail the same check.
+  // Findings that were merged into this one may fail the same check.
   const ways = Math.max(others.size, otherFiles.length);
   const rate = repeats > 0 ? `${failed} of ${counted(repeats, "run")}` : `seen in ${counted(runs, "run")}`;
   const doubt = shrunk?.withRealProofs === "not shown" && "only seen with dev proofs";
@@ -114,7 +114,7 @@ function listed(failure: ExploreResult["failures"][number] | Finding): ListedBug
   };
 }
 
-/** Leaves out the findings that the old build has too, and all that the comparison lists in its own way. */
+/** Leaves out the findings that the old build has too, and everything that the comparison's own output lists. */
 function ofNewBuild(result: ExploreResult, comparison: Outcome): ExploreResult {
   const { new: fresh, undecided } = entriesOf(comparison);
   const counts = ({ bug }: { bug: string }) =>

@@ -56,7 +56,7 @@ export async function searchProofs(
     notesTo(context.errors)[plan.proofs ? "warn" : "info"](printable(`${warning.message}. ${warning.hint}`));
     return "real";
   }
-  // The first run reports a program that is missing, unless one of its tasks makes it.
+  // A missing program is left for the first run to report, because one of the plan's tasks may still build it.
   const missing = plans.find((_, i) => !sides[i]);
   if (!missing || own.proofs === "dev") return "dev";
   if (missing.setup?.length) notesTo(context.errors).info(MADE_LATER);

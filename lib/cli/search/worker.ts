@@ -242,7 +242,7 @@ async function runJob(
   const leads = leadsIn(report.expectations, doubtsOf(asTrial || { verdict, why }, judged, events), { plan, events });
   const isEvidence = verdict === "failed" || (isTrial && leads.length > 0);
   const faults = fixedSchedule(plan, events);
-  // A snapshot, or a build without a copy, gives a run real proofs that its plan doesn't name.
+  // A run has real proofs that its plan doesn't ask for if it starts from a snapshot, or its build has no test copy.
   const hadReal = setting.settings.wantsDevProofs && report.nodeProgram && !report.nodeProgram.proofs;
   const ran = documentOf(hadReal ? withProofs(plan, "real") : plan, loaded?.plan.document, parts.registry);
   const run = {

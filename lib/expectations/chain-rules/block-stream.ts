@@ -79,9 +79,9 @@ function endOf({ all, events }: Facts, { node, start, ended }: Life): number {
 }
 
 /**
- * Returns the blocks that a stream owes up to this block, newest first. A node applies a block after its parent. So it
- * has applied a block while the stream was open, if that block descends from one that `isGiven`. The node may have had
- * any other block earlier.
+ * Returns the blocks up to this one that a stream must have delivered, newest first. A node applies a block after its
+ * parent. So it has applied a block while the stream was open, if that block descends from one that `isGiven`. The node
+ * may have had any other block earlier.
  */
 function owedUpTo({ blocks }: Facts, id: HeaderId, isGiven: (id: HeaderId) => boolean) {
   const owed = [];

@@ -27,7 +27,7 @@ const REOPEN_MS = 5_000;
 const MOST_ODD_LINES = 1_000;
 /** A healthy node applies at most this many blocks for each height, on average. */
 const MOST_BRANCHES = 4;
-/** A stream of new blocks is left after this many transactions, so that it doesn't slow down a test of load. */
+/** The run disconnects from a stream of new blocks after this many transactions, so that load tests aren't slowed. */
 const MOST_STREAMED_TRANSACTIONS = 5_000;
 
 /** The state that `observeAnswers` and `collectAnswers` share. */

@@ -52,7 +52,7 @@ export function* pricesFollowUse(facts: Facts): Iterable<Violation> {
     all("node.started").some((one) => one.node === node && one.start > 1 && one.t < t);
   for (const price of ["execution", "storage"] as const) {
     const firstOf = (priced: Priced) => byBlock.get(priced.block)?.[0] ?? priced;
-    // Once nodes differ, one node's price says nothing about another node's next one.
+    // Once nodes disagree on prices, one node's price can't be used to predict another node's next price.
     const isDisputed = all("block.priced").some((priced) => priced[price] !== firstOf(priced)[price]);
     for (const priced of all("block.priced")) {
       const [said, first, use] = [priced[price], firstOf(priced), uses.get(priced.block)];

@@ -20,7 +20,7 @@ const WAITERS: Readonly<Partial<Record<Tally["topic"], string>>> = {
 export function mainCauseText(tally: Tally, history: History, { topology }: Plan): string | undefined {
   const [first, ...others] = tally.culprits;
   const harm = first && harmText(first.count, tally, history);
-  // A stall or a hopeless limit has a short sentence already.
+  // The text for a stall or an unachievable limit is already short.
   if (!first || harm === undefined || tally.healthyMs !== null) return tallyText(tally, history)[0];
   const waiter = WAITERS[tally.topic];
   const victims = waiter ? `${counted(first.count, waiter)} waited` : harm;

@@ -67,7 +67,7 @@ interface Build {
   /** Such as `0.3.5`. Builds from source all report `0.0.0`. */
   readonly release: string;
   readonly commit: string | undefined;
-  /** The release whose files it takes, if that isn't its own. */
+  /** The release whose configuration format the build accepts, if the build isn't that release. */
   readonly treatedAs: string | undefined;
 }
 
@@ -97,7 +97,10 @@ function isOneOf(builds: readonly string[], { release, commit }: Build): boolean
   return builds.some((name) => name === release || isCommit(name));
 }
 
-/** A release candidate may lack the fix, and only its files place a build from source in the order of releases. */
+/**
+ * Returns true if a build has the fix. A release candidate may lack it. A build from source counts as the release whose
+ * configuration format it accepts.
+ */
 function isFixed({ fixedIn, onlyInReleases }: KnownFault, { release: named, treatedAs = "" }: Build): boolean {
   const isFromSource = named === "0.0.0";
   if (onlyInReleases && isFromSource) return true;

@@ -84,7 +84,7 @@ function mayHaveUsedRewards({ events, plan }: Evidence, { n, node }: Claim): boo
   });
 }
 
-/** Finds a node whose claims no block takes, not even its own. */
+/** Finds a node whose reward claims are in no block, not even in its own blocks. */
 function lostClaims(evidence: Evidence, window: Window, timeline: Timeline, claims: readonly Claim[]): Violation[] {
   const [first, last] = [claims[0], claims.at(-1)];
   if (!first || !last || claims.some(({ answer }) => answer !== "accepted")) return [];

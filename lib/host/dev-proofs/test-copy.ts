@@ -114,7 +114,7 @@ export async function cachedTestCopy(
 
 const descriptors = new Map<string, number>();
 
-/** Keeps a copy open until this process ends. `prune` then spares it, even while none of a run's nodes is up. */
+/** Keeps a test copy open until this process ends, so that `prune` keeps it even while none of a run's nodes is up. */
 function held(copy: string): string {
   getOrMake(descriptors, copy, () => openSync(copy, "r"));
   return copy;

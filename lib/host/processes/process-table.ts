@@ -70,7 +70,7 @@ function hasEnded(state: string | undefined): boolean {
   return state === undefined || state === "Z" || state === "X";
 }
 
-/** Returns the files that this user's processes execute, or have open. Only Linux tells. */
+/** Returns the files that this user's processes execute or have open. This works only on Linux. */
 export function filesInUse(): string[] {
   const pids = process.platform === "linux" ? procPids() : [];
   const links = pids.flatMap((pid) => {

@@ -9,7 +9,7 @@ const ISSUES = "logos-blockchain/logos-blockchain";
 
 const oneOf = (...values: readonly string[]) => ({ pattern: `^(?:${values.join("|").replace(/[{}.]/g, "\\$&")})$` });
 
-/** The requests in which the node finds a client's mistake. Its handlers turn every error into status 500. */
+/** The requests that the node rejects as a client error. Its handlers return status 500 for every error. */
 const MISTAKES: readonly BuildFault["where"][] = [
   // Even the sample request can fail: it names something unknown, or needs money or a reward that the node may lack.
   {
@@ -161,7 +161,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
       "a request for a reversed range of slots, or for all slots, crashes a build with overflow checks, such as a debug build",
     expectation: "odd-requests",
     kind: "exit-on-request",
-    // These are the words of the compiler, and not of the node.
+    // This message comes from the Rust compiler, so a rewording of the node's own messages can't change it.
     where: { route: "GET /cryptarchia/blocks", said: { pattern: "attempt to (?:add|subtract) with overflow" } },
     confirmedIn: AUGUST_2026,
     fixedIn: AFTER_OCTOBER_2026,

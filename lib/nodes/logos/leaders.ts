@@ -81,7 +81,7 @@ export class Leaders {
     return undefined;
   }
 
-  /** All nodes have the keys of the wallets, so a wallet's note would name no leader. */
+  /** All nodes have the wallets' keys, so a wallet's note can't identify a leader. */
   #isOwnKey(key: NotePublicKey): boolean {
     return this.#owners.get(key)?.holders.size === 1;
   }

@@ -10,7 +10,7 @@ import type { ValidationError } from "../../model/validation-error.ts";
 import type { Build } from "./builds.ts";
 import type { LogosProgram } from "./program.ts";
 
-/** What it takes to make test copies. */
+/** The tools that make test copies. */
 export interface CopyTools {
   readonly cacheFolder: string | null;
   /** Starts nodes of a new copy. Returns how they fail, or null if they work. */

@@ -46,7 +46,9 @@ function finished(url: string): void {
   for (const listener of listeners) listener.ran(url);
 }
 
-/** Returns the user's file that keeps a module from loading, and its line if only one can be waiting. */
+/**
+ * Returns the user's file that keeps a module from loading, and the line if only one of its awaits can be the cause.
+ */
 export function waitingPlace(root: string): string {
   const isWaiting = (url: string) => unfinished.has(url) && !isInPackage(url);
   const waitsForImport = (url: string) => [...(IMPORTS.get(url) ?? [])].some(isWaiting);

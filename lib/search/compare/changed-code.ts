@@ -36,7 +36,7 @@ export async function beginWithChanges(compared: Comparison, search: Exploration
   if (trials > 0) session.note(`the search begins with ${counted(trials, "kept trial")} for the changed lines`);
 }
 
-/** Returns the checksum of the new build's file that runs, under which its line counts are stored. */
+/** Returns the checksum under which the new build's line coverage is stored: that of the file that actually runs. */
 function countingBuild({ new: build }: Comparison["identities"]): string | undefined {
   return build?.copySha256 ?? build?.sha256;
 }

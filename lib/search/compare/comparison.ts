@@ -1,6 +1,7 @@
 /**
- * Compares two builds beside a search. It checks that both start, gives every run to its questions, and adds the runs
- * that no question asks for: the controls of the first trials, upgrades within trials, and timed runs.
+ * Compares two builds while a search runs. It checks that both builds start, and passes every run to the open questions
+ * (see `decider.ts`). It also adds the runs that no question asks for: the first trials on the old build, upgrades
+ * within trials, and timed runs.
  */
 
 import { CodedError } from "../../core/errors.ts";
@@ -62,7 +63,7 @@ export class Comparison {
   lackingTrials = 0;
   /** The number of requests that both builds have answered at the same tip. */
   answers = 0;
-  /** The themes of the runs that had such requests, and ran to their end. */
+  /** The themes of the completed runs in which both builds answered a request at the same tip. */
   readonly answeredThemes = new Set<string>();
   readonly queue: Queue;
   readonly #options: Options;
@@ -191,7 +192,7 @@ export class Comparison {
     return this.#scenarios.smaller(first.run.document, failure, scenario.trial);
   }
 
-  /** Lets the table have this many runs of a scenario. */
+  /** Makes runs of a scenario until the table of results has the given number. */
   #run(purpose: Purpose, scenario: Scenario, side: Side, runs = 1): Promise<void> {
     return this.#measure({ purpose, scenario, side, symptom: wasJudged, until: times(runs) });
   }
@@ -256,7 +257,10 @@ export class Comparison {
     this.questions.take(found, side);
   }
 
-  /** Lets the old build draw a trial whose theme the nodes lacked. Only a run that is drawn judges its themes. */
+  /**
+   * Reruns a trial on the old build alone if the nodes seemed not to support its theme. The trial is generated again,
+   * because only a generated run checks whether its themes took effect.
+   */
   #tryLackedThemes(ofTrial: Job, { run }: Trial, number: number | undefined): void {
     const { both: _, ...job } = ofTrial;
     for (const theme of Object.keys(run?.coverage.leftOut ?? {}).filter((one) => !this.#lacking.has(one))) {
@@ -266,7 +270,7 @@ export class Comparison {
     }
   }
 
-  /** Returns true if a theme that a trial has lacked took effect on the old build alone. */
+  /** Returns true if a theme that seemed unsupported in a trial took effect on the old build alone. */
   worksOnOld(theme: string): boolean {
     const scenario = this.#lacking.get(theme);
     const controls = scenario ? this.queue.table.resultsOf(scenario, "old") : [];

@@ -39,8 +39,8 @@ export interface DeciderOptions {
 }
 
 /**
- * Orders the rounds of all questions, so that a budget decides as many as it can. A proof that takes more runs than
- * usual falls far back, because more runs seldom decide what many have left open.
+ * Returns the priority of a question's next runs, so that the time budget decides as many questions as possible. A
+ * question that needs unusually many runs gets a much lower priority, because further runs seldom decide it.
  */
 export function rankOf({ seconds, proofRuns }: Pick<Round, "seconds" | "proofRuns">): number {
   return seconds * proofRuns * Math.max(1, proofRuns / USUAL_PROOF_RUNS);
@@ -64,13 +64,13 @@ export class Decider {
     this.#options = options;
   }
 
-  /** Lets the questions have runs from now on. */
+  /** Starts scheduling the runs that the questions ask for. */
   start(): void {
     this.#isStarted = true;
     this.review();
   }
 
-  /** Lets every question rule again, because any run can be evidence for any of them. */
+  /** Re-evaluates every question, because any run can be evidence for any of them. */
   review(): void {
     this.#rulings.clear();
     this.#symptomNames = undefined;
@@ -91,7 +91,9 @@ export class Decider {
     return this.#hasFailed;
   }
 
-  /** Returns true if a question has only come with a more telling one, which is new or is being confirmed. */
+  /**
+   * Returns true if a question's failure has only occurred with a more informative one that is new or being confirmed.
+   */
   isSymptom(question: Question): boolean {
     if (!question.mayFail) return false;
     if (!this.#symptomNames) {
@@ -103,7 +105,7 @@ export class Decider {
     return this.#symptomNames.has(question.name);
   }
 
-  /** Waits until none of these questions wants a run that it can get. */
+  /** Waits until no more runs can be scheduled for any of these questions. */
   async settled(questions: readonly Question[]): Promise<void> {
     await this.#changes.until(() => !questions.some((one) => this.#active.has(one)));
   }
@@ -145,7 +147,7 @@ export class Decider {
     if (state === "new" || state === "differs") this.#options.log(`${state}: ${question.name}`);
   }
 
-  /** Makes the runs of a round, but none that the question has stopped wanting meanwhile. */
+  /** Makes the runs of a round, and skips those that the question no longer needs by their turn. */
   async #make(round: Round, question: Question): Promise<void> {
     const { purpose } = round;
     const isStillWanted = ({ scenario, side }: Wanted) => {

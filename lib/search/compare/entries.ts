@@ -1,4 +1,4 @@
-/** Turns the rulings of a comparison into its entries. */
+/** Turns the decision on each suspected difference into an entry of the comparison's result. */
 
 import { few, names } from "../../model/evidence/text.ts";
 import { isOfWording, untestedForWording } from "../../nodes/logos/log-lines.ts";
@@ -38,7 +38,7 @@ export function entriesFrom(questions: Questions, findings: readonly Finding[], 
   const ways = compatibility?.questions.flatMap(entriesOf) ?? [];
   const ofObservation = (question: ObservationQuestion): Entry | [] => {
     if (parts.includes(question) || reworded.includes(question)) return [];
-    // An error that only the old build logs in known words isn't fixed, if the new one has other words.
+    // An error that only the old build logs doesn't count as fixed if the new build just words it differently.
     if (reworded.length > 0 && question.side === "old" && isOfLog(question.observation, questions)) return [];
     const entry = entryOf(question, findings, given);
     if (!entry) return [];
@@ -101,7 +101,7 @@ function mayBeAttack(failure: Failure, finding: Finding | undefined): boolean {
   return harms.some((harm) => isPrivate(harm) || mayBecomeAttack(harm));
 }
 
-/** Returns the entry for something that the old build has shown too, if it is worth one. */
+/** Returns the entry for something that the old build has shown too, if it is worth reporting. */
 function sharedEntry(
   entry: Entry,
   question: ObservationQuestion,
@@ -119,7 +119,7 @@ function sharedEntry(
   return { state: "unconfirmed", name, evidence, isPrivate: true };
 }
 
-/** Returns the question about the new finding on whose page this failure is a symptom, if any. */
+/** Returns the question about the new finding that lists this failure as one of its symptoms, if any. */
 function hostOf(question: ObservationQuestion, all: readonly ObservationQuestion[], findings: readonly Finding[]) {
   if (!question.observation.failure || findingOf(question.observation, findings)) return undefined;
   const runOf = ({ openCases }: ObservationQuestion) => openCases[0]?.first;
@@ -140,7 +140,7 @@ function withSymptoms(entries: readonly Entry[], { symptoms }: Questions, accept
   });
 }
 
-/** Describes a split of the builds that trials have shown, with all its symptoms. */
+/** Describes a chain split between the builds that trials have shown, with all its symptoms. */
 function splitEntry(
   parts: readonly ObservationQuestion[],
   { acceptedSplit }: Questions,
@@ -167,7 +167,7 @@ function isOfLog({ topic, subject }: Observation, { seen }: Questions): boolean 
   return seen.knownFaults.some(({ id, kind }) => id === subject && kind === "log-error");
 }
 
-/** Returns one entry for everything that the new build logs in other words. It names what a run then can't test. */
+/** Returns one entry for all log messages that the new build has reworded. It says what runs can no longer test. */
 function wordingEntry(reworded: readonly ObservationQuestion[], assumptions: Surroundings["assumptions"]): Entry[] {
   const stems = new Set(reworded.flatMap(({ observation }) => stemIn(observation) ?? []));
   const untested = untestedForWording(Object.keys(assumptions));

@@ -28,7 +28,7 @@ export const EntrySchema = v.object({
   harm: v.optional(v.picklist(WORST_FIRST)),
   /** How many of the new build's runs have shown it, and how many of the old build's runs haven't. */
   counts: v.optional(v.object({ hits: v.number(), repeats: v.number(), controls: v.number() })),
-  /** The name of the more telling entry that the same runs have shown. */
+  /** The name of the main entry, if this entry is only one of its symptoms. */
   symptomOf: v.optional(v.string()),
   /** The route whose answer differs, such as `GET /network/info`. */
   route: v.optional(v.string()),

@@ -55,7 +55,7 @@ export type Outcome = v.InferOutput<typeof OutcomeSchema>;
 /** Keeps one entry of each name. */
 export function distinct(entries: readonly Entry[]): Entry[] {
   const rankOf = ({ state, isWeak }: Entry) => STATES.indexOf(isWeak ? "open lead" : state);
-  // If one shard has seen a symptom by itself, it is a bug of its own.
+  // A symptom counts as a separate bug if any shard has seen it alone.
   const isSymptom = ({ symptomOf }: Entry) => Number(symptomOf !== undefined);
   const sorted = entries.toSorted((a, b) => rankOf(a) - rankOf(b) || isSymptom(a) - isSymptom(b));
   return sorted.filter((entry, i) => sorted.findIndex(({ name }) => name === entry.name) === i);
@@ -66,7 +66,7 @@ export function blinds({ name }: Pick<Entry, "name">): boolean {
   return name.startsWith("assumption ") && name !== `assumption ${PEER_ASSUMPTION}`;
 }
 
-/** Returns the entries that are further symptoms of a bug. They count only while that bug does. */
+/** Returns the entries that are further symptoms of a bug. They are grouped under it only while that bug counts. */
 export function symptomsOf(bug: Entry, { entries, accept }: Outcome): Entry[] {
   const covered: Partial<Record<State, readonly State[]>> = {
     new: ["new", "undecided", "unconfirmed", "open lead"],
@@ -79,7 +79,7 @@ export function symptomsOf(bug: Entry, { entries, accept }: Outcome): Entry[] {
   );
 }
 
-/** A build that can't replace the old one comes first. Then the harm decides. */
+/** Ranks an entry: a failed upgrade or another incompatibility is worst, and other entries follow by their harm. */
 function badnessOf({ name, harm = "rule" }: Entry): number {
   return WAYS.some((way) => way === name) ? -1 - Number(name === "upgrade") : WORST_FIRST.indexOf(harm);
 }
@@ -107,8 +107,8 @@ export function entriesOf(outcome: Outcome): Record<State, Entry[]> {
 }
 
 /**
- * Returns the list for `accept` with which the reported changes no longer count. It offers no bug. Returns an empty
- * list if there is nothing more to accept.
+ * Returns an `accept` list that covers the reported changes. The list never suggests accepting a bug. It is empty if
+ * there is nothing more to accept.
  */
 export function toAccept(outcome: Outcome): string[] {
   const entries = entriesOf(outcome);

@@ -1,6 +1,6 @@
 /**
- * Compares the routes on which a node's own state decides the status. One refusal says nothing there, but a build that
- * refuses every request of a run, while the other takes them, has lost the route.
+ * Compares the routes whose HTTP status depends on a node's own state. A single refusal is normal on such a route. But
+ * the route counts as broken if one build refuses every request of a run that the other build accepts.
  */
 
 import { getOrMake } from "../../core/get-or-make.ts";
@@ -9,16 +9,16 @@ import { type Answer, isSuccess } from "./answers.ts";
 import { type OfNode, Pairing } from "./pairing.ts";
 import { isDecision, statusMismatch } from "./same-chain.ts";
 
-/** A node must have refused this many requests that another node took. */
+/** A route counts as broken only after a node has refused this many requests that another node accepted. */
 const MIN_REFUSALS = 2;
 
 type Reply = Answer & OfNode & { readonly request: string };
 
 export class OwnDecisions {
-  /** By route, the replies to each request that a node has taken. */
+  /** For each route, all nodes' replies to the requests that at least one node accepted. */
   readonly #taken = new Map<string, Reply[][]>();
 
-  /** Takes in the answers of several nodes to one request. */
+  /** Records the answers of several nodes to one request. */
   add(answers: readonly (Answer & OfNode)[], request: string): void {
     const replies = answers
       .filter(isDecision)
@@ -30,7 +30,8 @@ export class OwnDecisions {
   get disagreements(): Disagreement[] {
     return [...this.#taken].flatMap(([route, requests]) => {
       const all = requests.flat();
-      // One new node that takes a request shows that its build can. Old nodes count singly, so that they reveal noise.
+      // The route works in the new build if any new node accepts a request. Old nodes are judged one by one, so that
+      // differences among them reveal noise.
       const isLost = (reply: Reply) => {
         const alike = all.filter(({ isNew, node }) => isNew === reply.isNew && (isNew || node === reply.node));
         return !alike.some(isSuccess) && alike.filter(({ node }) => node === reply.node).length >= MIN_REFUSALS;

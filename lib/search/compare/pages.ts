@@ -93,21 +93,23 @@ function answersOf({ request, subject, nodes, values }: Disagreement): string[] 
   return ["## What differs", ...asked, `They differ in ${code(subject)}:`, answers.join("\n")];
 }
 
-/** Adds the check that fails on a logged error or a known bug. Other bugs need none, or have none. */
+/** Adds the check that makes a scenario fail on a logged error or a known bug. Other bugs get no extra check. */
 function failingOn({ observation }: Description, document: WrittenDocument): WrittenDocument {
   if (observation?.topic === "known bug") return { ...document, failOnKnownFaults: true };
   const stem = observation?.lead?.stem;
   return stem === undefined ? document : withExpectation(document, logErrors.kind, { failOn: [stem] });
 }
 
-/** Returns both builds in their places. A scenario of the new build alone names no program. */
+/** Returns both builds, each with the nodes that run it. Returns no programs for a scenario of a single build. */
 function programsOf({ best }: Description, document: WrittenDocument): readonly WrittenProgram[] {
   if (best?.side !== "mixed") return [];
   const { both, programs = [] } = best.scenario.jobFor("mixed", 1);
   return both ? programsFor(document, both) : programs;
 }
 
-/** Returns a path, without an extension, that is free or has an earlier comparison's unedited files for this entry. */
+/**
+ * Returns a path without an extension that is free, or has only unedited files of an earlier comparison for this entry.
+ */
 function freeStem(wanted: string, { name }: Entry): string {
   for (let number = 1; ; number++) {
     const stem = number === 1 ? wanted : `${wanted}-${number}`;

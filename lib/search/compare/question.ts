@@ -1,4 +1,4 @@
-/** The terms in which a comparison asks whether something is new. `decider.ts` has the procedure. */
+/** The types with which a comparison tracks a question: is this failure or difference new? See `decider.ts`. */
 
 import type { Disagreement } from "../observed.ts";
 import type { Side } from "../runs/entries.ts";
@@ -7,7 +7,7 @@ import type { Observation } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
 import type { Entry, State } from "./entry.ts";
 
-/** A scenario, with its first run that has shown something. */
+/** A scenario, with the first of its runs that showed the failure or difference in question. */
 export interface Case {
   readonly scenario: Scenario;
   readonly first: Trial;
@@ -15,7 +15,7 @@ export interface Case {
   readonly seconds: number;
 }
 
-/** The number of runs that the table is to have of a scenario on one side. */
+/** The total number of runs that a question needs of one scenario on one side. */
 export interface Wanted {
   readonly scenario: Scenario;
   readonly side: Side;
@@ -29,7 +29,7 @@ export interface Round {
   readonly wanted: readonly Wanted[];
   /** The length of one run. It is 0 for runs that others wait for. */
   readonly seconds: number;
-  /** The number of runs that the whole proof takes, as far as is known now. */
+  /** The estimated total number of runs needed to decide the question. */
   readonly proofRuns: number;
 }
 
@@ -49,7 +49,7 @@ export interface Description extends Pick<Entry, "title" | "counts" | "route" | 
 }
 
 export interface Question {
-  /** The name of its entry. Questions about one thing on different sides share it. */
+  /** The name of the question's entry in the result. Questions about the same thing on different sides share it. */
   readonly name: string;
   /** True if the question is about a bug, so that the verdict waits for its answer. */
   readonly mayFail: boolean;

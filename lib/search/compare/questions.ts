@@ -1,4 +1,4 @@
-/** Opens the questions of a comparison, and gives each the cases that its runs have shown. */
+/** Opens a question for each failure or difference that a comparison sees, and records the scenarios that showed it. */
 
 import { getOrMake } from "../../core/get-or-make.ts";
 import { coverage } from "../../expectations/coverage.ts";
@@ -41,7 +41,9 @@ export class Questions {
   readonly sample: Case[] = [];
   /** Null if the builds are identical. */
   compatibility: Compatibility | null = null;
-  /** The first split of the builds, if `--accept` takes it. The builds then run apart, so that the rest is judged. */
+  /**
+   * The first chain split between the builds, if `--accept` lists it. Each build then runs alone for the other checks.
+   */
   acceptedSplit: Failure | undefined;
   readonly #options: Options;
   readonly #table: Table;
@@ -74,8 +76,9 @@ export class Questions {
   }
 
   /**
-   * True while the first round goes before the runs that decide questions. Those have the right of way for two proofs,
-   * and then for one run beside each trial. Once the comparison has failed, they can't change its verdict.
+   * True while the first round of trials has priority over the reruns that confirm bugs. Reruns go first until they
+   * could have confirmed two bugs, and then get one run per trial. Once the comparison has failed, they always wait,
+   * because they can't change its verdict.
    */
   get mayProofsWait(): boolean {
     const { trial = [], confirm = [] } = Object.groupBy(this.#table.rows, ({ purpose }) => purpose);
@@ -90,7 +93,7 @@ export class Questions {
     this.decider.questions.push(...this.compatibility.questions);
   }
 
-  /** Takes in a run that has ended. */
+  /** Records a finished run. */
   take(found: Case, side: Side): void {
     const { scenario, first: trial } = found;
     this.seen.add(found, side);
@@ -105,7 +108,7 @@ export class Questions {
     this.takeDisagreements(found);
   }
 
-  /** Takes in only the disagreements of a run. They count even if the budget has cut the run off. */
+  /** Records only the disagreements of a run. They count even if the time budget cut the run off. */
   takeDisagreements(found: Case): void {
     for (const disagreement of disagreementsOf(found.first)) {
       const open = () => this.#opened(new DisagreementQuestion(disagreement, this.#table));
@@ -126,11 +129,12 @@ export class Questions {
     if (side === "new") return true;
     // An upgrade's control run has different faults, so it can't show whether the old build would skip these too.
     if (side === "mixed") return swapOf(scenario) !== undefined || observation.lead?.expectation !== coverage.kind;
-    // The new build never runs the control of an upgrade.
+    // The control run of an upgrade has only the old build, so there is no run of the new build to compare it with.
     if (scenario.trial === undefined && this.#table.resultsOf(scenario, "mixed").length > 0) return false;
     // The question about the new build's value already covers the change.
     if (observation.value !== "") return false;
-    // A lead that only the old build shows doesn't count as a fixed bug, so checking it would only delay the trials.
+    // An anomaly that only the old build shows isn't reported as a fixed bug, so checking it would only delay the
+    // trials.
     return !(observation.lead && this.sharesChain);
   }
 
@@ -139,7 +143,7 @@ export class Questions {
     const way = this.compatibility?.wayOf(scenario);
     // No old node is left after an upgrade of all nodes, so there are no two builds to split.
     const isUpgrade = way === "upgrade" || way === "rollback";
-    // A node may refuse the other build's stored state by crashing, but not its messages.
+    // A crash on the other build's stored state counts as an incompatibility, but a crash on its messages is a bug.
     const mayBeWay = isUpgrade || roleOf(observation.failure) !== "crash";
     if (mayBeWay && this.compatibility?.speaksFor(scenario, trial)) return true;
     if (this.acceptedSplit && !isUpgrade && this.#isPartOfSplit(scenario, trial, observation)) return true;
@@ -151,7 +155,7 @@ export class Questions {
   /** Returns true if the accepted split of the builds can have caused an observation. */
   #isPartOfSplit(scenario: Scenario, trial: Trial, observation: Observation): boolean {
     if (!followsSplit(trial, observation)) return false;
-    // A broken rule needs a run of the new build alone, which then raises its own question if it breaks the rule too.
+    // A broken rule gets a run of the new build alone. If that run breaks the rule too, it opens a separate question.
     const { failure } = observation;
     const needsRun = failure && roleOf(failure) === "proof" && !isSplit(failure) && scenario.trial !== undefined;
     return !needsRun || this.#table.resultsOf(scenario, "new").some(wasJudged);

@@ -78,7 +78,7 @@ function isEmptied(before: unknown, after: unknown): boolean {
 
 /** Returns true for values of different types that may be two spellings of one, such as 255 and "0xff". */
 function mayMeanTheSame(a: unknown, b: unknown): boolean {
-  // Nothing tells how a list or an object encodes a value.
+  // The encoding of a value as a list or an object is unknown, so it can't be compared.
   if (isComposite(a) || isComposite(b)) return !isEmptied(a, b);
   const spelt = (value: unknown) =>
     /^0x[\da-f]+$/i.test(String(value)) ? String(BigInt(String(value))) : String(value);

@@ -151,7 +151,7 @@ export class Sampler {
     // The next round asks again about the blocks whose answers are still in doubt.
     for (const { id } of doubted.length > 0 ? material.blocks : []) this.#askedBlocks.delete(id);
     if (!isLast) return;
-    // No round follows, so whatever differs once more is reported as unsteady.
+    // This is the last round, so answers that differ again are reported as unsteady.
     for (const question of doubted) {
       // A fork explains why the answers differ.
       const isOneChain = (await peersAmong(ctx, peers.nodes))?.nodes.length === peers.nodes.length;
@@ -247,9 +247,10 @@ export class Sampler {
     if (!node || !oldest) return null;
     const final = chain.filter(({ height }) => height <= (feed.block(lib)?.height ?? 0));
     const isSurvey = isLast && chain.length <= SHORT_CHAIN;
-    // Earlier rounds have skipped the questions with long answers. A restart or finality may have changed the others.
+    // Ask about all blocks again: earlier rounds skipped requests with long answers, and a restart or finality may have
+    // changed other answers.
     if (isSurvey || (isLast && this.#long.size > 0)) this.#askedBlocks.clear();
-    // An empty block has events too, and a ledger. Only a long chain has too many of them.
+    // Empty blocks also have events and a ledger state, so they are skipped only on a long chain.
     const fresh = chain.filter(
       ({ id, txs }) => (txs.length > 0 || chain.length <= SHORT_CHAIN) && !this.#askedBlocks.has(id),
     );
@@ -263,7 +264,7 @@ export class Sampler {
     );
     const others = [...ctx.wallets.map(({ pk }) => pk), ...(nodeKind.chain?.keptWallets?.(plan).keys ?? [])];
     const most = isLast ? MAX_ITEMS.last : MAX_ITEMS.usual;
-    // A block that becomes final during the round loses its ledger.
+    // A node drops a block's ledger state if the block becomes final during this round.
     const liveFrom = (final[0]?.height ?? 0) + SECOND_LOOKS;
     return {
       ...materialFor(ctx, node, payerOf(ctx, [...keys.values()][0])),

@@ -177,7 +177,7 @@ export class Scenarios {
   }
 }
 
-/** Returns the scenario of a job for either build, and for both in these places. */
+/** Returns a job's scenario, which can run on either build alone, or on both with the given assignment of nodes. */
 export function onBuilds(job: Job, { builds, isSwapped = false }: BothBuilds, trial: number | undefined): Scenario {
   const jobFor = (side: Side): Job =>
     side === "mixed" ? { ...job, both: { builds, isSwapped } } : { ...job, programs: [builds[side]] };

@@ -1,4 +1,7 @@
-/** Builds that can't stay on one chain under some traffic fail many checks in many trials. That is one change. */
+/**
+ * Two builds that fork under some traffic fail many checks in many trials. This file groups those failures as one
+ * change.
+ */
 
 import { compatibility } from "../../expectations/compatibility.ts";
 import { isExpectationThat } from "../../model/traits.ts";
@@ -10,7 +13,7 @@ import type { Way } from "./entry.ts";
 import type { ObservationQuestion } from "./rules/observation.ts";
 import { swapOf } from "./scenarios.ts";
 
-/** The name of the entry, which a split in a calm network has too. */
+/** The name of the entry for a chain split, which is the same whether or not the split needs traffic. */
 export const SPLIT: Way = "mixed network";
 
 export function isSplit(failure: Failure): boolean {
@@ -20,7 +23,7 @@ export function isSplit(failure: Failure): boolean {
   );
 }
 
-/** Returns the failure that shows that a run's nodes left each other, unless a crash explains it. */
+/** Returns the failure that shows that a run's nodes ended up on different chains, unless a crash explains it. */
 export function splitIn({ failures }: Trial): Failure | undefined {
   return mainFailures(failures).find(isSplit);
 }
@@ -31,8 +34,8 @@ export function followsSplit(trial: Trial, { failure }: Observation): boolean {
 }
 
 /**
- * Returns the open questions that only split networks of both builds have shown. The first is the split with the best
- * evidence. Returns none if there is no such split, or if `accept` takes it under the name of its own failure.
+ * Returns the open questions that arose only in mixed networks whose chain split. The first is the split with the best
+ * evidence. The list is empty if there is no such split, or if `accept` lists that split's own failure.
  */
 export function partsOfSplit(
   questions: readonly ObservationQuestion[],

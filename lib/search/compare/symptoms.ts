@@ -18,7 +18,7 @@ import type { Trial } from "../trial.ts";
 import { routeIn } from "./answers.ts";
 import { disagreementsOf } from "./rules/disagreement.ts";
 
-/** The most telling come first. */
+/** The roles of symptoms, from the most informative to the least. */
 const ROLES = ["crash", "proof", "answer", "symptom", "lead"] as const;
 
 /** The violations that say that a route's answer is wrong, with that route. */
@@ -61,9 +61,9 @@ export class Symptoms {
   }
 
   /**
-   * Returns, for each symptom that belongs to a more telling one, the name of that one.
-   * @param mayName the symptoms that may name a bug
-   * @param others further symptoms, which may only belong to one
+   * Maps each symptom that belongs to a more informative one to the name of that main symptom.
+   * @param mayName the symptoms that may be a bug's main symptom
+   * @param others further symptoms, which can only belong to a main symptom
    */
   grouped(mayName: readonly string[], others: readonly string[] = []): Map<string, string> {
     const isWanted = ({ name }: Symptom) => mayName.includes(name) || others.includes(name);

@@ -126,7 +126,7 @@ function routesFirst(entries: readonly Entry[]): Entry[] {
   return [...groups.flatMap((same) => same.slice(0, 1)), ...groups.flatMap((same) => same.slice(1))];
 }
 
-/** Returns the line of the project file that takes the reported changes, if there are any. */
+/** Returns the `accept` line for the project file that covers the reported changes, if there are any. */
 function acceptLine(outcome: Outcome): string[] {
   const names = toAccept(outcome).map((name) => JSON.stringify(name));
   return names.length > 0 ? [`accept: [${names.join(", ")}]`] : [];

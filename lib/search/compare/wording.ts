@@ -1,4 +1,4 @@
-/** Recognises what both builds do, although they say it in different words. */
+/** Recognises errors that both builds have, even if their messages are worded differently. */
 
 import type { RunEvent } from "../../model/events/events.ts";
 import type { LoggedError, Observed } from "../observed.ts";
@@ -53,7 +53,7 @@ export function answersAlike(trial: Trial, side: Side, { failure }: Observation)
   return failure?.trace?.answers?.every(isGiven) === true;
 }
 
-/** What one build has said in all its runs. */
+/** The errors and warnings of one build in all its runs. */
 class Said {
   /** The logged errors by their stems. */
   readonly errors = new Map<string, LoggedError>();

@@ -8,7 +8,7 @@ import { clamp, shortIds } from "../../report/shorten.ts";
 export interface ListedBug {
   /** Says what the node did wrong. */
   readonly title: string;
-  /** The node's own reason, if no page has it. */
+  /** The node's own error message, if no report page quotes it. */
   readonly reason?: string | undefined;
   /** Short facts, such as how often the bug shows. */
   readonly facts: readonly (string | false | undefined)[];
@@ -23,7 +23,7 @@ export function otherWays(symptoms: number): string | false {
   return symptoms > 0 && `also seen in ${counted(symptoms, "other way")}`;
 }
 
-/** @param bugs the worst first */
+/** @param bugs sorted with the worst first */
 export function bugList(bugs: readonly ListedBug[], screen: Screen): string {
   const paint = paintFor(screen);
   const columns = Math.max(40, screen.columns()) - INDENT;

@@ -31,7 +31,7 @@ export function companionsIn(small: WrittenDocument, failures: readonly Failure[
 }
 
 export class Company {
-  /** For each key, the keys that all its runs have had, and that all its complete runs have had. */
+  /** For each bug's key, the keys of the bugs that occurred in all its runs, and in all its complete runs. */
   readonly #inAllRuns = new Map<string, Keys>();
   readonly #inCompleteRuns = new Map<string, Keys>();
   /** The number of judged trials, and the number that have shown each key. */
@@ -53,7 +53,7 @@ export class Company {
     for (const key of new Set(trial.failures.map(keyOf))) this.#trialsWith.set(key, this.#timesSeen(key) + 1);
   }
 
-  /** Returns the finding that stands for a group's bug. That is the group itself unless it has joined another. */
+  /** Returns the finding that a group was merged into, or the group itself if it wasn't merged. */
   headOf(group: Group, all: readonly Group[], harmOf: (group: Group) => Harm): Group {
     const order = (a: Group, b: Group) => tellingOrder(a, b, harmOf);
     const candidates = all.filter((other) => this.#mayJoin(group, other) && order(other, group) < 0);
@@ -79,7 +79,9 @@ function narrow(common: Map<string, Keys>, key: string, seen: Keys): void {
   common.set(key, new Set([...(common.get(key) ?? seen)].filter((other) => seen.has(other))));
 }
 
-/** A private finding comes first, so that no public page gives it away. Then comes the one nearest to the cause. */
+/**
+ * A security finding comes first, so that no public page reveals it. Otherwise the finding nearest to the cause does.
+ */
 function tellingOrder(first: Group, second: Group, harmOf: (group: Group) => Harm): number {
   const [a, b] = [harmOf(first), harmOf(second)];
   const byHarm = WORST_FIRST.indexOf(a) - WORST_FIRST.indexOf(b);

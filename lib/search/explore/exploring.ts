@@ -65,7 +65,7 @@ export class Exploration {
   readonly saved = new Map<string, Verdict | SavedState>();
   /** Says why a saved scenario is skipped or undecided, by its path. */
   readonly savedDoubts = new Map<string, string>();
-  /** The words for each bug that a run has shown, by its name. */
+  /** A readable description of each bug that a run has shown, by the bug's name. */
   readonly wordsFor = new Map<string, string>();
   firstError: { readonly why: string; readonly command?: string } | null = null;
   /** True if further trials would make a false alarm too likely. */
@@ -216,7 +216,7 @@ export class Exploration {
       chain && chosen.type === "draw" && !chosen.space.isSmallest ? chain.trial(chosen, run) : run(chosen);
     const both = this.comparison?.sharesChain && this.#both;
     const mixed = both && (await run({ ...chosen, both }));
-    // If a crash ends the mixed run early, or the builds part as intended, the new build gets the whole trial alone.
+    // The new build runs the trial alone if a crash ends the mixed run early, or if a split of the builds is accepted.
     const isWhole = (one: Trial) => this.comparison?.sharesChain && (!hasEndedEarly(one) || isCutByItsTheme(one));
     const ran = mixed && (mixed.isCutOff || isWhole(mixed)) ? mixed : await alone();
     this.#underWay.delete(number);
@@ -266,7 +266,7 @@ export class Exploration {
     // Speculative candidates are often wasted, so on real nodes leave the spare workers to the next finding.
     const jobs = queue.isSimulated ? queue.jobs : 1;
     if (findings.unshrunk.includes(groupOf())) await findings.shrink(groupOf(), { queue, jobs, rank, isRough: true });
-    // A finding that has joined another gets a new turn if a run parts them.
+    // A merged finding is shrunk later if a run shows that it is a separate bug.
     else this.#shrinking.delete(bug);
     this.#investigate();
   }

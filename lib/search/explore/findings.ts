@@ -54,7 +54,7 @@ export class Findings {
   /** The bugs that trials have shown, including those marked with `.fail`. */
   readonly #seen = new Set<string>();
   readonly #company = new Company();
-  /** For each finding, the head that the pages and the index show. */
+  /** For each finding, the main finding under which the pages and the index list it. */
   readonly #heads = new Map<string, string>();
   /** For each run, the bug that no earlier run had shown. */
   readonly #openedBy = new WeakMap<Trial, string>();
@@ -200,7 +200,7 @@ export class Findings {
     this.#showJoins();
   }
 
-  /** Writes the pages of the heads that a finding has joined or left since the last call. */
+  /** Rewrites the pages of the findings that have gained or lost a merged finding since the last call. */
   #showJoins(): void {
     const changed = new Set<string>();
     for (const group of this.#all) {
@@ -328,10 +328,10 @@ export class Findings {
     memory?.addFinding(relative(saved, path), bugOf(failure), isShrunk, alias);
   }
 
-  /** Returns the title of a finding, and the worst harm of it and of those that have joined it. */
+  /** Returns the title of a finding, and the worst harm among it and the findings that were merged into it. */
   summaryOf(group: Group): Summary {
     const others = this.joinedTo(group);
-    // Only this finding is shrunk, so only its experiments can show that traffic alone causes the others.
+    // Merged findings aren't shrunk, so only this finding's runs can show that traffic alone causes them.
     const { title, harm } = this.#ownSummaryOf(group, failuresOf(others));
     const harms = [harm, ...others.map((other) => this.#ownSummaryOf(other).harm)];
     return { title, harm: WORST_FIRST.find((one) => harms.includes(one)) ?? harm };
@@ -428,7 +428,7 @@ export class Findings {
     const small = isFinished(shrunk) && shrunk.rate.failed > 0 && file.written?.document;
     const ranOutOfTime =
       shrunk.end === "budget" || shrunk.end === "interrupted" || (isFinished(shrunk) && shrunk.rate.runs === 0);
-    // A failure that doesn't repeat stands for no other.
+    // No other finding is merged into a failure that doesn't repeat.
     if (!ranOutOfTime) group.companions = small ? companionsIn(small, failures) : new Set();
     for (const symptom of symptoms) group.symptoms.set(bugOf(symptom), symptom);
     group.symptoms.delete(bugOf(file.failure));

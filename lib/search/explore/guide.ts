@@ -23,7 +23,7 @@ import { FirstRound } from "./first-round.ts";
 
 export interface GuideOptions extends Means {
   readonly space: Space;
-  /** Set if a search with dev proofs gives real ones to some trials, which it draws from this space. */
+  /** The bounds for generating trials with real proofs. Set only if a search with dev proofs has such trials. */
   readonly withRealProofs?: Space | undefined;
   readonly seed: string;
   readonly shard: Shard;
@@ -56,7 +56,7 @@ export class Guide {
   readonly #options: GuideOptions;
   readonly #table: Table;
   readonly #smallest: Space | undefined;
-  /** The trials with real proofs are slow, so they have the small forms of the first round. */
+  /** Trials with real proofs are slow, so they use the small scenarios of the first round. */
   readonly #withRealProofs: { readonly space: Space; readonly mixes: Mixes["firstRound"] | undefined } | undefined;
   readonly #triggers = new Triggers();
   /** The simulated trials that have ended, but whose results must not guide the search yet. */

@@ -26,7 +26,7 @@ import type { Group } from "./group.ts";
 import type { Shrunk } from "./shrinking.ts";
 import { verdictOf } from "./verdict.ts";
 
-/** A row with empty text is left out. A row that the user may copy stays whole. */
+/** A labelled row of output. A row with empty text is left out, and a row that the user may copy is never shortened. */
 export type Row = readonly [label: string, text: string | null | undefined, length?: "whole" | "one line"];
 
 const LABEL_COLUMNS = 15;

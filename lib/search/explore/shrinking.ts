@@ -65,8 +65,8 @@ const SIMULATED_SEEDS_MS = 10_000;
 const UNMEASURED: Rate = { failed: 0, runs: 0 };
 
 /**
- * Shrinks a failing scenario. The file always holds the smallest form so far, so nothing is lost if the command dies.
- * On the fast clock or with dev proofs, `withRealTime` has the result together with that of one run without either.
+ * Shrinks a failing scenario. The file always holds the smallest scenario so far, so nothing is lost if the command
+ * dies. With the fast clock or dev proofs, `withRealTime` adds the result of one run in real time with real proofs.
  */
 export async function shrinkInto(
   file: FailureFile,

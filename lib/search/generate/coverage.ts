@@ -213,7 +213,8 @@ export class CoverageTotals {
   falseAlarm = 0;
 
   add(coverage: Coverage): void {
-    // A busy machine can look like a lack of support, so it takes two such trials, and none that tested the theme.
+    // A busy machine can make a theme look unsupported. So a theme is dropped only after two such trials, and only if
+    // no trial has tested it.
     for (const [theme, why] of Object.entries(coverage.leftOut ?? {})) {
       if (this.#lackedOnce.has(theme) && !this.themes.get(theme)) this.leftOut[theme] = why;
       this.#lackedOnce.add(theme);

@@ -20,7 +20,8 @@ const ORDER: readonly (readonly (Purpose | "first round" | "further proof" | "ov
   // The verdict depends on these: whether a bug is new, or a lead is a bug.
   ["confirm"],
   ["first round"],
-  // Proofs that can't change the verdict, or have had their share. They would crowd out other themes' only trials.
+  // Confirming runs that can't change the verdict, or have used up their share. They must not crowd out the first
+  // round.
   ["further proof"],
   ["difference"],
   FINISHING,
@@ -47,7 +48,7 @@ export interface QueueOptions {
   readonly isCompared?: boolean;
   /** Returns true while some theme waits for an opening trial. */
   readonly isOpening?: () => boolean;
-  /** Returns true while the first round of a comparison goes before its proofs. */
+  /** Returns true while a comparison's first round of trials has priority over the reruns that confirm bugs. */
   readonly mayProofsWait?: () => boolean;
 }
 

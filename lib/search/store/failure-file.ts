@@ -44,7 +44,7 @@ export function isFinished(shrunk: { readonly end: string } | null | undefined):
 }
 
 export interface PageFacts extends Pick<FindingFacts, "build" | "elsewhere" | "joined" | "otherRuns"> {
-  /** The failures of the findings that have joined this one. */
+  /** The failures of the findings that were merged into this one. */
   readonly ofJoined?: readonly Failure[];
   /** Returns the page of another finding. */
   linkTo?(bug: string): FindingFacts["linked"][number] | undefined;

@@ -164,7 +164,7 @@ function brokenLimit(own: Case): Traced {
   };
 }
 
-/** Returns the failure for one cause, with all that its page and its shrinking need. */
+/** Returns the failure for one cause, with the evidence that its report page and shrinking need. */
 function withEvidence({ identity, ...found }: Traced, own: Case): Failure {
   const { judged, violations, remains } = own;
   const failure = { ...own.failure, identity };

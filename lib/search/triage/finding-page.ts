@@ -20,7 +20,7 @@ export const IN_REAL_TIME = {
 } as const;
 export type RealTimeOutcome = keyof typeof IN_REAL_TIME;
 
-/** The outcome of the same repeat, if it also had the unchanged executable in place of the test copy. */
+/** The texts for the outcome of the rerun in real time, if that rerun also used real proofs. */
 export const WITH_REAL_PROOFS: Readonly<Record<RealTimeOutcome, string>> = {
   shown: "it also fails with the unchanged executable",
   "not shown": "one run of the unchanged executable didn't show it, so dev proofs may be its cause",
@@ -136,7 +136,7 @@ function clockLines({ inRealTime, withRealProofs }: FindingFacts): string[] {
   if (!inRealTime) return [];
   const { outcome, command } = inRealTime;
   const text = outcome ? IN_REAL_TIME[outcome] : "it hasn't run in real time yet";
-  // The next line has the same command.
+  // The command is omitted if the line about proofs, which follows, already has it.
   const advice = outcome === "shown" || typeof withRealProofs === "object" ? "" : `. To try that: ${code(command)}`;
   return [`- Clock: fast; ${text}${advice}`];
 }

@@ -40,7 +40,9 @@ function causesAmong(triggers: readonly Trigger[], isShrunk: boolean): readonly 
   return [...sent, ...(node.length > 0 ? node : ofPeers)].slice(-MAX_TRIGGERS);
 }
 
-/** Returns the name of a failure's bug for people. The name of a node that is out of step doesn't say what it did. */
+/**
+ * Returns a readable name for a failure's bug. The stored name for a lagging or forked node doesn't say what it did.
+ */
 export function inWords(failure: Failure): string {
   const { isAstray, warning } = troubleOf(failure) ?? {};
   const title = failure.trace?.title;
@@ -55,7 +57,7 @@ const FILLERS = new Set(
   ),
 );
 
-/** Returns the first telling words of a text, for the name of a file. */
+/** Returns the first significant words of a text, for a file name. */
 export function fewWords(text: string, most = MAX_FILE_WORDS): string[] {
   const words =
     text
@@ -65,7 +67,7 @@ export function fewWords(text: string, most = MAX_FILE_WORDS): string[] {
   return words.filter((word) => !FILLERS.has(word)).slice(0, most);
 }
 
-/** Returns the names that a finding's files may have. The later ones tell it from a finding with a similar title. */
+/** Returns the candidate file names for a finding. Later ones add details that distinguish it from similar findings. */
 export function fileNamesFor(failure: Failure): readonly [string, ...string[]] {
   const { title, story } = failure.trace ?? {};
   const panic = panicOf(failure);

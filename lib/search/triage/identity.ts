@@ -54,7 +54,9 @@ interface NodeTrouble {
   readonly isAstray: boolean;
   /** The unusual warning that the node logged then, without numbers and ids. */
   readonly warning?: string | undefined;
-  /** The warning that earlier versions chose. They overlooked one that keeps coming. */
+  /**
+   * The warning that earlier versions put into the bug's name. They ignored a warning that the node logs repeatedly.
+   */
   readonly formerWarning?: string | undefined;
   /** The effect of the last fault that hit the node. */
   readonly fault?: Effect | undefined;
@@ -68,7 +70,7 @@ export interface Identified {
   readonly expectation: string;
   /** The kind of finding, such as the metric that broke its limit. Empty if the expectation has only one. */
   readonly finding: string;
-  /** The kind of finding in earlier versions, if it was another. */
+  /** The kind of finding that earlier versions recorded, if it differs from today's. */
   readonly formerFinding?: string | undefined;
   /** Absent if nobody has looked for the failure's cause. */
   readonly identity?: Identity | undefined;
@@ -78,7 +80,7 @@ export interface Identified {
   readonly isWithoutRestart?: true | undefined;
 }
 
-/** A proof is a broken rule. A symptom can follow from a crash or from another symptom. */
+/** The role `proof` means a broken rule. A `symptom` can follow from a crash or from another symptom. */
 export type Role = "crash" | "proof" | "symptom";
 
 const ROLES = { panic: "crash", exit: "crash", rule: "proof", symptom: "symptom" } as const;
@@ -178,9 +180,9 @@ export function isSamePanic(first: Panic, second: Panic | undefined): boolean {
   return first.location === second?.location && first.start === second?.start && first.rest === second.rest;
 }
 
-/** Returns a failure as it is and, if they identified it differently, as earlier versions did. */
+/** Returns a failure with its current identity, and also with its identity in earlier versions if that differs. */
 export function withFormerName(failure: Identified): readonly Identified[] {
-  // Earlier versions knew no ways of breaking a rule.
+  // Earlier versions didn't distinguish the different ways of breaking one rule.
   const hasWay = variantOf(failure)?.by === "way";
   const finding = hasWay ? failure.finding : failure.formerFinding;
   if (finding === undefined) return [failure];

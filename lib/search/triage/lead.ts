@@ -42,7 +42,7 @@ export interface Lead {
   readonly stem?: string | undefined;
   /** Set if an error first came while a fault was in force, and ended soon after a fault. */
   readonly isDuringFault?: true | undefined;
-  /** Set for an error of a build that words its log differently. It may be one that healthy nodes log. */
+  /** Set for a logged error if the build's log wording is unknown. Healthy nodes may then log this error routinely. */
   readonly mayBeUsual?: true | undefined;
   /** Set if the machine had trouble in this run. */
   readonly wasBusy?: true | undefined;
@@ -181,7 +181,7 @@ function isOfFullDisk({ node, atMs = 0, fields }: Violation, events: Recorded["e
 function ofWarning(expectation: string, finding: Violation, recorded: Recorded): Lead[] {
   const { kind: warning, text, atMs, count = 1, fields } = finding;
   const kind = OF_WARNING[warning];
-  // A case that only a line of the log could decide says nothing about the node.
+  // A test peer case that stayed untested only for lack of a log line isn't an anomaly of the node.
   if (kind === null || fields["isFromLog"]) return [];
   const title = nameViolation(finding)?.title;
   if (kind === "error") {
@@ -193,7 +193,9 @@ function ofWarning(expectation: string, finding: Violation, recorded: Recorded):
   return [{ id, title, kind: kind ?? "warning", expectation, text, count, atMs }];
 }
 
-/** Returns true if headers name the leaders of real nodes' blocks, but no log does so in the words that we know. */
+/**
+ * Returns true if block headers identify the leaders of real nodes, but no log has a known message about a proposal.
+ */
 function hasOtherWords({ events }: Recorded): boolean {
   const leaders = [...foldProposals(events).keys()];
   const isReal = events.some(({ type }) => type === "build.found");

@@ -123,7 +123,7 @@ export async function testedPrograms(
 ): Promise<TestedProgram[]> {
   const started = events.flatMap((event) => (event.type === "node.started" && event.program) || []);
   const named = [...new Map(started.map((build) => [build.name, build])).values()].map((one) => {
-    // A build stays the same whether it runs itself or its test copy does.
+    // Ignore the test copy's checksum, because a build is the same whether the original or its test copy runs.
     const { name, copySha256: _, ...build } = one;
     const source = programs?.find((other) => other.name === name)?.source?.name;
     return { name: source ? `the ${name} build, ${source},` : `the ${name} build`, digest: canonicalJson(build) };

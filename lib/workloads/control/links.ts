@@ -34,9 +34,9 @@ export class Links {
     this.#members = members;
     const { nodeKind, plan } = tools.ctx;
     const recovery = {
-      // A heal ends its faults one after another, and those that are still ending hinder no recovery.
+      // `heal` ends its faults one after another, so faults that are still ending don't count as preventing recovery.
       isPossible: () => sides.canAgree(this.inForce.length === 0),
-      // The usual deadline counts on the stake of all nodes.
+      // The usual deadline assumes that all stake is online.
       extraMs() {
         const up = sides.groups().flat();
         if (up.length === members.nodes.length) return 0;

@@ -14,12 +14,15 @@ import { linkFaultsOf } from "../faults/run/links.ts";
 import type { StepTools } from "../steps/tools.ts";
 import { type Members, refusal } from "./members.ts";
 
-/** A call stops this share of the security parameter before finality, so that its caller has time to heal. */
+/**
+ * A call stops this fraction of the security parameter short of finality, so that its caller has time to heal the
+ * links.
+ */
 const SPARE_SHARE = 0.25;
 const MOST_SPARE_BLOCKS = 8;
-/** A call is refused before it starts if it would have to stop with this probability. */
+/** A call is refused up front if it is at least this likely to be stopped early to prevent conflicting final blocks. */
 const LIKELY = 0.5;
-/** A refusal suggests a skip that has to stop with at most this probability. */
+/** A refusal suggests a shorter skip, which is at most this likely to be stopped early. */
 const UNLIKELY = 1e-3;
 
 type Chain = Pick<NodeView, "tip" | "lib" | "height">;
@@ -100,7 +103,7 @@ export class Sides {
   }
 
   /**
-   * Refuses a call that would probably have to stop.
+   * Refuses a call that would probably be stopped early to prevent conflicting final blocks.
    * @param call completes "can't ..."
    * @param ms the time that the call is expected to take
    * @throws CodedError NR-CONTROL-STATE

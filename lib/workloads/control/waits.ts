@@ -1,4 +1,4 @@
-/** The calls that let time pass. None of them goes on until the sides of a split network finalise different blocks. */
+/** The control calls that let time pass. Each stops before the sides of a split network finalise different blocks. */
 
 import { type Duration, durationMs } from "../../core/duration.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
@@ -24,7 +24,7 @@ import { type Members, refusal } from "./members.ts";
 import type { Sides } from "./sides.ts";
 import type { Skipping } from "./skipping.ts";
 
-/** A wait on a fast clock looks this many times in a unit of polling. More looks would slow the clock down. */
+/** A wait on the fast clock checks its condition this often per polling unit. More checks would slow the clock down. */
 const LOOKS_PER_UNIT = 2;
 /** A transaction that a block has just taken from the mempools is seen only after this many units of polling. */
 const UNSEEN_UNITS = 2;
@@ -33,9 +33,9 @@ const REAL_REST_MS = 600_000;
 
 /** How a call waits for a condition. */
 interface Waiting {
-  /** The number of blocks that the condition lacks if all goes well. */
+  /** The number of further blocks that the condition needs if all goes well. */
   readonly blocks: number;
-  /** Replaces the condition's own look. */
+  /** Replaces the condition's own `look` function. */
   readonly look?: Condition["look"];
   /** Returns true if time alone can make the condition hold. Otherwise a skip would only use up the deadline. */
   readonly maySkip?: () => Promise<boolean>;
@@ -157,7 +157,7 @@ export class Waits {
       setPace((await maySkip()) && !realTime && this.#skipping.leftMs > 0);
       return sights;
     };
-    // The default deadline counts on the stake of all nodes that run, also of those that are paused or cut off.
+    // The default deadline assumes that all running nodes make blocks, including those that are paused or cut off.
     const all = sides.occupancyOf(cluster.running().map(({ planned }) => planned.name));
     const blocks = Math.ceil(condition.blocks * (occupancy > 0 ? all / occupancy : 1));
     const lookMs = tools.fastTime ? pollUnitMs(plan) / LOOKS_PER_UNIT : tools.lookMs;

@@ -81,7 +81,9 @@ export const chaos: WorkloadKind<ChaosOptions> = {
   create: ({ name, options }) => new ChaosWorkload(name, v.parse(ChaosOptionsSchema, options)),
 };
 
-/** Returns the options without the faults that can't be scheduled. One that only takes down too many nodes can be. */
+/**
+ * Returns the options without the faults that can't be scheduled. A fault that only takes down too many nodes stays.
+ */
 function usablePart(options: ChaosOptions, found: readonly ValidationError[]): ChaosOptions {
   const wrong = new WrongParts(found.filter(({ code }) => code !== "NR-PLAN-QUORUM").map(({ path }) => path));
   if (wrong.isEmpty) return options;

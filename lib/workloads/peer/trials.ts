@@ -28,7 +28,10 @@ export type Trial = (bench: Bench, by: Way) => Promise<Result>;
 
 /** A line appears in a node's log within this time. */
 const LOGGED_MS = 3_000;
-/** After this many cases without a known line, the build probably has other words. More waits would use up the run. */
+/**
+ * After this many cases without a known log line, the build probably words its log differently, so the test peer stops
+ * waiting for such lines.
+ */
 const MAX_UNEXPLAINED = 3;
 /** The time in a node's log can differ from the run's by this much. */
 const LOG_CLOCK_MS = 250;

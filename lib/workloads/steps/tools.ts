@@ -54,7 +54,7 @@ export interface OwnWork {
 
 /** The services that a run lends to its steps. */
 export interface StepHost {
-  /** Its `cluster.control` records no calls, and so is for faults that record themselves. */
+  /** The run's context. Its `cluster.control` records no calls, so use it only for faults that record themselves. */
   readonly ctx: RunContext;
   /** Acts on nodes and links as the work of a step. The run counts what these calls do as faults. */
   readonly control: NodeControl;

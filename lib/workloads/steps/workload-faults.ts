@@ -26,7 +26,7 @@ export interface CustomWorkload extends Omit<WrittenWorkload, "start"> {
   start(ctx: WorkloadContext): Promise<void>;
 }
 
-/** Lends the faults of steps to a custom workload, and answers for their outcomes. */
+/** Gives a custom workload the faults that steps have, and reports the outcomes of those faults. */
 export class WorkloadWithFaults implements Workload {
   readonly name: string;
   readonly #workload: CustomWorkload;

@@ -11,31 +11,35 @@ const DOTENV = {
 };
 const PLAIN = `${HEAD}export default stepped("plain", async (s) => s.expect(1).toBe(1));`;
 
-test("a scenario that changes a setting is refused with the line that did it", MAIN_PATH, async (t) => {
-  const { say } = projectFolder(t, {
-    ...DOTENV,
-    ".env": "LOGOS_BLOCKCHAIN_NODE_BIN=./broken\nMINE=1\n",
-    "file.scenario.ts": `// Loads variables.\nprocess.loadEnvFile(".env");\n${PLAIN}`,
-    "package.scenario.ts": `\n\nimport "dotenv/config";\n${PLAIN}`,
-    "helper.scenario.ts": `import { slow } from "./helper.ts";\nslow();\n${PLAIN}`,
-    "helper.ts": "export function slow() {\n  process.env.CONSENSUS_SLOT_TIME = '3';\n}",
-    "delete.scenario.ts": `delete process.env.CONSENSUS_SLOT_TIME;\n${PLAIN}`,
-    "replace.scenario.ts": `process.env = { ...process.env, NOMOS_RUN_SEED: "2" };\n${PLAIN}`,
-  });
-  const env = { CONSENSUS_SLOT_TIME: "1" };
-  for (const [line, at, what] of [
-    ["run file.scenario.ts", "file.scenario.ts:2", "set LOGOS_BLOCKCHAIN_NODE_BIN"],
-    ["up package.scenario.ts --backend local", "package.scenario.ts:3", "set LOGOS_BLOCKCHAIN_NODE_BIN"],
-    ["plan helper.scenario.ts", "helper.ts:2", "change CONSENSUS_SLOT_TIME"],
-    ["explore delete.scenario.ts --trials 1", "delete.scenario.ts:1", "delete CONSENSUS_SLOT_TIME"],
-    ["run replace.scenario.ts --repeat 2 --jobs 2", "replace.scenario.ts:1", "set NOMOS_RUN_SEED"],
-  ] as const) {
-    const said = await say(line, { env });
-    assert.match(said, new RegExp(`^exit 64\\n[^]*${at} +NR-PLAN-ENVIRONMENT\\n +a scenario can't ${what},`));
-  }
-});
+test(
+  "a scenario that changes a setting is refused, and the error names the line that changed it",
+  MAIN_PATH,
+  async (t) => {
+    const { say } = projectFolder(t, {
+      ...DOTENV,
+      ".env": "LOGOS_BLOCKCHAIN_NODE_BIN=./broken\nMINE=1\n",
+      "file.scenario.ts": `// Loads variables.\nprocess.loadEnvFile(".env");\n${PLAIN}`,
+      "package.scenario.ts": `\n\nimport "dotenv/config";\n${PLAIN}`,
+      "helper.scenario.ts": `import { slow } from "./helper.ts";\nslow();\n${PLAIN}`,
+      "helper.ts": "export function slow() {\n  process.env.CONSENSUS_SLOT_TIME = '3';\n}",
+      "delete.scenario.ts": `delete process.env.CONSENSUS_SLOT_TIME;\n${PLAIN}`,
+      "replace.scenario.ts": `process.env = { ...process.env, NOMOS_RUN_SEED: "2" };\n${PLAIN}`,
+    });
+    const env = { CONSENSUS_SLOT_TIME: "1" };
+    for (const [line, at, what] of [
+      ["run file.scenario.ts", "file.scenario.ts:2", "set LOGOS_BLOCKCHAIN_NODE_BIN"],
+      ["up package.scenario.ts --backend local", "package.scenario.ts:3", "set LOGOS_BLOCKCHAIN_NODE_BIN"],
+      ["plan helper.scenario.ts", "helper.ts:2", "change CONSENSUS_SLOT_TIME"],
+      ["explore delete.scenario.ts --trials 1", "delete.scenario.ts:1", "delete CONSENSUS_SLOT_TIME"],
+      ["run replace.scenario.ts --repeat 2 --jobs 2", "replace.scenario.ts:1", "set NOMOS_RUN_SEED"],
+    ] as const) {
+      const said = await say(line, { env });
+      assert.match(said, new RegExp(`^exit 64\\n[^]*${at} +NR-PLAN-ENVIRONMENT\\n +a scenario can't ${what},`));
+    }
+  },
+);
 
-test("the project file's variables count once, for every job, for env and for the line again", async (t) => {
+test("the project file's variables are applied once, and reach every job, the env command and the printed rerun command", async (t) => {
   const { say, write } = projectFolder(t, {
     ...DOTENV,
     ".env": "CONSENSUS_SECURITY_PARAM=7\n",
@@ -61,7 +65,7 @@ export default { backend: "sim", seed: "1",
   assert.doesNotMatch(failed, /CONSENSUS_SLOT_TIME/);
 });
 
-test("each file has its own variables and those of its imports, with any number of jobs", async (t) => {
+test("each scenario file sees only its own environment variables and those of its imports, with any number of jobs", async (t) => {
   const sees = (name: string, wanted: string) => `${HEAD}
 const seen = () => [process.env.MODE, process.env.SHARED, process.env.GONE, process.env.LATE].join();
 const loaded = seen();
@@ -103,7 +107,7 @@ ${HEAD}export default stepped("${name}", async () => { throw new Error("key " + 
   }
 });
 
-test("a setting that a run changes gets a warning, and reaches neither later runs nor the line again", async (t) => {
+test("a setting that a run changes gets a warning, and affects neither later runs nor the printed rerun command", async (t) => {
   const { say, cwd } = projectFolder(t, {
     "a.scenario.ts": `${HEAD}export default stepped("a", async (s) => {
   process.env.NOMOS_RUN_OUT = "elsewhere";
@@ -159,7 +163,7 @@ export default {};`,
   assert.match(table, /^CONSENSUS_SLOT_TIME +1 /m);
 });
 
-test("a relative path in a variable of the project file starts at the file's folder", async (t) => {
+test("a relative path in a variable of the project file is resolved against that file's folder", async (t) => {
   const { say, write, cwd } = projectFolder(t, { "sub/empty": "" });
   for (const config of [
     'process.env.NOMOS_RUN_OUT = "kept"; export default {};',

@@ -4,7 +4,7 @@ import { HEAD, projectFolder } from "../../support/project-folder.ts";
 
 const PLAIN = `${HEAD}export default stepped("plain", async (s) => s.expect(1).toBe(1));`;
 
-test("an import that only Deno can load gets its file, its line and a way out", async (t) => {
+test("the error for an import that only Deno can load names the file, the line and an alternative", async (t) => {
   const { say, write } = projectFolder(t, {
     "a.scenario.ts": `import "./helper.ts";\n${PLAIN}`,
     "deno.jsonc":
@@ -26,7 +26,7 @@ test("an import that only Deno can load gets its file, its line and a way out", 
   }
 });
 
-test("such an import gets its place during a run too", async (t) => {
+test("the error for an import that only Deno can load names its line during a run too", async (t) => {
   const { say } = projectFolder(t, {
     "a.scenario.ts": `${HEAD}export default stepped("a", async () => {\n  await import("npm:amounts@1");\n});`,
   });
@@ -34,7 +34,7 @@ test("such an import gets its place during a run too", async (t) => {
   assert.match(said, /only Deno can import "npm:amounts@1".*a\.scenario\.ts:4.*npm install amounts@1/);
 });
 
-test("a file whose extension is in capitals gets a message about its name", async (t) => {
+test("the error for a file with an upper-case extension points to the file's name", async (t) => {
   const { say } = projectFolder(t, {
     "a.scenario.TS": PLAIN,
     "helper.TS": "export const a: number = 1;",

@@ -4,7 +4,7 @@ import { HEAD, projectFolder } from "../../support/project-folder.ts";
 
 const PLAIN = `${HEAD}export default stepped("plain", async (s) => s.expect(1).toBe(1));`;
 
-test("a file that waits for nothing is refused with the line that waits", async (t) => {
+test("a file whose top-level await can never finish is refused, and the error names that line", async (t) => {
   const { say } = projectFolder(t, {
     "a.scenario.ts": `import "./fine.ts";\nimport "./helper.ts";\n${PLAIN}`,
     "fine.ts": "await 1;",
@@ -17,7 +17,7 @@ test("a file that waits for nothing is refused with the line that waits", async 
   assert.match(task, /^exit 64\n[^]*NR-HOST-SCENARIO-STUCK[^]*nomos\.tasks\.ts:1\b/);
 });
 
-test("a file that loads for long is named, even if it blocks the process", async (t) => {
+test("the loader names a file that takes long to load, even if the file blocks the process", async (t) => {
   const { say } = projectFolder(t, {
     "timer.scenario.ts": `await new Promise((done) => setTimeout(done, 9_000));\n${PLAIN}`,
     "blocks.scenario.ts": `Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 9_000);\n${PLAIN}`,

@@ -8,7 +8,7 @@ import { scratch } from "../../support/program.ts";
 const MIB = 2 ** 20;
 const transfers = (rate: number) => `.wallets(1000).transactionsWith((txs) => txs.ratePerSecond(${rate}))`;
 
-/** Returns a function that plans three hours with these calls, on a machine with so much memory. */
+/** Returns a function that plans a three-hour run with the given builder calls and the given amount of memory. */
 function planned(t: TestContext, calls: string, validators = 5) {
   const cwd = scratch(t);
   const source = `import { scenario } from "nomos-run";

@@ -71,7 +71,7 @@ test("the site has every page of the manual, and the sidebar lists each page onc
   assert.deepEqual([...linksIn(sidebar, "").map(fileAt), "404.html"].toSorted(), [...html.keys()].toSorted());
 });
 
-test("the search answers everyday questions in its first three hits, and asks no other host", async (t) => {
+test("the site's search answers common questions in its first three hits, and contacts no other host", async (t) => {
   const { page, troubles } = await open(await launch(t), url);
   // The button does nothing until Vue has taken over the page.
   await page.waitForFunction("document.querySelector('#app').__vue_app__ !== undefined");
@@ -79,7 +79,7 @@ test("the search answers everyday questions in its first three hits, and asks no
   for (const [question, answer] of QUESTIONS) {
     await t.test(question, async () => assert.match((await ask(page, question)).join("\n"), answer));
   }
-  await t.test("an error code is found, and Enter opens its page", async () => {
+  await t.test("the site's search finds an error code, and Enter opens its page", async () => {
     const [first = ""] = await ask(page, "NR-HOST-LOOPBACK");
     await page.keyboard.press("Enter");
     await page.waitForURL(new URL(first, url).href);

@@ -5,7 +5,7 @@ import test from "node:test";
 import { ask } from "../../support/ask.ts";
 import { scratch } from "../../support/program.ts";
 
-test("docs prints the page that explain names, by its path or its short name", async (t) => {
+test("the docs command prints the page that explain names, by its path or its short name", async (t) => {
   const cwd = scratch(t);
   const explained = await ask(["explain", "NR-PLAN-ENVIRONMENT"], { cwd });
   const [, name = ""] = /`nomos-run docs (\S+)` prints that page/.exec(explained.stdout) ?? [];
@@ -15,7 +15,7 @@ test("docs prints the page that explain names, by its path or its short name", a
   assert.match((await ask(["docs"], { cwd })).stdout, /^docs\/tasks\.md$[^]*^scenarios\/smoke\.scenario\.ts$/m);
 });
 
-test("docs prints a page of the reference by its name alone, if no other page has that name", async (t) => {
+test("the docs command prints a reference page by its name alone, if no other page has that name", async (t) => {
   assert.match((await ask(["docs", "commands"], { cwd: scratch(t) })).stdout, /^# Commands$/m);
 });
 
@@ -24,7 +24,7 @@ test("init prints commands that work in a folder whose name has a space", async 
   assert.match(stdout, /nomos-run plan 'my test\/first\.scenario\.ts'/);
 });
 
-test("docs refuses an unknown page, and writes nothing if one of the files exists", async (t) => {
+test("the docs command refuses an unknown page, and writes nothing if one of its output files exists", async (t) => {
   const cwd = scratch(t);
   assert.match((await ask(["docs", "tutorail"], { cwd })).stderr, /NR-CLI-VALUE[^]*Did you mean tutorial/);
   writeFileSync(join(cwd, "README.md"), "mine");
@@ -48,7 +48,7 @@ test("the copy of the manual has every file that its pages link to, and no pages
   assert.deepEqual(globSync(["docs/contributing", "**/node_modules"], { cwd }), []);
 });
 
-test("docs searches for words that name no page, and each hit's command prints its section", async (t) => {
+test("the docs command searches for words that aren't a page's name, and each hit has a command that prints its section", async (t) => {
   const cwd = scratch(t);
   const { code, stdout } = await ask(["docs", ..."how do I accept an intended change".split(" ")], { cwd });
   const hits = [...stdout.matchAll(/^ {2}nomos-run docs (\S+)$/gm)].map(([, name = ""]) => name);
@@ -58,7 +58,7 @@ test("docs searches for words that name no page, and each hit's command prints i
   assert.equal((await ask(["docs", "reference/accept.md"], { cwd })).code, 64, "a path is no question");
 });
 
-test("docs prints each released page, or the page that took its subject", async (t) => {
+test("the docs command accepts every page name of earlier releases, and prints that page or its successor", async (t) => {
   const cwd = scratch(t);
   const titleOf = async (name: string) => /^(?:<!--.*\n)?# (.*)/.exec((await ask(["docs", name], { cwd })).stdout)?.[1];
   for (const path of readFileSync(join(import.meta.dirname, "released-pages.txt"), "utf8")
@@ -72,7 +72,7 @@ test("docs prints each released page, or the page that took its subject", async 
   assert.equal(await titleOf("search"), "Search for bugs");
 });
 
-test("docs points to explain for a name that the manual doesn't list", async (t) => {
+test("the docs command points to explain for a name that the manual doesn't list", async (t) => {
   const { stdout } = await ask(["docs", "NR-HOST-LOOPBACK"], { cwd: scratch(t) });
   assert.match(stdout, /^NR-HOST-LOOPBACK\n.*loopback device.*\n {2}nomos-run explain NR-HOST-LOOPBACK\n/);
 });

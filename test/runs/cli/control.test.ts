@@ -179,7 +179,7 @@ test("a network that is up takes calls to its control API only from its owner", 
     await eventually("its peers", async () => assert.equal(await peers(), 2));
   });
 
-  await t.test("the run can be read while it takes calls", async () => {
+  await t.test("a run's records can be read while its control API is in use", async () => {
     const rechecked = await nomosRun(t, ["recheck", run], { cwd });
     assert.equal(rechecked.code, 0, rechecked.stderr);
     assert.equal(JSON.parse((await nomosRun(t, ["why", run, "--json"], { cwd })).stdout).verdict, "passed");
@@ -298,7 +298,7 @@ test("ctl refuses a wrong command line before it looks for a network", async (t)
 });
 
 describe("a network that up starts for a command", { concurrency: 2 }, () => {
-  it("faults that up's command leaves active are healed, and don't fail the run", (t) =>
+  it("faults that are still active when the command run by up exits are healed, and don't fail the run", (t) =>
     undisturbed(t, async (cwd) => {
       const line = "ctl kill validator-2; ctl delay 20ms validator-0; ctl partition validator-1; ctl pause validator-1";
       const { code, stderr } = await withCommand(t, cwd, line, network("", 3)).finished;
@@ -310,7 +310,7 @@ describe("a network that up starts for a command", { concurrency: 2 }, () => {
       );
     }));
 
-  it("the report has a failed command's last output, without the secret", (t) =>
+  it("if the command that up runs fails, the report has its last output, without the control API's secret", (t) =>
     undisturbed(t, async (cwd) => {
       const line = 'echo "expected $((5 + 5)), got 0"; echo "$NOMOS_CONTROL" > /dev/stderr; exit 1';
       const { code, stdout, stderr } = await withCommand(t, cwd, line, network("", 1), "--seed", "7").finished;
@@ -326,50 +326,56 @@ describe("a network that up starts for a command", { concurrency: 2 }, () => {
       assert.deepEqual(filesWith(folder, "5 + 5"), [], "the command's arguments may have secrets");
     }));
 
-  it("skip moves the nodes' clocks, but up's command keeps real time", { skip: process.platform !== "linux" }, (t) =>
-    undisturbed(t, async (cwd) => {
-      const line = `ctl status --json > before; sleep 1; ctl status --json > calm
+  it(
+    "ctl skip moves the nodes' clocks, but the command that up runs keeps real time",
+    { skip: process.platform !== "linux" },
+    (t) =>
+      undisturbed(t, async (cwd) => {
+        const line = `ctl status --json > before; sleep 1; ctl status --json > calm
         ctl skip 3m & ctl skip 3m; wait; ctl status --json > skipped
         paid=$(ctl pay alice bob 10); ctl skip $paid; ctl status --json > after; date +%s > date
         ctl skip ${"0".repeat(64)} 2> unknown || ctl pay alice bob 11 --replaces $paid 2> final || ctl skip epoch 2> epoch || true`;
-      const { code, stderr } = await withCommand(t, cwd, line, SLOW_CHAIN, "--clock", "fast", "--timeout", "5m")
-        .finished;
-      assert.equal(code, 0, stderr);
-      const read = (name: string) => JSON.parse(readFileSync(join(cwd, name), "utf8"));
-      const [before, calm, after] = ["before", "calm", "after"].map(read) as [
-        NetworkStatus,
-        NetworkStatus,
-        NetworkStatus,
-      ];
-      const ms = ({ time }: NetworkStatus) => Date.parse(time);
-      const realMs = statSync(join(cwd, "calm")).mtimeMs - statSync(join(cwd, "net.scenario.ts")).mtimeMs;
-      assert.ok(ms(calm) - ms(before) >= 1_000 && ms(calm) - ms(before) < realMs);
-      assert.ok(ms(read("skipped")) - ms(calm) >= 360_000, "skips at the same time add up");
-      assert.match(readFileSync(join(cwd, "unknown"), "utf8"), /NR-CONTROL-UNKNOWN/);
-      assert.match(readFileSync(join(cwd, "final"), "utf8"), /NR-CONTROL-STATE.* is final/);
-      assert.match(readFileSync(join(cwd, "epoch"), "utf8"), /NR-CONTROL-STATE.*no epochs.*duration/s);
-      assert.ok(after.nodes.every(({ finalHeight }) => (finalHeight ?? 0) > (calm.nodes[0]?.height ?? 0)));
-      assert.ok(read("date") * 1_000 <= Date.now());
-    }),
+        const { code, stderr } = await withCommand(t, cwd, line, SLOW_CHAIN, "--clock", "fast", "--timeout", "5m")
+          .finished;
+        assert.equal(code, 0, stderr);
+        const read = (name: string) => JSON.parse(readFileSync(join(cwd, name), "utf8"));
+        const [before, calm, after] = ["before", "calm", "after"].map(read) as [
+          NetworkStatus,
+          NetworkStatus,
+          NetworkStatus,
+        ];
+        const ms = ({ time }: NetworkStatus) => Date.parse(time);
+        const realMs = statSync(join(cwd, "calm")).mtimeMs - statSync(join(cwd, "net.scenario.ts")).mtimeMs;
+        assert.ok(ms(calm) - ms(before) >= 1_000 && ms(calm) - ms(before) < realMs);
+        assert.ok(ms(read("skipped")) - ms(calm) >= 360_000, "skips at the same time add up");
+        assert.match(readFileSync(join(cwd, "unknown"), "utf8"), /NR-CONTROL-UNKNOWN/);
+        assert.match(readFileSync(join(cwd, "final"), "utf8"), /NR-CONTROL-STATE.* is final/);
+        assert.match(readFileSync(join(cwd, "epoch"), "utf8"), /NR-CONTROL-STATE.*no epochs.*duration/s);
+        assert.ok(after.nodes.every(({ finalHeight }) => (finalHeight ?? 0) > (calm.nodes[0]?.height ?? 0)));
+        assert.ok(read("date") * 1_000 <= Date.now());
+      }),
   );
 
-  it("on a fast clock, ctl mines blocks and takes a payment back", { skip: process.platform !== "linux" }, (t) =>
-    undisturbed(t, async (cwd) => {
-      const line = `bob() { curl -s "$NOMOS_API_VALIDATOR_1/wallet/$NOMOS_WALLET_BOB/balance" | grep -o '"balance":[0-9]*' || echo none; }
+  it(
+    "on the fast clock, ctl mines blocks and reverts a payment with a reorganisation",
+    { skip: process.platform !== "linux" },
+    (t) =>
+      undisturbed(t, async (cwd) => {
+        const line = `bob() { curl -s "$NOMOS_API_VALIDATOR_1/wallet/$NOMOS_WALLET_BOB/balance" | grep -o '"balance":[0-9]*' || echo none; }
         ctl mine 4 --json > mined; ctl wait $(ctl pay alice bob 5) --on validator-1
         paid=$(ctl pay alice bob 30 --via validator-1 --reversible); bob
         ctl sleep 1h 2> refused || true
         ctl reorg $paid > /dev/null; bob`;
-      const scenario = SLOW_CHAIN.replace("Param(10)", "Param(20)");
-      const { code, stdout, stderr } = await withCommand(t, cwd, line, scenario, "--clock", "fast").finished;
-      assert.deepEqual([code, stdout], [0, '"balance":35\n"balance":5\n'], stderr);
-      const { nodes } = JSON.parse(readFileSync(join(cwd, "mined"), "utf8")) as NetworkStatus;
-      assert.ok(nodes.every(({ height }) => (height ?? 0) >= 5));
-      assert.match(readFileSync(join(cwd, "refused"), "utf8"), /NR-CONTROL-STATE: can't skip 1h.*for good/);
-    }),
+        const scenario = SLOW_CHAIN.replace("Param(10)", "Param(20)");
+        const { code, stdout, stderr } = await withCommand(t, cwd, line, scenario, "--clock", "fast").finished;
+        assert.deepEqual([code, stdout], [0, '"balance":35\n"balance":5\n'], stderr);
+        const { nodes } = JSON.parse(readFileSync(join(cwd, "mined"), "utf8")) as NetworkStatus;
+        assert.ok(nodes.every(({ height }) => (height ?? 0) >= 5));
+        assert.match(readFileSync(join(cwd, "refused"), "utf8"), /NR-CONTROL-STATE: can't skip 1h.*for good/);
+      }),
   );
 
-  it("up's command runs to its end after a check has failed", { skip: process.platform !== "linux" }, async (t) => {
+  it("the command that up runs isn't stopped when a check fails", { skip: process.platform !== "linux" }, async (t) => {
     const line = `kill -9 $(sed -n 's/.*"pid"://p' "$NOMOS_NETWORK_FILE" | head -1); ctl skip 3m; echo summary`;
     const { code, stdout, stderr } = await withCommand(t, scratch(t), line, SLOW_CHAIN, "--clock", "fast").finished;
     assert.deepEqual([code, stdout], [1, "summary\n"], stderr);

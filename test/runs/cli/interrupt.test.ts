@@ -73,7 +73,7 @@ test("SIGTERM ends the run with exit code 143", async (t) => {
   assert.equal(readReport(latestRun(cwd)).verdict, "interrupted");
 });
 
-test("a second Ctrl-C kills the guardian, and the run still counts as interrupted", async (t) => {
+test("a second Ctrl-C kills the guardian process, and the run still counts as interrupted", async (t) => {
   const cwd = scratch(t);
   const run = start(t, [scenario("smoke"), "--profile", "fast"], { cwd });
   await awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive");
@@ -105,7 +105,7 @@ test("a second Ctrl-C kills the guardian, and the run still counts as interrupte
   assert.deepEqual(markedProcesses(runId), []);
 });
 
-test("a second Ctrl-C ends a run with --keep while it hands its nodes to the guardian", async (t) => {
+test("a second Ctrl-C ends a run with --keep while it hands its nodes to the guardian process", async (t) => {
   const cwd = scratch(t);
   const run = start(t, [scenario("smoke"), "--profile", "fast", "--keep"], { cwd });
   await awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive");

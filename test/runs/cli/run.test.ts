@@ -44,38 +44,41 @@ const COUNTS_EVENTS = `.withExpectation({ name: "own", judge: ({ events }) =>
   ({ outcome: "passed", summary: "counted", figures: { events: events.length }, limits: {}, findings: [] }) })`;
 
 describe("run", { concurrency: 2 }, () => {
-  it("passes with exit code 0, records evidence that can be checked again, and leaves nothing behind", MAIN_PATH, (t) =>
-    undisturbed(t, async (cwd) => {
-      writeQuick(cwd, "quick", COUNTS_EVENTS);
-      const { code, stdout, stderr } = await nomosRun(t, ["quick.scenario.ts", ...FAST], { cwd });
-      assert.equal(code, 0, stdout + stderr);
-      assert.equal(stderr, "");
-      assert.match(stdout, /\nPASSED {2}quick, /);
-      const folder = latestRun(cwd);
-      assert.deepEqual(readdirSync(folder).toSorted(), [
-        ".files.json",
-        "binding.json",
-        "events.ndjson",
-        "guardian.log",
-        "logs",
-        "nodes",
-        "plan.lock.json",
-        "report.html",
-        "run.json",
-        "sources",
-      ]);
-      const report = readReport(folder);
-      assert.ok(stdout.includes(`${relative(cwd, folder)}/report.html`), stdout);
-      assert.deepEqual([report.inventory.created, report.inventory.removed], [3, 3]);
-      const load = readEvents(folder).find((event) => event.type === "machine.load");
-      assert.equal(load !== undefined, process.platform === "linux");
-      assert.match(report.build, /^1\.1\.0 \([0-9a-f]{12}\+?, [0-9a-f]{12}\)$/);
-      assert.deepEqual(markedProcesses(report.runId), []);
+  it(
+    "the run command passes with exit code 0, records evidence that can be checked again, and leaves nothing behind",
+    MAIN_PATH,
+    (t) =>
+      undisturbed(t, async (cwd) => {
+        writeQuick(cwd, "quick", COUNTS_EVENTS);
+        const { code, stdout, stderr } = await nomosRun(t, ["quick.scenario.ts", ...FAST], { cwd });
+        assert.equal(code, 0, stdout + stderr);
+        assert.equal(stderr, "");
+        assert.match(stdout, /\nPASSED {2}quick, /);
+        const folder = latestRun(cwd);
+        assert.deepEqual(readdirSync(folder).toSorted(), [
+          ".files.json",
+          "binding.json",
+          "events.ndjson",
+          "guardian.log",
+          "logs",
+          "nodes",
+          "plan.lock.json",
+          "report.html",
+          "run.json",
+          "sources",
+        ]);
+        const report = readReport(folder);
+        assert.ok(stdout.includes(`${relative(cwd, folder)}/report.html`), stdout);
+        assert.deepEqual([report.inventory.created, report.inventory.removed], [3, 3]);
+        const load = readEvents(folder).find((event) => event.type === "machine.load");
+        assert.equal(load !== undefined, process.platform === "linux");
+        assert.match(report.build, /^1\.1\.0 \([0-9a-f]{12}\+?, [0-9a-f]{12}\)$/);
+        assert.deepEqual(markedProcesses(report.runId), []);
 
-      assertMatchesSchemas(folder);
-      const again = await nomosRun(t, ["recheck", "latest", "--json"], { cwd });
-      assert.deepEqual(JSON.parse(again.stdout).expectations, report.expectations);
-    }),
+        assertMatchesSchemas(folder);
+        const again = await nomosRun(t, ["recheck", "latest", "--json"], { cwd });
+        assert.deepEqual(JSON.parse(again.stdout).expectations, report.expectations);
+      }),
   );
 
   it("--keep leaves the nodes running, and ps, logs and clean work on them", async (t) => {
@@ -221,7 +224,7 @@ describe("run", { concurrency: 2 }, () => {
 });
 
 describe("plan", () => {
-  it("prints text or one JSON document, and starts nothing", MAIN_PATH, async (t) => {
+  it("the plan command prints text or one JSON document, and starts nothing", MAIN_PATH, async (t) => {
     const cwd = quick(t);
     const text = await nomosRun(t, ["plan", "quick.scenario.ts", ...FAST], { cwd });
     assert.equal(text.code, 0, text.stderr);

@@ -37,7 +37,7 @@ function until(what: string, holds: () => boolean): Promise<unknown> {
 }
 
 test(
-  "the guide's script pays with curl",
+  "the example script of the guide to up makes a payment with curl",
   { ...MAIN_PATH, skip: !findTool("curl", process.env) && "there is no curl" },
   (t) =>
     undisturbed(t, async (cwd) => {

@@ -67,7 +67,7 @@ const heightAt = async (api: string): Promise<number> => {
 };
 
 describe("up and down", { concurrency: 2 }, () => {
-  it("leaves a network up at the printed addresses until down removes it", MAIN_PATH, async (t) => {
+  it("up leaves a network running at the printed addresses until down removes it", MAIN_PATH, async (t) => {
     const cwd = folder(t);
     const network = await up(t, cwd);
     const balance = await fetch(`${network.nodes[0]?.api}/wallet/${network.wallets[9]?.publicKey}/balance`);

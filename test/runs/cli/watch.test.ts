@@ -38,29 +38,33 @@ function watching(t: TestContext, files: Record<string, string>, flags: readonly
   return { ...watch, cwd, save, until, runs, round: () => until(/watching for changes/) };
 }
 
-test("runs again what a change affects, and exits with the code of a file that still fails", MAIN_PATH, async (t) => {
-  const files = {
-    "a.scenario.ts": scenarioText("a", "expect(N).toBe(1);", 'import { N } from "./n.ts";'),
-    "b.scenario.ts": scenarioText("b", "expect(1).toBe(2);"),
-    "n.ts": "export const N = 0;",
-  };
-  const { child, cwd, finished, round, runs, save } = watching(t, files, ["--backend", "sim"]);
-  assert.match(await round(), /files: 2 not passed/);
-  save("n.ts", "export const N = 1;");
-  assert.match(await round(), /n\.ts changed; running 1 file[^]*1 not passed \(tests\/b\.scenario\.ts\), 1 passed/);
-  assert.equal(runs(), 3);
+test(
+  "--watch reruns only the files that a change affects, and exits with the code of a file that still fails",
+  MAIN_PATH,
+  async (t) => {
+    const files = {
+      "a.scenario.ts": scenarioText("a", "expect(N).toBe(1);", 'import { N } from "./n.ts";'),
+      "b.scenario.ts": scenarioText("b", "expect(1).toBe(2);"),
+      "n.ts": "export const N = 0;",
+    };
+    const { child, cwd, finished, round, runs, save } = watching(t, files, ["--backend", "sim"]);
+    assert.match(await round(), /files: 2 not passed/);
+    save("n.ts", "export const N = 1;");
+    assert.match(await round(), /n\.ts changed; running 1 file[^]*1 not passed \(tests\/b\.scenario\.ts\), 1 passed/);
+    assert.equal(runs(), 3);
 
-  save("c.scenario.ts", scenarioText("c", "expect(M).toBe(1);", 'import { M } from "./m.ts";'));
-  assert.match(await round(), /NR-HOST-SCENARIO-IMPORT[^]*1 not run \(tests\/c\.scenario\.ts\), 1 passed/);
-  save("m.ts", "export const M = 1;");
-  assert.match(await round(), /files: 1 not passed \(tests\/b\.scenario\.ts\), 2 passed/);
-  rmSync(join(cwd, "tests/a.scenario.ts"));
-  assert.match(await round(), /files: 1 not passed \(tests\/b\.scenario\.ts\), 1 passed/);
-  child.kill("SIGINT");
-  assert.equal((await finished).code, 1);
-  const again = await nomosRun(t, ["run", "--last-failed"], { cwd });
-  assert.equal(again.code, 1, again.stdout + again.stderr);
-});
+    save("c.scenario.ts", scenarioText("c", "expect(M).toBe(1);", 'import { M } from "./m.ts";'));
+    assert.match(await round(), /NR-HOST-SCENARIO-IMPORT[^]*1 not run \(tests\/c\.scenario\.ts\), 1 passed/);
+    save("m.ts", "export const M = 1;");
+    assert.match(await round(), /files: 1 not passed \(tests\/b\.scenario\.ts\), 2 passed/);
+    rmSync(join(cwd, "tests/a.scenario.ts"));
+    assert.match(await round(), /files: 1 not passed \(tests\/b\.scenario\.ts\), 1 passed/);
+    child.kill("SIGINT");
+    assert.equal((await finished).code, 1);
+    const again = await nomosRun(t, ["run", "--last-failed"], { cwd });
+    assert.equal(again.code, 1, again.stdout + again.stderr);
+  },
+);
 
 test("--watch restarts its runs when the node is rebuilt, and leaves no process after Ctrl-C", async (t) => {
   const cwd = scratch(t);

@@ -21,7 +21,7 @@ function withScenario(cwd: string): string {
   return cwd;
 }
 
-test("prints a command that repeats the run in a shell", async (t) => {
+test("a run prints a shell command that repeats it", async (t) => {
   const cwd = withScenario(scratch(t));
   const flags = [
     "--profile",

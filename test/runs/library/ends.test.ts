@@ -59,7 +59,7 @@ process.stdin.once("data", () => process.exit(7)).resume();
   }
 });
 
-it("killing the guardian stops the network and rejects pending waits", async (t) => {
+it("killing the guardian process stops the network and rejects pending waits", async (t) => {
   const plan = scenario("orphan")
     .topologyWith((n) => n.networkStar().validators(2))
     .build();

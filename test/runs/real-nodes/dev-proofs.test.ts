@@ -54,7 +54,7 @@ function project(t: TestContext, scenario = scenarioWith("")) {
   };
 }
 
-test("dev proofs run a checked copy, which the verdict, the snapshot and prune know", {
+test("--proofs dev runs a verified test copy of the node, which the verdict, the snapshot and prune all recognise", {
   ...MAIN_PATH,
   skip,
 }, async (t) => {
@@ -87,7 +87,9 @@ test("dev proofs run a checked copy, which the verdict, the snapshot and prune k
   assert.deepEqual(copies(), []);
 });
 
-test("a script is refused with --proofs dev, and only gets a warning with the variable", { skip }, async (t) => {
+test("a wrapper script is refused with --proofs dev, but only gets a warning if an environment variable asks for dev proofs", {
+  skip,
+}, async (t) => {
   const { cwd, run } = project(t);
   const refused = await run(["a.scenario.ts", "--node-bin", STAND_IN, "--proofs", "dev"]);
   assert.equal(refused.code, 64);
@@ -99,7 +101,9 @@ test("a script is refused with --proofs dev, and only gets a warning with the va
   assert.doesNotMatch(warned.stdout, /with dev proofs/);
 });
 
-test("the task's copy is recognised, and shares no network with real proofs", { skip }, async (t) => {
+test("a node made by the test-copy task is recognised as using dev proofs, and can't share a network with real proofs", {
+  skip,
+}, async (t) => {
   const { cwd, node, run } = project(t);
   assert.equal((await run(["task", "test-copy", `from=${node}`, "to=mine"])).code, 0);
   const given = ["plan", "a.scenario.ts", "--node-bin", "./mine"];
@@ -124,7 +128,7 @@ test("a comparison refuses a test copy beside a build that can't have dev proofs
   }
 });
 
-test("the task never replaces the executable that it copies", { skip }, async (t) => {
+test("the test-copy task never replaces the executable that it copies", { skip }, async (t) => {
   const { node, run } = project(t);
   const original = readFileSync(node);
   const { stderr } = await run(["task", "test-copy", `from=${node}`, `to=${basename(node)}`, "--force"]);
@@ -132,7 +136,7 @@ test("the task never replaces the executable that it copies", { skip }, async (t
   assert.ok(readFileSync(node).equals(original));
 });
 
-test("a script that calls nomos-run is no test copy", async (t) => {
+test("a script that calls nomos-run isn't mistaken for a test copy of a node", async (t) => {
   const script = join(scratch(t), "node");
   writeFileSync(script, `#!/bin/sh\n${EXECUTABLE} task setup-node\nexec ${STAND_IN} "$@"\n`, { mode: 0o755 });
   assert.equal(await runsTestCopy(script), false);
@@ -150,7 +154,7 @@ test("prune keeps a test copy that is running, because its node may have to rest
   assert.equal(copies().length, 1);
 });
 
-test("prune keeps the test copy of a run whose nodes are all stopped, and no copy of another cache", {
+test("prune keeps the test copy of a run whose nodes are all stopped, but deletes an unused copy in another cache", {
   skip,
 }, async (t) => {
   const { cwd, node, run, copies } = project(t);
@@ -161,7 +165,7 @@ test("prune keeps the test copy of a run whose nodes are all stopped, and no cop
   assert.match((await run(["prune", "--test-copies"], { XDG_CACHE_HOME: join(cwd, "other") })).stdout, /^deleted /);
 });
 
-test("only a clear yes in POL_PROOF_DEV_MODE asks for dev proofs, and a no beats the project file", {
+test("only an explicit true value of POL_PROOF_DEV_MODE turns dev proofs on, and a false value overrides the project file", {
   skip,
 }, async (t) => {
   const { cwd, run } = project(t);
@@ -176,7 +180,9 @@ test("only a clear yes in POL_PROOF_DEV_MODE asks for dev proofs, and a no beats
   assert.equal(await asks("false"), false);
 });
 
-test("export refuses dev proofs that it can't give, and names those that it gives", { skip }, async (t) => {
+test("export refuses --proofs dev if it can't provide dev proofs, and says so if the exported nodes have them", {
+  skip,
+}, async (t) => {
   const { cwd, node, run } = project(t);
   const exported = (...flags: string[]) => run(["export", "a.scenario.ts", "--compose", "net", ...flags]);
   assert.match((await exported("--node-bin", STAND_IN, "--proofs", "dev")).stderr, /NR-NODE-PROOFS/);
@@ -192,13 +198,15 @@ test("export refuses dev proofs that it can't give, and names those that it give
   );
 });
 
-test("plan names the dev proofs of named programs", { skip }, async (t) => {
+test("the plan output says that a scenario's named node programs use dev proofs", { skip }, async (t) => {
   const { node, run } = project(t, scenarioWith('.program("new")'));
   const { stdout } = await run(["plan", "a.scenario.ts", "--node-bin", `new=${node}`, "--proofs", "dev"]);
   assert.match(stdout, /with dev proofs/);
 });
 
-test("a scenario that needs real proofs keeps them against the project file", { skip }, async (t) => {
+test("a scenario that needs real proofs keeps them even if the project file asks for dev proofs", {
+  skip,
+}, async (t) => {
   const { cwd, run } = project(t, scenarioWith(".realProofs()"));
   writeFileSync(join(cwd, "nomos.config.ts"), 'export default { proofs: "dev" };');
   const plan = ["plan", "a.scenario.ts", "--node-bin", STAND_IN];
@@ -208,7 +216,10 @@ test("a scenario that needs real proofs keeps them against the project file", { 
   assert.match((await run(plan)).stderr, /NR-NODE-PROOFS/);
 });
 
-test("a checkout's build gets dev proofs, also with finished files", { skip, ...THOROUGH }, async (t) => {
+test("a node built in a checkout gets dev proofs, also with user-supplied configuration files", {
+  skip,
+  ...THOROUGH,
+}, async (t) => {
   const { cwd, run } = project(t);
   const built = join(standInCheckout(t), "target/debug");
   renameSync(join(built, "logos-blockchain-node"), join(built, "script"));
@@ -225,7 +236,7 @@ test("a checkout's build gets dev proofs, also with finished files", { skip, ...
   assert.match(second.stdout, /, with dev proofs/, second.stderr);
 });
 
-test("attach and replay know the dev proofs of a run whose plan didn't ask for them", {
+test("attach and replay detect that a run used dev proofs, even if its plan didn't ask for them", {
   skip,
   ...THOROUGH,
 }, async (t) => {
@@ -243,16 +254,24 @@ test("attach and replay know the dev proofs of a run whose plan didn't ask for t
   assert.match(replayed.stderr, /NR-NODE-PROOFS/);
 });
 
-test("in a search with dev proofs, the scenario of a run that had real ones keeps them", THOROUGH, async (t) => {
-  const context = { ...processContext(), folder: scratch(t) };
-  const args = readArguments({ ...exploreCommand, name: "explore", parameters: "", summary: "" }, []);
-  await using session = new Session({ flags: ["--node-bin", STAND_IN], original: null, proofs: "dev" }, args, context);
-  writeFileSync(join(context.folder, "a.scenario.ts"), scenarioWith("", "await expect(nodes).toReachHeight(1);"));
-  const { run, why } = await session.workers.run({ type: "file", file: "a.scenario.ts", round: 1 }, t.signal);
-  assert.equal(run?.document.proofs, "real", why);
-});
+test(
+  "in a search with dev proofs, a scenario that ran with real proofs is recorded as needing real proofs",
+  THOROUGH,
+  async (t) => {
+    const context = { ...processContext(), folder: scratch(t) };
+    const args = readArguments({ ...exploreCommand, name: "explore", parameters: "", summary: "" }, []);
+    await using session = new Session(
+      { flags: ["--node-bin", STAND_IN], original: null, proofs: "dev" },
+      args,
+      context,
+    );
+    writeFileSync(join(context.folder, "a.scenario.ts"), scenarioWith("", "await expect(nodes).toReachHeight(1);"));
+    const { run, why } = await session.workers.run({ type: "file", file: "a.scenario.ts", round: 1 }, t.signal);
+    assert.equal(run?.document.proofs, "real", why);
+  },
+);
 
-test("a search uses dev proofs by itself, and repeats its finding with the unchanged executable", {
+test("a search uses dev proofs by default, and reproduces its finding with the unmodified executable", {
   skip,
   ...THOROUGH,
 }, async (t) => {

@@ -8,8 +8,8 @@ import { latestRun, nomosRun, readReport, scratch } from "../../support/program.
 import { STEADY_CLOCK } from "./steady-clock.ts";
 
 /**
- * The requests meet a known bug, whose status 500 the nodes also log as an error. The empty task makes the search skip
- * its slow first check of the build.
+ * The scenario's requests trigger a known bug, whose status 500 the nodes also log as an error. The empty task makes
+ * the search skip its slow first check of the build.
  */
 const SCENARIO = `import { scenario, task } from "nomos-run";
 export default scenario("words")

@@ -43,8 +43,8 @@ async function run(t: TestContext, STAND_IN_CHANGE: string) {
   return { output: stdout + stderr, verdict, found, events: readEvents(folder) };
 }
 
-describe("the first trial of the theme saved-state", { concurrency: 2 }, () => {
-  it("a healthy node passes, and the trial spends an unlocked note and a reward", async (t) => {
+describe('the first trial of the search theme "saved-state"', { concurrency: 2 }, () => {
+  it("a healthy node passes the saved-state trial, which spends an unlocked note and a reward", async (t) => {
     const { verdict, events, output } = await run(t, "");
     assert.equal(verdict, "passed", output);
     const done = events.flatMap((event) =>
@@ -57,18 +57,18 @@ describe("the first trial of the theme saved-state", { concurrency: 2 }, () => {
     ["forgets-epoch-bytes", "prices-differ validator-2"],
     ["wallet-keeps-locks", "unlocked-note-unusable validator-2"],
   ] as const) {
-    it(`the trial finds a node with the fault ${change}`, async (t) => {
+    it(`the saved-state trial detects a node with the bug ${change}`, async (t) => {
       const { found, output } = await run(t, change);
       assert.ok(found.includes(finding), output);
     });
   }
 
-  // These depend on the slots that the node wins, so a few runs in a hundred can't show them.
+  // These bugs depend on the slots that the node wins, so a few runs in a hundred can't show them.
   for (const [change, finding] of [
     ["forgets-vouchers", "reward-lost validator-2"],
     ["forgets-mempool", "mempool-lost validator-2"],
   ] as const) {
-    it(`the trial finds a node with the fault ${change}`, THOROUGH, async (t) => {
+    it(`the saved-state trial detects a node with the bug ${change}`, THOROUGH, async (t) => {
       const { found, output } = await run(t, change);
       assert.ok(found.includes(finding), output);
     });

@@ -23,7 +23,7 @@ for (const [version, summary] of variants({
   ],
   thorough: [["0.3.0", "50 of 50 offers tested"]],
 })) {
-  test(`the test peer learns the names and the blocks of release ${version}, and tests every case`, async (t) => {
+  test(`the test peer learns the protocol names and the block format of release ${version}, and tests every case`, async (t) => {
     const cwd = scratch(t);
     writeFileSync(join(cwd, "table.scenario.ts"), SCENARIO);
     const node = writeStandIn(join(cwd, "node"), { STAND_IN_VERSION: String(version), STAND_IN_PAUSE_FACTOR: "0.05" });

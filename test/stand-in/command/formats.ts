@@ -20,7 +20,7 @@ export function renamedIn(path: string, body: string): string {
   return kind === "field" && route === path ? body.replaceAll(`"${field}":`, `"new_${field}":`) : body;
 }
 
-/** With the change `words`, returns a message with the same facts, in which no two words stay together. */
+/** With the change `words`, returns a reworded message with the same facts, in which no two words stay adjacent. */
 export function worded(message: string): string {
   return isChanged("words") ? `So: ${message.replace(/\b[A-Za-z]{3,}(?= )/g, (word) => `${word}ish`)}` : message;
 }

@@ -15,7 +15,7 @@ test("the file layout downloaded from a Kubernetes Job can't set the local worki
   assert.deepEqual(JSON.parse(readFileSync(join(folder, LAYOUT_FILE), "utf8")), layout);
 });
 
-test("the pages of a Job's comparison are fetched with its findings", async (t) => {
+test("the reports of a build comparison are downloaded from its Kubernetes Job together with its findings", async (t) => {
   const folder = scratch(t);
   const names = ["a.md", "leads/a.md", "differences/a.md", "differences/a.ts", "differences/.half", "other/a.md"];
   const files = {

@@ -72,7 +72,7 @@ test("the other symptoms of a bug are counted in the terminal, and named on the 
   assert.match(folded ?? "", /^<details>/);
 });
 
-test("a symptom counts by itself if its bug is accepted or old, or if another shard has seen it alone", () => {
+test("a symptom is judged separately if its bug is accepted or also in the old build, or if another shard saw it alone", () => {
   const own = outcomeWith([finding(1), TIP]);
   assert.equal(comparedVerdict({ ...own, accept: ["finding 1"] }).verdict, "inconclusive");
   assert.equal(
@@ -83,7 +83,7 @@ test("a symptom counts by itself if its bug is accepted or old, or if another sh
   assert.equal(linesOf(joinOutcomes([own, alone]))[0], "FAILED  1 new bug, and 1 undecided");
 });
 
-test("the title of a differing answer names the request, the field and both values", () => {
+test("the title of a response that differs between builds names the request, the field and both values", () => {
   const title = (topic: "value" | "status", subject: string, values: [string, string]) =>
     disagreementTitle({ topic, subject, values, fails: true, isNoise: false, nodes: ["a", "b"] });
   assert.equal(
@@ -93,7 +93,7 @@ test("the title of a differing answer names the request, the field and both valu
   assert.equal(title("status", "GET /a (old block)", ["200", "404"]), "GET /a (old block) gives 404 instead of 200");
 });
 
-test("an accepted symptom is listed as accepted, and its name isn't called unmatched", () => {
+test("a symptom named in --accept is listed as accepted, and isn't reported as an unused name", () => {
   const lines = linesOf({ ...outcomeWith([finding(1), TIP]), accept: [TIP.name] }).join("\n");
   assert.match(lines, /besides +1 accepted/);
   assert.doesNotMatch(lines, /unmatched|also seen/);

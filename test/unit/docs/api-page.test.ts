@@ -24,7 +24,7 @@ test("every public function, and every type with methods, is on the page of the 
   );
 });
 
-test("each entry has an anchor of its own, and a method without an example is refused", () => {
+test("each entry of the API reference has its own anchor, and a method without an example is refused", () => {
   const anchors = (apiPage()[1].match(/^#+ .*/gm) ?? []).map((line) => line.replaceAll(/^#+ |\./g, "").toLowerCase());
   assert.ok(anchors.includes("withrunduration") && anchors.includes("nodestart"));
   assert.deepEqual(
@@ -42,7 +42,7 @@ test("an option that its guide doesn't mention is listed on the page of the API"
   assert.match(apiPage((page) => readPage(page).replaceAll("warmUp", ""))[1], /^- `warmUp\?: Duration`: Time at/m);
 });
 
-test("every type and member that the page leaves out exists", () => {
+test("every type and member that the API reference leaves out on purpose exists", () => {
   const known = all.flatMap(({ name, members }) => [name, ...members.map((member) => `${name}.${member.name}`)]);
   const members = Object.entries(UNLISTED_MEMBERS).flatMap(([type, names]) => names.map((name) => `${type}.${name}`));
   const explained = Object.values(EXPLAINED).flatMap((names) => names.split(" "));
@@ -60,7 +60,7 @@ test("a shortened signature still shows which arguments are optional", () => {
   );
 });
 
-test("an entry shows the names of a method's arguments, and leaves their types and its errors to the editor", () => {
+test("an entry of the API reference shows the names of a method's arguments, but not their types or the method's errors", () => {
   const signatures = [
     "pay<T extends { a: 1 }>(to: Map<string, number>, check: (a: T, b: T) => void, options: { on?: NodeRef } = {}): T",
     "pay(to: T extends A ? A : T, check: null, options?: Via): void",

@@ -36,7 +36,7 @@ const sections = pages()
   .filter((page) => !/contributing/i.test(page))
   .flatMap((page) => sectionsOf(page, readPage(page)));
 
-test("docs answers everyday questions in its first three hits", () => {
+test("the docs command answers common questions in its first three hits", () => {
   const unanswered = QUESTIONS.flatMap(([question, answer]) => {
     const hits = searchSections(sections, question, 3).map(
       ({ page, anchor }) => `${page.replace(".md", "")}#${anchor}`,

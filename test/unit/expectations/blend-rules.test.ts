@@ -126,7 +126,7 @@ test("a Blend withdrawal that had to be requested again fails the run, unless a 
   assert.deepEqual(kinds(ledger, isProvider, true, { dropsAt: 90 }), []);
 });
 
-test("a Blend provider that goes online with the tip of an earlier epoch may miss this epoch, but no later one", () => {
+test("a Blend provider that goes online while its tip is in an earlier epoch may miss the current epoch, but no later one", () => {
   const slot = 3 * EPOCH_SLOTS + 5;
   const missing = (epoch: number, tip: number) =>
     kinds(ledger, (node, now) => isProvider(node) && (node !== "validator-0" || now !== epoch), false, {

@@ -52,12 +52,12 @@ function found(run: Recording): string[] {
 const FORK = ["b1", "b2", "r2", "r3"];
 const RIVAL = { block: "r2", tip: "b2", t: 4_600 };
 
-test("across a reorganisation, a stream of new blocks must give the blocks that weren't the tip when they came", () => {
+test("after a reorganisation, a stream of new blocks must also deliver the blocks that weren't the tip when they arrived", () => {
   assert.deepEqual(found(streamed(opened(FORK), "b1", "b2", RIVAL, "r3")), []);
   assert.deepEqual(found(streamed(opened(FORK), "b1", "b2", "r3")), ["gap r2"]);
 });
 
-test("a stream of new blocks owes no rival that its node never had, or may have had before the stream opened", () => {
+test("a stream of new blocks may omit a competing block that its node never had, or may have had before the stream opened", () => {
   assert.deepEqual(found(streamed(opened([...FORK, "b3"]), "b1", "b2", "b3")), []);
   assert.deepEqual(found(streamed(opened(FORK, "b2"), "r3")), []);
 });
@@ -105,7 +105,7 @@ test("a stream of new blocks may neither fall silent nor end while its node runs
   assert.deepEqual(found(closed("node").at(6_000, "node.ended", { ...ofStart, expected: true, why: "asked" })), []);
 });
 
-test("a node that hangs after the request to stop has ended its stream of new blocks rightly", () => {
+test("a stream of new blocks may end once its node is asked to stop, even if the node then hangs", () => {
   const stop = { ...ofStart, ms: 30_000, asked: "SIGINT", outcome: "killed", code: null, signal: "SIGKILL" } as const;
   const killedAt = (t: number) =>
     streamed(opened(FORK), "b1")
@@ -115,7 +115,7 @@ test("a node that hangs after the request to stop has ended its stream of new bl
   assert.deepEqual([34_900, 90_000].map(killedAt).map(found), [[], ["ended"]]);
 });
 
-test("each line of a stream of new blocks must fit the block and the node's chain", () => {
+test("each line of a stream of new blocks must match its block and the node's chain", () => {
   const withLast = (line: Line) => found(streamed(opened(FORK), "b1", "b2", { ...RIVAL, ...line }));
   assert.deepEqual(withLast({ tipSlot: 1 }), ["wrong tip's slot"]);
   assert.deepEqual(withLast({ tip: "r2" }), ["wrong tip"]);

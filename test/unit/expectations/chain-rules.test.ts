@@ -76,7 +76,7 @@ test("a node may lose only the blocks that arrived after its power-cut fault beg
   assert.deepEqual(left(2), ["final-block-fell-back", "height-fell-over-restart"]);
 });
 
-test("a wiped node must bootstrap for the plan's period, but one that kept its disk needn't", () => {
+test("a wiped node must bootstrap for the planned period, but a node that kept its disk needn't", () => {
   const back = (afterMs: number, wipes: boolean) => {
     const chain = { settings: { bootstrapPeriodMs: 30_000 } };
     const run = new Recording(planOf({ validators: 2, executors: 0 }, { consensus, chain })).boot();
@@ -190,7 +190,7 @@ test("a node's stream of final blocks must match the node's own chain", () => {
   ]);
 });
 
-test("a stream that gives the right final blocks with wrong heights has no gap and no repeat", () => {
+test("a stream with the right final blocks but wrong heights isn't reported as having a gap or a duplicate", () => {
   const run = grown(begun().at(200, "finals.opened", { node, start, lib: "genesis" }), [1, 2, 3]);
   for (const [i, height] of [1, 1, 3].entries())
     run.at(6_500 + i, "finals.streamed", { node, start, height, block: `b${i + 1}` });
@@ -237,7 +237,7 @@ test("the price of storage changes only with the epoch, and depends on the bytes
     assert.deepEqual(priced([1, 900, 1, 80], next), ["price-off-rule"], next.join());
 });
 
-test("if prices differ, the node that has restarted is named, and the others aren't judged by its prices", () => {
+test("if nodes report different gas prices, the check names the restarted node, and doesn't judge the others by its prices", () => {
   const run = restarted(grown(begun({ epochs }), [1, 2]), 5_000);
   const report = (name: string, block: string, storage: number) =>
     run.at(9_000, "block.priced", { node: name, block, execution: 1, storage });

@@ -47,7 +47,7 @@ test("a stall of the host excuses a node's slow shutdown only if the two overlap
   assert.equal(judge({ outcome: "crashed", code: 70 }, 59_000).outcome, "failed");
 });
 
-test("a node that doesn't stop has the known bug of the prover only if it was making a slow proof", () => {
+test("a node that hangs on shutdown counts as the known prover bug only if it was computing a slow proof", () => {
   const isKnown = (proofMs: number, paidAt: number, chain = {}) => {
     const recording = new Recording({ ...planOf({ validators: 2, executors: 0 }), chain }).boot().opened(1, 0);
     recording.at(2_000, "proof.timed", { ms: proofMs });

@@ -51,7 +51,7 @@ test("a leader isn't blamed for omitting a transaction if its clock started the 
   assert.deepEqual([{ acceptedAt: 9_700 }, { acceptedAt: 9_400, at: 9_350 }].map(isLeftOut), [false, false]);
 });
 
-test("without its log, a leader is blamed only if it can't have lost an earlier block in a tie", () => {
+test("without a leader's log, an omitted transaction is blamed on it only if it can't have lost an earlier block in a tie", () => {
   const cases = [false, true].map((hasSecond) => ({ isLogged: false, hasSecond }));
   assert.deepEqual(cases.map(isLeftOut), [true, false]);
 });

@@ -36,6 +36,6 @@ test("a node with an initial download fails if it goes online while none of its 
   assert.deepEqual(cases.map(isTooEarly), [true, false, false, false]);
 });
 
-test("a node with final blocks may call itself online during its download, but may not make a block", () => {
+test("a node with final blocks may report itself as online during its initial download, but may not propose a block", () => {
   assert.deepEqual([{ libHeight: 1 }, { libHeight: 1, leads: true }].map(isTooEarly), [false, true]);
 });

@@ -189,7 +189,7 @@ test("a known bug of old releases counts as new in a build from source", () => {
   assert.deepEqual(["0.2.2+abcdef0", "0.0.0+abcdef0", "0.3.0"].map(on), ["passed", "failed", "failed"]);
 });
 
-test("a fixed bug counts as new in a build from source that takes the files of a release with the fix", () => {
+test("a fixed bug counts as new in a build from source that uses the configuration format of a release with the fix", () => {
   const on = (treatedAs: string) => {
     const recording = recorded().at(0, "build.found", { version: "0.0.0+1234567", treatedAs });
     return judged([fall()], { ...FAULT, fixedIn: "0.4.0-rc.2" }, recording).outcome;
@@ -197,7 +197,7 @@ test("a fixed bug counts as new in a build from source that takes the files of a
   assert.deepEqual(["August 2026", "0.3.6", "0.4.0-rc.2"].map(on), ["passed", "passed", "failed"]);
 });
 
-test("a known bug of real nodes is recognised without the node's words, unless known words name another cause", () => {
+test("a known bug of real nodes is recognised whatever the node's error text, unless a known text points to another cause", () => {
   const known = (kind: string, fields: Violation["fields"]) =>
     LOGOS_KNOWN_FAULTS.find((one) => recognises(one, { kind, text: "", fields }))?.id;
   const fell = (fields: Violation["fields"]) => known("height-fell-over-restart", fields);

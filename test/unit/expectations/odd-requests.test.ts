@@ -46,7 +46,7 @@ test("the odd-requests check counts a response that is too long to read, and jud
   assert.deepEqual(judge({ isTooLong: true, isMalformed: true }).found, ["malformed-accepted"]);
 });
 
-test("the known bug of looking up a transaction is known by its request and status, in any words", () => {
+test("the known bug in transaction lookups is recognised by its request and status, whatever the error text", () => {
   const lookup = { route: "GET /cryptarchia/transaction/{id}", status: 500, said: "The request could not be served" };
   assert.deepEqual(judge(lookup).found, ["transaction-lookup"]);
   assert.deepEqual(judge({ ...lookup, field: "id", oddity: "unknown" }).found, ["status-5xx"]);

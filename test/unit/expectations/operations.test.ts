@@ -105,20 +105,20 @@ function claiming(answer: (attempt: number) => Omit<EventData<"operation.claimed
   });
 }
 
-test("a leader of an earlier epoch must have a reward, unless a wipe or other words leave that open", () => {
+test("a leader of an earlier epoch fails if it has no reward to claim, unless it was wiped or gives another reason", () => {
   const none = () => ({ answer: "early", said: "none", hasNoReward: true }) as const;
   assert.deepEqual(violations(claiming(none)), ["reward-lost"]);
   assert.deepEqual(violations(claiming(none).at(10_000, "node.wiped", { node })), []);
   assert.deepEqual(violations(claiming(() => ({ answer: "early", said: "no funds" }))), []);
 });
 
-test("a leader's own blocks must take one of its three claims", () => {
+test("a leader fails if its own blocks include none of its three reward claims", () => {
   const lost = () => claiming((attempt) => ({ answer: "accepted", tx: `claim-${attempt}` }));
   assert.deepEqual(violations(lost()), ["claim-left-out"]);
   assert.deepEqual(violations(lost().block(31, { txs: ["claim-25"] })), []);
 });
 
-test("a mempool must outlast an orderly restart, but neither a kill nor a block of its own node", () => {
+test("a mempool must survive an orderly restart, unless its own node has put the transactions in a block, but needn't survive a kill", () => {
   const after = ({ isKept = false, signal = null as string | null, ledAt = 2_000 }) => {
     const run = begun().at(ledAt, "block.proposed", { node, block: "b1", at: ledAt });
     run.at(21_000, "node.ended", { node, start: 1, expected: true, why: "asked", signal });

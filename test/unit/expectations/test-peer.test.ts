@@ -31,18 +31,18 @@ function judgeIn(plan: typeof PLAN, data: readonly object[]) {
   return [judgement.outcome, ...(judgement.violations ?? []).map(({ kind }) => kind)].join(" ");
 }
 
-test("a block that reaches the proof check shows a skipped rule only if the node logs another flaw first", () => {
+test("a node counts as skipping a rule only if it reaches the proof check for a block whose other flaw it should log first", () => {
   const skipped = tried({ outcome: "rule-skipped", isFromLog: true });
   assert.equal(judge(skipped, tried({ case: "false-leader-proof" })), "inconclusive");
   assert.equal(judge(skipped, tried({ case: "slot-of-parent", isFromLog: true })), "failed rule-skipped");
 });
 
-test("the run fails if a node later shows an invalid block, but not if it shows a damaged copy's original", () => {
+test("the run fails if a node later serves an invalid block, but not if it serves the valid original of a damaged copy", () => {
   assert.equal(judge(tried({ block: "a" }), seen("a")), "failed invalid-block-taken");
   assert.equal(judge(tried({ block: "a", isCopy: true }), seen("a", node)), "passed");
 });
 
-test("the test peer's visit passes only once the peer has left and no node has taken an invalid block", () => {
+test("the test-peer check passes only once the test peer has disconnected and no node has accepted an invalid block", () => {
   const visit = [{ type: "peer.joined", node, source: "validator-1" }, tried({ block: "a" })];
   assert.equal(judge(...visit), "inconclusive");
   assert.equal(judge(...visit, { type: "peer.left", node, taken: [] }), "passed");
@@ -56,7 +56,7 @@ test("a block of an embedded node fails the run if its header names no node", ()
   assert.equal(judge(tried({}), seen("a", node), seen("b")), "failed foreign-block");
 });
 
-test("only its header can show that a block of a real node is foreign, and a missing log line can't", () => {
+test("a real node's block counts as made outside the network only if its header shows that, not if a log line is missing", () => {
   const onReal = (...data: readonly object[]) => judgeIn({ ...PLAN, nodeKind: "logos" }, [tried({}), ...data]);
   const logged = (block: string) => ({ type: "block.proposed", node, block });
   assert.equal(onReal(seen("a", node), logged("a"), seen("b")), "passed");

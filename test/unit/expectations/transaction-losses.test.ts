@@ -130,7 +130,7 @@ function amongLeaders(stuck: number, { downMs = 500, from = 0 } = {}) {
   return [outcome, ...known.map(({ id }) => id)];
 }
 
-test("neighbours that lead often don't hide a node that forwards nothing, which is a known bug only after a quick restart", () => {
+test("a node that forwards no transactions is detected even if its neighbours lead often, and is a known bug only after a quick restart", () => {
   assert.deepEqual(amongLeaders(6), ["passed"]);
   assert.deepEqual(amongLeaders(25), ["passed", "mute-after-restart"]);
   assert.deepEqual(amongLeaders(25, { downMs: 30_000 }), ["failed"]);

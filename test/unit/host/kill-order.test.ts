@@ -3,7 +3,7 @@ import test from "node:test";
 import type { MarkedProcess, ProcessTable } from "../../../lib/host/processes/process-table.ts";
 import { sweepProcesses } from "../../../lib/host/processes/processes.ts";
 
-test("cleanup kills the guardian's deputy first, so that it can't start a new guardian", async (t) => {
+test("cleanup kills the guardian's backup process first, so that the backup can't start a new guardian", async (t) => {
   const look = (pid: number) => ({ pid, startTicks: 1, parent: 1, paused: false });
   const running = new Map<number, MarkedProcess>(
     (["guardian", "node", "deputy"] as const).map((role, i) => {

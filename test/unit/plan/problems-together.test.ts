@@ -17,7 +17,7 @@ interface Mistake {
   readonly lacksControl?: true;
 }
 
-/** Mistakes of which none causes or mends another. */
+/** Mistakes in a plan that are independent: none of them causes or fixes another. */
 const MISTAKES: Readonly<Record<string, Mistake>> = {
   "no node control": { lacksControl: true },
   "a kill that splits the star": { fault: (c) => c.kill({ at: "20s", for: "100s", targets: "validator-0" }) },

@@ -23,13 +23,13 @@ function linesOf(...events: readonly RunEvent[]): readonly string[] {
   return [...started(1), ...events].flatMap((one) => narrator.line(one)?.text ?? []);
 }
 
-test("a planned outage of any kind is one line, although the node refuses connections before it ends", () => {
+test("the progress log prints one line for a planned outage, although the node refuses connections before it ends", () => {
   assert.deepEqual(linesOf(begin("restart"), ...OUTAGE, ENDED, HEALED), [`restarting ${NODE} (chaos 1)`]);
   for (const kind of faultsThat(({ takesDown }) => takesDown !== false))
     assert.equal(linesOf(begin(kind), ...OUTAGE, ENDED, HEALED).length, 1, kind);
 });
 
-test("an outage that a control call causes is one line, which is the step's own if a step made the call", () => {
+test("the progress log prints one line for an outage that a control call causes, or only the step's line if a step made the call", () => {
   const call = { by: "own", call: "restart", target: NODE } as const;
   assert.deepEqual(linesOf(event(1, "control.called", call), ...OUTAGE), [`restarting ${NODE} (called by own)`]);
   const inStep = [
@@ -41,7 +41,7 @@ test("an outage that a control call causes is one line, which is the step's own 
   assert.deepEqual(linesOf(...inStep), [`step 1: restart ${NODE} (5ms)`]);
 });
 
-test("a silence shows if no fault can have caused it", () => {
+test("the progress log reports an unresponsive node if no fault can have caused it", () => {
   assert.deepEqual(linesOf(silent()), [SILENCE]);
   assert.match(linesOf(begin("kill"), silent("validator-2"))[1] ?? "", /^validator-2 doesn't answer/);
   assert.equal(linesOf(begin("restart"), ...OUTAGE, ENDED, silent()).at(-1), SILENCE);
@@ -49,7 +49,7 @@ test("a silence shows if no fault can have caused it", () => {
     assert.equal(linesOf(begin(kind), silent()).at(-1), SILENCE, kind);
 });
 
-test("a refused transaction shows unless a fault has hit its node", () => {
+test("the progress log reports a refused transaction unless a fault has hit its node", () => {
   const refused = (node: string) => event(2, "tx.refused", { tx: "ab", node, reason: "no", final: true });
   assert.deepEqual(linesOf(begin("kill"), refused(NODE)).slice(1), []);
   assert.deepEqual(linesOf(begin("kill"), refused("validator-2")).slice(1), ["transaction ab refused: no"]);

@@ -3,7 +3,7 @@ import test from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { workWhileIdle } from "../../../scripts/lib/spare-workers.ts";
 
-test("spare workers stay within their number, and finish each item that they take", async () => {
+test("the test runner's extra workers stay within their limit, and finish each item that they take", async () => {
   const done: number[] = [];
   let [running, mostRunning] = [0, 0];
   const spare = { most: 2, over: new AbortController().signal, isIdle: async () => true };
@@ -16,7 +16,7 @@ test("spare workers stay within their number, and finish each item that they tak
   assert.deepEqual([done, mostRunning], [[1, 2, 3, 4, 5], 2]);
 });
 
-test("spare workers take nothing on a busy machine, and end with the usual workers", async () => {
+test("the test runner's extra workers take no work on a busy machine, and end with the regular workers", async () => {
   const over = new AbortController();
   let looks = 0;
   const isIdle = async () => {

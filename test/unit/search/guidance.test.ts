@@ -55,7 +55,7 @@ test("an operation counts as covered only if a block has its transaction, and a 
   assert.deepEqual(rules, { "chain-rules": true, "slots-rise": true, "bootstraps-last": false, ledger: false });
 });
 
-test("a longer rerun repeats only the faults and actions that came just before the anomaly", () => {
+test("an anomaly's longer rerun repeats only the faults and actions that came just before the anomaly", () => {
   const more = withMoreBefore(having("restart", "pause"), [100_000], planner);
   assert.deepEqual(
     faultsOf(more).map(({ kind }) => kind),

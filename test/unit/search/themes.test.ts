@@ -78,7 +78,7 @@ const drawsOf = (length: number, ...mix: string[]) =>
   Array.from({ length }, (_, i) => drawScenario(space, { family: `${i}`, trial: `${i}` }, planner, mix));
 
 test(
-  "the theme long-absence stops any node or a majority, briefly or past finality, alone or during another fault",
+  'the search theme "long-absence" stops any node or a majority, briefly or past finality, alone or during another fault',
   SLOW,
   () => {
     const all = drawsOf(20, "long-absence");

@@ -43,6 +43,6 @@ test("an operation that a node can't parse stays untested in a search without pr
   assert.deepEqual(untestedAfter([null, [unread]]), ["configuration"]);
 });
 
-test("a search theme about faults doesn't count as covered if none took effect", () => {
+test("a search theme doesn't count as covered if none of its faults took effect", () => {
   assert.deepEqual(coverageOf([], { plan, events: [] }, customs, ["blackout", "transfers"]).themes, ["transfers"]);
 });

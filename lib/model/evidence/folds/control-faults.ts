@@ -97,7 +97,7 @@ export class ControlFaults {
         this.#volatile[event.condition === "volatile" ? "add" : "delete"](event.node);
         return this.#undo(event, event.condition === "full" ? [] : ["disk-full"], event.node);
       case "stage.started":
-        // This stage clears all links. Those of services have no event that would show it.
+        // The heal stage clears all link faults. No other event would show that for the links of services.
         return this.#undo(event, event.stage === "heal" ? LINK_KINDS : []);
       case "chain.view":
         return this.#viewed(event);
@@ -193,7 +193,7 @@ function nameIn(event: { readonly node: string } | { readonly service: string })
   return "node" in event ? event.node : event.service;
 }
 
-/** Returns few nodes that together touch every link, so that a node that is cut off from all others is the target. */
+/** Returns a small set of nodes that touches every link, so that a node cut off from all others is the only target. */
 function fewestEnds(links: readonly Link[]): string[] {
   const chosen: string[] = [];
   for (let left = links; left.length > 0; ) {

@@ -71,7 +71,7 @@ export function ownSplit(
   return inReach > MOST_IN_REACH || during.length === 0 ? null : causeText(during);
 }
 
-/** No plan has checked how long the outages of a user's code last. Those of chaos are refused if they are too long. */
+/** Returns true for an outage that the user's code causes. Unlike chaos faults, `plan` hasn't limited its length. */
 function isOwnAct(event: RunEvent): boolean {
   if (event.type === "fault.planned") return event.inStep === true || event.by !== undefined;
   return event.type === "control.called" || (event.type === "step.started" && event.kind === "call");

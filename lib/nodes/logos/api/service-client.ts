@@ -21,7 +21,7 @@ const PROVING_MS = 30_000;
 /** The node has no error codes. These texts mean that its wallet lacks a voucher, a free note or the latest block. */
 const EARLY = /No claimable voucher|does not have enough funds|wallet state for unknown block/;
 export const NO_VOUCHER = /No claimable voucher/;
-/** The reasons that waiting doesn't change. */
+/** The reasons for a refusal that won't go away by waiting. */
 const LASTING = /exceeds max_tx_fee|KMS API error|Transaction builder error|(?:missing|not found) in ledger/;
 
 const OPERATIONS: Readonly<Record<number, string>> = {
@@ -225,7 +225,7 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
 
 function refusal(path: string, response: NodeResponse): Reply<never> {
   const reason = reasonOf(response);
-  // The node gives every refusal status 500. If its words are unknown, only asking again can tell which kind it is.
+  // Every refusal has status 500. If the message is unknown, only a retry can show whether the refusal is temporary.
   const isEarly = EARLY.test(reason) || (response.status === 500 && !LASTING.test(reason));
   return { refusal: reason || `status ${response.status} for ${path}`, isEarly };
 }

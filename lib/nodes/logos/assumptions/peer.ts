@@ -39,6 +39,6 @@ export const testPeer: Assumption = {
       await link.close();
     }
   }),
-  // The peer knows no blocks of the releases 0.2, which have no uncles.
+  // The test peer can't read the blocks of 0.2 releases, which have no uncles.
   appliesTo: (site) => layoutOf(site).hasUncles === true && logosPeer.lacks() === null,
 };

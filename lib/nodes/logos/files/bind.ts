@@ -109,7 +109,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
     ...(plan.nodeFiles === undefined && !patchesGenesis(plan) && { readBack }),
     genesisId,
     revision: () => declarationIds.size,
-    // Finished files have keys of their own.
+    // User-supplied node files bring their own keys.
     ...(plan.nodeFiles === undefined && { leadersOf: (block) => leadersOf().of(block) }),
 
     startSettings: ["peers", "downloadFrom", "args", "patch", "program"],

@@ -14,7 +14,7 @@ const FIELD_BYTES = { version: 1, parent: 32, slot: 8, root: 32, proof: 128, ent
 type Field = keyof typeof FIELD_BYTES;
 const SIGNATURE_BYTES = 64;
 
-/** The fields of a header. One that the build's headers lack is empty. */
+/** The fields of a header. A field that the build's headers lack is empty. */
 export type Header = Readonly<Record<Field, Uint8Array>>;
 
 export interface SignedHeader {

@@ -6,7 +6,9 @@ import { binomialAtLeast } from "../../../core/statistics/binomial.ts";
  * is stricter, because the test is then repeated after each run. Together they give an error rate below 1 %.
  */
 export const MAX_CHANCE = { always: 0.005, sometimes: 0.001 };
-/** The numbers of runs on each side after which the counts are looked at. Four can prove a bug. */
+/**
+ * The significance test is made only after these numbers of runs on each side. Four runs can be enough to prove a bug.
+ */
 export const LOOKS = [4, 5, 6, 10, 15, 22, 30] as const;
 export const USUAL_PROOF_RUNS = 2 * LOOKS[0];
 const RATES = Array.from({ length: 99 }, (_, i) => (i + 1) / 100);

@@ -91,12 +91,12 @@ export class Compatibility {
     };
   }
 
-  /** The questions on whether the builds stay on one chain. */
+  /** The questions about whether both builds stay on one chain in a mixed network. */
   get mixing(): Question[] {
     return this.questions.filter(({ name }) => MIXING.some((way) => way === name));
   }
 
-  /** The ways that have worked. Only the first shard names them. */
+  /** The compatibility tests that have passed. Only the first shard reports them. */
   get working(): Way[] {
     return WAYS.filter((way) => this.#isFirstShard && this.resultOf(way).is === "working");
   }

@@ -79,7 +79,7 @@ export class DisagreementQuestion implements Question {
     const purpose = this.mayFail ? "confirm" : "difference";
     const next =
       wanted.length > 0 ? ({ purpose, wanted, seconds: best.seconds, proofRuns: PROOF_RUNS } as const) : undefined;
-    // The new nodes have more work, so a higher cost proves nothing until the builds have swapped places.
+    // The new nodes do more work, so higher resource use proves nothing until the builds have swapped nodes.
     if (!this.mayFail) return { state: best.disagreement.topic === "figure" ? null : "unconfirmed", next };
     const { open = [], rare = [], noise = [] } = Object.groupBy(ruled, ({ is }) => is);
     const isUntested = open.length >= (noise.length < USUAL_NOISE ? 1 : SUSPICIOUS_CASES);
@@ -87,7 +87,7 @@ export class DisagreementQuestion implements Question {
     return { state: isUntested || mayBeRace ? "undecided" : "unconfirmed", next };
   }
 
-  /** The cases up to the first that is confirmed. A long search has thousands of cases of one steady difference. */
+  /** The cases up to the first confirmed one. Later ones are skipped, because a long search can collect thousands. */
   get #ruled(): RuledCase[] {
     const ruled: RuledCase[] = [];
     for (const found of this.#cases) {
@@ -102,7 +102,7 @@ export class DisagreementQuestion implements Question {
   #resultOf({ disagreement, first, scenario, swapped = scenario }: DisagreeingCase): CaseResult {
     const shows = (trial: Trial) => alikeIn(trial, disagreement).some(({ isNoise }) => !isNoise);
     const showsNoise = (trial: Trial) => alikeIn(trial, disagreement).some(({ isNoise }) => isNoise);
-    // More runs would have the same pace of blocks.
+    // Reruns can't help, because blocks would arrive between the requests just as often.
     if (disagreement.isUnsteady) return { is: showsNoise(first) ? "noise" : "rare" };
 
     const wasLongEnough = (trial: Trial) =>
@@ -120,7 +120,8 @@ export class DisagreementQuestion implements Question {
       const { judged, lacks } = runsOf(swapped, "mixed", wasLongEnough);
       if (judged.length === 0) return { is: "open", wanted: lacks(1) };
       if (judged.some(shows)) return { is: "confirmed", evidence };
-      // A leak may need a fault, which has hit an old node after the swap. So a leak goes on like a wrong value.
+      // A leak may need a fault, and after the swap that fault hits an old node. So a leak is still rerun, like a wrong
+      // value.
       if (!disagreement.fails) return { is: "noise" };
     }
 

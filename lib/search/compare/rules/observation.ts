@@ -33,7 +33,7 @@ import { observationTitle, REASON_CHARACTERS } from "../titles.ts";
 import { answersAlike } from "../wording.ts";
 import { type Counts, isBeyondChance, LOOKS, MAX_CHANCE, USUAL_PROOF_RUNS } from "./chance.ts";
 
-/** The evidence of a comparison beyond a question's own cases. */
+/** The evidence that a question uses besides the runs of its own scenarios. */
 export interface Background {
   readonly table: Pick<Table, "resultsOf">;
   /** The first trials that ran to their end. The list grows. */
@@ -41,7 +41,7 @@ export interface Background {
   readonly seen: Seen;
   /** Returns small scenarios that may show the failure of a case too. */
   smaller(found: Case, failure: Failure): readonly Scenario[];
-  /** Returns true if a run of both builds is reported in another way. */
+  /** Returns true if another entry already reports what a mixed network has shown in this run. */
   isExplained(scenario: Scenario, trial: Trial, observation: Observation): boolean;
 }
 
@@ -69,7 +69,7 @@ const MAX_CASES = 4;
 /** A split of a network without faults is proved by this many repeats, and as many runs of the old build. */
 const SPLIT_RUNS = 2;
 
-/** Names the question about an observation. Within one build, the line tells two generic panics of a file apart. */
+/** Returns the key of the question about an observation. Within one build, generic panics differ by source line. */
 export function observationKey(side: Side, observation: Observation): string {
   const { failure, value } = observation;
   const place = failure && roleOf(failure) === "crash" && hasManyCauses(observation) ? bugOf(failure) : "";
@@ -95,7 +95,7 @@ function breaksNodeAlike({ failure }: Observation, first: Trial, control: Trial)
 export class ObservationQuestion implements Question {
   readonly name: string;
   readonly mayFail: boolean;
-  /** It comes from the first case. */
+  /** The observation as the first case showed it. */
   readonly observation: Observation;
   /** The side that showed the observation, and the build that it is compared with. */
   readonly side: Side;
@@ -121,7 +121,10 @@ export class ObservationQuestion implements Question {
     if (this.#isPerScenario ? this.#sharedCases < this.#enoughShared : this.#hasRoomFor(found)) this.#cases.push(found);
   }
 
-  /** A case counts towards the limit only if it can decide for other scenarios, which a saved file never can. */
+  /**
+   * Returns true if another case may be kept. Saved files don't count towards the limit, because their results say
+   * nothing about other scenarios.
+   */
   #hasRoomFor(found: Case): boolean {
     const isSpent = (one: CountedCase) =>
       one.isShared || this.#isExplained(one) || (this.observation.lead && one.repeats > 0 && one.hits === 0);
@@ -285,7 +288,7 @@ export class ObservationQuestion implements Question {
     const { seen } = this.#background;
     if (!this.mayFail) return false;
     if (this.#isFrequent) return true;
-    // Healthy nodes give many rare leads.
+    // Healthy nodes show many rare anomalies, so an anomaly must repeat before it affects the verdict.
     if (observation.lead) return isUneven(one) && isPromising(one);
     // Runs can overrule this presumption: a fix may not change the version, and a saved file has its own settings.
     if (seen.isPresumedOld(observation)) return isUneven(one);
@@ -337,7 +340,7 @@ export class ObservationQuestion implements Question {
     if (controls === 0) return { own: 0, other: tries.other + 1 };
     const fewest = Math.min(tries.own, tries.other);
     if (this.#isSteadySplit(one) && fewest < SPLIT_RUNS) return { own: SPLIT_RUNS, other: SPLIT_RUNS };
-    // One repeat decides most of the rest. But a crash or a broken rule depends less on luck than a delay does.
+    // One repeat decides most other questions. A crash or a broken rule is more likely to repeat than a delay, though.
     const willRepeat = this.side !== "mixed" && observation.failure && roleOf(observation.failure) !== "symptom";
     if (repeats === 0 && !(isDecisive && (willRepeat || this.#isFrequent))) return { own: tries.own + 1, other: 0 };
     // A bug that is only presumed to be old still gets a few repeats, which may disprove that.
@@ -346,7 +349,7 @@ export class ObservationQuestion implements Question {
       return isUntested ? { own: MISSED_REPEATS, other: 0 } : undefined;
     }
     const runs = LOOKS.find((count) => count > fewest);
-    // A failure of the old build deserves more runs than a difference, because it may have been fixed.
+    // A failure of the old build gets more runs than a mere difference, because the new build may have fixed it.
     const isWorthMore = isDecisive || observation.failure !== undefined;
     return runs && (isWorthMore || runs <= MAX_RUNS_OF_DIFFERENCE) ? { own: runs, other: runs } : undefined;
   }
@@ -371,7 +374,8 @@ export class ObservationQuestion implements Question {
       const untried = this.#smaller.find((scenario) => table.resultsOf(scenario, side).length === 0);
       return untried && { wanted: [{ scenario: untried, side, runs: 1 }], seconds: 0 };
     }
-    // The small scenario needs a repeat, because a case in which the failure has repeated goes before it.
+    // Ask for two runs of the small scenario, because a case in which the failure has repeated would otherwise outrank
+    // it.
     const { scenario, seconds } = small;
     if (seconds > chosen.seconds || table.resultsOf(scenario, side).length > 1) return undefined;
     const wanted = [

@@ -69,7 +69,7 @@ export function linksInUse(cluster: Cluster, conditions: readonly LinkCondition[
   );
 }
 
-/** A network's cluster has many views, but those that inject faults share this function. */
+/** Keyed by `setLinks`, because a network has many cluster objects, and all that inject faults share that function. */
 const byNetwork = new WeakMap<NodeControl["setLinks"], LinkFaults>();
 
 /** Returns the state of the links that all faults of a network share, whether chaos or a step injects them. */

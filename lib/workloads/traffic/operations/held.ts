@@ -39,7 +39,8 @@ export const held: KindOfOperation = {
       if (view.tip === looked) return false;
       looked = view.tip;
       if (!sent || !(await isPending(sent.tx))) sent = { tx: await sendUnpayable(action), height: view.height };
-      // It must have outlasted a block, because another build may drop invalid transactions with each block.
+      // The transaction must have stayed for a block, because some builds may drop invalid transactions with each
+      // block.
       else if (view.height > sent.height) sent.seenAt = clock.now();
       return false;
     });

@@ -34,7 +34,9 @@ export interface KindOfOperation {
   readonly sizes: Readonly<Partial<Record<SizeName, Size>>>;
   /** Set if the operation fills whole blocks and so delays other traffic. It is sent only if a scenario asks for it. */
   readonly isBurst?: true;
-  /** Set if the operation keeps its wallet until a later epoch or a restart. It too is sent only if a scenario asks for it. */
+  /**
+   * Set if the operation holds its wallet until a later epoch or a restart. It is sent only if a scenario asks for it.
+   */
   readonly isSlow?: true;
   /** Describes the operation as a lower-case imperative: "pay 5 tokens to another wallet". */
   words(details: Details): string;

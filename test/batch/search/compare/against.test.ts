@@ -119,7 +119,7 @@ test("a build that is compared with itself forms one chain in a mixed network", 
   assert.deepEqual([why, Number(outcome.answers) > 0], ["nothing new", true]);
 });
 
-test("a mixed network in which one build wins no slot is undecided, and not a new anomaly", async (t) => {
+test("a comparison leaves a mixed network undecided if one build wins no slot, and reports no anomaly", async (t) => {
   const uneven = scenario("small")
     .topologyWith((nodes) => nodes.networkFull().validators(3).stake(0, 1_000_000).stake(1, 1).stake(2, 1))
     .withRunDuration("30s")
@@ -156,7 +156,7 @@ test("each shard of a comparison reports a chain split between the builds from i
   assert.deepEqual(joinOutcomes([other, outcome]).together, ["upgrade"]);
 });
 
-/** Lets the builds split in each trial, as a new format of large proposals would, but not in a calm network. */
+/** Makes the builds fork in each trial, as a new format of large proposals would, but not in an idle network. */
 function splitInTrials(t: TestContext): void {
   const { workers } = shared.session;
   const run = workers.run.bind(workers);
@@ -172,7 +172,7 @@ function splitInTrials(t: TestContext): void {
   });
 }
 
-test("builds that split only in trials are one entry, and with its line for accept the rest is judged", async (t) => {
+test("a chain split that only trials show is reported once, and accepting it lets the builds be compared separately", async (t) => {
   splitInTrials(t);
   const first = await comparing(t)(HARMLESS, HEALTHY);
   assert.deepEqual([first.names["new"], first.names["undecided"]], [["mixed network"], undefined]);
@@ -190,7 +190,7 @@ test("builds that split only in trials are one entry, and with its line for acce
   assert.deepEqual(withBug.names["new"], [PANIC]);
 });
 
-test("a disagreement in a trial that the budget cuts off keeps the comparison from passing", async (t) => {
+test("a comparison can't pass if the builds disagreed in a trial that the time budget cut off", async (t) => {
   const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, { ...SECOND_SHARD, settles: false });
   const { workers } = shared.session;
   const run = workers.run.bind(workers);
@@ -214,7 +214,7 @@ test("a disagreement in a trial that the budget cuts off keeps the comparison fr
   assert.deepEqual(namesIn(outcomeOf(comparison, exploreResult(search), GIVEN)), { undecided: ["value stale"] });
 });
 
-test("the verdict names the themes in which no answers of both builds were compared", async (t) => {
+test("a comparison's verdict names the search themes in which it never compared the two builds' responses", async (t) => {
   const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, SECOND_SHARD);
   const trialOf = (theme: string, compared: number, cut = {}) =>
     ({ failures: [], run: { coverage: { themes: [theme], ...cut }, observed: { compared } } }) as unknown as Trial;
@@ -230,7 +230,7 @@ test("the verdict names the themes in which no answers of both builds were compa
   ]);
 });
 
-test("a comparison passes if a bug of both builds ends each trial of one theme, and names that theme", async (t) => {
+test("a comparison passes if a bug of both builds ends every trial of one search theme, and names that theme", async (t) => {
   const { search } = await comparing(t)(HARMLESS, HEALTHY, { ...SECOND_SHARD, settles: false });
   const carried = { themes: [transfers].map(placed), leftOut: {} };
   const themed = new Exploration({ ...search.options, carried, trials: 1, shard: WHOLE.shard });
@@ -277,13 +277,13 @@ async function lackingTheme(t: TestContext, isOldToo: boolean) {
   return outcomeOf(comparison, exploreResult(themed), given);
 }
 
-test("a comparison passes without a theme that two trials found unsupported, and names it", async (t) => {
+test("a comparison skips and names a search theme that two trials found unsupported, and still passes", async (t) => {
   const outcome = await lackingTheme(t, true);
   const { verdict, why } = comparedVerdict(outcome);
   assert.deepEqual([verdict, why.split("; ").at(-1), namesIn(outcome)], ["passed", "left out invalid-blocks", {}], why);
 });
 
-test("a theme that only the new build lacks is the first difference on the screen", async (t) => {
+test("a comparison lists a search theme that only the old build supports as its first difference", async (t) => {
   const outcome = await lackingTheme(t, false);
   assert.deepEqual(briefRows(outcome)[0]?.slice(0, 2), [
     "differs",
@@ -322,7 +322,7 @@ test("in a comparison, a bug is undecided before it is repeated, new afterwards,
   assert.deepEqual([swapped.verdict, swapped.names], ["passed", { fixed: [PANIC] }]);
 });
 
-test("a crash of old nodes in a mixed network isn't put down to both builds", async (t) => {
+test("a crash of old nodes in a mixed network isn't reported as a bug of both builds", async (t) => {
   const { search, comparison } = await comparing(t)(HARMLESS, buggy("panic-in-task"), SECOND_SHARD);
   // Only the question about the mixed network is left if the budget ends before the new build's runs prove the fix.
   const mixed = comparison.questions.observations.filter(({ side }) => side === "mixed");
@@ -403,7 +403,7 @@ test("the cached results of an old build are used only for that same build, vari
   }
 });
 
-test("a saved scenario whose own settings break the old build excuses no other scenario, now or later", async (t) => {
+test("a saved scenario whose own settings break the old build doesn't make that bug count as old in other scenarios", async (t) => {
   const compare = comparing(t);
   const { saved } = (await compare(HARMLESS, HEALTHY, { settles: false })).search.options;
   mkdirSync(saved, { recursive: true });
@@ -462,7 +462,7 @@ test("builds of one executable are identical only if their genesis tools and tem
   }
 });
 
-test("a trial that is rerun with an upgrade schedules it after the other faults, so that it isn't skipped", () => {
+test("a trial that is rerun with an upgrade schedules the upgrade after the other faults, so that it isn't skipped", () => {
   const { document } = scenario("small")
     .topologyWith((nodes) => nodes.networkFull().validators(3))
     .withRunDuration("90s")
@@ -507,7 +507,7 @@ test("a logged error that accompanies a new failure isn't listed separately, unl
   assert.deepEqual(namesIn(accepting)["new"], ["lead log-errors: sequel"]);
 });
 
-test("a failure that shares the page of an accepted one still fails a comparison", async (t) => {
+test("a new failure fails a comparison even if the report groups it with an accepted failure", async (t) => {
   const { workers } = shared.session;
   const run = workers.run.bind(workers);
   t.mock.method(workers, "run", async (...given: Parameters<typeof run>) => {
@@ -523,7 +523,7 @@ test("a failure that shares the page of an accepted one still fails a comparison
   assert.deepEqual(namesIn(accepting)["new"], ["finding sequel"]);
 });
 
-test("unknown log lines are one difference, but any other broken assumption leaves a comparison inconclusive", async (t) => {
+test("reworded log lines count as one difference, but any other unmet assumption about a build makes a comparison inconclusive", async (t) => {
   const { comparison, search } = await comparing(t)(HARMLESS, HEALTHY, SECOND_SHARD);
   const lines = { "the log line for a node's own block": "no line", "the log line for a loaded chain": "no line" };
   const endWith = (assumptions: Record<string, string>) =>
@@ -547,7 +547,7 @@ async function pageOf(
   return { page, text: readFileSync(page, "utf8"), file, job, write };
 }
 
-test("a differing answer gets a page with the request and both answers, and a scenario with both builds", async (t) => {
+test("a response that differs between builds gets a report with the request and both responses, and a scenario with both builds", async (t) => {
   const paying = scenario("small")
     .topologyWith((nodes) => nodes.networkFull().validators(3))
     .wallet("alice", { notes: [500] })
@@ -569,7 +569,7 @@ test("a differing answer gets a page with the request and both answers, and a sc
   }
 });
 
-test("a new logged error gets a scenario that fails on the new build", async (t) => {
+test("a comparison saves a scenario that reproduces an error that only the new build logs", async (t) => {
   const result = await comparing(t)(buggy("keep-logging-errors"), HEALTHY, SECOND_SHARD);
   const { job } = await pageOf(/^lead /, result);
   const verdictOn = async (side: "old" | "new") => {
@@ -579,7 +579,7 @@ test("a new logged error gets a scenario that fails on the new build", async (t)
   assert.deepEqual([await verdictOn("new"), await verdictOn("old")], ["failed", "passed"]);
 });
 
-test("a failed upgrade gets a scenario that upgrades the nodes to the new build", async (t) => {
+test("a comparison saves a scenario that reproduces a failed upgrade to the new build", async (t) => {
   const result = await comparing(t)(buggy("panic-in-task"), HEALTHY, { settles: false });
   const { workers } = shared.session;
   const run = workers.run.bind(workers);

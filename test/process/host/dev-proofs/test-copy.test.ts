@@ -60,7 +60,7 @@ const prove = ({ provingKey, witnessOf }: Circuit, a = 7n) => snarkjs.groth16.pr
 const accepts = ({ verificationKey }: Circuit, { publicSignals, proof }: Awaited<ReturnType<typeof prove>>) =>
   snarkjs.groth16.verify(verificationKey, publicSignals, proof);
 
-test("a copy's keys make proofs that hold only for their own public inputs", async () => {
+test("a proof made with a test copy's dev keys is valid only for its own public inputs", async () => {
   const { real, light } = await circuits();
   const [proved, other] = [await prove(light), await prove(light, 8n)];
   assert.deepEqual(proved.publicSignals, (await prove(real)).publicSignals);
@@ -72,7 +72,7 @@ test("a copy's keys make proofs that hold only for their own public inputs", asy
   assert.equal(await accepts(light, { ...proved, proof: other.proof }), false);
 });
 
-test("real and light keys refuse each other's proofs", async () => {
+test("real keys and dev keys reject each other's proofs", async () => {
   const { real, light } = await circuits();
   const ofReal = await prove(real);
   assert.equal(await accepts(real, ofReal), true);
@@ -80,13 +80,13 @@ test("real and light keys refuse each other's proofs", async () => {
   assert.equal(await accepts(real, await prove(light)), false);
 });
 
-test("the copies of two builds stay incompatible if their circuits differ in one coefficient", async () => {
+test("the test copies of two node builds stay incompatible if their circuits differ in one coefficient", async () => {
   const [first, second] = [await circuits(1), await circuits(2)];
   assert.equal(await accepts(second.real, await prove(first.real)), false);
   assert.equal(await accepts(second.light, await prove(first.light)), false);
 });
 
-test("a copy differs from the original only in its keys, and only its owner can use it", async () => {
+test("a test copy of a node executable differs from the original only in its keys, and only its owner can use it", async () => {
   const { file, layout } = executableWith();
   const [original, path] = [saved(file), newPath()];
   await writeTestCopy(original, path);
@@ -100,7 +100,7 @@ test("a copy differs from the original only in its keys, and only its owner can 
   assert.deepEqual(readFileSync(original), file);
 });
 
-test("a script counts as a copy if it starts one", async () => {
+test("a wrapper script counts as a test copy if it starts a test copy", async () => {
   const [original, copy] = [saved(executableWith().file), newPath()];
   await writeTestCopy(original, copy);
   const starts = (line: string) => runsTestCopy(saved(`#!/bin/sh\n${line} "$@"\n`));
@@ -109,7 +109,7 @@ test("a script counts as a copy if it starts one", async () => {
   assert.equal(await starts(`# exec ${copy}\nexec ${original}`), false);
 });
 
-test("every circuit of a file gets light keys", async () => {
+test("a test copy gets dev keys for every circuit in the executable", async () => {
   const first = executableWith(1);
   const second = withKeys(first.file, 2);
   const copy = await copied(second.file);
@@ -120,7 +120,7 @@ test("every circuit of a file gets light keys", async () => {
   }
 });
 
-test("a file that can't get a copy is refused with its reason", async () => {
+test("an executable from which no test copy can be made is refused with the reason", async () => {
   const { file, layout } = executableWith();
   const without = (part: keyof typeof layout) => Buffer.from(file).fill(0xff, ...layout[part]);
   await assertRefused('#!/bin/sh\nexec node "$@"\n', /^is a script$/);
@@ -140,7 +140,7 @@ test("a file that can't get a copy is refused with its reason", async () => {
   }
 });
 
-test("a file that is cut off never yields a copy", async () => {
+test("no test copy is made from a truncated executable", async () => {
   const random = randomStream("cut off");
   const { file, layout } = executableWith();
   // Without a table of sections, only the keys can show the cut.
@@ -152,7 +152,7 @@ test("a file that is cut off never yields a copy", async () => {
   }
 });
 
-test("a changed bit in what a copy relies on never yields a copy", async () => {
+test("no test copy is made if a bit is flipped in the key data that the copy relies on", async () => {
   const random = randomStream("damaged");
   const { file, layout } = executableWith();
   const [start, end] = layout.provingKey;
@@ -180,7 +180,7 @@ test("a changed bit in what a copy relies on never yields a copy", async () => {
   }
 });
 
-test("the cache keeps one checked copy for each content", async () => {
+test("the cache keeps one verified test copy for each distinct executable", async () => {
   const [cache, { file }] = [newPath(), executableWith()];
   const checked: string[] = [];
   const check = async (copy: string) => void checked.push(copy);
@@ -198,7 +198,7 @@ test("the cache keeps one checked copy for each content", async () => {
   assert.deepEqual(readdirSync(join(cache, "test-copies")).sort(), [basename(other), "notes.txt"]);
 });
 
-test("a copy that has changed in the cache is made and checked again", async () => {
+test("a test copy that was modified in the cache is made and verified again", async () => {
   const [cache, { file }] = [newPath(), executableWith()];
   let checks = 0;
   const use = () => cachedTestCopy(saved(file), cache, async () => void checks++);
@@ -216,7 +216,7 @@ test("a copy that has changed in the cache is made and checked again", async () 
   assert.equal((await cachedTestCopies(cache)).length, 1);
 });
 
-test("no copy goes into a cache that others can write to", async () => {
+test("a test copy is never stored in a cache that other users can write to", async () => {
   const cache = newPath();
   mkdirSync(cache);
   chmodSync(cache, 0o777);

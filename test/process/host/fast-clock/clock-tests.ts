@@ -85,7 +85,7 @@ function defineTests(waitFlags: readonly string[]): void {
 
   const within = (ms: number, least: number, most: number) => assert.ok(least <= ms && ms <= most, `${ms} ms passed`);
 
-  test("the clock skips an hour", async () => within(await timeOf("sleep", 3_600), HOUR_MS, HOUR_MS + 500));
+  test("the fast clock skips an hour", async () => within(await timeOf("sleep", 3_600), HOUR_MS, HOUR_MS + 500));
 
   for (const way of [
     ...["usleep", "nanosleep", "clock_nanosleep", "epoll_wait", "epoll_pwait", "poll", "ppoll", "select"],
@@ -96,12 +96,12 @@ function defineTests(waitFlags: readonly string[]): void {
     ...["C11 sleep", "C11 condition", "C11 mutex", "sigtimedwait", "message queue", "ended timers"],
     ...["own server", "own server at a mapped address", "stamped datagram"],
   ]) {
-    test(`the clock skips a wait: ${way}`, async () => within(await timeOf(way, WAIT_S), WAIT_MS, WAIT_MS + 500));
+    test(`the fast clock skips a wait: ${way}`, async () => within(await timeOf(way, WAIT_S), WAIT_MS, WAIT_MS + 500));
   }
 
   // The orphan computes for 300 ms. If the clock jumped during that work, it would add at least a second.
   for (const way of ["forked orphan", "spawned orphan"])
-    test(`the clock waits for a new process whose parent has already ended: ${way}`, async () =>
+    test(`the fast clock waits for a new process whose parent has already ended: ${way}`, async () =>
       within(await timeOf(way, WAIT_S), WAIT_MS, WAIT_MS + 1_000));
 
   /** Asserts that the clock doesn't jump, which means that it is never ahead of real time. Returns the real ms. */
@@ -124,11 +124,11 @@ function defineTests(waitFlags: readonly string[]): void {
     "lingering close",
     "terminal timeout",
   ])
-    test(`the clock doesn't jump while a kernel timer is pending: ${way}`, SLOW, async () =>
+    test(`the fast clock doesn't jump while a kernel timer is pending: ${way}`, SLOW, async () =>
       within(await withoutJump(way, 1), 1_000, 60_000),
     );
 
-  test("the clock doesn't jump while a process waits for a local server outside the run", async () => {
+  test("the fast clock doesn't jump while a process waits for a local server outside the run", async () => {
     await using server = createServer().on("connection", (socket) => setTimeout(() => socket.end("late\n"), 300));
     await once(server.listen(0, "127.0.0.1"), "listening");
     await using clock = await FastClock.start(WALL, parts);
@@ -142,7 +142,7 @@ function defineTests(waitFlags: readonly string[]): void {
     ["short sleeps", 1_000, 2_000],
     ["delayed acknowledgements", 300, 10_000],
   ] as const) {
-    test(`a service's waits take as long as in real time: ${way}`, SLOW, async () => {
+    test(`on the fast clock, a service's waits take as long as in real time: ${way}`, SLOW, async () => {
       await using clock = await FastClock.start(WALL, parts);
       using running = start(clock, waits, way, "3600", AS_SERVICE);
       const { stdout } = await withDeadline({ clock, what: way, timeoutMs: 2 * HOUR_MS }, () => running);
@@ -157,7 +157,7 @@ function defineTests(waitFlags: readonly string[]): void {
         setTimeout(() => server.send(text, from.port, from.address), delayMs),
       );
     };
-    test(`the clock doesn't jump while a process waits for a local server outside the run: ${way}`, async () => {
+    test(`the fast clock doesn't jump while a process waits for a local server outside the run: ${way}`, async () => {
       await using server = echo(300);
       await once(server.bind(0, "127.0.0.1"), "listening");
       await using clock = await FastClock.start(WALL, parts);
@@ -165,7 +165,7 @@ function defineTests(waitFlags: readonly string[]): void {
       within(Number.parseInt((await running).stdout, 10), 0, 4_000);
     });
 
-    test(`the clock jumps after the run's own server has answered: ${way}`, async () => {
+    test(`the fast clock jumps after the run's own server has answered: ${way}`, async () => {
       await using clock = await FastClock.start(WALL, parts);
       await using server = clock.realWaits.watch(() => echo(0));
       await clock.realWaits.watch(() => once(server.bind(0, "127.0.0.1"), "listening"));
@@ -179,7 +179,7 @@ function defineTests(waitFlags: readonly string[]): void {
     });
   }
 
-  test("the clock waits for the run's own server to answer, and jumps while that connection stays open", async () => {
+  test("the fast clock waits for the run's own server to answer, and jumps while that connection stays open", async () => {
     await using clock = await FastClock.start(WALL, parts);
     await using server = createServer((_, response) => setTimeout(() => response.write("late"), 300));
     await clock.realWaits.watch(() => once(server.listen(0, "127.0.0.1"), "listening"));
@@ -197,14 +197,14 @@ function defineTests(waitFlags: readonly string[]): void {
     ["direct wait for a date", /the program waits sets a timer for a date/],
     ["own handler", /the program waits handles the signal SIGRTMIN\+7/],
   ] as const) {
-    test(`the clock refuses a program whose timers or signal handlers it can't support: ${way}`, async () => {
+    test(`the fast clock refuses a program whose timers or signal handlers it can't support: ${way}`, async () => {
       await using clock = await FastClock.start(WALL, parts);
       using _running = start(clock, waits, way, "3600");
       await assert.rejects(clock.sleep(60_000, clock.failed), { code: "NR-CLOCK-UNSUPPORTED", message });
     });
   }
 
-  test("the clock refuses to start if a wait in its self-check ends too early", async () => {
+  test("the fast clock refuses to start if a wait in its self-check ends too early", async () => {
     const library = join(folder.path, "hasty.so");
     execFileSync("cc", ["-shared", "-o", library, "-xc", "-"], { input: "unsigned sleep(unsigned s) { return 0; }" });
     const started = FastClock.start(WALL, { ...parts, preload: readFileSync(library) });
@@ -214,7 +214,7 @@ function defineTests(waitFlags: readonly string[]): void {
     );
   });
 
-  test("the clock accepts a program that is started through the dynamic loader", async () => {
+  test("the fast clock accepts a program that is started through the dynamic loader", async () => {
     const [loader = ""] = /\/[^\0]*ld-linux[^\0]*/.exec(readFileSync(waits, "latin1")) ?? [];
     await checkProgram(loader);
     await using clock = await FastClock.start(WALL, parts);
@@ -222,7 +222,7 @@ function defineTests(waitFlags: readonly string[]): void {
     await clock.sleep(60_000, clock.failed);
   });
 
-  test("AbortSignal.timeout follows the clock inside the run, and real time outside it", async () => {
+  test("AbortSignal.timeout follows the fast clock inside the run, and real time outside it", async () => {
     await using clock = await FastClock.start(WALL, parts);
     using _sleeper = start(clock, waits, "sleep", "1000000");
     const [inside, outside] = [clock.realWaits.watch(() => AbortSignal.timeout(600_000)), AbortSignal.timeout(600_000)];
@@ -231,28 +231,32 @@ function defineTests(waitFlags: readonly string[]): void {
     assert.equal(outside.aborted, false);
   });
 
-  test("the clock doesn't jump while processes start or hand work to each other", async () => {
+  test("the fast clock doesn't jump while processes start or hand work to each other", async () => {
     await withoutJump("ping-pong", 3_600);
   });
 
-  test("the clock doesn't jump while a process reaps its children", SLOW, async () => {
+  test("the fast clock doesn't jump while a process reaps its children", SLOW, async () => {
     await withoutJump("reaping", 3_600);
   });
 
-  test("a spinning thread doesn't stop the clock", async () => {
+  test("a spinning thread doesn't stop the fast clock", async () => {
     within(await timeOf("spin beside a sleeper", 1), 1_000, 2_000);
   });
 
-  test("a computation costs only its CPU time, although five other processes share its core", SLOW, async (t) => {
-    const [, core = "0"] = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync("/proc/self/status", "utf8")) ?? [];
-    for (let i = 0; i < 5; i++) {
-      const rival = spawn("taskset", ["-c", core, waits, "compute", "10"]);
-      t.after(() => rival.kill("SIGKILL"));
-    }
-    within(await timeOf("compute", 3, "taskset", "-c", core), 150, 750);
-  });
+  test(
+    "on the fast clock, a computation takes only its CPU time, although five other processes share its core",
+    SLOW,
+    async (t) => {
+      const [, core = "0"] = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync("/proc/self/status", "utf8")) ?? [];
+      for (let i = 0; i < 5; i++) {
+        const rival = spawn("taskset", ["-c", core, waits, "compute", "10"]);
+        t.after(() => rival.kill("SIGKILL"));
+      }
+      within(await timeOf("compute", 3, "taskset", "-c", core), 150, 750);
+    },
+  );
 
-  test("the clock advances while a process is paused, and the process's wait ends when it resumes", async () => {
+  test("the fast clock advances while a process is paused, and the process's wait ends when it resumes", async () => {
     await using clock = await FastClock.start(WALL, parts);
     using running = start(clock, waits, "sleep", "60");
     await clock.sleep(30_000);
@@ -263,7 +267,7 @@ function defineTests(waitFlags: readonly string[]): void {
   });
 
   test(
-    "the clock waits for the run's real timers, commands, workers and requests, and then jumps again",
+    "the fast clock waits for the run's real timers, commands, workers and requests, and then jumps again",
     SLOW,
     async () => {
       await using server = createServer((_, response) => {
@@ -304,7 +308,7 @@ function defineTests(waitFlags: readonly string[]): void {
     },
   );
 
-  test("the clock refuses static programs and Go programs, even if a script starts the program", async () => {
+  test("the fast clock refuses static programs and Go programs, even if a script starts the program", async () => {
     const fixed = compileWaits("static", "-static");
     await checkProgram(waits);
     await assert.rejects(checkProgram(fixed), { code: "NR-CLOCK-UNSUPPORTED", message: /static is linked statically/ });
@@ -319,20 +323,20 @@ function defineTests(waitFlags: readonly string[]): void {
     }
   });
 
-  test("the clock refuses a static program that a script starts minutes into the run", SLOW, async () => {
+  test("the fast clock refuses a static program that a script starts minutes into the run", SLOW, async () => {
     await using clock = await FastClock.start(WALL, parts);
     using _running = start(clock, "sh", "-c", `sleep 300; exec ${compileWaits("late", "-static")} sleep 60`);
     await assert.rejects(clock.sleep(HOUR_MS, clock.failed), /late of the test is linked statically/);
   });
 
-  test("a program built with AddressSanitizer runs on the clock", async () => {
+  test("a program built with AddressSanitizer runs on the fast clock", async () => {
     const checked = compileWaits("addresses", "-fsanitize=address");
     await using clock = await FastClock.start(WALL, parts);
     using running = start(clock, checked, "sleep", "3600");
     within(Number.parseInt((await running).stdout, 10), HOUR_MS, HOUR_MS + 500);
   });
 
-  test("the clock reports that its keeper was killed, and continues in real time", async () => {
+  test("the fast clock reports that the process that advances it was killed, and continues in real time", async () => {
     await using clock = await FastClock.start(WALL, parts);
     process.kill(Number(clock.variablesFor({})["LD_PRELOAD"]?.split("/")[2]), "SIGKILL");
     await assert.rejects(clock.sleep(HOUR_MS, clock.failed), { code: "NR-CLOCK-ENDED" });

@@ -84,7 +84,7 @@ test("the guardian process pauses, resumes and kills a node with signals", async
   assert.equal(lookAt(node), null);
 });
 
-test("a guardian signals only processes that it started", async () => {
+test("the guardian process signals only processes that it started", async () => {
   assert.equal(await guardian.signal(process.pid, "SIGKILL"), false);
 });
 
@@ -141,7 +141,7 @@ async function hurriedGuardian(t: TestContext, name: string) {
   return { id, own, hurry };
 }
 
-test("kills a guardian that doesn't answer a stop request", async (t) => {
+test("the runner kills a guardian process that doesn't answer a stop request", async (t) => {
   const { own: paused, hurry } = await hurriedGuardian(t, "paused");
   await pause(paused.pid);
   hurry(true);
@@ -211,7 +211,7 @@ test(
   },
 );
 
-test("reports a coded error when the guardian can't start", async () => {
+test("the runner reports a coded error when the guardian process can't start", async () => {
   await assert.rejects(
     startGuardian({
       runId: `${runId}-broken`,
@@ -229,19 +229,23 @@ test("reports a coded error when the guardian can't start", async () => {
   );
 });
 
-test("kills a guardian that finishes cleaning up but then hangs instead of exiting", SLOW, async (t) => {
-  const hang =
-    'data:text/javascript,process.on("exit", () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0))';
-  const hanging = await startGuardian({
-    runId: `${runId}-hanging`,
-    clock: systemClock,
-    logFile: join(folder, "hanging.log"),
-    cwd: folder,
-    self: (args) => ({ command: process.execPath, args: ["--import", hang, ...selfCommand(args).args] }),
-  });
-  t.after(() => signalProcess(hanging, "SIGKILL"));
-  const { left } = await withDeadline({ clock: systemClock, what: "the guardian's end", timeoutMs: 30_000 }, () =>
-    hanging.stop(),
-  );
-  assert.deepEqual([left, lookAt(hanging)], [[], null]);
-});
+test(
+  "the runner kills a guardian process that finishes cleaning up but then hangs instead of exiting",
+  SLOW,
+  async (t) => {
+    const hang =
+      'data:text/javascript,process.on("exit", () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0))';
+    const hanging = await startGuardian({
+      runId: `${runId}-hanging`,
+      clock: systemClock,
+      logFile: join(folder, "hanging.log"),
+      cwd: folder,
+      self: (args) => ({ command: process.execPath, args: ["--import", hang, ...selfCommand(args).args] }),
+    });
+    t.after(() => signalProcess(hanging, "SIGKILL"));
+    const { left } = await withDeadline({ clock: systemClock, what: "the guardian's end", timeoutMs: 30_000 }, () =>
+      hanging.stop(),
+    );
+    assert.deepEqual([left, lookAt(hanging)], [[], null]);
+  },
+);

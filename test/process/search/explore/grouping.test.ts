@@ -70,7 +70,7 @@ test("failures with the same grouping key form one finding, which uses the cheap
   assert.ok(findings.has("late 2"));
 });
 
-test("a finding prefers a trial without another bug's crash to a cheaper one with it", async (t) => {
+test("a finding is represented by a trial in which no other bug crashed a node, even if another trial is cheaper", async (t) => {
   const { findings } = await search(t);
   const crash = failure("panic", { role: "crash" });
   const startsAfter = (durationMs: number, ...others: Failure[]) => {
@@ -82,7 +82,7 @@ test("a finding prefers a trial without another bug's crash to a cheaper one wit
   assert.deepEqual(startsAfter(120_000, crash), [240_000, 120_000]);
 });
 
-test("two findings are one if the shrunk scenario of the first shows both, until a trial shows only one", async (t) => {
+test("two findings merge if the first one's shrunk scenario shows both bugs, and separate once a trial shows only one", async (t) => {
   const { findings, finish, names, read, options } = await search(t);
   const both = [failure("a"), failure("b")];
   await finish((document) => (has(document, "kill") ? both : []));
@@ -110,7 +110,7 @@ function cutShort(trial: Trial): Trial {
 
 const ERROR = { ...failure("error"), expectation: "log-errors" };
 
-test("failures that share their trials are one finding before any is shrunk, under the most telling one", async (t) => {
+test("failures that always occur in the same trials merge before shrinking, and the most informative one names the finding", async (t) => {
   const { findings, names, read } = await search(t);
   findings.add(ran([failure("a"), ERROR]), 1);
   assert.deepEqual(names(), ["a", "error"], "so far, every trial has both");
@@ -126,7 +126,7 @@ test("failures that share their trials are one finding before any is shrunk, und
   assert.match(read("index.md"), /keep-up-a/);
 });
 
-test("a failure is shrunk by itself if the shrunk scenario of the other lacks it, or if the other doesn't repeat", async (t) => {
+test("a merged failure is shrunk separately if the main failure doesn't repeat, or its shrunk scenario no longer shows both", async (t) => {
   const both = [failure("a"), failure("b")];
   const shrinksAway = (document: WrittenDocument) =>
     has(document, "kill") ? both.slice(0, has(document, "pause") ? 2 : 1) : [];
@@ -140,7 +140,7 @@ test("a failure is shrunk by itself if the shrunk scenario of the other lacks it
   }
 });
 
-test("a finding has the worst harm of those that have joined it, and a private one joins no public one", async (t) => {
+test("a merged finding gets the worst severity of its failures, and a security bug is never merged into a public finding", async (t) => {
   const joined = async (other: Failure) => {
     const { findings } = await search(t);
     findings.add(ran([]), 1);
@@ -153,7 +153,7 @@ test("a finding has the worst harm of those that have joined it, and a private o
   assert.deepEqual(await joined(failure("theft", { rule: "value-created" })), [["theft", "money"]]);
 });
 
-test("a failure doesn't reach a finding whose shrunk scenario lacks it, through another one that has joined", async (t) => {
+test("a failure isn't merged indirectly into a finding whose shrunk scenario doesn't show that failure", async (t) => {
   const { findings, names } = await search(t);
   const all = [failure("panic", { role: "crash" }), ERROR, failure("a")];
   findings.add(ran([]), 1);
@@ -169,7 +169,7 @@ test("a failure doesn't reach a finding whose shrunk scenario lacks it, through 
   assert.deepEqual([names(), findings.unshrunk], [["panic", "a"], [findings.named("a")]]);
 });
 
-test("a finding is private if traffic alone causes a standstill that has joined it", async (t) => {
+test("a finding is marked for private disclosure if it includes a chain stall that traffic alone causes", async (t) => {
   const sending = scenario("traffic")
     .topologyWith((topology) => topology.networkFull().validators(3))
     .wallets(4)
@@ -189,7 +189,7 @@ test("a finding is private if traffic alone causes a standstill that has joined 
   assert.match(read("log-errors-error.md"), /belongs in a private report/);
 });
 
-test("with any trials, each bug is a finding or has joined one that came in all its trials, and no crash has joined", async (t) => {
+test("a bug is merged only into a finding that occurred in all of the bug's trials, and a crash is never merged", async (t) => {
   const all = [failure("a"), failure("b"), ERROR, ...["x", "y"].map((bug) => failure(bug, { role: "crash" }))];
   // The digits of each number choose the failures of three trials.
   for (let choice = 1; choice < 2 ** 15; choice += 2_731) {
@@ -216,7 +216,7 @@ test("two findings don't merge if a trial has shown one without the other before
   assert.deepEqual(names(), ["b", "a"]);
 });
 
-test("a trial with a short drive isn't cheap if its failure shows only long after the drive", async (t) => {
+test("a finding prefers a longer trial that fails early to a shorter trial that fails long after its workloads end", async (t) => {
   const { findings } = await search(t);
   findings.add(ran([failure("a", { atMs: 200_000 })], { ...written.document, durationMs: 90_000 }), 1);
   findings.add(ran([failure("a", { atMs: 100_000 })], { ...written.document, durationMs: 120_000 }), 2);
@@ -260,7 +260,7 @@ test("work on a finding gets only what remains of the search's time budget", asy
   assert.deepEqual([queue.table.rows.length, findings.named("a")?.shrunk?.end], [0, "budget"]);
 });
 
-test("a symptom with another error gets its own finding if its trial lacks a fault that the shrunk scenario needs", async (t) => {
+test("a symptom with a different error becomes a separate finding if its trial lacks a fault that the existing finding needs", async (t) => {
   const { findings, finish, names } = await search(t);
   const behind = (warning: string) =>
     failure(`astray after ${warning}`, { identity: astray(warning), signs: [warning] });

@@ -117,7 +117,7 @@ test("a search leaves out corpus trials that had other settings, or that need th
   );
 });
 
-test("a search's first trials keep their traffic, although trials with that workload have ended early", async (t) => {
+test("a search doesn't drop a workload from its first trials, even if trials with that workload have ended early", async (t) => {
   const options = await optionsFor(t);
   const carried = { themes: [{ ...restarts, openings: [0, 1, 2, 3, 4, 5, 6, 7] }], leftOut: {} };
   const guide = guideAfter({ ...options, carried, space: { ...options.space, isSimulated: false } });
@@ -132,7 +132,7 @@ test("a search's first trials keep their traffic, although trials with that work
   assert.deepEqual(await avoidedAfter(9, 10, 11, 12), ["workload transactions"]);
 });
 
-test("one in 20 trials has real proofs and a small form, even if earlier searches made the first round", async (t) => {
+test("one in 20 trials is a minimal scenario with real proofs, even if earlier searches have tried every theme", async (t) => {
   const options = await optionsFor(t);
   options.memory.addTrial([restarts.name], false);
   const guide = guideAfter({

@@ -29,7 +29,7 @@ async function searchWith(t: TestContext, proofs: "real" | "dev") {
 for (const proofs of ["real", "dev"] as const) {
   const flag = new RegExp(` --proofs ${proofs}$`);
 
-  test(`the command of a saved finding keeps the ${proofs} proofs that showed it`, async (t) => {
+  test(`the command that reproduces a saved finding uses ${proofs} proofs if its trial did`, async (t) => {
     const { opened, findings, passed } = await searchWith(t, proofs);
     const failures = [{ expectation: "keep-up", finding: "", summary: "", ...caused({ bug: "late" }) }] as const;
     const trial: Trial = { ...passed, verdict: "failed", failures };
@@ -38,7 +38,7 @@ for (const proofs of ["real", "dev"] as const) {
     assert.match(findings.named("late")?.file.command ?? "", flag);
   });
 
-  test(`the command of a lead keeps the ${proofs} proofs that showed it`, async (t) => {
+  test(`the command that reproduces an anomaly uses ${proofs} proofs if its trial did`, async (t) => {
     const { opened, findings, passed } = await searchWith(t, proofs);
     const leads = new Leads(opened, findings, scriptedQueue(() => passed).queue, () => false);
     leads.add(

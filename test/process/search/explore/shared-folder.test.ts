@@ -19,7 +19,7 @@ for (let i = 0; i < 500; i++) memory.addTrial(["transfers"], false);`;
   assert.deepEqual(readdirSync(folder), ["coverage.json"]);
 });
 
-test("a search takes over the lock of one that was killed", (t) => {
+test("a search takes over the lock that a killed search has left", (t) => {
   const folder = scratch(t);
   mkdirSync(join(folder, ".coverage.json.lock"));
   assert.equal(

@@ -92,7 +92,7 @@ test("a search shrinks a finding within ten runs, and measures its failure rate 
   assert.ok(runs <= 16, `it took ${runs} runs`);
 });
 
-test("shrinking prefers a scenario that fails with any seed to one that fails only with its own", async (t) => {
+test("shrinking prefers a scenario that fails with any seed to a scenario that fails only with the original seed", async (t) => {
   const { to, rateOverSeeds } = await shrunk(t, ({ seed, durationMs }, job) => {
     const hasOwnSeed = seed === written.document.seed && (job.type !== "file" || job.round === 1);
     return hasOwnSeed || Number(durationMs) >= 25_000;

@@ -71,7 +71,7 @@ async function nodesEnded(runner: Runner): Promise<void> {
   });
 }
 
-test("clean removes the leftovers when a guardian and its deputy are killed together", async (t) => {
+test("clean removes the leftovers when the guardian process and its backup are killed together", async (t) => {
   for (let i = 0; i < 5; i++) {
     await t.test(`clean removes the leftovers of a killed guardian and deputy (attempt ${i + 1})`, async () => {
       const runner = startRunner(lab, "hold");
@@ -155,7 +155,7 @@ test("clean removes a run whose runner is gone and whose guardian is paused", as
   await nothingLeft(runner);
 });
 
-test("stopping the guardian removes all processes and lists them", async () => {
+test("stopping the guardian process removes all of a run's processes and lists them", async () => {
   const runner = startRunner(lab, "stop");
   await ended(runner);
   const report = JSON.parse(runner.printed().split("\n")[1] ?? "");
@@ -223,7 +223,7 @@ test("two simultaneous runs don't affect each other", async () => {
   await nothingLeft(two);
 });
 
-test("a kept run outlives its runner until its guardian is stopped", async () => {
+test("a run with --keep outlives its runner until its guardian process is stopped", async () => {
   const runner = startRunner(lab, "keep");
   await ended(runner);
   await held(runner);
@@ -241,7 +241,7 @@ test("a kept run outlives its runner until its guardian is stopped", async () =>
   assert.equal(readFileSync(`${runner.folder}/logs/node-0.log`, "utf8"), "");
 });
 
-test("a kept run stays up even without live processes, since its nodes may be containers", async () => {
+test("a run with --keep stays up even without live processes, since its nodes may be containers", async () => {
   const runner = startRunner(lab, "keep");
   await ended(runner);
   await held(runner);

@@ -64,7 +64,7 @@ test("a failing trial gets a new file if the file saved earlier for the same bug
   assert.match(readFileSync(join(saved, "ledger.scenario.ts"), "utf8"), /seed\("old"\)/);
 });
 
-test("the lowest-numbered trial represents a bug even if it ends later, and the three lowest are kept", async (t) => {
+test("the lowest-numbered failing trial represents a bug even if it ends later, and the three lowest-numbered are kept", async (t) => {
   const { saved, findings } = await secondSearch(t);
   const wanted = [6, 3, 5, 4, 7].map((number) => {
     const trial = failing(`trial-${number}`);
@@ -173,7 +173,7 @@ async function searches(t: TestContext) {
   return { ...opened, begin, shrink, read: (name: string) => readFileSync(join(opened.saved, name), "utf8") };
 }
 
-test("failures that begin together after a restart share a page, and a .fail mark hides only those on that page", async (t) => {
+test("failures that begin together after a restart form one finding, whose .fail mark doesn't hide a later failure", async (t) => {
   const { begin, read } = await searches(t);
   const [lead, follower, later] = [
     afterRestart("ledger", 6_000),
@@ -216,7 +216,7 @@ test("two panics of one source line share a finding, which has the symptoms of b
   );
 });
 
-test("a rule violation that follows another gets its own finding once the first one has occurred alone", async (t) => {
+test("a rule violation that follows another violation becomes a separate finding once the earlier one has occurred alone", async (t) => {
   const [lead, alongside, follower] = [
     afterRestart("ledger", 6_000),
     afterRestart("growth", 6_000),
@@ -233,7 +233,7 @@ test("a rule violation that follows another gets its own finding once the first 
   }
 });
 
-test("findings of one run link to each other, but no page names a private finding", async (t) => {
+test("the reports of one run's findings link to each other, but never name a finding that needs private disclosure", async (t) => {
   const { begin, read } = await searches(t);
   const money = failure("operations", { rule: "value-created" });
   begin().add(failing("1", [afterRestart("ledger", 6_000), afterRestart("logs", 60_000), money], RESTARTING), 1);
@@ -381,7 +381,7 @@ test("findings that an earlier version merged stay merged, and the page keeps th
   assert.deepEqual(second.mainFailures(failing("2", [CRASH, elsewhere])), [CRASH, elsewhere]);
 });
 
-test("in shrinking, a run that another failure ended early doesn't prove that a removed part is necessary", () => {
+test("shrinking doesn't conclude that a removed part is necessary from a run that another failure ended early", () => {
   const experiments = new Experiments(afterRestart("ledger", 6_000));
   const { run, ...cut } = failing("calm", ["agreement"]);
   experiments.add({ ...cut, ...(run && { run: { ...run, coverage: { ...run.coverage, isCut: true } } }) });
@@ -429,7 +429,7 @@ test("a saved finding is renamed if the warning in its name is now routine, or i
   ]);
 });
 
-test("a scenario file that was written again runs in its new form, although a worker has loaded the old one", async (t) => {
+test("a worker runs the new content of a rewritten scenario file, although it has already loaded the old content", async (t) => {
   const { session, setting, saved } = await openSearch(t, written);
   const file = new FailureFile(join(saved, "a.scenario.ts"), failure("ledger"), setting, session);
   const driveOfRun = async (durationMs: number) => {

@@ -49,7 +49,7 @@ test("an empty slot is attributed to the prover if it began before the previous 
   assert.deepEqual(causes, ["prover", "chance", "chance", "chance"]);
 });
 
-test("a slow answer is put down to the prover only if its proofs took that long", () => {
+test("a node's slow response is attributed to the prover only if its proofs took that long", () => {
   const causeOf = ({ history }: ReturnType<typeof recorded>) =>
     history.transactions
       .slice(0, 1)

@@ -28,7 +28,7 @@ test("BLAKE2b matches the test vector of RFC 7693", async () => {
   assert.equal(createHash("blake2b512").update(abc).digest("hex"), bytesToHex(blake2b(abc)));
 });
 
-test("a later hash doesn't overwrite an earlier digest", async () => {
+test("hashing a second input doesn't change the bytes returned for the first", async () => {
   await fastBlake2b;
   const first = blake2b256(bytes(10));
   const copy = Uint8Array.from(first);

@@ -19,7 +19,7 @@ function failing(...errors: string[]) {
   return createLogosClient("validator-0", { request, close: async () => undefined });
 }
 
-test("a node's wallet is asked again if a block arrived while it answered, whatever its words", async () => {
+test("a request to a node's wallet is repeated if a block arrived meanwhile, whatever the error text", async () => {
   assert.equal(await failing("no state for that tip").balance(ZERO_ID), 7n);
   assert.equal(await failing(LATE).balance(ZERO_ID), 7n);
   assert.deepEqual(await failing(LATE, LATE).ledger?.notes(ZERO_ID, signal), [{ id: ZERO_ID, value: 7, pk: ZERO_ID }]);

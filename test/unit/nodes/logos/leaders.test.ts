@@ -39,18 +39,18 @@ function network(isShared = false) {
   return { plan, leaders, keysOf, wallet, noteOf, wonBy };
 }
 
-test("these tests compute the entropy of a recorded block as the real node did", () => {
+test("the test helpers compute the same entropy for a recorded block as the real node did", () => {
   const note = "e2fe8291256b644d82dc044c68ae751c765805a0c0b06f07a6c1a76ad3671f02";
   const secret = "16038d755b318b0d21f273c846584dd4e7ac0c63a8270b0f8db1cc23e1cb8323";
   assert.equal(entropyOf(31, note, secret), "6ba92f00bb58fdce982e048afb662188a42dd410b7df98bd2ff32fab60ec831e");
 });
 
-test("a header names the node whose stake or fee note has won, and all nodes for a wallet's note", () => {
+test("a block header identifies the node whose stake or fee note won the slot, or all nodes if a wallet's note won", () => {
   const { keysOf, wallet, wonBy } = network();
   assert.deepEqual([wonBy(keysOf(B).stake), wonBy(keysOf(C).fees), wonBy(wallet)], [[B], [C], NODES]);
 });
 
-test("a header names both nodes that have a key, whether they share the stake or a patch gives the key", () => {
+test("a block header identifies both nodes that hold its key, whether they share the stake or a patch gives the key", () => {
   const twins = network(true);
   assert.deepEqual(twins.wonBy(twins.keysOf(A).stake), [A, B]);
   const { leaders, keysOf, wonBy } = network();
@@ -58,14 +58,14 @@ test("a header names both nodes that have a key, whether they share the stake or
   assert.deepEqual(wonBy(keysOf(A).stake), [A, C]);
 });
 
-test("a header names a node that has won with a note from a later transfer", () => {
+test("a block header identifies a node that won the slot with a note from a later transfer", () => {
   const { plan, keysOf, noteOf, wonBy } = network();
   const transfer = { inputs: [noteOf(keysOf(A).stake)], outputs: [{ value: 900, pk: keysOf(B).stake.public }] };
   wonBy(keysOf(C).stake, { transfers: [transfer] });
   assert.deepEqual(wonBy(keysOf(B).stake, { slot: 2 * epochSlots(plan), note: createdNotes(transfer)[0]?.id }), [B]);
 });
 
-test("an unknown note makes a block foreign only if earlier headers matched, and no new note can have won", () => {
+test("a block won by an unknown note counts as made outside the network only if earlier headers matched and no new note can have won", () => {
   const { plan, keysOf, wonBy } = network();
   const ofUnknown = (slot: number) => wonBy(keysOf(A).stake, { slot, note: ZERO_ID });
   assert.equal(ofUnknown(5), null);

@@ -35,7 +35,7 @@ test("claiming a reward returns the transaction's hash", async (t) => {
   assert.deepEqual(requests, ["POST /leader/claim {}"]);
 });
 
-test("a refused reward claim counts as too early, unless its words say that no later block can make it succeed", async (t) => {
+test("a refused reward claim counts as too early, unless the error text says that no later block can make it succeed", async (t) => {
   for (const [reason, isEarly] of [
     ["No claimable voucher found", true],
     ["Wallet does not have enough funds, available=0", true],

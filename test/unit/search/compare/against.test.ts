@@ -98,7 +98,7 @@ test("a change between builds is accepted only if all shards accept it, and unus
   assert.match(comparisonPage(joined, { trials: 1, themes: {} }).join("\n"), /match nothing: `rolback`/);
 });
 
-test("the page for a pull request hides private findings, escapes text from nodes, and lists what wasn't covered", () => {
+test("the pull request summary hides security findings, escapes text from nodes, and lists what wasn't covered", () => {
   const outcome = outcomeWith([
     { state: "new", name: "finding secret", what: "secret", path: "secret.md", isPrivate: true },
     { state: "differs", name: "status GET /x", what: "<b>@all</b> [x](y)" },
@@ -145,14 +145,14 @@ test("many differences between builds on one API route don't push another route 
   );
 });
 
-test("a comparison passes without a theme that the builds don't support, and names it", () => {
+test("a comparison skips and names a search theme that the builds don't support, and still passes", () => {
   const lackedThemes = { "invalid-blocks": "its blocks have an unknown format" };
   const outcome = joinOutcomes([outcomeWith([]), outcomeWith([], { lackedThemes })]);
   assert.deepEqual(comparedVerdict(outcome), { verdict: "passed", why: "nothing new; left out invalid-blocks" });
   assert.match(comparisonPage(outcome, { trials: 1, themes: {} }).join(), /invalid-blocks: its blocks have an unknown/);
 });
 
-test("the line for accept has the accepted names, the changes and the blinding assumptions, but no bug", () => {
+test("the suggested accept list keeps accepted names, and adds incompatibilities and unmet assumptions, but no bugs", () => {
   const entries: Entry[] = [
     ...["upgrade", "mixed network", "finding ledger", "known bug a"].map((name) => ({ state: "new" as const, name })),
     { state: "differs", name: "assumption a deposit" },

@@ -66,7 +66,7 @@ test("a changed response structure is reported without failing, and doesn't hide
   ]);
 });
 
-test("a response that is empty, cut off or unreadable only in the new build fails, even if its values are a node's own", () => {
+test("a response that is empty, truncated or unreadable only in the new build fails a comparison, even on a node-specific route", () => {
   const whole = answer({ peers: [1, 2], id: "a" });
   const broken = ["", " \n", '{"peers":[1,', "<html>", "{}", "[]", '""'].map((text) => answer(text));
   const fails = (found: readonly string[]) => found.some((one) => one.startsWith("fails value GET /x"));
@@ -97,7 +97,7 @@ test("a value fails a comparison if it changes along with its type", () => {
     assert.equal(found(old, mine).length, 1, JSON.stringify(mine));
 });
 
-test("a build that runs alone records which of its responses are broken", () => {
+test("a run of a single build records which of that build's responses are broken", () => {
   const state = (body: string) => shapeOf([answer(body)]).find(({ topic }) => topic === "answer")?.value;
   assert.deepEqual(['{"a":1}', "text", "", '{"a":'].map(state), ["whole", "whole", "broken", "broken"]);
 });
@@ -160,7 +160,7 @@ test("a new build counts as leaking files only if each of its nodes opens many m
   assert.deepEqual([leaks(33, 70, 34), leaks(70, 70, 72), leaks(70, 33, 33)], [[], [], []]);
 });
 
-test("an old node that opens many more files than another node shows that a leak belongs to a place in the network", () => {
+test("growth in open files counts as noise if the old build's nodes differ widely among themselves", () => {
   const before = { cpuSeconds: 0, residentBytes: 0, privateBytes: 0, openFiles: 30 };
   const noise = (...files: number[]) =>
     costlierIn(
@@ -198,7 +198,7 @@ test("a mixed network gives most stake and faults to the new build, or to the ol
   assert.deepEqual(newNodes(50_000, ["validator-1", "validator-2"]), ["validator-0", "validator-2"]);
 });
 
-test("in a mixed network the old build gets a validator that makes blocks, if the new build keeps half the stake", () => {
+test("in a mixed network, the old build runs a validator with real stake as long as the new build keeps half the stake", () => {
   const builds = { old: { name: "old", nodes: [] }, new: { name: "new", nodes: [] } };
   const newNodes = (executors: number, ...stakes: number[]) => {
     const { document } = scenario("a")
@@ -214,7 +214,7 @@ test("in a mixed network the old build gets a validator that makes blocks, if th
   assert.deepEqual(newNodes(0, 1_000, 1, 1), ["validator-0", "validator-2"]);
 });
 
-test("the test peer offers its blocks to the new build, whatever the stakes are", () => {
+test("in a mixed network, the test peer offers its blocks to a node of the new build, whatever the stakes are", () => {
   const builds = { old: { name: "old", nodes: [] }, new: { name: "new", nodes: [] } };
   const pair = () => scenario("a").topologyWith((t) => t.validators(2).stake(1, 19_000));
   const whole = pair().testPeerWith((peer) => peer);
@@ -242,7 +242,7 @@ test("a server error counts even on a route whose status depends on the node's o
   assert.deepEqual(mismatches(refusal, error, { ...route, hasOwnErrors: true }), []);
 });
 
-test("nodes of one build may differ in whether they look a transaction up, and the known bug then gives 500", () => {
+test("a 404 from one node and the known 500 from another aren't a mismatch when a transaction is looked up", () => {
   const route = LOGOS_SAMPLES.find(({ path }) => path === "/cryptarchia/transaction/{id}");
   assert.deepEqual(mismatches(answer("Not found", 404), answer("Internal server error", 500), route), []);
 });

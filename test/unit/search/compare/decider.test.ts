@@ -15,7 +15,7 @@ function listed(outcome: Outcome, ...states: (keyof ReturnType<typeof entriesOf>
   return entries.map((entry) => [entry, ...symptomsOf(entry, outcome)].map(({ name }) => name));
 }
 
-/** Lets every run of one trial's scenario show these things, unless it has only the old build. */
+/** Returns a script in which every run of one trial's scenario shows these symptoms, except on the old build alone. */
 const steady =
   (shown: readonly Shown[], trial = "2"): Script =>
   ({ scenario, side }) =>
@@ -24,7 +24,7 @@ const steady =
 const runsOf = async (script: Script) => (await compared(script)).runs.length;
 const namesIn = (trial: Trial) => [...observationsOf(trial), ...disagreementsOf(trial)].map(nameOf);
 
-test("failed checks, differing answers and logged errors of the same runs cost no more runs than one of them", async () => {
+test("confirming several symptoms that occur in the same runs takes no more runs than confirming one", async () => {
   const all = steady(["error", "tip", "balance", "delay", "other rule", "rule"]);
   const { outcome, runs } = await compared(all);
   assert.deepEqual(
@@ -35,7 +35,7 @@ test("failed checks, differing answers and logged errors of the same runs cost n
   assert.equal(runs.length - (await runsOf(() => [])), 9);
 });
 
-test("a symptom gets runs of its own once the bug that it came with turns out to be old", async () => {
+test("a symptom is confirmed separately once the bug that it accompanied turns out to be in the old build too", async () => {
   const { outcome } = await compared(({ scenario, side }) => {
     if (scenario !== "2") return [];
     return side === "old" ? ["rule"] : ["rule", "tip"];
@@ -43,7 +43,7 @@ test("a symptom gets runs of its own once the bug that it came with turns out to
   assert.deepEqual([listed(outcome, "new"), listed(outcome, "in both")], [[[NAMES.tip]], [[NAMES.rule]]]);
 });
 
-test("repeats that prove nothing soon take only every other run of the first round", async () => {
+test("reruns that confirm nothing soon get at most half of a comparison's runs, until the first round of trials is done", async () => {
   // Each trial shows a disagreement that never comes again, and costs four runs to explain.
   const tried = new Set<string>();
   const once: Script = ({ scenario }) => (Number(scenario) && tried.size < tried.add(scenario).size ? ["tip"] : []);
@@ -72,7 +72,7 @@ const world = fc.record({
   accepted: fc.option(shown),
 });
 
-test("whatever only the new build has shown ends as an entry, whenever the budget ends", async () => {
+test("a comparison reports every failure that only the new build has shown, whenever its budget runs out", async () => {
   const property = fc.asyncProperty(world, async ({ bugs, errorEvery, maxRuns, jobs, accepted }) => {
     let count = 0;
     const script: Script = ({ scenario, side }) => {
@@ -98,9 +98,9 @@ test("whatever only the new build has shown ends as an entry, whenever the budge
     for (const [short, name] of Object.entries(NAMES) as [Shown, string][]) {
       const own = runs.filter(({ side, trial }) => side !== "old" && namesIn(trial).includes(name));
       if (own.length === 0 || ofOld.includes(name) || accept.includes(name)) continue;
-      // An entry for the split of the builds stands for all that only split networks have shown.
+      // The entry for a chain split between the builds covers everything that only split networks have shown.
       if (hasWay && own.every(({ side, trial }) => side === "mixed" && isSplit(trial))) continue;
-      // The old build's own failure in that run explains why the builds parted.
+      // The old build's own failure in that run explains the chain split.
       if (short === "split" && own.every(({ trial }) => allIn(trial).some((one) => ofOld.includes(one)))) continue;
       const isFailure = short !== "error" && !isAnswer(short);
       assert.ok((isFailure ? holding : all).includes(name), `${name} is dropped`);
@@ -117,7 +117,7 @@ test("whatever only the new build has shown ends as an entry, whenever the budge
   await fc.assert(property, { seed: 1, numRuns: repeats({ usual: 150, thorough: 5_000 }) });
 });
 
-test("a steady bug fails the comparison with all its symptoms, and accepting one doesn't accept the others", async () => {
+test("a reproducible bug fails a comparison with all its symptoms, and accepting one symptom doesn't accept the others", async () => {
   const symptoms = fc.shuffledSubarray<Shown>(["crash", "rule", "other rule", "error", "tip", "balance"], {
     minLength: 2,
   });
@@ -132,7 +132,7 @@ test("a steady bug fails the comparison with all its symptoms, and accepting one
   await fc.assert(property, { seed: 1, numRuns: repeats({ usual: 40, thorough: 1_000 }) });
 });
 
-test("a split explains a failure only if every run with that failure has split", async () => {
+test("a chain split explains a failure only if the chain split in every run with that failure", async () => {
   let runs = 0;
   const { outcome } = await compared(({ scenario, side }) => {
     if (scenario !== "2" || side !== "mixed") return [];
@@ -141,7 +141,7 @@ test("a split explains a failure only if every run with that failure has split",
   assert.deepEqual(listed(outcome, "new"), [[NAMES.rule]]);
 });
 
-test("an accepted split excuses no rule that the new build breaks alone, and no failure after an upgrade", async () => {
+test("accepting a chain split between builds excuses neither a violation by the new build alone nor a failure after an upgrade", async () => {
   const newWith = async (script: Script) =>
     listed((await compared(script, { accept: ["mixed network"] })).outcome, "new", "undecided").flat();
   const splitting =
@@ -155,7 +155,7 @@ test("an accepted split excuses no rule that the new build breaks alone, and no 
   assert.deepEqual(await newWith(afterUpgrade), [NAMES.astray]);
 });
 
-test("an accepted split of a calm network excuses no crash", async () => {
+test("accepting a chain split between builds doesn't excuse a crash in the same run", async () => {
   for (const way of ["mixed network", "mixed network across epochs"]) {
     const crashing: Script = ({ scenario, side }) => (scenario === way && side === "mixed" ? ["split", "crash"] : []);
     const { outcome } = await compared(crashing, { accept: [way] });
@@ -163,7 +163,7 @@ test("an accepted split of a calm network excuses no crash", async () => {
   }
 });
 
-test("splits that an old bug explains in four scenarios don't excuse a split in a fifth", async () => {
+test("chain splits that an old bug explains in four scenarios don't excuse a split in a fifth scenario", async () => {
   const { outcome } = await compared(({ scenario, side }) => {
     if (scenario === "6") return ["split"];
     return Number(scenario) && side !== "new" ? ["split", "rule"] : [];

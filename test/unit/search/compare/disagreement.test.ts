@@ -98,7 +98,7 @@ test("higher resource use counts against a build only if it persists when the bu
   assert.deepEqual(decided({ ...STEADY, swap: "nobody" }, cost), [null, 1]);
 });
 
-test("a leak that disappears when the builds swap nodes is repeated, unless an old node leaks in its place", () => {
+test("a leak that disappears when the builds swap nodes is tested again, unless an old node leaks after the swap", () => {
   const leak = { topic: "figure" } as const;
   assert.deepEqual(decided(STEADY, leak), ["new", 1]);
   assert.deepEqual(decided({ ...STEADY, swap: "nobody" }, leak), ["new", 5]);
@@ -142,13 +142,13 @@ test("a run of the old build that a crash has cut short doesn't show that old no
   assert.equal(decided({ ...STEADY, control: "crash" })[0], "undecided");
 });
 
-test("a harmless difference gets runs in four scenarios, and is unconfirmed if further scenarios show it", () => {
+test("a harmless difference is rerun in at most four scenarios, and is reported as unconfirmed if further scenarios show it", () => {
   const ofPlace: Outcomes = { ...STEADY, control: "old nodes" };
   assert.deepEqual(decided(fourTimes(ofPlace), { fails: false }), [null, 8]);
   assert.deepEqual(decided([...fourTimes(ofPlace), STEADY], { fails: false }), ["unconfirmed", 8]);
 });
 
-test("a mismatch that old nodes often show doesn't hold up the verdict because its last scenario had no time", () => {
+test("a mismatch that old nodes showed in four scenarios doesn't block the verdict if time runs out for a fifth", () => {
   const ofPlace: Outcomes = { ...STEADY, control: "old nodes" };
   const late: Outcomes = { ...STEADY, isLate: true };
   assert.equal(decided([ofPlace, late])[0], "undecided");
@@ -156,12 +156,12 @@ test("a mismatch that old nodes often show doesn't hold up the verdict because i
   assert.equal(decided([...fourTimes(ofPlace), late, late, late])[0], "undecided");
 });
 
-test("answers that differed only while blocks arrived are unconfirmed, and undecided in three scenarios", () => {
+test("responses that differ only while blocks arrive are unconfirmed, but leave a comparison undecided if three scenarios show them", () => {
   assert.deepEqual(decided(STEADY, { isUnsteady: true }), ["unconfirmed", 0]);
   assert.deepEqual(decided([STEADY, STEADY, STEADY], { isUnsteady: true }), ["undecided", 0]);
 });
 
-test("whatever only the new build has shown ends as an entry, unless a run of its scenario explains it", () => {
+test("a comparison reports every mismatch between builds, unless a rerun of its scenario shows that the new build isn't the cause", () => {
   const outcome = fc.constantFrom(...OUTCOMES);
   const scenario = fc.record({ swap: outcome, repeat: outcome, control: outcome, isLate: fc.boolean() });
   const kind = fc.record({ topic: fc.constantFrom("value", "status", "flaw", "figure"), fails: fc.boolean() });

@@ -115,14 +115,18 @@ const shareOf = (rounds: number, holds: () => boolean) => Array.from({ length: r
 const times = (length: number, mine: boolean, old: boolean | null) =>
   Array.from({ length }, () => [mine, old] as const);
 
-test("two repeats prove that the builds split a network without faults, but not one with faults", SLOW, () => {
-  const outcomeWith = (faults: readonly string[]) => {
-    const split = () => runWith(["split"], { faults }, "compatibility", "symptom");
-    return decided((side) => (side === "mixed" ? split() : clean()), split, { side: "mixed" });
-  };
-  assert.deepEqual(outcomeWith([]), { state: "new", runs: 4 });
-  assert.deepEqual(outcomeWith(["kill"]), { state: "new", runs: 8 });
-});
+test(
+  "two reruns confirm a chain split between builds in a network without faults, but not in a network with faults",
+  SLOW,
+  () => {
+    const outcomeWith = (faults: readonly string[]) => {
+      const split = () => runWith(["split"], { faults }, "compatibility", "symptom");
+      return decided((side) => (side === "mixed" ? split() : clean()), split, { side: "mixed" });
+    };
+    assert.deepEqual(outcomeWith([]), { state: "new", runs: 4 });
+    assert.deepEqual(outcomeWith(["kill"]), { state: "new", runs: 8 });
+  },
+);
 
 test(
   "a bug that is equally frequent in both builds is rarely called new, even when tested after every run",
@@ -172,18 +176,22 @@ test(
   },
 );
 
-test("a frequent bug or a rule violation gets all its repeats at once, after one run of the old build", SLOW, () => {
-  const afterControl = (showing: () => Trial, isFrequent: boolean) => {
-    const { run, addTrials } = asking(showing);
-    run(1, "old", clean);
-    return addTrials(times(3, isFrequent, null))
-      .rule()
-      .next?.wanted.find(({ side }) => side === "new")?.runs;
-  };
-  assert.deepEqual([afterControl(known, false), afterControl(known, true), afterControl(bug, false)], [1, 4, 4]);
-});
+test(
+  "after one run of the old build, a comparison schedules all reruns of a frequent bug or a rule violation at once",
+  SLOW,
+  () => {
+    const afterControl = (showing: () => Trial, isFrequent: boolean) => {
+      const { run, addTrials } = asking(showing);
+      run(1, "old", clean);
+      return addTrials(times(3, isFrequent, null))
+        .rule()
+        .next?.wanted.find(({ side }) => side === "new")?.runs;
+    };
+    assert.deepEqual([afterControl(known, false), afterControl(known, true), afterControl(bug, false)], [1, 4, 4]);
+  },
+);
 
-test("a run of the old build that had no chance to show a bug doesn't count against the new one", SLOW, () => {
+test("a run of the old build that had no chance to show a bug is no evidence that the bug is new", SLOW, () => {
   for (const blind of [runWith(["other"], { isCut: true }), runWith([], { undecided: ["ledger"] })])
     assert.deepEqual(
       decided((side) => (side === "new" ? bug() : blind)),
@@ -306,7 +314,7 @@ test(
 );
 
 test(
-  "an operation that the old build lost in another scenario excuses only a new loss that doesn't repeat",
+  "an operation that the old build lost in another scenario excuses a loss in the new build only if that loss doesn't repeat",
   SLOW,
   () => {
     const after = (mine: () => Trial, old: () => Trial) => {
@@ -390,18 +398,22 @@ function together(make: (way: Way, side: Side) => Trial, isOld = () => false) {
   return { summary: [...WAYS.map((way) => tested.resultOf(way).is), runs].join(" "), isExplained };
 }
 
-test("a split across epochs stays open while the plain mixed network may still turn out to split", SLOW, () => {
-  const table = results();
-  const [mixed, acrossEpochs] = [() => scenarioNamed("plain"), () => scenarioNamed("epochs")];
-  const ways = new Compatibility({ mixed, acrossEpochs, upgradeOfAll: () => null }, table, () => false, true);
-  table.resultsOf(acrossEpochs(), "mixed").push(split(), split());
-  table.resultsOf(acrossEpochs(), "old").push(joined());
-  assert.equal(ways.resultOf("mixed network across epochs").is, "open");
-  table.resultsOf(mixed(), "mixed").push(joined());
-  assert.equal(ways.resultOf("mixed network across epochs").is, "broken");
-});
+test(
+  "a chain split across epochs isn't reported until the builds have kept one chain in the basic mixed network",
+  SLOW,
+  () => {
+    const table = results();
+    const [mixed, acrossEpochs] = [() => scenarioNamed("plain"), () => scenarioNamed("epochs")];
+    const ways = new Compatibility({ mixed, acrossEpochs, upgradeOfAll: () => null }, table, () => false, true);
+    table.resultsOf(acrossEpochs(), "mixed").push(split(), split());
+    table.resultsOf(acrossEpochs(), "old").push(joined());
+    assert.equal(ways.resultOf("mixed network across epochs").is, "open");
+    table.resultsOf(mixed(), "mixed").push(joined());
+    assert.equal(ways.resultOf("mixed network across epochs").is, "broken");
+  },
+);
 
-test("an incompatibility needs two runs and a control run, and only its simplest form is reported", () => {
+test("builds count as incompatible only if a mixed network fails twice and the old build alone passes", () => {
   const breaking = (...broken: Way[]) =>
     together((way, side) => (side === "mixed" && broken.includes(way) ? split() : joined())).summary;
   assert.equal(breaking(), "working working working working 3");
@@ -425,11 +437,15 @@ test(
   },
 );
 
-test("a crash that the old build has shown in another scenario proves no incompatibility", SLOW, () => {
-  const make = (_: Way, side: Side) => (side === "old" ? clean() : runWith(["exit"], {}, "compatibility", "crash"));
-  assert.match(together(make).summary, /^broken/);
-  assert.match(together(make, () => true).summary, /^open/);
-});
+test(
+  "a crash doesn't make two builds incompatible if the old build has shown that crash in another scenario",
+  SLOW,
+  () => {
+    const make = (_: Way, side: Side) => (side === "old" ? clean() : runWith(["exit"], {}, "compatibility", "crash"));
+    assert.match(together(make).summary, /^broken/);
+    assert.match(together(make, () => true).summary, /^open/);
+  },
+);
 
 test(
   "a difference seen in only some runs gets a lower priority, and no more runs once it can't be confirmed",
@@ -446,31 +462,39 @@ test(
   },
 );
 
-test("missed blocks are no incompatibility if a bug of the old build breaks a node in that scenario", SLOW, () => {
-  const missing = runWith(["missed blocks"], {}, "compatibility");
-  const broken = () => ({ ...missing, failures: [...missing.failures, ...bug().failures] });
-  const stateWith = (control: () => Trial) =>
-    decided((side) => (side === "old" ? control() : broken()), broken, { side: "mixed" }).state;
-  assert.deepEqual([stateWith(bug), stateWith(clean)], ["in both", "new"]);
-});
+test(
+  "missed blocks don't make two builds incompatible if a bug of the old build breaks a node in the same scenario",
+  SLOW,
+  () => {
+    const missing = runWith(["missed blocks"], {}, "compatibility");
+    const broken = () => ({ ...missing, failures: [...missing.failures, ...bug().failures] });
+    const stateWith = (control: () => Trial) =>
+      decided((side) => (side === "old" ? control() : broken()), broken, { side: "mixed" }).state;
+    assert.deepEqual([stateWith(bug), stateWith(clean)], ["in both", "new"]);
+  },
+);
 
-test("a question's first proof goes before a quicker one's tenth repeat, and a very slow one goes last", SLOW, () => {
-  const inOrder = (
-    [
-      [30, 2],
-      [10, 8],
-      [54, 8],
-      [18, 20],
-      [220, 8],
-    ] as const
-  ).map(([seconds, proofRuns]) => rankOf({ seconds, proofRuns }));
-  assert.deepEqual(
-    inOrder,
-    inOrder.toSorted((a, b) => a - b),
-  );
-});
+test(
+  "a comparison confirms a suspected bug before it spends many reruns on a quicker one, and leaves very slow ones for last",
+  SLOW,
+  () => {
+    const inOrder = (
+      [
+        [30, 2],
+        [10, 8],
+        [54, 8],
+        [18, 20],
+        [220, 8],
+      ] as const
+    ).map(([seconds, proofRuns]) => rankOf({ seconds, proofRuns }));
+    assert.deepEqual(
+      inOrder,
+      inOrder.toSorted((a, b) => a - b),
+    );
+  },
+);
 
-test("a server error that only the new build gives is a bug, but any other change of a status only differs", () => {
+test("a server error that only the new build returns is a bug, but any other changed HTTP status is only a difference", () => {
   const stateWith = (old: string, mine: string) =>
     decided((side) => answering(side === "new" ? mine : old)(), answering(mine)).state;
   assert.deepEqual([stateWith("400", "500"), stateWith("200", "200, 503")], ["new", "new"]);
@@ -480,7 +504,7 @@ test("a server error that only the new build gives is a bug, but any other chang
   );
 });
 
-test("a server error that has repeated only on the new build is undecided until its proof ends", () => {
+test("a server error that has repeated only on the new build stays undecided until all its confirming runs have ended", () => {
   const { question, run } = asking(answering("500"));
   run(1, "old", answering("400"), 2);
   run(1, "new", answering("500"), 2);

@@ -37,7 +37,7 @@ function newIn(mine: Trial, old: Trial) {
   return observationsOf(mine).filter((one) => showing(one, mine)(old) !== true);
 }
 
-test("a panic that the old build survives doesn't excuse an exit of the new one", () => {
+test("a panic that the old build survives doesn't excuse the new build for exiting", () => {
   const [harmless, fatal] = [panicking(["a.rs:7"]), panicking(["a.rs:7"], undefined, "SIGABRT")];
   const names = newIn(fatal, harmless).map(nameOf);
   assert.deepEqual(names, ["finding panic in a.rs: queue is closed [fatal]"]);

@@ -80,7 +80,7 @@ test("a route that only the old build answers is a disagreement, and the other r
   }
 });
 
-test("a disagreement isn't cleared by a second look that lacks the old node", async () => {
+test("a mismatch between builds isn't cleared by a second round of requests that lacks the old node", async () => {
   // The old node has another tip at the first look after each round's questions.
   let lags = false;
   let looksSinceLag = Infinity;
@@ -103,7 +103,7 @@ test("a disagreement isn't cleared by a second look that lacks the old node", as
   assert.ok(disagreements.some(({ subject, fails }) => fails && subject.startsWith("GET /cryptarchia/headers")));
 });
 
-test("answers that differ at every look are reported as unsteady if each look takes longer than a slot", async () => {
+test("responses that always differ between builds are marked as unstable if each request takes longer than a slot", async () => {
   const slowAndEmpty: Change = (client, clockOf) =>
     forHeaders(async (request) => {
       const response = await client.transport.request(request);
@@ -118,7 +118,7 @@ test("answers that differ at every look are reported as unsteady if each look ta
   }
 });
 
-test("a short trial asks about every block, also about empty ones", async () => {
+test("in a short trial, a comparison requests every block from both builds, including empty blocks", async () => {
   const asked = new Set<string>();
   const counting: Change = ({ transport }) => ({
     transport: {
@@ -136,7 +136,7 @@ test("a short trial asks about every block, also about empty ones", async () => 
   assert.deepEqual(missed, []);
 });
 
-test("one wrong line of a stream is a disagreement, even if the stream's last line is right", async () => {
+test("one differing line of an HTTP stream is a mismatch between builds, even if the stream's last line matches", async () => {
   async function* spoilingFirst(chunks: AsyncIterable<string>) {
     let isFirst = true;
     for await (const chunk of chunks) {
@@ -160,7 +160,7 @@ test("one wrong line of a stream is a disagreement, even if the stream's last li
   );
 });
 
-test("enough clients leave a stream to show a node that keeps a file and a thread for each of them", async () => {
+test("a comparison disconnects enough stream clients to reveal a node that leaks a file and a thread for each", async () => {
   let [opened, mostAtOnce, left] = [0, 0, 0];
   const old: Change = ({ transport }) => ({
     transport: {
@@ -186,7 +186,7 @@ test("enough clients leave a stream to show a node that keeps a file and a threa
   );
 });
 
-test("a route of the node's own decision may refuse some requests, but not all that the other build takes", async () => {
+test("on a route whose status depends on the node's state, a build may refuse some requests, but not all that the other accepts", async () => {
   const refusing =
     (every: number): Change =>
     (client, clockOf) => {

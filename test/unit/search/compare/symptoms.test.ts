@@ -37,7 +37,7 @@ function trialWith(shown: readonly Shown[]): Trial {
   } as unknown as Trial;
 }
 
-/** Gives each run its own scenario. Returns the symptoms that belong to another one, with that one. */
+/** Gives each run its own scenario. Returns a map from each secondary symptom to its main symptom. */
 function groupsOf(mixed: readonly Shown[][], alone: readonly Shown[][] = [], accepted?: Shown) {
   const symptoms = new Symptoms();
   for (const [i, shown] of mixed.entries()) symptoms.add(`mixed ${i}`, "mixed", trialWith(shown));
@@ -49,7 +49,7 @@ function groupsOf(mixed: readonly Shown[][], alone: readonly Shown[][] = [], acc
 
 const CALM: Shown[][] = [[], [], [], []];
 
-test("symptoms that only come together are one bug, which the most telling of them names", () => {
+test("symptoms that always occur together count as one bug, which is named after the most informative symptom", () => {
   const groups = groupsOf([["error", "tip", "other rule", "crash"], ...CALM]);
   assert.deepEqual(groups, { "other rule": "crash", tip: "crash", error: "crash" });
 });
@@ -60,7 +60,7 @@ test("two symptoms are two bugs as soon as a run shows one without the other", (
   for (const one of both) assert.deepEqual(groupsOf([both, both, ...CALM], [[one]]), {});
 });
 
-test("a run of the new build alone doesn't separate a failure from an answer that only a mixed run can show", () => {
+test("a failure and a response mismatch stay one bug if the failure occurs alone in a run that has only the new build", () => {
   assert.deepEqual(groupsOf([["rule", "tip"], ...CALM], [["rule"]]), { tip: "rule" });
   assert.deepEqual(groupsOf([["rule", "tip"], ["rule"], ...CALM]), {});
 });
@@ -69,18 +69,18 @@ test("two crashes are two bugs, even if they only come together", () => {
   assert.deepEqual(groupsOf([["crash", "other crash"], ...CALM]), {});
 });
 
-test("symptoms that most scenarios show are separate bugs, unless they are answers of one route", () => {
+test("symptoms that occur in most scenarios count as separate bugs, unless they are mismatches on the same API route", () => {
   const all: Shown[] = ["tip", "slot", "balance", "rule"];
   assert.deepEqual(groupsOf([all, all, []]), { slot: "tip" });
 });
 
-test("a differing line of a stream belongs to the broken rule about that stream's lines, in however many scenarios", () => {
+test("a mismatch in a stream's lines is grouped with the violated rule about that stream, however many scenarios show both", () => {
   const all: Shown[] = ["stream line", "stream rule", "tip"];
   assert.deepEqual(groupsOf([all, all, ["stream rule"]]), { "stream line": "stream rule" });
   assert.deepEqual(groupsOf([all, all, ["stream line"]]), {});
 });
 
-test("a delay or a logged error belongs to a failure until a run shows it without any failure", () => {
+test("a delay or a logged error counts as a symptom of a failure until a run shows it without any failure", () => {
   const runs: Shown[][] = [["rule", "delay", "error"], ["rule"], ["other rule", "error"], ["rule", "error"]];
   assert.deepEqual(groupsOf(runs), { delay: "rule", error: "rule" });
   assert.deepEqual(groupsOf(runs, [["error"]]), { delay: "rule" });

@@ -27,7 +27,7 @@ const failureWith = (trace: Script): Failure => ({
 
 const SCENARIO: Scenario = { id: "a", jobFor: () => assert.fail("no job is needed") };
 
-/** Returns a question that the first of these runs of one scenario has shown. */
+/** Returns the question about an observation that the first of these runs of one scenario has shown. */
 function questionOn(observation: Observation, runs: readonly (readonly [Side, Trial])[], scenario = SCENARIO) {
   const seen = new Seen({} as WrittenDocument, { program: {} } as NodeKind);
   for (const [side, first] of runs) seen.add({ scenario, first, seconds: 1 }, side);
@@ -52,12 +52,12 @@ function isReworded(stem: string, here: readonly LoggedError[], elsewhere: reado
   return question.isReworded;
 }
 
-test("an error is reworded if the other build's module logs another one in its place", () => {
+test("a logged error counts as reworded if the same module of the other build logs a different error in its place", () => {
   const both = [old("no parent"), mine("parent is missing")];
   assert.deepEqual([isReworded("parent is missing", both), isReworded("no parent", both)], [true, true]);
 });
 
-test("an error is new unless it replaces one of the same module in the same scenario", () => {
+test("a logged error counts as new unless it replaces an error of the same module in the same scenario", () => {
   const error = mine("bad proof");
   assert.equal(isReworded("bad proof", [error]), false);
   assert.equal(isReworded("bad proof", [error, old("no peer", "network")]), false);
@@ -77,13 +77,13 @@ test("one error of the old build doesn't excuse two that the new build always lo
   assert.deepEqual(stems, ["parent is missing"], "a repeat tells them apart");
 });
 
-test("a grave error that old nodes log beside new ones is no rewording, because the new ones may cause it", () => {
+test("a serious error that old nodes log in a mixed network doesn't count as a rewording, because the new nodes may cause it", () => {
   const errors = [{ ...old("a service has ended"), isGrave: true as const }, mine("no answer")];
   assert.equal(isReworded("a service has ended", errors), false);
   assert.ok(questionOn(logging("a service has ended"), [["old", runWith({ errors })]]).question.isReworded);
 });
 
-test("the old build's server error in a saved file counts only for that file, which has its own variables", () => {
+test("the old build's server error in a saved scenario excuses the new build only in that scenario, which has its own variables", () => {
   const answering = (bug: string) => ({ ...runWith({}), failures: [failureWith({ bug, answers: ["GET /x 500"] })] });
   const observation = findingOf(failureWith({ bug: "new words", answers: ["GET /x 500"] }));
   const runs = [["new", answering("new words")] as const, ["old", answering("old words")] as const];
@@ -91,7 +91,7 @@ test("the old build's server error in a saved file counts only for that file, wh
   assert.deepEqual([question.state, seen.has("old", observation)], ["in both", false]);
 });
 
-test("a failure is old if the old build gives each of its requests the same status, in whatever words", () => {
+test("a failure counts as an old bug if the old build returns the same status for each of its requests, whatever the error text", () => {
   const run = new Recording(planOf({ validators: 2, executors: 0 }));
   const request = { route: "GET /x", field: "id", oddity: "unknown" };
   for (const [node, name, statuses] of [
@@ -115,14 +115,14 @@ test("a failure is old if the old build gives each of its requests the same stat
   assert.deepEqual([isOld(["unknown"], 503), isOld(["unknown"], 500, "exit-on-request")], [false, false]);
 });
 
-test("the warnings in the names of two symptoms tell them apart only if one node has logged both", () => {
+test("two symptoms with different warnings count as different bugs only if one node has logged both warnings", () => {
   const behind = (...signs: string[]) => failureWith({ identity: astray(signs[0]), signs });
   assert.equal(new Wording().isAlikeButForWords(behind("no parent"), behind("parent is missing")), true);
   assert.equal(new Wording().isAlikeButForWords(behind("no parent"), behind("bad proof", "no parent")), false);
   assert.equal(new Wording().isAlikeButForWords(behind("no parent"), behind()), false);
 });
 
-test("a rare error of the old build doesn't excuse a frequent new one, unless the old build alone logs it there", () => {
+test("a rare error of the old build doesn't excuse a frequent new error, unless the old build alone logs it in the same scenario", () => {
   const frequent = Array.from({ length: 5 }, () => ["mixed", runWith({ errors: [mine("bad proof")] })] as const);
   const first = ["mixed", runWith({ errors: [mine("bad proof"), old("no parent")] })] as const;
   const after = (...more: (readonly [Side, Trial])[]) =>
@@ -132,7 +132,7 @@ test("a rare error of the old build doesn't excuse a frequent new one, unless th
   assert.equal(after(...frequent, ["old", runWith({ errors: [old("no parent")] })]), true);
 });
 
-test("two warnings are no rewording of each other once either build has logged both", () => {
+test("two warnings don't count as rewordings of each other once either build has logged both", () => {
   const behind = (warning: string) => ({
     ...runWith({}),
     failures: [{ ...failureWith({ identity: astray(warning), signs: [warning] }), savedName: undefined }],

@@ -32,7 +32,7 @@ test("a search trial that didn't judge one of its themes gets two more tries, af
   assert.equal(round.untried(60, 20), undefined);
 });
 
-test("a theme is spoilt, and doesn't wait for a larger budget, only if a failure cuts each of its trials short", () => {
+test("a search reports a theme as blocked by a failure, and not as untried, only if a failure ends every trial of that theme", () => {
   const endingWith = (...spoilings: readonly Parameters<FirstRound["end"]>[2][]) => {
     const round = new FirstRound([["bursts"]], WHOLE);
     for (const [i, spoiling] of spoilings.entries()) {
@@ -47,7 +47,7 @@ test("a theme is spoilt, and doesn't wait for a larger budget, only if a failure
   assert.deepEqual(endingWith(undefined, "this time", "this time"), { spoilt: [], untried: ["bursts"] });
 });
 
-test("a mix of themes is tried again if only one of them took effect and broke a rule", () => {
+test("a trial with several search themes is tried again if only one theme took effect and a rule was violated", () => {
   const round = new FirstRound([["bursts", "channels"]], WHOLE);
   round.begin(1);
   round.end(1, [], "always");

@@ -95,7 +95,7 @@ function guessed(written: WrittenPlan, wanted: Failure, nodeKind?: string) {
 }
 
 test(
-  "outside the simulation, shrinking first tries only the blamed operation, in its simplest form and in a short run",
+  "outside the simulation, shrinking first tries a short run with only a simplified version of the blamed operation",
   SLOW,
   () => {
     const written = scenario("flaw")

@@ -28,7 +28,7 @@ test("a search tries each theme once, then combines subsets of themes until it h
   );
 });
 
-test("search themes with the same starting position share a trial, unless they were already tried on this build", () => {
+test("search themes with the same place in the first round share a trial, unless they were already tried on this build", () => {
   const places: Record<string, number> = { disk: 0, kills: 1, cuts: 1, blend: 2 };
   const themes = THEMES.map((one) => ({ ...one, ...(one.name in places && { openings: [places[one.name] ?? 0] }) }));
   const mixes = new Mixes(themes, "1", NOTHING_COVERED);

@@ -15,7 +15,7 @@ function row(trial: number, more: Partial<Row> = {}): Row {
   };
 }
 
-test("the grid on a search's page counts only trials that were judged, and no repeats", () => {
+test("the coverage grid in a search's HTML report counts only trials that were judged, and no reruns", () => {
   const rows = [
     row(1),
     row(2, { verdict: "failed" }),

@@ -118,13 +118,13 @@ test("once a comparison has failed, it finishes its first round of trials before
   assert.deepEqual(purposes(), order);
 });
 
-test("a comparison begins the trials of its first round however little time is left", async () => {
+test("a comparison starts its first round of trials however little time is left", async () => {
   const { makeTrials, purposes } = timed({ budgetMs: 200_000, isCompared: true, isOpening: () => true });
   await makeTrials(20);
   assert.equal(purposes().length, 20);
 });
 
-test("a comparison begins no trial that it couldn't decide in time", async () => {
+test("a comparison doesn't start a trial if there is no time to confirm what the trial might find", async () => {
   const { makeTrials, purposes } = timed({ budgetMs: 200_000, isCompared: true });
   await makeTrials(20);
   assert.equal(purposes().length, 17);

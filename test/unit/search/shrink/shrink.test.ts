@@ -333,7 +333,7 @@ test("shrinking rejects a candidate after two passes if the smallest scenario so
   assert.equal(Math.max(...[...Map.groupBy(passing, (one) => one).values()].map(({ length }) => length)), 2);
 });
 
-test("shrinking removes the setting for the nodes' own notes only as its last change", () => {
+test("shrinking tries to remove the notes that fund the nodes only after all its other changes", () => {
   const written = scenario("notes")
     .topologyWith((t) => t.networkFull().validators(4))
     .wallets(5)

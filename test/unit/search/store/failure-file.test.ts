@@ -31,7 +31,7 @@ test("a renamed finding file still represents only the bug that its header comme
   assert.deepEqual(named("Fails mine:"), ["mine: alpha", "mine: beta", "mine: hunter2"]);
 });
 
-test("a finding's page never gets the same file name as the index of findings", () => {
+test("a finding's report never gets the same file name as the index of findings", () => {
   using folder = temporaryFolder("nomos-run-test-");
   const names = ["index", "Index"].map((check) => basename(freePath(folder.path, check)));
   assert.deepEqual(names, ["index-2.scenario.ts", "Index-2.scenario.ts"]);

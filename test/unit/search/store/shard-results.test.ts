@@ -39,7 +39,7 @@ test("the summary of a plain search names the themes that the budget of its shar
   assert.equal(joinSearches(paths, folder)[0]?.why, "no failure in 2 trials; no trial judged blend");
 });
 
-test("the summary counts a finding that has joined another one of the same check", (t) => {
+test("the summary of shards counts a finding that was merged into another finding of the same check", (t) => {
   const folder = scratch(t);
   const path = join(folder, "search.json");
   const joined = { symptoms: ["own"], otherFiles: ["b.scenario.ts"] };

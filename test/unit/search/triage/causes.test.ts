@@ -350,7 +350,7 @@ test("a lagging node's bug is named after a warning that it keeps logging, but n
   assert.equal(troubleOf(late)?.warning, "cancelling the download");
 });
 
-test("if a figure breaks its limit because a node is out of step, the title says what the node did", () => {
+test("if a lagging or forked node makes a figure exceed its limit, the finding's title describes the node's behaviour", () => {
   const folder = join(import.meta.dirname, "../../../batch/released/5ceec8b/local-chaos");
   const { lock, events, report } = readRecordedRun(folder);
   const kind = builtIn().registry.nodeKinds.get(lock.plan.nodeKind) ?? assert.fail("no such node kind");
@@ -439,7 +439,7 @@ test("a request that a panic has cut off is a symptom of that panic, even if ano
   }
 });
 
-test("one run doesn't blame a crash on an open request if transactions were sent too", () => {
+test("a single run isn't enough to blame a crash on an unanswered request if transactions were sent too", () => {
   const titles = panicsBesideRequest("no-unexpected-exit", "exit-on-request", 50_200).map((one) =>
     titleOf(one, new Experiments(one).triggers(one), { ...written.document, workloads: [{}] } as never, false),
   );

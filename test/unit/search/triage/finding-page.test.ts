@@ -73,7 +73,7 @@ function storyAt(atMs: number, { events }: Recording, violation?: Violation) {
   return storyOf({ role: "proof", node, atMs }, violation, events, foldHistory({ plan, events, occupancy: () => 0.9 }));
 }
 
-test("a full disk counts as a finding's trigger, although its node doesn't restart", () => {
+test("a full disk counts as a finding's trigger even if the node doesn't restart", () => {
   const run = new Recording(plan)
     .boot()
     .opened(1, 0)

@@ -252,7 +252,7 @@ test("the title of a finding about a node's exit is truncated at a word boundary
   assert.match(titlesOf(failuresIn("no-unexpected-exit", {}, ended)).join(), /from the finalised …\)$/);
 });
 
-test("a finding's files are named after its title in a few words, and then after what tells it from another", () => {
+test("a finding's file name is a few words of its title, plus a distinguishing detail if that name is taken", () => {
   const panic = { location: "core/config/src/lib.rs:7:1", message: "index out of bounds: the len is 1" };
   const failures = [
     ...failuresIn("ledger", { violations: [violation("spent-note-listed", {})] }),

@@ -201,13 +201,13 @@ test("an anomaly that always accompanies one finding is attributed to that findi
   assert.equal(await followed({ kind: "repair" }, {}, { companion: "ledger" }), "finding");
 });
 
-test("a case that only a log line could decide is no lead", () => {
+test("a test peer case that stayed untested only for lack of a log line isn't an anomaly", () => {
   const untested = (fields: Violation["fields"]) => [{ kind: "untested-case", text: "", fields }];
   const counts = [{ isFromLog: true }, {}].map((fields) => leadsOfWarnings("test-peer", untested(fields)).length);
   assert.deepEqual(counts, [0, 1]);
 });
 
-test("a frequent error stays an open lead if the build words its log differently", async () => {
+test("a frequent logged error stays an unexplained anomaly if the build's log wording is unknown", async () => {
   const node = "validator-0";
   const followed = async (isLogged: boolean) => {
     const run = new Recording(plan).at(0, "build.found", { version: "0.0.0" }).block(1, { leader: node });

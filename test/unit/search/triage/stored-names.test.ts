@@ -40,7 +40,7 @@ function namesOf(failure: Failure): string[] {
   return [name, ...others.flatMap(([label, text]) => (text === name ? [] : `  ${label}: ${text}`))];
 }
 
-test("the failed runs of released builds keep the names of their bugs", () => {
+test("failed runs that earlier releases stored still get the same bug names", () => {
   const runs = ["5ceec8b/local-chaos", "5ceec8b/sim-fail", "d27e257/sim-red"];
   const names = runs.flatMap((run) => {
     const folder = join(RELEASED, run);
@@ -79,7 +79,7 @@ const PANICS = {
   "metrics/src/lib.rs:41:9": "the queue of metrics is closed",
 };
 
-test("the findings of released builds still have the names of the panics that they were saved for", () => {
+test("findings that earlier releases saved for panics still get the same bug names", () => {
   const panics = Object.entries(PANICS).flatMap(([location, message]) =>
     broken("log-errors", "panic", { location, message }),
   );
@@ -99,7 +99,7 @@ test("the findings of released builds still have the names of the panics that th
   assert.deepEqual(seen, new Set(panics.slice(0, 2).map((panic) => nameOf(findingOf(panic)))));
 });
 
-test("panics and exits keep their names", () => {
+test("the bug names of panics and exits stay the same between releases", () => {
   const exit = { node, start: 1, expected: false, why: "exit code 1", code: 1, signal: null };
   const ended = () => new Recording(plan).boot().at(50_100, "node.ended", exit);
   const message = "failed to apply block 17 to the ledger state of the chain: ParentMissing(0xab)";
@@ -130,7 +130,7 @@ test("panics and exits keep their names", () => {
   ]);
 });
 
-test("broken rules keep their names", () => {
+test("the bug names of rule violations stay the same between releases", () => {
   const place = { source: { file: "/ci/s.ts", line: 7, column: 1 }, unplaced: "status 404" };
   const ended = { workload: "w", outcome: "failed", why: "status 404 (/ci/s.ts:7)", figures: {}, ...place } as const;
   const failures = [
@@ -171,7 +171,7 @@ test("broken rules keep their names", () => {
   ]);
 });
 
-test("symptoms keep their names", () => {
+test("the bug names of symptoms stay the same between releases", () => {
   const late = (run: Partial<Remains>, blamed: object = { node }) => {
     const violations = [{ kind: "late", text: "", lateSinceMs: 10_000, atMs: 99_000, fields: {}, ...blamed }];
     return failuresIn("convergence", { violations }, run);

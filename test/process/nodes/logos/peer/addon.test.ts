@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 
-test("without the add-on, only plans with a peer for logos nodes are refused", async () => {
+test("without the QUIC add-on, a plan is refused only if it has a test peer for logos nodes", async () => {
   // The package's name has the CPU's type, so no package is installed for this one.
   const { arch } = process;
   Object.defineProperty(process, "arch", { value: "unknown" });

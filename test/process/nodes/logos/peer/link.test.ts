@@ -8,7 +8,7 @@ import { listeningPeer } from "../../../../support/quic-peer.ts";
 
 const want = "ab".repeat(32);
 
-test("two peers download from each other over QUIC, and each prepared answer serves one request", async (t) => {
+test("two test peers download from each other over QUIC, and each prepared response serves one request", async (t) => {
   const listening = listeningPeer(t);
   const link = await Libp2pLink.open(await dialler(tmpdir())(listening.contact), systemClock);
   t.after(() => link.close());
@@ -29,7 +29,7 @@ test("two peers download from each other over QUIC, and each prepared answer ser
   await assert.rejects(other.download(want, []), /a message has 67108864 bytes/);
 });
 
-test("the test peer uses the names that a node announces, whatever its chain is called", async (t) => {
+test("the test peer uses the protocol names that a node announces, whatever its chain is called", async (t) => {
   for (const [blocks, downloads] of [
     [`/logos-blockchain/${want}/cryptarchia`, `/logos-blockchain/${want}/chainsync`],
     ["/logos-blockchain/cryptarchia/0.2.1", "/logos-blockchain/chainsync/0.2.1"],
