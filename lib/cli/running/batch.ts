@@ -6,7 +6,7 @@ import { readSet } from "../planning/plan-flags.ts";
 
 export const TOLERANCE_OPTION: OptionSpec = {
   flags: "--tolerance <percent>",
-  summary: "Exit with 1 if a key metric is worse by more than this: 10%, or for one metric p99=30%",
+  summary: "Exit with 1 if a key metric is this much worse than in the baseline, such as 10% or p99=30%",
   repeatable: true,
 };
 

@@ -27,7 +27,7 @@ export class InscriptionsBuilder extends WorkloadBuilder {
 
   /**
    * Sets the number of channels.
-   * @param count at least 1; by default twice as many as the rate needs
+   * @param count at least 1; by default two for each message per block
    * @example .channels(8)
    */
   channels(count: number): this {

@@ -97,7 +97,7 @@ export function checkCuts(occurrences: readonly PlannedFault[], plan: Plan, node
     if (sides.length < 2 && kindOf(fault).effect === "clock") {
       const message = "the same offset on all clocks is no fault, because the nodes still agree on the time";
       const hint =
-        "Leave one node's clock alone. To skip time, use sleep with --clock fast or --backend sim, or nomos-run ctl skip.";
+        "Keep at least one node without a clock offset. To skip time, use sleep with --clock fast or --backend sim, or nomos-run ctl skip.";
       return [{ code: "NR-PLAN-IMPOSSIBLE", path: "", message, hint }];
     }
     if (sides.length < 2) {
