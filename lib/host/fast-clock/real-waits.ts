@@ -12,6 +12,7 @@ interface Timer {
   hasRef(): boolean | undefined;
   /** Node sets this on a timer that has fired or was cleared. */
   readonly _destroyed?: boolean;
+  readonly _onTimeout?: object;
 }
 
 /** Returns true for the loopback addresses of nodes and services. Any other server may listen on 127.0.0.x. */
@@ -21,12 +22,18 @@ const isOfRun = (address = "") => /^(::ffff:)?127\.(?!0\.0\.)/.test(address);
 const awaitsTimeout = (socket: Socket) =>
   Boolean(socket.timeout) && socket.listenerCount("timeout") > socket.listenerCount("free");
 
+/** The callbacks of other timers than a scenario's. The HTTP client sets one for each request, and a stack is slow to get. */
+const housekeeping = new WeakSet<object>();
+
 /** Returns true if a scenario's file creates the current timer. Node and packages mostly set housekeeping timers. */
-function isTimerOfScenario(): boolean {
+function isTimerOfScenario({ _onTimeout: callback = {} }: Timer): boolean {
+  if (housekeeping.has(callback)) return false;
   // The first two calls are this function and the hook. The executable's own files have no paths.
   const files = getCallSites().map(({ scriptName }) => scriptName);
   const caller = files.slice(2).find((file) => !/^node:(internal\/(async_hooks|timers)|timers)/.test(file)) ?? "";
-  return /^(file:|\/)/.test(caller) && !caller.includes("/node_modules/");
+  const isOfScenario = /^(file:|\/)/.test(caller) && !caller.includes("/node_modules/");
+  if (!isOfScenario) housekeeping.add(callback);
+  return isOfScenario;
 }
 
 const realTimeout = AbortSignal.timeout.bind(AbortSignal);
@@ -67,7 +74,7 @@ export class RealWaits implements Disposable {
     const init = (_id: number, type: string, _trigger: number, timer: Timer) => {
       if (type !== "Timeout" && type !== "WORKER") return;
       // A scenario's timeout is often unref'd, so that it doesn't keep the process alive.
-      const isLimit = type === "Timeout" && this.#isWatched.getStore() === true && isTimerOfScenario();
+      const isLimit = type === "Timeout" && this.#isWatched.getStore() === true && isTimerOfScenario(timer);
       this.#add(() => !timer._destroyed && (isLimit || timer.hasRef() === true));
     };
     const callbacks = { init, trackPromises: false };
