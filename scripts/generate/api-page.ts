@@ -73,9 +73,7 @@ export function optionTypesOf(methods: readonly Item[]): readonly Declaration[] 
     ]))
       found.add(other);
   }
-  return [...found]
-    .filter((one) => one.members.length > 0)
-    .toSorted((a, b) => a.name.localeCompare(b.name, "en"));
+  return [...found].filter((one) => one.members.length > 0).toSorted((a, b) => a.name.localeCompare(b.name, "en"));
 }
 
 function optionBlocks(types: readonly Declaration[], read: typeof readPage): readonly string[] {

@@ -595,6 +595,10 @@ export const CHECK_TEXTS: Readonly<Record<ExpectationName, CheckText>> = {
         meaning: "A node's wallet kept refusing to pay with a note whose lock had ended.",
       },
       {
+        kinds: ["mempool-lost"],
+        meaning: "After a restart, a node's mempool lacked a pending transaction that it had held before.",
+      },
+      {
         kinds: ["reward-lost"],
         meaning: "A node said that it had no reward, although it had made blocks in an earlier epoch and claimed none.",
       },
