@@ -89,7 +89,11 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
         panics: sumBy(panics, ({ count = 1 }) => count),
       },
       violations: [...panics, ...findingsOf(true)],
-      warnings: [...unread, ...findingsOf(false), ...usual.flatMap((group) => frequentViolation(group, read.logs))],
+      warnings: [
+        ...unread,
+        ...findingsOf(false),
+        ...usual.flatMap((group) => frequentViolation(group, unusual, read.logs)),
+      ],
     });
     const { outcome, findings, warnings } = judgement;
     return {

@@ -1,3 +1,4 @@
+import { largest } from "../../core/statistics/extremes.ts";
 import { sum } from "../../core/statistics/sum.ts";
 import type { EventData } from "../../model/events/events.ts";
 import type { FaultLife } from "../../model/evidence/folds/faults.ts";
@@ -48,10 +49,14 @@ export function errorViolation(group: Group, active: FaultsAt): Violation {
 const STANDS_OUT = { count: 20, factor: 10 };
 
 /** Returns a finding if one node logs a usual error far more often than the others, while no fault explains it. */
-export function frequentViolation({ usual, calmCounts = {}, message }: Group, nodes: number): Violation[] {
+export function frequentViolation(group: Group, unusual: readonly Group[], nodes: number): Violation[] {
+  const { usual, calmCounts = {}, module, message } = group;
   const [[node, count] = ["", 0], [, next] = ["", 0]] = Object.entries(calmCounts).sort(([, a], [, b]) => b - a);
   // This needs three nodes, because one of two nodes may simply make most of the blocks.
   if (nodes < 3 || count < STANDS_OUT.count || count < STANDS_OUT.factor * next) return [];
+  // Another build may log the same error in other words, from the same module.
+  const reworded = unusual.filter((other) => other.module === module && !(node in other.counts));
+  if (reworded.some(({ counts }) => count < STANDS_OUT.factor * largest(Object.values(counts)))) return [];
   const others = next === 0 ? "no other node did" : `no other node more than ${counted(next, "time")}`;
   const text = `${node} logged the usual error "${usual}" ${count} times while no fault was in force, and ${others}: ${message}`;
   return [{ kind: "frequent-error", text, node, fields: { usualError: usual ?? null, count } }];

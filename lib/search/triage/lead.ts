@@ -109,6 +109,8 @@ const OF_WARNING: Readonly<Record<string, Lead["kind"] | null>> = {
   "stopped-leading": "chance",
   "leads-too-rarely": "chance",
   "provider-inactive": "chance",
+  // This only counts errors, and two builds with different words log twice as many.
+  "more-log-errors": null,
   "known-fault-absent": null,
   "empty-group": null,
   "unsent-actions": null,

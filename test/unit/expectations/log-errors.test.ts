@@ -391,6 +391,20 @@ test("a routine error gives a warning if one node logs it far more often than th
   assert.deepEqual([warned([20, 50, 0]), warned([0, 5, 0]), warned([2, 50, 0], true)], [[], [], []]);
 });
 
+test("a usual error of one node doesn't stand out if the other nodes log it in other words", () => {
+  const often = (text: string) => Array.from({ length: 50 }, () => line(70, text));
+  const logs = [
+    often("no answer: 500"),
+    often("response failed classification=Status code: 500"),
+    often("no answer: 500"),
+  ];
+  const { warnings = [] } = judge(logs, { before: (recording) => recording.opened(2, 1).closed(40, 30) });
+  assert.deepEqual(
+    warnings.map(({ kind }) => kind),
+    ["log-error"],
+  );
+});
+
 test("the most frequent logged error still gets a warning among many rare errors", () => {
   const rare = Array.from({ length: 30 }, (_, i) => line(5, `rare ${word(i)}`));
   const { warnings = [] } = judge([[...rare, ...Array.from({ length: 50 }, () => line(6, "flood"))]]);
