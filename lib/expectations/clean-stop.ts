@@ -2,10 +2,8 @@ import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { largest } from "../core/statistics/extremes.ts";
 import type { EventOf } from "../model/events/events.ts";
-import { costlyProof, foldProving } from "../model/evidence/folds/proving.ts";
+import { costlyProof } from "../model/evidence/folds/proving.ts";
 import { atTime, counted, duration, seconds } from "../model/evidence/text.ts";
-import type { Evidence } from "../model/expectation.ts";
-import { providersOf } from "../model/node/chain-definition.ts";
 import type { Violation } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { notJudged } from "./judging/judgements.ts";
@@ -55,7 +53,8 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
     const judgedAt = events.find((event) => event.type === "stage.started" && event.stage === "judge")?.seq ?? Infinity;
     const atEnd = stops.filter(({ seq }) => seq > judgedAt).length;
     const slowestMs = largest(stops.map(({ ms }) => ms));
-    const violations = stops.flatMap((stop) => findingOf(stop, stop.seq > judgedAt, withinMs, evidence) ?? []);
+    const hasSlowProofs = costlyProof(events) !== undefined;
+    const violations = stops.flatMap((stop) => findingOf(stop, stop.seq > judgedAt, withinMs, hasSlowProofs) ?? []);
     const all = counted(stops.length, violations.length === 0 ? "clean stop" : "stop");
     const when = atEnd === stops.length ? "all" : atEnd || "none";
     return judgeViolations(evidence, {
@@ -72,7 +71,7 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
   },
 };
 
-function findingOf(stop: Stop, atEnd: boolean, withinMs: number | null, evidence: Evidence): Violation | undefined {
+function findingOf(stop: Stop, atEnd: boolean, withinMs: number | null, hasSlowProofs: boolean): Violation | undefined {
   const { node, t, ms, asked, outcome, code, signal, panic } = stop;
   const request = `${asked} ${atEnd ? "at the end of the run" : atTime(t - ms)}`;
   const found = (kind: string, text: string, fields: Violation["fields"] = {}) => ({
@@ -93,16 +92,9 @@ function findingOf(stop: Stop, atEnd: boolean, withinMs: number | null, evidence
   const late = { lateSinceMs: t - ms };
   if (outcome === "killed") {
     const text = `was still running ${seconds(ms)} after ${request}, and was killed`;
-    return { ...found("no-stop", text, { wasProving: wasProving(node, t - ms, evidence) }), ...late };
+    return { ...found("no-stop", text, { hasSlowProofs }), ...late };
   }
   if (withinMs === null || ms <= withinMs) return undefined;
   const text = `took ${duration(ms)} to stop after ${request}; at most ${formatDuration(withinMs)} allowed`;
   return { ...found("slow-stop", text, { ms }), ...late, lateByMs: ms - withinMs };
-}
-
-/** Returns true if a node was probably making a slow proof at this time. A provider of Blend makes them all the time. */
-function wasProving(node: string, t: number, { plan, events }: Evidence): boolean {
-  if (!costlyProof(events)) return false;
-  const spans = foldProving(events).get(node) ?? [];
-  return providersOf(plan).includes(node) || spans.some(({ from, to }) => from <= t && t <= to);
 }

@@ -118,7 +118,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "a node that is stopped while it makes a proof can hang in its exit, until it is killed",
     expectation: "clean-stop",
     kind: "no-stop",
-    where: { wasProving: true },
+    // Any node may be proving a block that it never publishes. Dev proofs are too quick, so a search still sees a hang.
+    where: { hasSlowProofs: true },
     confirmedIn: AUGUST_2026,
   },
   {

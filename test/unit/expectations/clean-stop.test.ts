@@ -47,18 +47,15 @@ test("a stall of the host excuses a node's slow shutdown only if the two overlap
   assert.equal(judge({ outcome: "crashed", code: 70 }, 59_000).outcome, "failed");
 });
 
-test("a node that hangs on shutdown counts as the known prover bug only if it was computing a slow proof", () => {
-  const isKnown = (proofMs: number, paidAt: number, chain = {}) => {
-    const recording = new Recording({ ...planOf({ validators: 2, executors: 0 }), chain }).boot().opened(1, 0);
+test("a node that doesn't stop has the known bug of the prover only if its proofs are slow", () => {
+  const isKnown = (proofMs: number) => {
+    const recording = new Recording(planOf({ validators: 2, executors: 0 })).boot().opened(1, 0);
     recording.at(2_000, "proof.timed", { ms: proofMs });
-    recording.at(paidAt, "operation.proved", { node: CLEAN.node, proofs: 2 });
     recording.at(60_000, "node.stopped", { ...CLEAN, ...KILLED }).closed(40, 30);
     const { violations = [] } = cleanStop.judge(recording.evidence(), optionsOf(cleanStop));
     return violations.some((violation) => LOGOS_KNOWN_FAULTS.some((fault) => recognises(fault, violation)));
   };
-  const blend = { blend: { providers: 2 } };
-  assert.deepEqual([isKnown(400, 55_300), isKnown(400, 20_000, blend)], [true, true]);
-  assert.deepEqual([isKnown(400, 20_000), isKnown(10, 55_005), isKnown(10, 20_000, blend)], [false, false, false]);
+  assert.deepEqual([isKnown(400), isKnown(10)], [true, false]);
 });
 
 /** Stops a fake program that ends with `exit` when it gets the signal `endsOn`. Returns the outcome of the stop. */
