@@ -14,9 +14,11 @@ import {
 import type { Window } from "../model/evidence/folds/window.ts";
 import { GRACES } from "../model/evidence/graces.ts";
 import { unexplainedMs } from "../model/evidence/judgement/excuses.ts";
+import { complaintIn } from "../model/evidence/log-groups.ts";
 import { lastLines } from "../model/evidence/log-quote.ts";
 import { atTime, counted, names, seconds } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
+import { plainLine } from "../model/logs/log-text.ts";
 import { buildText } from "../model/programs.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { hasSteps } from "../model/steps.ts";
@@ -214,14 +216,41 @@ function whyUnproven(
 const COMPLAINT = /\b(WARN|ERROR|Error|error)\b/;
 
 /** Records the line of each node's log that is most likely to explain a defect. */
-async function recordComplaints({ cluster, events }: RunContext): Promise<void> {
+async function recordComplaints(ctx: RunContext): Promise<void> {
+  const { cluster, events } = ctx;
   for (const { planned, state } of cluster.nodes()) {
     const line =
       state === "stopped"
-        ? causeOfExit(lastLines(cluster, planned.name, /\S/))
+        ? (firstOfLastErrors(ctx, planned.name) ?? causeOfExit(lastLines(cluster, planned.name, /\S/)))
         : lastLines(cluster, planned.name, COMPLAINT).at(-1);
     if (line !== undefined) events.emit("observation", { by: KIND, data: { node: planned.name, line } });
   }
+}
+
+/** A node that can't start exits within this time of the cause. Its other services go on logging meanwhile. */
+const EXITING_MS = 250;
+const QUOTED_CHARACTERS = 400;
+
+/** Returns the first unusual error among the last moments of a log, if its lines begin with their times. */
+function firstOfLastErrors({ cluster, nodeKind }: RunContext, node: string): string | undefined {
+  let errors: { readonly t: number; readonly line: string }[] = [];
+  for (const written of cluster.log?.(node) ?? []) {
+    const line = plainLine(written).slice(0, QUOTED_CHARACTERS);
+    const t = /^\d{4}-/.test(line) ? Date.parse(line.slice(0, line.indexOf(" "))) : Number.NaN;
+    if (Number.isNaN(t)) continue;
+    if (errors[0] && errors[0].t < t - EXITING_MS) errors = errors.filter((error) => error.t >= t - EXITING_MS);
+    const complaint = complaintIn(line);
+    if (complaint?.isError && !nodeKind.usualErrors?.some(({ pattern }) => pattern.test(complaint.message)))
+      errors.push({ t, line });
+  }
+  return errors[0]?.line;
+}
+
+/** Returns the message with which the first node that ended by itself has explained that, if any. */
+export function reasonOfExit(events: readonly RunEvent[]): string | undefined {
+  const ended = events.filter((event) => event.type === "node.ended").find(({ expected }) => !expected);
+  const line = ended && complaintLineOf(ended.node, events);
+  return line && (complaintIn(line)?.message ?? line);
 }
 
 /** Returns the first error after the last ordinary line of a log. Later errors are usually its consequences. */
@@ -230,10 +259,13 @@ function causeOfExit(lines: readonly string[]): string | undefined {
   return ending.find((line) => /\bERROR\b/.test(line)) ?? lines.at(-1);
 }
 
+function complaintLineOf(node: string | undefined, events: readonly RunEvent[]): string | undefined {
+  const observations = events.filter((event) => event.type === "observation");
+  const found = observations.find(({ by, data }) => by === KIND && data["node"] === node);
+  return found && String(found.data["line"]);
+}
+
 function complaintOf([node]: readonly string[], events: readonly RunEvent[]): readonly string[] {
-  return events.flatMap((event) =>
-    event.type === "observation" && event.by === KIND && event.data["node"] === node
-      ? [`${node} logged: ${String(event.data["line"])}`]
-      : [],
-  );
+  const line = complaintLineOf(node, events);
+  return line === undefined ? [] : [`${node} logged: ${line}`];
 }

@@ -47,6 +47,8 @@ export interface Observed {
   } | null;
   /** The code of the first error that ended the run. */
   readonly error: string | null;
+  /** The reason that a node logged before it ended by itself, in a run with both builds. */
+  readonly said?: string | undefined;
   /** True if the run had both builds. It has no facts then. */
   readonly isMixed: boolean;
   /** The nodes that never ran the old build. */

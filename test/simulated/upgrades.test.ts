@@ -184,3 +184,16 @@ test("a failed upgrade quotes the first error of the node that exited, not the e
   });
   assert.equal(compatibilityOf(run).findings.at(-1), "validator-0 logged: ERROR the state is unreadable");
 });
+
+test("a failed upgrade quotes the cause of the exit, even if other services went on logging after it", async () => {
+  const at = (time: string, text: string) => `2027-01-04T21:21:${time}Z ${text}`;
+  const cause = at("27.199503", "ERROR runner: the state is unreadable");
+  const ready = Array.from({ length: 40 }, (_, i) => at("27.207118", `INFO node: service ${i} is ready`));
+  const lines = [at("21.050116", "ERROR chain: no block"), cause, ...ready, at("27.218917", "ERROR relay: closed")];
+  const written = two(CRASHES).steps(({ nodes: [a] }) => a.upgrade("new"));
+  const run = await simulate(written.build(), {
+    seed: "exit",
+    begin: (cluster) => Object.assign(cluster, { log: () => lines }),
+  });
+  assert.equal(compatibilityOf(run).findings.at(-1), `validator-0 logged: ${cause}`);
+});

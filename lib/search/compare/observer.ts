@@ -1,6 +1,7 @@
 /** Measures a run in its worker, for a comparison of builds. It judges nothing and records no events. */
 
 import { meanOf } from "../../core/statistics/student.ts";
+import { reasonOfExit } from "../../expectations/compatibility.ts";
 import type { ProcessUsage } from "../../model/backend/cluster.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import type { RouteSample } from "../../model/odd-requests.ts";
@@ -66,6 +67,7 @@ export class ComparisonObserver {
     return {
       build: events.find((event) => event.type === "node.started")?.program ?? null,
       error: report.errors[0]?.code ?? null,
+      said: reasonOfExit(events),
       isMixed: isMixed(plan),
       newNodes: newNodesIn(events),
       facts: joinFacts(facts),

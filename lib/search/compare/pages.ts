@@ -73,6 +73,7 @@ function writePage(entry: Entry, described: Description, symptoms: readonly Entr
     ...(entry.isPrivate ? ["**Keep this page private.** A stranger may be able to cause this bug."] : []),
     `${code(entry.name)}${entry.what ? `: ${prose(entry.what)}` : ""}`,
     ...(entry.evidence ? [`Evidence: ${prose(entry.evidence)}.`] : []),
+    ...(entry.said ? ["The node logged:", block(hide(entry.said), "text")] : []),
     ...(disagreement ? answersOf(hide(disagreement)) : []),
     ...(also.length > 0 ? ["## The same runs have also shown", also.join("\n")] : []),
     "## How to repeat it",

@@ -41,7 +41,8 @@ export interface Ruling {
 }
 
 /** A ruling's evidence, in words and numbers. */
-export interface Description extends Pick<Entry, "title" | "counts" | "route" | "what" | "evidence" | "isWeak"> {
+export interface Description
+  extends Pick<Entry, "title" | "counts" | "route" | "what" | "evidence" | "said" | "isWeak"> {
   /** The case with the strongest evidence, and the side on which it ran. */
   readonly best?: (Case & { readonly side: Side }) | undefined;
   readonly observation?: Observation;

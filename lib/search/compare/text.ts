@@ -36,11 +36,11 @@ const placeOf = ({ page, path }: Entry) => page ?? path;
 /** Returns the new bugs of a comparison, worst first. */
 export function newBugsOf(outcome: Outcome): ListedBug[] {
   return entriesOf(outcome).new.map((entry) => {
-    const { name, title, what, counts, evidence, isPrivate } = entry;
+    const { name, title, what, counts, evidence, said, isPrivate } = entry;
     const rate = counts && `${counts.hits} of ${counted(counts.repeats, "run")}; old build 0 of ${counts.controls}`;
     return {
       title: title ?? [name, what].filter(Boolean).join(": "),
-      reason: counts ? undefined : evidence,
+      reason: said ? `the node logged: ${said}` : counts ? undefined : evidence,
       facts: [rate, otherWays(symptomsOf(entry, outcome).length), isPrivate && "keep it private"],
       place: placeOf(entry),
     };

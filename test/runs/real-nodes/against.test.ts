@@ -84,7 +84,8 @@ describe("explore --against", { concurrency: 2 }, () => {
     const { entries }: Outcome = JSON.parse(stdout).comparison;
     const page = entries.find(({ name }) => name === "upgrade")?.page ?? "";
     assert.match(page, /^found\/differences\/.*\.md$/, stdout);
-    assert.match(readFileSync(join(cwd, page), "utf8"), /^# Nodes fail after an upgrade/);
+    assert.match(readFileSync(join(cwd, page), "utf8"), /^# Nodes fail after an upgrade[^]*the state has format/);
+    assert.match(entries.find(({ name }) => name === "upgrade")?.said ?? "", /the state has format 0, not 1/);
     assert.ok(existsSync(join(cwd, page.replace(/md$/, "ts"))));
   });
 

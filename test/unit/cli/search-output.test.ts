@@ -42,7 +42,8 @@ test("a comparison with five new bugs fits one screen, and begins with the faile
     state: "new",
     name: "upgrade",
     title: BROKEN_WAYS.upgrade,
-    evidence: "validator-0 ended 0.1s after its upgrade: can't read the saved state",
+    evidence: "validator-0 ended 0.1s after its upgrade",
+    said: "can't read the saved state",
   };
   const bugs = [finding(1), finding(2, { harm: "crash" }), finding(3), finding(4), upgrade];
   const lines = linesOf(outcomeWith([...bugs, ...many("in both"), ...many("differs"), ...many("undecided")]));
@@ -51,7 +52,7 @@ test("a comparison with five new bugs fits one screen, and begins with the faile
     "FAILED  5 new bugs, and 20 undecided",
     "",
     "  1  Nodes fail after an upgrade to the new build",
-    "     validator-0 ended 0.1s after its upgrade: can't read the saved state",
+    "     the node logged: can't read the saved state",
   ]);
   assert.match(lines[4] ?? "", /^ {2}2 {2}.* transaction 2 /);
   assert.match(

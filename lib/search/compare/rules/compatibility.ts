@@ -126,7 +126,8 @@ export class Compatibility {
     if (result.is !== "broken") return {};
     const [scenario, { first, evidence }] = [this.#scenarios[way], result];
     const best = scenario && first ? ({ scenario, first, seconds: 0, side: "mixed" } as const) : undefined;
-    return { title: BROKEN_WAYS[way], what: "it doesn't work", evidence, best };
+    const said = first?.run?.observed?.said;
+    return { title: BROKEN_WAYS[way], what: "it doesn't work", evidence, ...(said && { said }), best };
   }
 
   wayOf({ id }: Pick<Scenario, "id">): Way | undefined {
