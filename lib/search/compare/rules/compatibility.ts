@@ -126,7 +126,9 @@ export class Compatibility {
     if (result.is !== "broken") return {};
     const [scenario, { first, evidence }] = [this.#scenarios[way], result];
     const best = scenario && first ? ({ scenario, first, seconds: 0, side: "mixed" } as const) : undefined;
-    const said = first?.run?.observed?.said;
+    // A node can fail before its log is ready, and then logs only a short consequence.
+    const reasons = scenario ? this.#breaksOf(scenario).flatMap(({ run }) => run?.observed?.said ?? []) : [];
+    const [said] = reasons.sort((a, b) => b.length - a.length);
     return { title: BROKEN_WAYS[way], what: "it doesn't work", evidence, ...(said && { said }), best };
   }
 
