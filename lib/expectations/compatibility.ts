@@ -221,7 +221,7 @@ async function recordComplaints(ctx: RunContext): Promise<void> {
   for (const { planned, state } of cluster.nodes()) {
     const line =
       state === "stopped"
-        ? (firstOfLastErrors(ctx, planned.name) ?? causeOfExit(lastLines(cluster, planned.name, /\S/)))
+        ? (firstOfLastErrors(ctx, planned.name) ?? causeOfExit(lastLines(cluster, planned.name, /\S/), ctx))
         : lastLines(cluster, planned.name, COMPLAINT).at(-1);
     if (line !== undefined) events.emit("observation", { by: KIND, data: { node: planned.name, line } });
   }
@@ -232,16 +232,14 @@ const EXITING_MS = 250;
 const QUOTED_CHARACTERS = 400;
 
 /** Returns the first unusual error among the last moments of a log, if its lines begin with their times. */
-function firstOfLastErrors({ cluster, nodeKind }: RunContext, node: string): string | undefined {
+function firstOfLastErrors(ctx: RunContext, node: string): string | undefined {
   let errors: { readonly t: number; readonly line: string }[] = [];
-  for (const written of cluster.log?.(node) ?? []) {
+  for (const written of ctx.cluster.log?.(node) ?? []) {
     const line = plainLine(written).slice(0, QUOTED_CHARACTERS);
     const t = /^\d{4}-/.test(line) ? Date.parse(line.slice(0, line.indexOf(" "))) : Number.NaN;
     if (Number.isNaN(t)) continue;
     if (errors[0] && errors[0].t < t - EXITING_MS) errors = errors.filter((error) => error.t >= t - EXITING_MS);
-    const complaint = complaintIn(line);
-    if (complaint?.isError && !nodeKind.usualErrors?.some(({ pattern }) => pattern.test(complaint.message)))
-      errors.push({ t, line });
+    if (complaintIn(line)?.isError && !isUsual(line, ctx)) errors.push({ t, line });
   }
   return errors[0]?.line;
 }
@@ -254,9 +252,14 @@ export function reasonOfExit(events: readonly RunEvent[]): string | undefined {
 }
 
 /** Returns the first error after the last ordinary line of a log. Later errors are usually its consequences. */
-function causeOfExit(lines: readonly string[]): string | undefined {
+function causeOfExit(lines: readonly string[], ctx: RunContext): string | undefined {
   const ending = lines.slice(lines.findLastIndex((line) => /\b(TRACE|DEBUG|INFO)\b/.test(line)) + 1);
-  return ending.find((line) => /\bERROR\b/.test(line)) ?? lines.at(-1);
+  return ending.find((line) => /\bERROR\b/.test(line) && !isUsual(line, ctx)) ?? lines.at(-1);
+}
+
+function isUsual(line: string, { nodeKind }: RunContext): boolean {
+  const message = complaintIn(line)?.message ?? line;
+  return nodeKind.usualErrors?.some(({ pattern }) => pattern.test(message)) === true;
 }
 
 function complaintLineOf(node: string | undefined, events: readonly RunEvent[]): string | undefined {
