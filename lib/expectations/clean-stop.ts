@@ -53,8 +53,10 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
     const judgedAt = events.find((event) => event.type === "stage.started" && event.stage === "judge")?.seq ?? Infinity;
     const atEnd = stops.filter(({ seq }) => seq > judgedAt).length;
     const slowestMs = largest(stops.map(({ ms }) => ms));
-    const hasSlowProofs = costlyProof(events) !== undefined;
-    const violations = stops.flatMap((stop) => findingOf(stop, stop.seq > judgedAt, withinMs, hasSlowProofs) ?? []);
+    // A proof is under way at only some of the stops, so it can't explain a build that never stops.
+    const neverStops = stops.length > 1 && stops.every(({ outcome }) => outcome === "killed");
+    const mayBeProving = costlyProof(events) !== undefined && !neverStops;
+    const violations = stops.flatMap((stop) => findingOf(stop, stop.seq > judgedAt, withinMs, mayBeProving) ?? []);
     const all = counted(stops.length, violations.length === 0 ? "clean stop" : "stop");
     const when = atEnd === stops.length ? "all" : atEnd || "none";
     return judgeViolations(evidence, {
@@ -71,7 +73,7 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
   },
 };
 
-function findingOf(stop: Stop, atEnd: boolean, withinMs: number | null, hasSlowProofs: boolean): Violation | undefined {
+function findingOf(stop: Stop, atEnd: boolean, withinMs: number | null, mayBeProving: boolean): Violation | undefined {
   const { node, t, ms, asked, outcome, code, signal, panic } = stop;
   const request = `${asked} ${atEnd ? "at the end of the run" : atTime(t - ms)}`;
   const found = (kind: string, text: string, fields: Violation["fields"] = {}) => ({
@@ -92,7 +94,7 @@ function findingOf(stop: Stop, atEnd: boolean, withinMs: number | null, hasSlowP
   const late = { lateSinceMs: t - ms };
   if (outcome === "killed") {
     const text = `was still running ${seconds(ms)} after ${request}, and was killed`;
-    return { ...found("no-stop", text, { hasSlowProofs }), ...late };
+    return { ...found("no-stop", text, { mayBeProving }), ...late };
   }
   if (withinMs === null || ms <= withinMs) return undefined;
   const text = `took ${duration(ms)} to stop after ${request}; at most ${formatDuration(withinMs)} allowed`;

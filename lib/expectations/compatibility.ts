@@ -254,7 +254,8 @@ export function reasonOfExit(events: readonly RunEvent[]): string | undefined {
 /** Returns the first error after the last ordinary line of a log. Later errors are usually its consequences. */
 function causeOfExit(lines: readonly string[], ctx: RunContext): string | undefined {
   const ending = lines.slice(lines.findLastIndex((line) => /\b(TRACE|DEBUG|INFO)\b/.test(line)) + 1);
-  return ending.find((line) => /\bERROR\b/.test(line) && !isUsual(line, ctx)) ?? lines.at(-1);
+  const unusual = ending.filter((line) => !isUsual(line, ctx));
+  return unusual.find((line) => /\bERROR\b/.test(line)) ?? unusual.at(-1);
 }
 
 function isUsual(line: string, { nodeKind }: RunContext): boolean {

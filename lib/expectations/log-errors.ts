@@ -75,6 +75,7 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
     const groups = read.groups.toSorted((a, b) => countOf(a) - countOf(b) || a.at - b.at);
     const usual = groups.filter((group) => group.usual !== undefined);
     const unusual = groups.filter((group) => group.usual === undefined);
+    const isMixed = (evidence.plan.programs?.length ?? 0) > 1;
     const isForbidden = ({ isGrave, template }: Group) =>
       failOnUnusual || isGrave === true || failOn.some((stem) => template.startsWith(stem));
     const findingsOf = (fails: boolean) =>
@@ -92,7 +93,7 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
       warnings: [
         ...unread,
         ...findingsOf(false),
-        ...usual.flatMap((group) => frequentViolation(group, unusual, read.logs)),
+        ...usual.flatMap((group) => frequentViolation(group, isMixed ? unusual : [], read.logs)),
       ],
     });
     const { outcome, findings, warnings } = judgement;

@@ -79,7 +79,11 @@ export const replayCommand: CommandDetail = {
     }
     const { scenarioDigest } = environment;
     const scenario = own?.scenario ?? environment.scenario;
-    const again = ["replay", folder, ...args.values("node-env").flatMap((one) => flagWords("node-env", one))];
+    const again = [
+      "replay",
+      folder,
+      ...["node-bin", "node-env"].flatMap((flag) => args.values(flag).flatMap((one) => flagWords(flag, one))),
+    ];
     const run = { resolved, scenarioDigest, scenario, sources: own?.sources, again };
     return runAll([run], settings, parts, context);
   },

@@ -99,6 +99,11 @@ function heading({ name, seconds, seed, clock, proofs, comparison }: SearchResul
   );
 }
 
+const DOUBTS: Readonly<Record<string, string | undefined>> = {
+  "not shown": "only seen with dev proofs",
+  "slow prover": "not confirmed with real proofs",
+};
+
 function listed(failure: ExploreResult["failures"][number] | Finding): ListedBug {
   const { title, runs, shrunk, symptoms, otherFiles = [], harm, page, file } = failure;
   const { failed = 0, runs: repeats = 0 } = shrunk?.rate ?? {};
@@ -106,7 +111,7 @@ function listed(failure: ExploreResult["failures"][number] | Finding): ListedBug
   // Findings that were merged into this one may fail the same check.
   const ways = Math.max(others.size, otherFiles.length);
   const rate = repeats > 0 ? `${failed} of ${counted(repeats, "run")}` : `seen in ${counted(runs, "run")}`;
-  const doubt = shrunk?.withRealProofs === "not shown" && "only seen with dev proofs";
+  const doubt = DOUBTS[shrunk?.withRealProofs ?? "shown"];
   return {
     title,
     facts: [rate, doubt, otherWays(ways), harm && isPrivate(harm) && "keep it private"],

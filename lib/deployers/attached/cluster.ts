@@ -93,6 +93,7 @@ export class AttachedCluster extends BackendCluster<Member> {
   readonly #own: OwnRun | null;
   #hasLinks = false;
   #recordedLinks: readonly LinkCondition[] = [];
+  /** Keeps an older answer from being applied after a newer one. */
   readonly #calls = new Turns();
   /** Ends this run's own faults. Those of other callers stay in force. */
   readonly releaseOwn: NodeControl["release"];
@@ -174,7 +175,6 @@ export class AttachedCluster extends BackendCluster<Member> {
     await this.#follow(url, signal);
   }
 
-  /** Keeps an older answer from being applied after a newer one. */
   /** Records what the network's runner has seen or done since the last poll, whether for this run or another caller. */
   #follow(url: string, signal?: AbortSignal): Promise<void> {
     return this.#calls.take(async () => {

@@ -59,7 +59,7 @@ export function frequentViolation(group: Group, unusual: readonly Group[], nodes
   if (reworded.some(({ counts }) => count < STANDS_OUT.factor * largest(Object.values(counts)))) return [];
   const others = next === 0 ? "no other node did" : `no other node more than ${counted(next, "time")}`;
   const text = `${node} logged the usual error "${usual}" ${count} times while no fault was in force, and ${others}: ${message}`;
-  return [{ kind: "frequent-error", text, node, fields: { usualError: usual ?? null, count } }];
+  return [{ kind: "frequent-error", text, node, count, fields: { usualError: usual ?? null, count } }];
 }
 
 export function panicViolation(

@@ -119,7 +119,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "clean-stop",
     kind: "no-stop",
     // Any node may be proving a block that it never publishes. Dev proofs are too quick, so a search still sees a hang.
-    where: { hasSlowProofs: true },
+    where: { mayBeProving: true },
     confirmedIn: AUGUST_2026,
   },
   {

@@ -292,7 +292,7 @@ class Shrinking {
     const [trial] = await resultsOf(queue, { purpose: "real time", scenario, symptom, until: times(1), signal, rank });
     if (!trial) return "no time";
     if (shows(trial, failure)) return "shown";
-    if (proofs && trial.hadSlowProver) return "slow prover";
+    if (proofs && trial.hadSlowProver && !hasEndedEarly(trial)) return "slow prover";
     return isDecided(trial) && !hasEndedEarly(trial) ? "not shown" : "undecided";
   }
 

@@ -47,15 +47,16 @@ test("a stall of the host excuses a node's slow shutdown only if the two overlap
   assert.equal(judge({ outcome: "crashed", code: 70 }, 59_000).outcome, "failed");
 });
 
-test("a node that doesn't stop has the known bug of the prover only if its proofs are slow", () => {
-  const isKnown = (proofMs: number) => {
+test("a node that doesn't stop has the known bug of the prover only if proofs are slow, and not every stop hangs", () => {
+  const isKnown = (proofMs: number, other: Partial<EventData<"node.stopped">> = {}) => {
     const recording = new Recording(planOf({ validators: 2, executors: 0 })).boot().opened(1, 0);
     recording.at(2_000, "proof.timed", { ms: proofMs });
+    recording.at(59_000, "node.stopped", { ...CLEAN, node: "validator-0", ...other });
     recording.at(60_000, "node.stopped", { ...CLEAN, ...KILLED }).closed(40, 30);
     const { violations = [] } = cleanStop.judge(recording.evidence(), optionsOf(cleanStop));
     return violations.some((violation) => LOGOS_KNOWN_FAULTS.some((fault) => recognises(fault, violation)));
   };
-  assert.deepEqual([isKnown(400), isKnown(10)], [true, false]);
+  assert.deepEqual([isKnown(400), isKnown(10), isKnown(400, KILLED)], [true, false, false]);
 });
 
 /** Stops a fake program that ends with `exit` when it gets the signal `endsOn`. Returns the outcome of the stop. */

@@ -25,12 +25,13 @@ interface Setting {
   readonly failOnUnusual?: boolean;
   readonly failOn?: readonly string[];
   readonly isAttached?: boolean;
+  readonly programs?: { name: string }[];
   readonly knownFaults?: readonly KnownFault[];
 }
 
 /** Judges the logs of the first nodes. */
 function judge(logs: readonly Iterable<string>[], setting: Setting = {}) {
-  const { before, failOnUnusual, failOn, isAttached, knownFaults = [] } = setting;
+  const { before, failOnUnusual, failOn, isAttached, programs = [], knownFaults = [] } = setting;
   const recording = new Recording(plan).boot();
   before?.(recording);
   const context = {
@@ -47,7 +48,7 @@ function judge(logs: readonly Iterable<string>[], setting: Setting = {}) {
   } as unknown as RunContext;
   const options = optionsOf(logErrors, { failOnUnusual, failOn });
   logErrors.observing?.readLogs?.(context, options);
-  return logErrors.judge({ ...recording.evidence(), knownFaults }, options);
+  return logErrors.judge({ ...recording.evidence(), plan: { ...plan, programs }, knownFaults }, options);
 }
 
 const MIXED = [
@@ -398,11 +399,21 @@ test("a usual error of one node doesn't stand out if the other nodes log it in o
     often("response failed classification=Status code: 500"),
     often("no answer: 500"),
   ];
-  const { warnings = [] } = judge(logs, { before: (recording) => recording.opened(2, 1).closed(40, 30) });
-  assert.deepEqual(
-    warnings.map(({ kind }) => kind),
-    ["log-error"],
-  );
+  const kindsWith = (...names: string[]) => {
+    const before = (recording: Recording) => recording.opened(2, 1).closed(40, 30);
+    return judge(logs, { before, programs: names.map((name) => ({ name })) }).warnings?.map(({ kind }) => kind);
+  };
+  assert.deepEqual(kindsWith("old", "new"), ["log-error"]);
+  assert.deepEqual(kindsWith("only"), ["log-error", "frequent-error"]);
+});
+
+test("a flood of a usual error still gets its warning among many rare errors", () => {
+  const rare = Array.from({ length: 30 }, (_, i) => line(5, `rare ${word(i)}`));
+  const flood = Array.from({ length: 50 }, () => line(70, "response failed classification=Status code: 500"));
+  const { warnings = [] } = judge([rare, flood, [line(1, "started", "INFO")]], {
+    before: (recording) => recording.opened(2, 1).closed(40, 30),
+  });
+  assert.ok(warnings.some(({ kind }) => kind === "frequent-error"));
 });
 
 test("the most frequent logged error still gets a warning among many rare errors", () => {
