@@ -35,7 +35,9 @@ export const docsCommand: CommandDetail = {
     const written = args.positionals.join(" ").trim();
     const [path = "", anchor] = written.split("#");
     const name = shortName(path.replace(/\/$/, ""));
-    const wanted = all.some(([own]) => shortName(own) === name) ? name : (successorOf(name) ?? name);
+    // Today's pages and folders come before former pages: `scenarios` is both a folder and a former page.
+    const exists = all.some(([own]) => shortName(own) === name || own.startsWith(`${name}/`));
+    const wanted = exists ? name : (successorOf(name) ?? name);
     const to = args.value("to");
     const named = all.find(([own]) => shortName(own) === wanted);
     // The listing of a folder also includes the page that has the same name as the folder.

@@ -16,6 +16,8 @@ export default scenario("fork")
     await expect(nodes).toShareTip({ minHeight: 2 });
     await faults.partition({ targets: nodes[2] }, () => expect(nodes).toAdvance(3));
     await expect(nodes).toShareTip();
+    // The run must last until the lines about the new branch have arrived.
+    await expect(nodes).toAdvance(3);
   })
   .without("agreement")
   .build();

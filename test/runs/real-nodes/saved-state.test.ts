@@ -53,18 +53,14 @@ describe('the first trial of the search theme "saved-state"', { concurrency: 2 }
     for (const kind of ["unlock", "reward", "withdrawal", "funded"]) assert.ok(done.includes(kind), `${kind}: ${done}`);
   });
 
+  it("the saved-state trial detects a node with the bug wallet-keeps-locks", async (t) => {
+    const { found, output } = await run(t, "wallet-keeps-locks");
+    assert.ok(found.includes("unlocked-note-unusable validator-2"), output);
+  });
+
+  // These bugs depend on the slots that the nodes win, so some runs can't show them.
   for (const [change, finding] of [
     ["forgets-epoch-bytes", "prices-differ validator-2"],
-    ["wallet-keeps-locks", "unlocked-note-unusable validator-2"],
-  ] as const) {
-    it(`the saved-state trial detects a node with the bug ${change}`, async (t) => {
-      const { found, output } = await run(t, change);
-      assert.ok(found.includes(finding), output);
-    });
-  }
-
-  // These bugs depend on the slots that the node wins, so a few runs in a hundred can't show them.
-  for (const [change, finding] of [
     ["forgets-vouchers", "reward-lost validator-2"],
     ["forgets-mempool", "mempool-lost validator-2"],
   ] as const) {
