@@ -23,7 +23,9 @@ export function requestName({ route, variant }: Answer): string {
   return variant ? `${route} (${variant})` : route;
 }
 
-/** Returns the route with which the subject of a fact begins, if it is about an answer. */
+/**
+ * Returns the HTTP route at the start of a fact's `subject`, such as `GET /network/info`; undefined if there is none.
+ */
 export function routeIn(subject: string): string | undefined {
   return /^[A-Z]+ \/\S*/.exec(subject)?.[0];
 }
@@ -76,8 +78,8 @@ export function itemsOf(part: object): readonly unknown[] | null {
 }
 
 /**
- * Returns each status, field and type that the answers have. A subject can occur with several values.
- * It leaves out lists in lists, such as the operations in the tip's transactions, whose items are a matter of chance.
+ * Returns the shape of a node's HTTP answers: each status, field and type. One field can occur with several types.
+ * Lists inside lists, such as the operations of each transaction, are left out, because their content is random.
  */
 export function shapeOf(answers: readonly Answer[]): Fact[] {
   const facts: Fact[] = [];

@@ -25,7 +25,7 @@ export async function changedCode(
   return lcov && (await changedLines(lcov, oldSources({ builds, identities }), place));
 }
 
-/** Makes a search start with the corpus trials that have executed the changed functions. */
+/** Makes a search begin with those trials of its corpus that executed the functions changed since the old build. */
 export async function beginWithChanges(compared: Comparison, search: Exploration, place: ToolPlace): Promise<void> {
   const { session } = search.options;
   const { lines } = session.workers;

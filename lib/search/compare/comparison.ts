@@ -44,9 +44,9 @@ interface Options extends FindingsOptions {
 
 /** The limit on sampled trials. The old build would never run most further trials, so they would prove nothing. */
 const MAX_SAMPLED = 11;
-/** One in this many trials is repeated with an upgrade and a rollback of one node. */
+/** A comparison repeats one in this many trials, and upgrades and rolls back one node during the repeat. */
 const UPGRADE_EVERY = 6;
-/** Each build is timed up to this often, while a metric seems to have changed. */
+/** While a performance metric seems to differ between the builds, each build gets up to this many timed runs. */
 const MAX_PAIRS = 8;
 
 export class Comparison {
@@ -57,9 +57,9 @@ export class Comparison {
   readonly hasRoutes: boolean;
   /** True if `--until-failure` has ended the search. */
   hasEnded = false;
-  /** The number of trials that a failure has ended early, even without old nodes. */
+  /** The number of trials that a failure ended early, and that a rerun on the new build alone can't complete either. */
   cutTrials = 0;
-  /** The number of trials of a theme that the builds seemed not to support. */
+  /** The number of trials with a theme (a kind of traffic, fault or network) that the builds seemed not to support. */
   lackingTrials = 0;
   /** The number of requests that both builds have answered at the same tip. */
   answers = 0;
@@ -172,7 +172,10 @@ export class Comparison {
       this.queue.spawn(this.#run("confirm", scenario, "old"));
   }
 
-  /** Runs each build alone, because the rate of blocks and the time of inclusion belong to a whole network. */
+  /**
+   * Measures each build in a network of its own, because block rate and inclusion time depend on all of a network's
+   * nodes.
+   */
   async #time(): Promise<void> {
     const suspectsMetric = () => compareMetrics(this.pairs).some(({ outcome }) => outcome === "unconfirmed");
     for (let runs = 1; runs <= MIN_PAIRS || (runs <= MAX_PAIRS && suspectsMetric()); runs++)
@@ -192,7 +195,7 @@ export class Comparison {
     return this.#scenarios.smaller(first.run.document, failure, scenario.trial);
   }
 
-  /** Makes runs of a scenario until the table of results has the given number. */
+  /** Runs a scenario on `side` until the table of results has `runs` runs of it. */
   #run(purpose: Purpose, scenario: Scenario, side: Side, runs = 1): Promise<void> {
     return this.#measure({ purpose, scenario, side, symptom: wasJudged, until: times(runs) });
   }
@@ -200,7 +203,8 @@ export class Comparison {
   async #measure(measurement: Measurement): Promise<void> {
     const { purpose, scenario, side } = measurement;
     const { seen, compatibility } = this.questions;
-    // All trials wait for the test of mixing, so lesser runs mustn't slow it down.
+    // No trial starts until it is known whether the builds can share a chain, so less important runs wait for that
+    // test.
     if (purpose === "difference") await this.#mixingSettled();
     const isUnseen = (one: Observation) => one.failure && !Object.values(seen.by).some((shown) => shown.has(one));
     const keeps = (trial: Trial) =>
@@ -227,7 +231,10 @@ export class Comparison {
     this.queue.close("trial", "confirm", "difference");
   }
 
-  /** Records the disagreements of a trial that the time budget interrupted. The table has no row for such a trial. */
+  /**
+   * Records where old and new nodes disagreed in a trial that the time budget cut off. The table of results omits such
+   * trials.
+   */
   takeInterrupted(trial: Trial, number: number): void {
     if (!trial.run) return;
     const scenario = this.#scenarios.of({ type: "document", document: trial.run.document }, number);
@@ -284,7 +291,10 @@ export class Comparison {
     for (const theme of coverage?.themes ?? []) this.answeredThemes.add(theme);
   }
 
-  /** Waits until a failure is decided or the budget ends. Returns true if it is old, or a symptom of another new bug. */
+  /**
+   * Waits until the comparison has decided whether a failure is new, or the time budget ends. Returns true if the old
+   * build has the failure too, or if it is a symptom of another new bug.
+   */
   needsNoShrinking(failure: Failure): Promise<boolean> {
     return this.questions.needsNoShrinking(failure);
   }

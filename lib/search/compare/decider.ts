@@ -92,7 +92,8 @@ export class Decider {
   }
 
   /**
-   * Returns true if a question's failure has only occurred with a more informative one that is new or being confirmed.
+   * Returns true if the failure under investigation has only ever occurred together with a more informative failure
+   * that is new or is being confirmed. It then counts as a symptom of that failure.
    */
   isSymptom(question: Question): boolean {
     if (!question.mayFail) return false;
@@ -147,7 +148,9 @@ export class Decider {
     if (state === "new" || state === "differs") this.#options.log(`${state}: ${question.name}`);
   }
 
-  /** Makes the runs of a round, and skips those that the question no longer needs by their turn. */
+  /**
+   * Makes the runs that a question has asked for. Skips a run if the question no longer needs it when its turn comes.
+   */
   async #make(round: Round, question: Question): Promise<void> {
     const { purpose } = round;
     const isStillWanted = ({ scenario, side }: Wanted) => {

@@ -47,10 +47,10 @@ export function entriesFrom(questions: Questions, findings: readonly Finding[], 
     return host ? { ...entry, symptomOf: host.name } : entry;
   };
   const entries = [
-    // These come first, because they stop an operator from using the build at all.
+    // List incompatibilities between the builds first, because they stop an operator from using the new build at all.
     ...(split ? [split] : []),
     ...ways.filter(({ name }) => name !== "mixed network across epochs" || split?.state !== "new"),
-    // These differences leave parts of the node untested, so they mustn't hide behind others.
+    // If the new build breaks an assumption of nomos-run, parts of the node go untested, so list that near the top.
     ...Object.entries(assumptions)
       .filter(([name]) => !isOfWording(name))
       .map(([name, what]): Entry => ({ state: "differs", name: `assumption ${name}`, what })),
@@ -101,7 +101,7 @@ function mayBeAttack(failure: Failure, finding: Finding | undefined): boolean {
   return harms.some((harm) => isPrivate(harm) || mayBecomeAttack(harm));
 }
 
-/** Returns the entry for something that the old build has shown too, if it is worth reporting. */
+/** Returns the result's entry for a failure that both builds have shown; undefined if it isn't worth reporting. */
 function sharedEntry(
   entry: Entry,
   question: ObservationQuestion,
@@ -111,9 +111,9 @@ function sharedEntry(
   const isDecidedAlone = (other: ObservationQuestion) =>
     other.side !== "mixed" && other.name === name && other.state !== null && other.state !== "unconfirmed";
   if (side === "mixed" && all.some(isDecidedAlone)) return undefined;
-  // Some routes have nothing to say, so an empty answer of both builds is no bug.
+  // Some routes have no data to return, so an empty answer from both builds is no bug.
   if (observation.topic === "answer") return undefined;
-  // A crash belongs to one node, so the crash of an old node says nothing about the new build.
+  // If only old nodes crashed in a network with both builds, that doesn't show that the new build has the bug too.
   if (roleOf(observation.failure) !== "crash" || !question.isUnseenOnNew) return entry;
   const evidence = "only old nodes have shown it, so the new build may have fixed it";
   return { state: "unconfirmed", name, evidence, isPrivate: true };
@@ -140,7 +140,9 @@ function withSymptoms(entries: readonly Entry[], { symptoms }: Questions, accept
   });
 }
 
-/** Describes a chain split between the builds that trials have shown, with all its symptoms. */
+/**
+ * Returns the result's entry for trials in which old and new nodes forked into separate chains, with all the symptoms.
+ */
 function splitEntry(
   parts: readonly ObservationQuestion[],
   { acceptedSplit }: Questions,

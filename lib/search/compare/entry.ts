@@ -43,8 +43,8 @@ export const EntrySchema = v.object({
   /** The page that describes the bug. Absent in results of 1.0. */
   page: v.optional(v.string()),
   /**
-   * Set if the only evidence for `in both` is a known bug, a saved file or an observation with many causes. Other
-   * shards can overrule such an entry.
+   * Set if the state `in both` rests on weak evidence: the list of known bugs, a saved scenario, or a symptom with many
+   * possible causes. When the results of shards are merged, another shard's entry overrules this one.
    */
   isWeak: v.optional(v.boolean()),
   /** Set if an attacker could exploit the bug, or if that isn't ruled out yet. */

@@ -122,7 +122,7 @@ function factsIn(events: readonly RunEvent[]): Fact[] {
     if (event.type === "request.answered" && event.status !== null)
       return [{ topic: "status", subject: oddRequestName(event), value: String(event.status) }];
     if (event.type !== "log.read") return [];
-    // Only usual errors become facts. Other errors are reported as leads.
+    // Compare only the logged errors that are known to be normal. The search investigates other errors separately.
     return event.groups.flatMap(({ usual }) => (usual ? { topic: "error", subject: usual, value: "" } : []));
   });
   return [...flaws, ...others];

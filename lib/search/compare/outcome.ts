@@ -22,7 +22,7 @@ export const OutcomeSchema = v.object({
   accept: v.array(v.string()),
   /** All entries except those for metrics, which are computed from `pairs`. */
   entries: v.array(EntrySchema),
-  /** The names of the bugs with a single cause that the old build has shown. */
+  /** The names of the bugs that the old build has shown. Symptoms with many possible causes are left out. */
   oldFaults: v.optional(v.array(v.string())),
   pairs: v.array(v.object({ old: metrics, new: metrics })),
   /** The ways of mixing the two builds that have worked. */
@@ -33,15 +33,18 @@ export const OutcomeSchema = v.object({
   uncompared: v.number(),
   /** The number of requests that both builds have answered at the same tip. */
   answers: v.optional(v.number()),
-  /** The themes whose answers weren't compared: the builds never shared a tip, or a crash left only the new build. */
+  /**
+   * The themes whose trials compared no HTTP answers, because old and new nodes never had the same tip, or because a
+   * crash left only new nodes.
+   */
   blindThemes: v.optional(v.array(v.string())),
-  /** The themes of the first round whose every trial a failure has cut short. */
+  /** The themes that stayed untested, because a failure ended each of their trials in the first round early. */
   spoiltThemes: v.optional(v.array(v.string())),
   /** The themes that trials have shown the builds not to support, each with the reason. */
   lackedThemes: v.optional(v.record(v.string(), v.string())),
   /** Set if the trials ran only the new build, because the builds can't share their networks. */
   isApart: v.optional(v.boolean()),
-  /** The number of scenarios in which a build gave no answers to compare. Only stored results have it. */
+  /** The number of scenarios in which a build gave no answers to compare. Only results of earlier versions have it. */
   unsampled: v.optional(v.number()),
   /** How often each changed line has run. Absent unless the new build counts its lines. */
   changed: v.optional(ChangedCodeSchema),
@@ -66,7 +69,9 @@ export function blinds({ name }: Pick<Entry, "name">): boolean {
   return name.startsWith("assumption ") && name !== `assumption ${PEER_ASSUMPTION}`;
 }
 
-/** Returns the entries that are further symptoms of a bug. They are grouped under it only while that bug counts. */
+/**
+ * Returns the entries that are further symptoms of `bug`. Returns none if `bug` is accepted, or is itself a symptom.
+ */
 export function symptomsOf(bug: Entry, { entries, accept }: Outcome): Entry[] {
   const covered: Partial<Record<State, readonly State[]>> = {
     new: ["new", "undecided", "unconfirmed", "open lead"],

@@ -115,7 +115,7 @@ function freeStem(wanted: string, { name }: Entry): string {
   for (let number = 1; ; number++) {
     const stem = number === 1 ? wanted : `${wanted}-${number}`;
     const file = `${stem}.ts`;
-    // The page quotes the whole scenario, so its checksum covers both files.
+    // The page quotes the whole scenario file, so the page's checksum also reveals edits to that file.
     const isOurs = (page: string) =>
       isUnedited(page) &&
       page.includes(`\n${code(name)}`) &&

@@ -70,10 +70,12 @@ export function newNodesIn(events: readonly RunEvent[]): string[] {
   return [...starts].flatMap(([node, own]) => (own.some(({ program }) => program?.name === OLD_NAME) ? [] : node));
 }
 
-/** Compares what the nodes said to the odd requests and the wrong transactions that workloads sent to several of them. */
+/**
+ * Compares the nodes' responses to the unusual requests and invalid transactions that workloads sent to several nodes.
+ */
 export function compareRequests(pairing: Pairing, events: readonly RunEvent[], routes: readonly RouteSample[]): void {
   const buildOf = buildsIn(events);
-  // Skip costly routes, because each node has reserved different notes for the costly requests that it got.
+  // Also skip routes that make a proof (`isCostly`): each node has reserved different notes for its earlier requests.
   const own = routes.filter(({ isOwnDecision, isCostly }) => isOwnDecision || isCostly).map(routeName);
   const answered = events
     .filter((event) => event.type === "request.answered")

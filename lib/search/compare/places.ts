@@ -13,16 +13,17 @@ import type { BothBuilds } from "../workers/protocol.ts";
 const LEADING_SHARE = 1 / 4;
 
 /**
- * Returns the programs of a network with both builds. Old nodes can hide a bug, such as by making the blocks that new
- * ones can't. So the old build gets a minority: the validators with the fewest faults, and then those with the least
- * stake that still make blocks. The test peer tests only the nodes that it joins, so those get the new build.
+ * Assigns the old or the new build to each node of a mixed network. Old nodes can hide a bug, for example by making the
+ * blocks that new nodes can't make. So only a minority gets the old build: first the validators that the fewest faults
+ * hit, then those with the least stake that still make blocks. Nodes that the test peer connects to get the new build,
+ * because the test peer tests no others.
  */
 export function programsFor(document: WrittenDocument, { builds, isSwapped = false }: BothBuilds): WrittenProgram[] {
   const nodes = roster(document.topology);
   const total = stakeOf(nodes);
   const hits = faultsOf(document).flatMap(({ targets }) => (Array.isArray(targets) ? targets : []));
   const hitsOf = (name: string) => hits.filter((target) => target === name).length;
-  // Requests without a node go to the first one.
+  // Prefer the new build for the first node, because it gets all requests that name no node.
   const isFirst = (name: string) => Number(name === nodes[0]?.name);
   const isIdle = (stake: number) => Number(stake < (LEADING_SHARE * total) / nodes.length);
   const offered = document.workloads

@@ -27,7 +27,9 @@ export interface Round {
   /** `confirm` if the verdict depends on these runs. */
   readonly purpose: "confirm" | "difference";
   readonly wanted: readonly Wanted[];
-  /** The length of one run. It is 0 for runs that others wait for. */
+  /**
+   * The duration of one run, which sets the priority. It is 0 for runs that must go first because others wait for them.
+   */
   readonly seconds: number;
   /** The estimated total number of runs needed to decide the question. */
   readonly proofRuns: number;
@@ -50,7 +52,9 @@ export interface Description
 }
 
 export interface Question {
-  /** The name of the question's entry in the result. Questions about the same thing on different sides share it. */
+  /**
+   * The name of this question's entry in the result. The questions about one failure on different builds share a name.
+   */
   readonly name: string;
   /** True if the question is about a bug, so that the verdict waits for its answer. */
   readonly mayFail: boolean;

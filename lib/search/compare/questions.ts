@@ -29,7 +29,9 @@ import { Symptoms } from "./symptoms.ts";
 
 interface Options extends DeciderOptions, Pick<Background, "smaller"> {
   readonly seen: Seen;
-  /** False if some trials have only one validator. Only the answers of validators are compared. */
+  /**
+   * False if some trials have only one validator. Such trials can't compare answers, because that takes two validators.
+   */
   readonly hasTwoValidators: boolean;
 }
 
@@ -37,12 +39,15 @@ export class Questions {
   readonly seen: Seen;
   readonly symptoms = new Symptoms();
   readonly decider: Decider;
-  /** The first trials that ran to their end. */
+  /**
+   * The earliest trials that ran to their end. The old build runs them too, which can prove that a frequent bug is new.
+   */
   readonly sample: Case[] = [];
   /** Null if the builds are identical. */
   compatibility: Compatibility | null = null;
   /**
-   * The first chain split between the builds, if `--accept` lists it. Each build then runs alone for the other checks.
+   * The first failure in which old and new nodes forked into separate chains, if `--accept` lists that as intended. The
+   * comparison then runs each build in a network of its own.
    */
   acceptedSplit: Failure | undefined;
   readonly #options: Options;
@@ -124,26 +129,31 @@ export class Questions {
   }
 
   #raisesQuestion(observation: Observation, { scenario }: Case, side: Side): boolean {
-    // Comparing answers on a shared chain finds more than comparing separate runs does, and needs fewer runs.
+    // Ignore harmless differences between separate runs if the builds can share a chain: comparing their answers within
+    // one run finds more, and needs fewer runs.
     if (!isFault(observation) && (this.sharesChain || side === "mixed")) return false;
     if (side === "new") return true;
-    // An upgrade's control run has different faults, so it can't show whether the old build would skip these too.
+    // Ignore skipped faults in an upgrade scenario. Its control run on the old build has different faults, so it can't
+    // show whether the old build would skip the same ones.
     if (side === "mixed") return swapOf(scenario) !== undefined || observation.lead?.expectation !== coverage.kind;
     // The control run of an upgrade has only the old build, so there is no run of the new build to compare it with.
     if (scenario.trial === undefined && this.#table.resultsOf(scenario, "mixed").length > 0) return false;
-    // The question about the new build's value already covers the change.
+    // If a value has changed, the question about the new build's value covers that, so the old value needs no question.
     if (observation.value !== "") return false;
     // An anomaly that only the old build shows isn't reported as a fixed bug, so checking it would only delay the
     // trials.
     return !(observation.lead && this.sharesChain);
   }
 
-  /** Returns true if an incompatibility, or a run of the new build alone, explains what a mixed network has shown. */
+  /**
+   * Returns true if an observation in a network with both builds is already explained, either by an incompatibility of
+   * the builds or by a run of the new build alone.
+   */
   #isExplained(scenario: Scenario, trial: Trial, observation: Observation): boolean {
     const way = this.compatibility?.wayOf(scenario);
     // No old node is left after an upgrade of all nodes, so there are no two builds to split.
     const isUpgrade = way === "upgrade" || way === "rollback";
-    // A crash on the other build's stored state counts as an incompatibility, but a crash on its messages is a bug.
+    // A crash on the other build's database counts as an incompatibility, but a crash on its network messages is a bug.
     const mayBeWay = isUpgrade || roleOf(observation.failure) !== "crash";
     if (mayBeWay && this.compatibility?.speaksFor(scenario, trial)) return true;
     if (this.acceptedSplit && !isUpgrade && this.#isPartOfSplit(scenario, trial, observation)) return true;
@@ -155,7 +165,8 @@ export class Questions {
   /** Returns true if the accepted split of the builds can have caused an observation. */
   #isPartOfSplit(scenario: Scenario, trial: Trial, observation: Observation): boolean {
     if (!followsSplit(trial, observation)) return false;
-    // A broken rule gets a run of the new build alone. If that run breaks the rule too, it opens a separate question.
+    // Don't blame a rule violation on the fork until the new build has run the scenario alone. If that run violates the
+    // rule too, the violation is investigated separately.
     const { failure } = observation;
     const needsRun = failure && roleOf(failure) === "proof" && !isSplit(failure) && scenario.trial !== undefined;
     return !needsRun || this.#table.resultsOf(scenario, "new").some(wasJudged);

@@ -4,7 +4,7 @@ import type { ProcessUsage } from "../../model/backend/cluster.ts";
 import type { Disagreement } from "../observed.ts";
 import type { OfNode } from "./pairing.ts";
 
-/** The use of one process at the start and at the end of a run. */
+/** The resource usage of one process at the start and at the end of a run. */
 export interface Usage extends OfNode {
   readonly before: ProcessUsage;
   readonly after: ProcessUsage;
@@ -17,7 +17,9 @@ interface Resource {
   of(usage: Usage): number;
   /** The difference that healthy nodes of one build may have, in addition to `FACTOR`. */
   readonly slack: number;
-  /** Set if the allocator's luck decides a part of this resource, in proportion to the data that a node handles. */
+  /**
+   * Set if this resource includes buffers that the allocator may or may not free, so it varies with the data handled.
+   */
   readonly hasBuffers?: true;
   /** Set if a higher use of this resource means a leak, which eventually crashes a node. */
   readonly fails?: true;
@@ -25,7 +27,7 @@ interface Resource {
 
 const MIB = 2 ** 20;
 const FACTOR = 1.25;
-/** A node copies a message about this often before it stores it, and its allocator may keep or return each buffer. */
+/** A node makes about this many copies of a message before it stores it. Its allocator may keep the memory of each. */
 const COPIES = 4;
 
 const level =
@@ -49,8 +51,9 @@ const RESOURCES: readonly Resource[] = [
 ];
 
 /**
- * Returns the resources of which every new node has used clearly more than every old one. An old node that leaks more
- * than any other node is returned as noise, because a node's place in the network can then cause that leak.
+ * Returns the resources of which every new node has used clearly more than every old node. If an old node leaks more
+ * than all other nodes, that is returned too, marked as noise: it shows that a node's position in the network can cause
+ * the leak, whatever its build.
  */
 export function costlierIn(usages: readonly Usage[]): Disagreement[] {
   return RESOURCES.flatMap(({ name, unit, of, slack, hasBuffers, fails = false }) => {

@@ -11,7 +11,10 @@ import { bodyOf, FIELD_SEPARATOR, isReadable, isSuccess, itemsOf, requestName, t
 export type Mismatch = Pick<Disagreement, "topic" | "subject" | "fails" | "values">;
 
 const QUOTED = 160;
-/** Two items that differ in more values than this are different items, such as in a list that begins at another block. */
+/**
+ * If two list items differ in more fields than this, they count as different items, not as two versions of one item.
+ * That happens when two lists begin at different blocks.
+ */
 const MAX_FIELDS_OF_ITEM = 3;
 
 /** Returns the block that a stream's line is about. It avoids parsing, because a line can have megabytes. */
@@ -58,7 +61,10 @@ export function mismatchesOf(route: RouteSample, first: Answer, second: Answer):
   return walk(bodyOf(first), bodyOf(second), [], route.ownFields === "all");
 }
 
-/** Returns true if the first answer is whole, and the second is empty, cut off or unreadable. No node's state explains that. */
+/**
+ * Returns true if the first answer is complete, but the second is empty, cut off or unreadable. A difference in the
+ * nodes' state can't explain that.
+ */
 function isSpoilt(first: Answer, second: Answer): boolean {
   if (first.text === second.text) return false;
   if (!isReadable(first)) return /^\s*[^\s{[]/.test(first.text) && second.text.trim() === "";
@@ -110,7 +116,10 @@ export function statusMismatch(subject: string, first: Reply, second: Reply): Mi
 
 export const NO_ANSWER = "no answer";
 
-/** Returns the mismatch for a request that one running node didn't answer. Only the new build's silence fails. */
+/**
+ * Returns the mismatch for a request that one of two running nodes didn't answer. It fails the comparison only if the
+ * silent node has the new build.
+ */
 function silenceMismatch(first: Answer, second: Answer): Mismatch[] {
   const values = [String(first.status ?? NO_ANSWER), String(second.status ?? NO_ANSWER)] as const;
   return [{ topic: "status", subject: requestName(first), fails: second.status === null, values }];

@@ -32,9 +32,15 @@ const LONG_ANSWER = 200_000;
 const SHORT_CHAIN = 200;
 /** A round asks about at most this many channels, and as many wallets. */
 const MAX_ITEMS = { usual: 16, last: 128 } as const;
-/** This many clients leave each stream, so that one lost file or thread for each is more than healthy nodes differ by. */
+/**
+ * This many clients connect to each stream and leave again. If a node leaks a file or a thread for each client, the
+ * leak then exceeds the normal difference between nodes.
+ */
 const BRIEF_CLIENTS = 24;
-/** A node reserves a note for each payment that it funds. Their values differ, so that all nodes choose the same. */
+/**
+ * The wallet for sample requests that fund a payment. A node reserves one note for each payment. The notes have
+ * different values, so that all nodes choose the same note.
+ */
 export const PROBE_WALLET = { name: "probes", notes: Array.from({ length: 8 }, (_, i) => 1_000_000 + i) };
 
 interface Question {
@@ -60,7 +66,8 @@ export async function askOnce(ctx: RunContext): Promise<Answer[]> {
   const answers: Answer[] = [];
   for (const route of routesOf(ctx).filter(({ method, onlyMalformed }) => method === "GET" && !onlyMalformed)) {
     answers.push(await ask(ctx, node, { route, variant: "", parts: route.sample?.(material) ?? {} }));
-    // Each further route would probably time out too. The checks report a node that doesn't answer.
+    // Stop after several timeouts, because the other routes would probably time out too. The checks report the silent
+    // node.
     if (answers.filter(({ status }) => status === null).length === MAX_TIMEOUTS) break;
   }
   return answers;
@@ -100,14 +107,14 @@ export class Sampler {
     for (let round = 0; routesOf(ctx).length > 0; round++) {
       for (const node of ctx.cluster.running()) this.#followStreams(ctx, node);
       const dueMs = clock.now() + (ROUND_BLOCKS + 2 * round) * blockIntervalMs(plan, nodeKind);
-      // A slot's block has usually spread by then, and most of the slot is left.
+      // Ask 40 % into a slot: the slot's block has usually reached all nodes by then, and most of the slot is left.
       const slot = Math.floor((dueMs - chainStart) / slotMs) + 0.4;
       await clock.sleep(chainStart + slot * slotMs - clock.now(), signal);
       await this.round(ctx, false);
     }
   }
 
-  /** Sends each question to the nodes that have the same tip. */
+  /** Sends each sample request to the nodes that have the same tip, and compares their answers. */
   async round(ctx: RunContext, isLast: boolean): Promise<void> {
     this.#compareStreams(ctx);
     const peers = routesOf(ctx).length > 0 && (await soonPeers(ctx));
@@ -126,20 +133,22 @@ export class Sampler {
     for (let misses = 0; doubted.length > 0 && misses < SECOND_LOOKS; misses++) {
       const steady = await peersAmong(ctx, peers.nodes);
       await ctx.clock.sleep(ctx.plan.consensus.slotMs / 4, ctx.signal);
-      // The nodes that are left may agree only because they have the same build.
+      // Try again if a node no longer has the same tip: the remaining nodes may agree only because they have the same
+      // build.
       if (steady?.nodes.length !== peers.nodes.length) continue;
       for (let question = doubted.shift(); question; question = doubted.shift()) {
         const slot = slotOf(ctx);
         const found = await this.#compare(ctx, steady.nodes, question, silent);
         const after = found.length > 0 ? await peersAmong(ctx, steady.nodes) : steady;
-        // A proof may never fit into one slot.
+        // A request that makes a proof may always take longer than a slot, so it needn't finish within one.
         const isInTime = question.route.isCostly || slotOf(ctx) === slot;
         const isSteady = after?.tip === steady.tip && after.nodes.length === steady.nodes.length && isInTime;
         // A timeout counts even if a block arrived meanwhile: it lasts longer than most blocks, and doesn't depend on
         // them.
         this.#pairing.record(found.filter(({ values }) => values.includes(NO_ANSWER)));
         if (!isSteady) {
-          // Ask the other questions first, because this question may always take longer than a slot.
+          // Move this request to the end of the queue, because it may always take longer than a slot and would block
+          // the others.
           doubted.push(question);
           break;
         }
@@ -173,9 +182,9 @@ export class Sampler {
       const answer = await ask(ctx, node, question);
       if (answer.status !== null) return decisive(answer);
       const isUp = await node.client.info({ signal: ctx.signal }).catch((thrown) => unanswered(thrown, ctx.signal));
-      // A fault has probably hit the node, and each further route would time out too.
+      // A fault has probably hit the node, so skip it for the rest of the round: its other routes would time out too.
       if (!isUp) silent.add(node.planned.name);
-      // A proof can take longer than the limit.
+      // Ignore the timeout of a route that makes a proof, because even a healthy node can take that long.
       return isUp && !route.isCostly ? answer : null;
     };
     const asked = nodes
@@ -218,7 +227,8 @@ export class Sampler {
    */
   #compareStreams(ctx: RunContext): void {
     const buildOf = buildsIn(ctx.recorded ?? []);
-    // These lines don't count as compared requests, because they say nothing about the other routes.
+    // Use a separate `Pairing`, so that streamed lines don't count as compared requests: they say nothing about other
+    // routes.
     const apart = new Pairing();
     for (const route of streamsOf(ctx)) {
       const name = routeName(route);
@@ -237,7 +247,7 @@ export class Sampler {
     }
   }
 
-  /** Returns null if the run hasn't read the nodes' chain yet. */
+  /** Returns the chain data from which sample requests are built; null if the run hasn't read the nodes' chain yet. */
   #materialOf(ctx: RunContext, { nodes, tip, lib }: Peers, isLast: boolean): ProbeMaterial | null {
     const [node] = nodes;
     const { feed, nodeKind, plan } = ctx;

@@ -30,7 +30,10 @@ import { PROBE_WALLET } from "./sampler.ts";
 /** The two builds, as named programs. */
 export type Builds = BothBuilds["builds"];
 
-/** Enough for a transfer in each block. A real node draws the lottery for every wallet in every slot. */
+/**
+ * Enough wallets for a transfer in each block. More would slow a real node, which draws the lottery for each in every
+ * slot.
+ */
 const WALLETS = 12;
 /** The trial number for findings from the comparison's own scenarios. */
 export const NO_TRIAL = 0;
@@ -40,7 +43,10 @@ const FEW_NODES = 3;
 const CALM_BLOCKS = 10;
 /** A mixed network runs for this many blocks, so that each build makes enough of them for the check `compatibility`. */
 const MIXED_BLOCKS = 30;
-/** Another estimate of the stake splits the builds only in the last of these epochs. */
+/**
+ * A mixed network runs for this many epochs, because builds that estimate the total stake differently fork only in the
+ * last.
+ */
 const MIXED_EPOCHS = 4;
 /** Each build runs for this many blocks after an upgrade or a rollback. */
 const TURN_BLOCKS = 5;
@@ -130,7 +136,10 @@ export class Scenarios {
     return this.#upgrade(this.#busy, { targets, atOnce: true, rollback }, atMs);
   }
 
-  /** Upgrades and rolls back one node during a trial's traffic. This follows the faults, or the run would skip it. */
+  /**
+   * Returns a trial's scenario with an added upgrade and rollback of one node. They come after the trial's faults,
+   * because the run would skip an upgrade that overlaps a fault.
+   */
   upgradeWithin(document: WrittenDocument): Scenario | null {
     const faults = faultsOf(document);
     const hit = faults.flatMap(({ targets }) => (Array.isArray(targets) ? targets : []));
@@ -151,7 +160,8 @@ export class Scenarios {
     const pauseMs = this.#timeOf(TURN_BLOCKS) + RECONNECT_MS;
     const upgrade = fixedFault({ kind: "upgrade", to: mine.name, pauseMs, ...options }, atMs);
     const mostDown = targets.length + (given.length > 0 ? chaosOf(plain).maxUnavailable : 0);
-    // The pause begins only once a single node has reconnected, and the run skips a rollback that no longer fits.
+    // Add time for reconnecting: when nodes are upgraded one by one, the pause before the rollback begins only after
+    // that, and the run skips a rollback that doesn't fit into its duration.
     const driveMs = driveFor([upgrade], plan) + (options.atOnce ? 0 : RECONNECT_MS) + this.#timeOf(TURN_BLOCKS);
     const having = (faults: readonly FixedFault[]) =>
       withDrive(withFaults(plain, [...given, ...faults], mostDown), driveMs);
@@ -160,7 +170,8 @@ export class Scenarios {
     const restarts = [restart(atMs), ...(rollback ? [restart(driveFor([restart(atMs)], plan) + pauseMs)] : [])];
     const control = withDrive(having(restarts), driveFor(restarts, plan));
     if (options.atOnce) return this.#together(having([upgrade]), control);
-    // The trials test the exchange of blocks. To test it here too, the plan would pause past the end of the drive.
+    // Don't require the builds to accept each other's blocks here, because the trials test that. Requiring it would
+    // make the plan extend the pause past the end of the run.
     return this.#together(withExpectation(having([upgrade]), compatibility.kind, { minAccepted: 0 }), control);
   }
 

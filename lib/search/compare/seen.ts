@@ -22,12 +22,15 @@ import { Wording } from "./wording.ts";
 
 export class Seen {
   readonly knownFaults: readonly KnownFault[];
-  /** The observations of each side in this search. Those of the old build in saved files are left out. */
+  /**
+   * What each build, and the mixed network, has shown in this search. The old build's runs of saved scenarios are left
+   * out.
+   */
   readonly by: Readonly<Record<Side, Shown>> = { new: new Shown(), old: new Shown(), mixed: new Shown() };
   /** The names of the bugs with a single cause that the old build has shown. Other shards treat them as old too. */
   readonly oldFaults = new Set<string>();
   readonly wording = new Wording();
-  /** The old build's observations in the saved files that have the variables of this search. */
+  /** What the old build has shown in the saved scenarios that have the same environment variables as this search. */
   readonly #inSaved = new Shown();
   readonly #variables: NonNullable<WrittenDocument["nodeEnv"]>;
   readonly #threadsVariable: string | undefined;
@@ -66,7 +69,7 @@ export class Seen {
   /** Returns true if a side has shown an observation in any scenario. */
   has(side: Side, observation: Observation): boolean {
     const { failure, lead } = observation;
-    // The machine may have caused an earlier search's delays and undecided checks.
+    // Don't rely on delays and undecided checks from an earlier search, because a busy machine may have caused them.
     const lasts = isFault(observation) && roleOf(failure) !== "symptom" && (lead?.kind ?? "error") === "error";
     if (this.wording.hasAnswered(side, observation)) return true;
     return this.by[side].has(observation) || (side === "old" && lasts && this.#recalled.has(nameOf(observation)));
@@ -80,7 +83,9 @@ export class Seen {
     return !!known && isConfirmedIn(known, this.#oldVersion);
   }
 
-  /** The number of threads may differ, because each trial draws its own. */
+  /**
+   * Returns true if a run had this search's environment variables, apart from the thread count, which each trial draws.
+   */
   #hasOwnVariables({ run }: Trial): boolean {
     const had = run?.document.nodeEnv ?? {};
     const names = Object.keys({ ...this.#variables, ...had }).filter((name) => name !== this.#threadsVariable);

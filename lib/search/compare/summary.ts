@@ -13,7 +13,10 @@ import type { Way } from "./entry.ts";
 import { blinds, type Outcome } from "./outcome.ts";
 import type { ObservationQuestion } from "./rules/observation.ts";
 
-/** A search needs a few crashes to learn what causes them, and avoids that afterwards. */
+/**
+ * A comparison is inconclusive if failures end most trials early, but only from this many such trials on. The search
+ * needs a few crashes to learn to avoid their trigger.
+ */
 const MIN_CUT_TRIALS = 3;
 
 interface Given extends Surroundings {

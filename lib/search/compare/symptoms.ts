@@ -18,7 +18,7 @@ import type { Trial } from "../trial.ts";
 import { routeIn } from "./answers.ts";
 import { disagreementsOf } from "./rules/disagreement.ts";
 
-/** The roles of symptoms, from the most informative to the least. */
+/** The kinds of evidence for a bug, from the most informative to the least. */
 const ROLES = ["crash", "proof", "answer", "symptom", "lead"] as const;
 
 /** The violations that say that a route's answer is wrong, with that route. */

@@ -73,7 +73,7 @@ export function briefRows(outcome: Outcome): Row[] {
   return [
     ...rowsOf("undecided"),
     ...rowsOf("differs"),
-    // Any other verdict has these counts in its reason.
+    // Add the counts only if the verdict's line was shortened. A full verdict line already has them.
     ["besides", briefReason(outcome) ? tally.join(", ") : null],
     ...acceptLine(outcome).flatMap((line): Row[] => [
       ["if intended", line, "whole"],
@@ -132,7 +132,7 @@ function acceptLine(outcome: Outcome): string[] {
   return names.length > 0 ? [`accept: [${names.join(", ")}]`] : [];
 }
 
-/** Returns the accepted names that no entry has. They are misspelt, or no longer needed. */
+/** Returns the names given to `--accept` that match no reported change. They are misspelt, or no longer needed. */
 function unmatched(outcome: Outcome): string[] {
   const entries = Object.values(entriesOf(outcome)).flat();
   return outcome.accept.filter((one) => !entries.some(({ name }) => isAccepted(name, [one])));

@@ -36,12 +36,15 @@ export function wordsIn(events: readonly RunEvent[]): Pick<Observed, "errors" | 
 /** Returns the start of the logged error that an observation is about, if any. */
 export const stemIn = ({ lead, failure }: Observation) => lead?.stem ?? failure?.trace?.stem;
 
-/** An error counts as rare beside one that this many times as many runs have logged. */
+/** An error counts as much rarer than another if the other was logged in this many times as many runs. */
 const RARER = 4;
 
 const errorsOf = ({ run }: Trial) => run?.observed?.errors ?? [];
 
-/** Returns the requests that the builds have answered with an error. A failure of a mixed run may be either build's. */
+/**
+ * Returns the requests that each build answered with an error. Failed checks of a run with both builds are left out,
+ * because they don't say which build answered.
+ */
 function answersIn({ run, failures }: Trial, side: Side): { readonly isNew: boolean; readonly answer: string }[] {
   const failed = side === "mixed" ? [] : failures.flatMap(({ trace }) => trace?.answers ?? []);
   return [...(run?.observed?.serverErrors ?? []), ...failed.map((answer) => ({ isNew: side === "new", answer }))];
@@ -59,7 +62,7 @@ class Said {
   readonly errors = new Map<string, LoggedError>();
   /** The number of runs with each of these errors. */
   readonly runs = new Map<string, number>();
-  /** The unusual warnings of nodes in trouble, in runs without the other build. */
+  /** The unusual warnings that failing nodes have logged, in runs of this build alone. */
   readonly warnings = new Set<string>();
   readonly answers = new Set<string>();
 
@@ -73,7 +76,10 @@ export class Wording {
   readonly #old = new Said();
   readonly #new = new Said();
 
-  /** @param isGeneral false if the run's answers say nothing about other scenarios */
+  /**
+   * Records the errors and warnings of a run.
+   * @param isGeneral false if the run's HTTP answers say nothing about other scenarios
+   */
   add(trial: Trial, side: Side, isGeneral = true): void {
     const of = (isNew: boolean) => (isNew ? this.#new : this.#old);
     for (const error of errorsOf(trial)) of(error.isNew).addError(error);
@@ -83,8 +89,8 @@ export class Wording {
   }
 
   /**
-   * Returns true if two runs of a scenario have the same symptom, and each is named after a warning that the other
-   * build never logged. Such warnings may be one line in two wordings, so they don't tell the bugs apart.
+   * Returns true if two failures have the same symptom, and differ only in the logged warning that each is named after.
+   * If no build has logged both warnings, they may be one log line in two wordings, so the failures count as one bug.
    */
   isAlikeButForWords(one: Failure, other?: Failure): boolean {
     const [own, its] = [troubleOf(one)?.warning, troubleOf(other)?.warning];
@@ -100,9 +106,10 @@ export class Wording {
   }
 
   /**
-   * Returns true if only one build logs an error, and the other build has a counterpart: in the same scenarios, the
-   * same module logs an error that the first build never does. Errors that always come together need one each.
-   * A much rarer error of the old build is no counterpart, unless most of its own runs of those scenarios log it.
+   * Returns true if an error that only one build logs is probably a reworded error of the other build. That is assumed
+   * if, in the same scenarios, the same module of the other build logs an error that the first build never logs. Errors
+   * that always occur together each need such a counterpart. A much rarer error of the old build doesn't count, unless
+   * most of the old build's runs of those scenarios log it.
    * @param side the side that has shown the observation
    * @param runsOf returns all runs of those scenarios, and those of the old build alone
    */
@@ -114,7 +121,8 @@ export class Wording {
     const stem = stemIn(observation) ?? "";
     const [own, other] = this.#new.errors.has(stem) ? [this.#new, this.#old] : [this.#old, this.#new];
     const error = own.errors.get(stem);
-    // The new build may also cause a grave error in an old node.
+    // A serious error counts as reworded only in runs of the old build alone, because a new node may cause it in an old
+    // node.
     if (stem === "" || !error || other.errors.has(stem) || (error.isGrave && side !== "old")) return false;
     const { runs, controls } = runsOf();
     const unknownTo = ({ errors }: Said, trial: Trial) =>

@@ -12,7 +12,7 @@ export interface ListedBug {
   readonly reason?: string | undefined;
   /** Short facts, such as how often the bug shows. */
   readonly facts: readonly (string | false | undefined)[];
-  /** The bug's page, or another text that the user may copy. It is never cut. */
+  /** The path of the bug's report, or another text that the user may copy. It is never truncated. */
   readonly place: string | undefined;
 }
 

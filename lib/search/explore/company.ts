@@ -23,22 +23,28 @@ import type { Group } from "./group.ts";
 type Keys = ReadonlySet<string>;
 
 /**
- * Returns the keys of the bugs in a shrunk scenario's run. Returns no keys for a bug that needs neither traffic nor
- * faults, because such a bug accompanies every other.
+ * Returns the keys of the bugs that occurred in a run of a shrunk scenario. Returns none if the scenario has neither
+ * traffic nor faults: its bug then occurs in every run, so occurring together with other bugs proves nothing.
  */
 export function companionsIn(small: WrittenDocument, failures: readonly Failure[]): Keys {
   return new Set(small.workloads.length > 0 ? failures.map(keyOf) : []);
 }
 
 export class Company {
-  /** For each bug's key, the keys of the bugs that occurred in all its runs, and in all its complete runs. */
+  /**
+   * For each bug, the other bugs that occurred in every run that showed it. The second map ignores runs that ended
+   * early.
+   */
   readonly #inAllRuns = new Map<string, Keys>();
   readonly #inCompleteRuns = new Map<string, Keys>();
   /** The number of judged trials, and the number that have shown each key. */
   #trials = 0;
   readonly #trialsWith = new Map<string, number>();
 
-  /** Adds a run that was chosen for what it shows, such as a saved scenario or a step of shrinking. */
+  /**
+   * Records which bugs occurred together in a run that wasn't drawn at random, such as a saved scenario or a shrinking
+   * step.
+   */
   addRun(run: Trial): void {
     const keys = new Set(run.failures.map(keyOf));
     for (const key of keys) {
@@ -80,7 +86,8 @@ function narrow(common: Map<string, Keys>, key: string, seen: Keys): void {
 }
 
 /**
- * A security finding comes first, so that no public page reveals it. Otherwise the finding nearest to the cause does.
+ * Orders findings by which should represent a merged group. A security finding comes first, so that no public page
+ * reveals it. Otherwise the finding that is closest to the root cause comes first.
  */
 function tellingOrder(first: Group, second: Group, harmOf: (group: Group) => Harm): number {
   const [a, b] = [harmOf(first), harmOf(second)];

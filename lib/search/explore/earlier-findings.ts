@@ -11,7 +11,8 @@ export class EarlierFindings {
    */
   readonly known = new Map<string, string>();
   /**
-   * For each bug marked with `.fail`, the words of its panics that its name omits. Undefined if they weren't stored.
+   * For each bug marked with `.fail`, the ends of its panic messages, which the bug's name leaves out. An item is
+   * undefined if the message wasn't stored.
    */
   readonly #markedRests = new Map<string, (string | undefined)[]>();
   /** The bugs of earlier searches, each with its record. */
@@ -43,7 +44,8 @@ export class EarlierFindings {
   }
 
   /**
-   * Returns the bugs with this failure's key whose pages list its name. The user knows only the names on those pages.
+   * Returns the earlier findings that have this failure's key and whose report lists the failure as a symptom. Other
+   * symptoms don't count, because the user has seen only those in the report.
    */
   listing(failure: Failure): readonly string[] {
     if (this.has(failure)) return [];
@@ -52,7 +54,10 @@ export class EarlierFindings {
     );
   }
 
-  /** Renames a failure that occurred without a restart, if an earlier version found that its bug needs one. */
+  /**
+   * Gives a failure a separate name if it occurred without a restart, but the stored finding of that name needs a
+   * restart.
+   */
   toldApart(failure: Failure): Failure {
     const apart = { ...failure, isWithoutRestart: true } as const;
     const isOther = this.#needRestart.has(bugOf(failure)) || this.records.has(bugOf(apart));
@@ -62,7 +67,8 @@ export class EarlierFindings {
   /** Returns the name of the saved scenario whose `.fail` mark covers this failure. */
   markOf(failure: Failure): string | undefined {
     const rest = this.#options.session.hide(panicOf(failure)?.rest);
-    // One line can panic for several reasons, and a bug's name has only the start of the message.
+    // A `.fail` mark covers only panics with the same full message, because one source line can panic for several
+    // reasons.
     if (this.#markedRests.get(bugOf(failure))?.every((marked) => (marked ?? rest) !== rest)) return undefined;
     const names = [...withFormerName(this.toldApart(failure)).map(bugOf), ...this.listing(failure)];
     return names.flatMap((name) => this.known.get(name) ?? [])[0];

@@ -46,7 +46,10 @@ export interface ExploreOptions extends FindingsOptions, GuideOptions {
 
 /** After this many errors in a row, the machine or the nodes can't run any plan. */
 const MAX_ERRORS = 3;
-/** After the last trial, the repeats of leads may amount to this share of the trials, and at least to this number. */
+/**
+ * Once the trials have ended, limits the reruns of suspicious trials to `share` of the number of trials, or to `least`
+ * if that is more.
+ */
 const LAST_REPEATS = { share: 0.25, least: 4 };
 
 /** A search for failures, and its results so far. */
@@ -68,12 +71,15 @@ export class Exploration {
   /** A readable description of each bug that a run has shown, by the bug's name. */
   readonly wordsFor = new Map<string, string>();
   firstError: { readonly why: string; readonly command?: string } | null = null;
-  /** True if further trials would make a false alarm too likely. */
+  /** True if the search must stop, because further trials would make the total chance of a false alarm too high. */
   isOutOfChance = false;
   #errorsInARow = 0;
   /** Set if each trial has both builds of a comparison. */
   #both: BothBuilds | undefined;
-  /** The trials that failed to start, by number. They wait until another network shows that these nodes can start. */
+  /**
+   * The trials whose network failed to start, by number. They are judged once another trial shows that the nodes can
+   * start.
+   */
   readonly #unstarted = new Map<number, Trial>();
   #hasStarted = false;
   /** The numbers of the trials that are chosen and haven't ended. */
@@ -110,7 +116,7 @@ export class Exploration {
     return [...this.verdicts.values()].reduce((sum, trials) => sum + trials, 0);
   }
 
-  /** True if the other shards make all trials. */
+  /** True if this shard has no trial to run, because the other shards have them all. */
   get isSpare(): boolean {
     return this.#families().next().done === true;
   }
@@ -130,7 +136,7 @@ export class Exploration {
     const { session, space } = this.options;
     const runs = await runSavedScenarios(this.options, this.queue, !space.base.failOnKnownFaults);
     this.findings.addSaved(runs);
-    // Record findings only from here on, because it is now known which bugs the saved files already cover.
+    // Listen for findings only now, after the saved scenarios have run, so that their bugs aren't reported as new.
     this.queue.listeners.unshift((ended) => this.#takeRepeat(ended));
     this.comparison?.start(runs);
     for (const run of runs) {
@@ -155,7 +161,8 @@ export class Exploration {
     const { queue, findings, leads, guide, comparison } = this;
     const waiting = this.#families();
     const places = { scratch: session.workers.scratch, saved, shown: (path: string) => session.shown(path) };
-    // Another build would refuse the snapshot of a grown chain.
+    // Comparisons don't start trials from a snapshot of a long chain, because one build would refuse the other's
+    // snapshot.
     const chain = this.#adapts && !session.isInJob && !comparison ? new GrownChain(setting.planner, places) : null;
     session.status = () => `exploring: ${counted(this.trials, "trial")}, ${counted(findings.groups.size, "finding")}`;
     this.#investigate();
@@ -193,7 +200,7 @@ export class Exploration {
       isWhole = true;
       return true;
     } finally {
-      // A trial that is never made mustn't keep others waiting for its result.
+      // If a trial of this family will never run, tell the guide, so that later trials don't wait for its result.
       if (!isWhole) this.guide.close();
       for (const number of family) this.#underWay.delete(number);
       this.#changes.notify();
@@ -230,7 +237,10 @@ export class Exploration {
     this.#investigate();
   }
 
-  /** A failed start shows within seconds, but a trial whose network did start needs minutes to report that. */
+  /**
+   * After several failed starts, waits for the running trials before it concludes that no network can start. A failed
+   * start shows within seconds, but a trial that did start reports that only when it ends, minutes later.
+   */
   async #awaitDoubtfulStarts(): Promise<void> {
     if (this.#unstarted.size < MAX_ERRORS) return;
     const isRunning = () => this.queue.running.some(({ purpose }) => purpose === "trial");
@@ -254,7 +264,8 @@ export class Exploration {
   async #shrinkBeside(bug: string): Promise<void> {
     const { findings, queue, comparison } = this;
     const groupOf = () => must(findings.named(bug), "the finding");
-    // An earlier trial may still show the bug, and a seed must give the same findings with any number of workers.
+    // Wait for all earlier trials, which may show the bug too. A seed must give the same findings with any number of
+    // workers.
     const isFirst = () => [...this.#underWay].every((number) => number >= (groupOf().trial ?? 0));
     if (queue.isSimulated) await this.#changes.until(isFirst);
     // Another scenario may still prove that the bug is new, so check again after later runs.
@@ -290,7 +301,7 @@ export class Exploration {
     await queue.finish();
   }
 
-  /** A repeat can show a bug that its trial didn't. It isn't counted as a trial. */
+  /** Records a new bug that the rerun of a trial has shown. The rerun doesn't count as a trial. */
   #takeRepeat({ purpose, side, scenario, trial }: EndedRun): void {
     for (const failure of trial.failures) this.wordsFor.set(bugOf(failure), inWords(failure));
     if (purpose === "confirm") this.#investigate();
@@ -343,7 +354,10 @@ export class Exploration {
     if (this.isOutOfChance || this.#errorsInARow === MAX_ERRORS) this.queue.close("trial", "lead");
   }
 
-  /** An error says nothing about the nodes, so its scenario doesn't join the saved ones. */
+  /**
+   * Saves the scenario of a trial that ended with an error. It goes beside the runs, not among the saved findings,
+   * because an error says nothing about the nodes.
+   */
   #saveError({ why: summary, run }: Trial, number: number): Exploration["firstError"] {
     const { out, setting, session } = this.options;
     const why = `trial ${number}: ${summary}`;
@@ -377,10 +391,14 @@ export class Exploration {
       this.queue.close("trial", "lead", "confirm");
   }
 
-  /** Discounts known bugs. A run that only they failed passes if everything else was fully judged. */
+  /**
+   * Returns a trial's result without its known bugs. If only known bugs failed, it passes, provided that all else was
+   * judged.
+   */
   #withoutKnown(trial: Trial): Trial {
     if (trial.failures.length === 0 || this.findings.mainFailures(trial).length > 0) return trial;
-    // A symptom can hide another symptom of the same node.
+    // Only rule violations leave the rest fully judged: a symptom such as a stall can hide another symptom of the same
+    // node.
     const isWhole = !hasEndedEarly(trial) && trial.failures.every((one) => one.identity?.kind === "rule");
     if (isWhole && trial.run?.coverage.undecided.length === 0) return { ...trial, verdict: "passed" };
     const why = isWhole ? "a check stayed undecided, beside a known bug" : "a known bug spoiled the trial";

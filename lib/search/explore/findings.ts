@@ -48,7 +48,7 @@ const failuresOf = (groups: readonly Group[]) => groups.map(({ file }) => file.e
 
 /** The bugs that a search has found, each with its scenario file and its page. */
 export class Findings {
-  /** One group for each key, in the order in which they were found. */
+  /** One group of runs for each distinct bug, in the order in which the bugs were found. */
   readonly #all: Group[] = [];
   readonly #earlier: EarlierFindings;
   /** The bugs that trials have shown, including those marked with `.fail`. */
@@ -56,7 +56,7 @@ export class Findings {
   readonly #company = new Company();
   /** For each finding, the main finding under which the pages and the index list it. */
   readonly #heads = new Map<string, string>();
-  /** For each run, the bug that no earlier run had shown. */
+  /** For each run, the bug that this run was the first to show. */
   readonly #openedBy = new WeakMap<Trial, string>();
   #savedRuns: readonly SavedRun[] = [];
   #leads: readonly LeadResult[] = [];
@@ -111,7 +111,8 @@ export class Findings {
 
   /** The findings that wait for shrinking. Likely root causes come first. */
   get unshrunk(): readonly Group[] {
-    // Simulated runs are cheap, and the order in which trials end must not decide which findings are shrunk.
+    // Skip merged findings only on real nodes. Simulated runs are cheap, and which findings are shrunk must not depend
+    // on the order in which trials end.
     const isWorthIt = (group: Group) => group.isSimulated || this.#headOf(group) === group;
     return this.#all
       .filter(({ mayShrink, isShrinking, file }) => mayShrink && !isShrinking && !file.isEdited)
@@ -156,7 +157,7 @@ export class Findings {
     if (this.#earlier.has(failure)) return false;
     const isMainNew = !this.#earlier.has(main) && this.markOf(main) === undefined;
     if (isMainNew || isEndedBy(failure, main)) return isSymptomOf(failure, main);
-    // An earlier finding covers only the symptoms on its page, because the user knows no others.
+    // An earlier finding covers only the symptoms that its report lists, because the user hasn't seen any others.
     const { symptoms = [], joined = {} } = this.#earlier.records.get(bugOf(main)) ?? {};
     const nodes = new Set([failure, main].flatMap(({ trace }) => trace?.node ?? []));
     if (Object.hasOwn(joined, bugOf(failure)) && nodes.size <= 1) return true;
@@ -287,7 +288,7 @@ export class Findings {
   #open(failure: Failure, run: Run, origin: Origin): Group {
     const { session, setting, saved, memory } = this.#options;
     const ownFile = "path" in origin && origin.isOwn ? origin.path : undefined;
-    // A saved scenario may have failed only in real time. The fast clock can't repeat or shrink that failure.
+    // If a saved scenario failed in real time, stay in real time: the fast clock may not reproduce the failure.
     const clock = "path" in origin && !run.clock ? "real" : session.workers.clock;
     const path = ownFile ?? freePath(saved, ...fileNamesFor(session.hide(failure)));
     const isUnshrunk = !ownFile || memory?.awaitsShrinking(relative(saved, path)) === true;
@@ -331,7 +332,8 @@ export class Findings {
   /** Returns the title of a finding, and the worst harm among it and the findings that were merged into it. */
   summaryOf(group: Group): Summary {
     const others = this.joinedTo(group);
-    // Merged findings aren't shrunk, so only this finding's runs can show that traffic alone causes them.
+    // Include the failures of merged findings. They aren't shrunk, so only this finding's runs can show whether traffic
+    // alone causes them, which makes them more harmful.
     const { title, harm } = this.#ownSummaryOf(group, failuresOf(others));
     const harms = [harm, ...others.map((other) => this.#ownSummaryOf(other).harm)];
     return { title, harm: WORST_FIRST.find((one) => harms.includes(one)) ?? harm };
@@ -359,7 +361,7 @@ export class Findings {
       if (!other?.file.page || other === group) return undefined;
       const { title, harm } = this.summaryOf(other);
       const path = relative(dirname(file.path), pageOf(other.file.path));
-      // This page may be published.
+      // Don't link to a security finding, because this page may be published.
       return isPrivate(harm) ? undefined : { title, path };
     };
     const others = this.joinedTo(group);
@@ -428,7 +430,8 @@ export class Findings {
     const small = isFinished(shrunk) && shrunk.rate.failed > 0 && file.written?.document;
     const ranOutOfTime =
       shrunk.end === "budget" || shrunk.end === "interrupted" || (isFinished(shrunk) && shrunk.rate.runs === 0);
-    // No other finding is merged into a failure that doesn't repeat.
+    // If shrinking couldn't reproduce the failure, leave the set empty, so that no other finding is merged into this
+    // one.
     if (!ranOutOfTime) group.companions = small ? companionsIn(small, failures) : new Set();
     for (const symptom of symptoms) group.symptoms.set(bugOf(symptom), symptom);
     group.symptoms.delete(bugOf(file.failure));

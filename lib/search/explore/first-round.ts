@@ -20,7 +20,7 @@ const MARGIN = 1.5;
 interface Try {
   readonly mix: readonly string[];
   readonly retries: number;
-  /** Set if an earlier try stayed unjudged although no failure cut it short. */
+  /** Set if an earlier attempt couldn't be judged for another reason than a failure that ended it early. */
   readonly hadOtherTrouble?: boolean | undefined;
 }
 
@@ -55,9 +55,9 @@ export class FirstRound {
   }
 
   /**
-   * Notes a trial that ran to its end. Returns true if it was the last of the round.
-   * @param judged the themes that it has tested
-   * @param spoiling set if a failure has cut the trial short. It says whether further tries would end alike
+   * Records a finished trial. Returns true if it was the last trial of the first round.
+   * @param judged the themes that the trial has tested
+   * @param spoiling set if a failure ended the trial early; it says whether a retry would end in the same way
    */
   end(number: number, judged: readonly string[], spoiling?: "this time" | "always"): boolean {
     for (const theme of judged) this.#untried.delete(theme);
@@ -65,8 +65,8 @@ export class FirstRound {
     if (!due) return false;
     this.#due.delete(number);
     const hadOtherTrouble = due.hadOtherTrouble || !spoiling;
-    // No budget gets these themes past the failure, so the failure decides the verdict.
-    // In a mix of themes, the failure may have come from one while another had no effect.
+    // Give up on themes whose trials a failure always ends early: more time wouldn't help, so that failure decides the
+    // verdict. Retry a trial with several themes first, because only one of them may have caused the failure.
     if ((spoiling === "always" && due.mix.length === 1) || (due.retries === 0 && !hadOtherTrouble))
       for (const theme of due.mix) this.#spoilt.add(theme);
     else if (due.retries > 0 && due.mix.some((theme) => this.#untried.has(theme)))
@@ -74,7 +74,7 @@ export class FirstRound {
     return this.#due.size + this.#again.length === 0;
   }
 
-  /** The themes whose every try a failure has cut short. */
+  /** The themes that stayed untested, because a failure ended each of their trials early. */
   get spoilt(): string[] {
     return [...this.#untried].filter((theme) => this.#spoilt.has(theme));
   }

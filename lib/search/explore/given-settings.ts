@@ -16,7 +16,7 @@ export function settingsDigest({ base }: Space, { setting, session }: Means): st
   return digestOf(JSON.stringify([...session.hide(given), ...files]));
 }
 
-/** The first run reports a folder that can't be read. */
+/** Returns the content of a folder's YAML files. It ignores read errors, because the first run reports them. */
 function configurationsIn(folder: string) {
   const names = attempt(() => readdirSync(folder))?.filter((name) => name.endsWith(".yaml")) ?? [];
   return names.sort().map((name) => attempt(() => readFileSync(resolve(folder, name), "utf8")));

@@ -36,7 +36,7 @@ export interface Group {
   readonly symptoms: Map<string, Failure>;
   /** The findings that earlier versions merged into this one, each with the text of its scenario. */
   readonly joined: Readonly<Record<string, string>>;
-  /** The first trial for each bug name that has this group's key and a logged warning or error. */
+  /** For each variant of this bug that is named after a logged warning or error, the first trial that showed it. */
   readonly byError: Map<string, { readonly bundle: Bundle; readonly trial: Trial; readonly number: number }>;
   /** The trials whose folders are kept. */
   kept: readonly Sighting[];
@@ -44,7 +44,9 @@ export interface Group {
   lastRun?: Trial;
   isShrinking?: true;
   shrunk?: Shrunk;
-  /** The keys of the bugs that the shrunk scenario shows. Absent until shrinking has had its full chance. */
+  /**
+   * The keys of the bugs that the shrunk scenario shows. Absent until shrinking has ended without running out of time.
+   */
   companions?: ReadonlySet<string>;
 }
 
@@ -55,7 +57,10 @@ export function worthKeeping<T extends Pick<Sighting, "trial">>(all: readonly T[
   return all.toSorted((a, b) => a.trial - b.trial).slice(0, MAX_KEPT);
 }
 
-/** @param isStart true if shrinking starts from the bundle's run, whose symptoms then replace those of other runs */
+/**
+ * Adds a run's failures to the symptoms of a bug.
+ * @param isStart true if shrinking starts from this run, whose symptoms then replace those of other runs
+ */
 export function addSymptoms({ file, symptoms }: Group, bundle: Bundle, isStart: boolean): void {
   for (const symptom of [bundle.main, ...bundle.symptoms]) {
     const bug = bugOf(symptom);
@@ -93,8 +98,9 @@ export function hasOtherCrash(failures: readonly Failure[], own: Failure): boole
 }
 
 /**
- * Returns true if shrinking should start from this run. Real nodes take the cheapest, if possible one without another
- * crash. A simulation takes the earliest trial, so that a seed gives the same findings with any number of workers.
+ * Returns true if this run is a better starting point for shrinking than the bug's current one. On real nodes, the
+ * cheapest run is best, preferably one without an unrelated crash. In a simulation the earliest trial is best, so that
+ * a seed gives the same findings with any number of workers.
  */
 export function isBetterStart({ run, failures }: Trial, number: number, group: Group): boolean {
   const { file, document, trial, isShrinking } = group;
@@ -108,8 +114,9 @@ export function isBetterStart({ run, failures }: Trial, number: number, group: G
 }
 
 /**
- * Removes and returns the trials that show a different bug with the same key. In those, the node logs another error,
- * and a fault that the shrunk scenario needs is missing. A simulation keeps them, so timing can't change its findings.
+ * Removes and returns the trials that were grouped with this bug but show a different bug: the node logs another error,
+ * and the trial lacks a fault that the shrunk scenario needs. A simulation removes none, so that timing can't change
+ * its findings.
  */
 export function takeStrangers({ file, shrunk, byError, symptoms, kept, isSimulated }: Group) {
   const small = isFinished(shrunk) && file.written?.document;

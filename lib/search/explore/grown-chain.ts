@@ -45,17 +45,24 @@ export class GrownChain {
     this.#path = join(places.scratch, longChain.name);
   }
 
-  /** Makes a trial. One with a long chain grows the snapshot, or starts from it if all its themes can. */
+  /**
+   * Runs a trial. The first trial with a long chain saves a snapshot, and later ones start from it if their themes
+   * allow.
+   */
   async trial(job: DrawJob, run: (job: DrawJob) => Promise<Trial>): Promise<Trial> {
     const grown = this.#grown;
     if (!job.mix?.includes(longChain.name)) return await run(job);
     if (!grown) return await this.#grow(job, run);
-    // Some trials still start at the genesis, because a process started from the snapshot is too brief for `growth`.
+    // Some trials still start at the genesis, because nodes started from the snapshot don't run long enough for the
+    // check `growth` to find leaks.
     const fits = job.mix.every((theme) => this.#fits(theme, grown)) && ++this.#later % FRESH_EVERY > 0;
     return await run(fits ? { ...job, space: grown } : job);
   }
 
-  /** Probing all themes at once takes thousands of plans, and the search could start no run meanwhile. */
+  /**
+   * Returns true if a theme can start from the snapshot. Each theme is tested only when needed, because testing all at
+   * once resolves thousands of plans and would block the search.
+   */
   #fits(name: string, grown: Space): boolean {
     return getOrMake(this.#fitting, name, () => {
       const offered = THEMES.filter((theme) => theme.name === name).flatMap(
@@ -65,7 +72,10 @@ export class GrownChain {
     });
   }
 
-  /** Returns a trial whose scenario still runs after the search has removed its snapshot. */
+  /**
+   * Makes a trial's scenario refer to a permanent copy of the snapshot, because the search deletes its own when it
+   * ends.
+   */
   lasting(trial: Trial): Trial {
     if (!this.#grown || trial.run?.document.snapshot === undefined) return trial;
     const snapshot = (this.#copy ??= this.#keep());

@@ -36,9 +36,12 @@ export interface GuideOptions extends Means {
 
 /** This share of the trials avoids the triggers of known failures. */
 const AVOIDING_SHARE = 3 / 4;
-/** This many simulated trials come first, and wait for no result. */
+/** In a simulation, this many trials are drawn at the start without waiting for the results of others. */
 const FIRST_DRAWS = 32;
-/** A simulated trial ignores the results of the most recent half of the earlier trials, up to this many. */
+/**
+ * A simulated trial is chosen without the results of the latest trials, which may still be running: half of all so far,
+ * but at most this many.
+ */
 const MAX_UNKNOWN = 512;
 /** At most this many corpus trials run first. A large change matches most of them, and the themes need time too. */
 const MAX_FIRST = 6;
@@ -56,13 +59,16 @@ export class Guide {
   readonly #options: GuideOptions;
   readonly #table: Table;
   readonly #smallest: Space | undefined;
-  /** Trials with real proofs are slow, so they use the small scenarios of the first round. */
+  /**
+   * The bounds and themes of trials with real proofs. Proofs are slow, so these trials are as small as the first
+   * round's.
+   */
   readonly #withRealProofs: { readonly space: Space; readonly mixes: Mixes["firstRound"] | undefined } | undefined;
   readonly #triggers = new Triggers();
   /** The simulated trials that have ended, but whose results must not guide the search yet. */
   readonly #ended = new Map<number, Trial>();
   readonly #changes = new Changes();
-  /** The kept trials that run again, right after the first round. */
+  /** The trials from the corpus of earlier searches that run again right after the first round. */
   #first: KeptTrial[] = [];
   #known = 0;
   #chosen = 0;
@@ -81,7 +87,8 @@ export class Guide {
     this.firstRound = new FirstRound(this.mixes?.firstRound ?? [], shard);
     const calmOf = ({ base, lengthens }: Space) => setting.planner.resolve(withFaults(base, []), { lengthens });
     const real = options.withRealProofs;
-    // Earlier searches may have emptied this search's own first round.
+    // Compute the first round as if nothing were covered, because this search's own may be empty after earlier
+    // searches.
     const short = real && carried && new Mixes(carried.themes, seed, NOTHING_COVERED).firstRound;
     if (real && short?.length !== 0)
       this.#withRealProofs = { space: short ? smallestSpace(real, calmOf(real)) : real, mixes: short };
@@ -91,7 +98,7 @@ export class Guide {
       this.operations = features ? carriedBy(KINDS, features) : [];
       this.#smallest = smallestSpace(space, calm);
     }
-    // The trials of a scenario file go stale when that file changes.
+    // A search of a scenario file doesn't reuse earlier trials, because they go stale when that file changes.
     this.corpus = new Corpus(carried && this.#isGuiding ? this.#keptEarlier() : []);
   }
 
@@ -100,7 +107,7 @@ export class Guide {
     const { base, isOnFastClock } = this.#options.space;
     return this.#table.earlierRows.flatMap(({ scenario, themes, signals }) => {
       const document = this.#table.documentOf(scenario);
-      // Such a trial lasts for hours in real time.
+      // A trial with the public network's settings would take hours without the fast clock.
       const isTooLong = !isOnFastClock && document?.chain?.publicNetwork && !base.chain?.publicNetwork;
       const isTooSlow = document?.proofs && !base.proofs;
       return document && signals && !isTooLong && !isTooSlow ? { document, themes, signals } : [];
@@ -116,7 +123,9 @@ export class Guide {
     return !this.#options.isUnguided && this.#options.shard.count === 1;
   }
 
-  /** Schedules first the corpus trials that have a signal with one of these prefixes. Returns their number. */
+  /**
+   * Schedules first the corpus trials that reached a coverage signal with one of these prefixes. Returns their number.
+   */
   beginWith(starts: readonly string[]): number {
     this.#first = this.corpus.reaching(starts).slice(0, MAX_FIRST);
     return this.#first.length;

@@ -65,8 +65,9 @@ export class Compatibility {
   #refusal: string | undefined;
 
   /**
-   * @param isOld returns true if the old build has shown something in any scenario
-   * @param isFirstShard the other shards test only whether the builds can mix, and report only splits
+   * @param isOld returns true if the old build has shown the observation in any scenario
+   * @param isFirstShard if false, this shard tests only whether the builds can share a chain, and reports only a
+   *   failure
    */
   constructor(
     scenarios: WayScenarios,
@@ -126,7 +127,8 @@ export class Compatibility {
     if (result.is !== "broken") return {};
     const [scenario, { first, evidence }] = [this.#scenarios[way], result];
     const best = scenario && first ? ({ scenario, first, seconds: 0, side: "mixed" } as const) : undefined;
-    // A node can fail before its log is ready, and then logs only a short consequence.
+    // Take the longest logged reason, because a node that fails before its logging is set up prints only a short
+    // message.
     const reasons = scenario ? this.#breaksOf(scenario).flatMap(({ run }) => run?.observed?.said ?? []) : [];
     const [said] = reasons.sort((a, b) => b.length - a.length);
     return { title: BROKEN_WAYS[way], what: "it doesn't work", evidence, ...(said && { said }), best };
@@ -166,7 +168,8 @@ export class Compatibility {
     if (way === "mixed network across epochs") {
       const plain = this.#own("mixed network");
       if (!this.#scenarios[way] || plain.is === "broken") return NEEDLESS;
-      // Both tests run at once, and a split that needs no epochs must get the plain test's name.
+      // The tests with and without epoch changes run in parallel. Wait for the one without, so that a fork that needs
+      // no epoch change is reported under that test's name.
       return own.is === "broken" && plain.is === "open" && plain.next ? plain : own;
     }
     const [upgrade, rollback] = [this.#own("upgrade"), this.#own("rollback")];

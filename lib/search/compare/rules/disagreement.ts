@@ -37,17 +37,19 @@ type CaseResult =
   | { readonly is: "open"; readonly wanted: readonly Wanted[] };
 type RuledCase = DisagreeingCase & CaseResult;
 
-/** A disagreement that can't fail the comparison gets runs in this many scenarios. */
+/** A disagreement that is too harmless to fail the comparison is rerun in at most this many scenarios. */
 const MAX_HARMLESS_CASES = 4;
-/** After this many cases of noise, a case that had no time for its runs is probably noise too. */
+/**
+ * Once a disagreement has proved to be noise in this many scenarios, one more that wasn't rerun is probably noise too.
+ */
 const USUAL_NOISE = 4;
 /** A disagreement that never repeats, but shows in this many scenarios, may be a race in the new build. */
 const SUSPICIOUS_CASES = 3;
 /** Unless swapping the builds confirms a disagreement, it needs this many repeats and runs of the old build. */
 const REPEATS = 2;
-/** A scenario gets this many further runs in place of those that couldn't be judged. */
+/** A scenario gets up to this many extra runs, to replace runs that couldn't be judged. */
 const SPARE_RUNS = 2;
-/** A swap and a run of the old build settle most cases. */
+/** Two runs decide most disagreements: one with the builds' nodes swapped, and one with the old build alone. */
 const PROOF_RUNS = 2;
 
 export class DisagreementQuestion implements Question {
@@ -79,7 +81,8 @@ export class DisagreementQuestion implements Question {
     const purpose = this.mayFail ? "confirm" : "difference";
     const next =
       wanted.length > 0 ? ({ purpose, wanted, seconds: best.seconds, proofRuns: PROOF_RUNS } as const) : undefined;
-    // The new nodes do more work, so higher resource use proves nothing until the builds have swapped nodes.
+    // The nodes that got the new build do more work, so their higher resource use proves nothing until a run with the
+    // builds swapped confirms it.
     if (!this.mayFail) return { state: best.disagreement.topic === "figure" ? null : "unconfirmed", next };
     const { open = [], rare = [], noise = [] } = Object.groupBy(ruled, ({ is }) => is);
     const isUntested = open.length >= (noise.length < USUAL_NOISE ? 1 : SUSPICIOUS_CASES);
@@ -102,7 +105,7 @@ export class DisagreementQuestion implements Question {
   #resultOf({ disagreement, first, scenario, swapped = scenario }: DisagreeingCase): CaseResult {
     const shows = (trial: Trial) => alikeIn(trial, disagreement).some(({ isNoise }) => !isNoise);
     const showsNoise = (trial: Trial) => alikeIn(trial, disagreement).some(({ isNoise }) => isNoise);
-    // Reruns can't help, because blocks would arrive between the requests just as often.
+    // New blocks kept arriving between the compared requests. That would happen in a rerun too, so don't ask for one.
     if (disagreement.isUnsteady) return { is: showsNoise(first) ? "noise" : "rare" };
 
     const wasLongEnough = (trial: Trial) =>
@@ -120,8 +123,8 @@ export class DisagreementQuestion implements Question {
       const { judged, lacks } = runsOf(swapped, "mixed", wasLongEnough);
       if (judged.length === 0) return { is: "open", wanted: lacks(1) };
       if (judged.some(shows)) return { is: "confirmed", evidence };
-      // A leak may need a fault, and after the swap that fault hits an old node. So a leak is still rerun, like a wrong
-      // value.
+      // The swapped run didn't show the disagreement. But a leak may need a fault, which then hits an old node. So
+      // dismiss only harmless differences here, and rerun a leak like a wrong value.
       if (!disagreement.fails) return { is: "noise" };
     }
 
@@ -136,7 +139,7 @@ export class DisagreementQuestion implements Question {
       return { is: "open", wanted: [...swaps.lacks(1), ...controls.lacks(1)] };
     if (swaps.judged.some(shows) && !this.#isNoisy) return { is: "confirmed", evidence };
 
-    // A bug that needs a restart is gone after the swap, because the fault then hits an old node.
+    // Repeat the original scenario too: with the builds swapped, a restart that triggers the bug would hit an old node.
     const hits = repeats.judged.filter(shows).length;
     const misses = repeats.judged.length - hits;
     if (misses > 0 && this.#isNoisy) return { is: "noise" };
@@ -166,7 +169,10 @@ export class DisagreementQuestion implements Question {
     };
   }
 
-  /** Counts the runs of a case. The first run counts too, because a swap and a control can settle a case. */
+  /**
+   * Counts the runs of one scenario, and how many showed the disagreement. The first run is included, because the only
+   * other runs may be one with the builds swapped and one with the old build alone.
+   */
   #countsOf({ disagreement, first, scenario, swapped = scenario }: DisagreeingCase): Counts {
     const judged = (of: Scenario, side: Side) => this.#table.resultsOf(of, side).filter(wasJudged);
     const runs = [...new Set([first, ...judged(scenario, "mixed"), ...judged(swapped, "mixed")])];
@@ -190,14 +196,15 @@ function alikeIn(trial: Trial, disagreement: Disagreement): Disagreement[] {
 }
 
 /**
- * Returns true if the builds have swapped their answers to a request since the earlier disagreement. Workloads send a
- * request to one node per build, so two old nodes can't reveal that the position or the order is the cause.
- * The reverse of a disagreement that fails may be harmless, such as a server error of the old build.
+ * Returns true if each build now gives the answer that the other build gave in the `earlier` disagreement. The cause is
+ * then the node's position or the order of the requests. Two old nodes can't reveal that, because workloads send a
+ * request to only one node per build. A reversed disagreement counts even if it is harmless, such as a server error of
+ * the old build.
  */
 function isReverse({ topic, subject, isUnsteady, values: [old, mine] }: Disagreement, earlier: Disagreement): boolean {
   if (topic !== earlier.topic || subject !== earlier.subject || isUnsteady) return false;
   const before = earlier.values;
-  // The text after a status can name a block.
+  // Compare only the status code, because the text after it can contain a block's id.
   const decision = (value: string) => (topic === "status" ? value.split(" ")[0] : value);
   const isDecision = topic === "status" || topic === "flaw";
   return isDecision && decision(old) === decision(before[1]) && decision(mine) === decision(before[0]);

@@ -41,13 +41,13 @@ export interface Background {
   readonly seen: Seen;
   /** Returns small scenarios that may show the failure of a case too. */
   smaller(found: Case, failure: Failure): readonly Scenario[];
-  /** Returns true if another entry already reports what a mixed network has shown in this run. */
+  /** Returns true if another entry of the result already reports this observation from a network with both builds. */
   isExplained(scenario: Scenario, trial: Trial, observation: Observation): boolean;
 }
 
 /** A case with the counts of its runs on both sides. */
 interface CountedCase extends Case, Counts {
-  /** All further runs of each side, including those that had no chance to show the observation. */
+  /** The number of reruns on each build, including those that had no chance to show the observation. */
   readonly tries: { readonly own: number; readonly other: number };
   /** True if the other build has shown the observation in this scenario too. */
   readonly isShared: boolean;
@@ -57,19 +57,30 @@ interface CountedCase extends Case, Counts {
 
 /** A difference that is no failure is left unconfirmed after this many runs of each build. */
 const MAX_RUNS_OF_DIFFERENCE = 6;
-/** A build that had no chance to show an observation in this many runs probably can't run the scenario. */
+/**
+ * Stop rerunning a build after this many runs that had no chance to show the observation: it probably can't run the
+ * scenario.
+ */
 const MAX_BLIND = 3;
 /** A failure counts as too rare to reproduce after this many repeats without it. */
 const MISSED_REPEATS = 3;
 /** A symptom with many causes counts as old once both builds have shown it in this many scenarios. */
 const ENOUGH_SHARED = 3;
-/** A question keeps at most this many open cases, to limit the memory of a long search. One case can decide for all. */
+/**
+ * At most this many undecided scenarios are kept for each observation, to limit the memory of a long search. One
+ * scenario is enough to prove that the observation is new.
+ */
 const MAX_CASES = 4;
 
-/** A split of a network without faults is proved by this many repeats, and as many runs of the old build. */
+/**
+ * If the builds fork in a network without faults, this many repeats and as many runs of the old build prove the bug.
+ */
 const SPLIT_RUNS = 2;
 
-/** Returns the key of the question about an observation. Within one build, generic panics differ by source line. */
+/**
+ * Returns the key of the question about an observation. Panics whose message has many possible causes get a separate
+ * key for each source line.
+ */
 export function observationKey(side: Side, observation: Observation): string {
   const { failure, value } = observation;
   const place = failure && roleOf(failure) === "crash" && hasManyCauses(observation) ? bugOf(failure) : "";
@@ -83,8 +94,9 @@ const isUneven = ({ hits, controls }: Counts) => hits > 0 && controls > 0;
 const isPromising = ({ hits, repeats }: Counts) => 2 * hits >= repeats;
 
 /**
- * Returns true if the old build's control run shows a bug that explains a failure of `compatibility`. One build alone
- * can't fail that check, but a node that an old bug has broken also misses the other build's blocks.
+ * Returns true if the old build alone shows a bug that explains why a mixed run failed the check `compatibility`. That
+ * check can't fail in a network of one build, so this looks for a failure that both runs share: a node that an old bug
+ * has broken also misses the other build's blocks.
  */
 function breaksNodeAlike({ failure }: Observation, first: Trial, control: Trial): boolean {
   return (
@@ -122,8 +134,8 @@ export class ObservationQuestion implements Question {
   }
 
   /**
-   * Returns true if another case may be kept. Saved files don't count towards the limit, because their results say
-   * nothing about other scenarios.
+   * Returns true if there is room to keep another scenario that showed the observation. Saved scenario files don't
+   * count towards the limit, because their results say nothing about other scenarios.
    */
   #hasRoomFor(found: Case): boolean {
     const isSpent = (one: CountedCase) =>
@@ -170,7 +182,7 @@ export class ObservationQuestion implements Question {
     if (this.isReworded) return true;
     if (!this.#isPerScenario)
       return this.#background.seen.has(this.otherSide, this.observation) || this.#sharedCases === this.#cases.length;
-    // If the observation repeats only on this side in one scenario, results of other scenarios don't make it shared.
+    // If one scenario repeats the observation on this build alone, it is not shared, whatever other scenarios show.
     if (this.#counted.some((one) => !one.isShared && isUneven(one))) return false;
     return this.#sharedCases >= Math.min(this.#enoughShared, this.#cases.length);
   }
@@ -220,7 +232,8 @@ export class ObservationQuestion implements Question {
     return this.#cases.map((found) => {
       const { scenario, first } = found;
       const shows = showing(observation, first);
-      // If a file has two generic panics, the one that the other build also has on the same line isn't new.
+      // A source file can have two panics with the same common message. A panic isn't new if the other build has it on
+      // the same line.
       const showsAlike = (trial: Trial) =>
         breaksNodeAlike(observation, first, trial) ||
         trial.failures.some((one) => observationKey(side, findingOf(one)) === observationKey(side, observation)) ||
@@ -236,7 +249,10 @@ export class ObservationQuestion implements Question {
     });
   }
 
-  /** For each other trial of the sample, whether the new build showed it, and whether the old one did. */
+  /**
+   * For each sampled trial except the one that first showed the observation: whether each build showed it in that
+   * trial.
+   */
   get #paired(): { readonly mine: boolean; readonly old: boolean | undefined }[] {
     const { observation } = this;
     const { sample, table } = this.#background;
@@ -248,13 +264,14 @@ export class ObservationQuestion implements Question {
   }
 
   /**
-   * The counts of the sample's other trials, if they prove the difference. A frequent bug then needs no repeats. A trial
-   * is a hit only if the old build has run it too, because some scenarios can't show the bug at all.
+   * The counts of the other sampled trials, if they prove that only the new build shows the observation. A frequent bug
+   * then needs no repeats. A trial counts as a hit only once the old build has run it without showing the observation.
    */
   get #provingTrials(): Counts | undefined {
     const paired = this.#paired;
     if (paired.some(({ old }) => old)) return undefined;
-    // Test each prefix of the sample: a later trial is a miss until the old build runs it, and must not undo a proof.
+    // Test each prefix of the list of trials. A later trial counts as a miss until the old build has run it, and that
+    // must not cancel what the earlier trials have proved.
     const counts = paired.map((_, last) => {
       const controlled = paired.slice(0, last + 1).filter(({ old }) => old === false);
       return { repeats: last + 1, hits: controlled.filter(({ mine }) => mine).length, controls: controlled.length };
@@ -270,8 +287,9 @@ export class ObservationQuestion implements Question {
   }
 
   /**
-   * Returns true if the builds have split in each run of a scenario without faults. Chance seldom causes that, and such
-   * a run takes long, because it waits for the nodes to meet again.
+   * Returns true if the builds have forked into separate chains in every run of a scenario without faults. Fewer
+   * repeats are then enough: chance seldom causes such a fork, and each run is slow, because it waits for the nodes to
+   * converge.
    */
   #isSteadySplit({ first, hits, repeats }: CountedCase): boolean {
     const isSplit = this.observation.failure?.expectation === compatibility.kind;
@@ -290,7 +308,8 @@ export class ObservationQuestion implements Question {
     if (this.#isFrequent) return true;
     // Healthy nodes show many rare anomalies, so an anomaly must repeat before it affects the verdict.
     if (observation.lead) return isUneven(one) && isPromising(one);
-    // Runs can overrule this presumption: a fix may not change the version, and a saved file has its own settings.
+    // Even a bug that is presumed to be old counts if only the new build repeats it. The presumption can be wrong,
+    // because a fix may not change the version number, and a saved scenario has its own settings.
     if (seen.isPresumedOld(observation)) return isUneven(one);
     const isRare = one.hits === 0 && one.repeats >= MISSED_REPEATS;
     return !isRare || !seen.has("old", observation);
@@ -323,11 +342,14 @@ export class ObservationQuestion implements Question {
   #isUrgent(one: CountedCase): boolean {
     const { repeats, hits, controls, tries } = one;
     if (this.#isDecisive(one)) return isPromising(one) || repeats < MISSED_REPEATS;
-    // Healthy builds have dozens of intermittent answers, which must not delay the test of a consistent difference.
+    // Favour a difference that showed in every run. Healthy builds have dozens of answers that differ only now and
+    // then.
     return this.observation.value !== "" && controls > 0 && controls === tries.other && hits === tries.own;
   }
 
-  /** Returns the number of further runs that each side is to have in all; undefined if more runs can't help. */
+  /**
+   * Returns the total number of reruns that each build should have after the next step; undefined if more can't help.
+   */
   #triesFor(one: CountedCase): CountedCase["tries"] | undefined {
     const { observation } = this;
     const { tries, repeats, controls } = one;
@@ -340,7 +362,8 @@ export class ObservationQuestion implements Question {
     if (controls === 0) return { own: 0, other: tries.other + 1 };
     const fewest = Math.min(tries.own, tries.other);
     if (this.#isSteadySplit(one) && fewest < SPLIT_RUNS) return { own: SPLIT_RUNS, other: SPLIT_RUNS };
-    // One repeat decides most other questions. A crash or a broken rule is more likely to repeat than a delay, though.
+    // A single repeat usually decides the matter, so start with one. Skip this step for a crash or a rule violation,
+    // which is more likely to repeat than a delay.
     const willRepeat = this.side !== "mixed" && observation.failure && roleOf(observation.failure) !== "symptom";
     if (repeats === 0 && !(isDecisive && (willRepeat || this.#isFrequent))) return { own: tries.own + 1, other: 0 };
     // A bug that is only presumed to be old still gets a few repeats, which may disprove that.
@@ -361,21 +384,24 @@ export class ObservationQuestion implements Question {
     return untried.length > 0 ? { wanted: untried.map((side) => ({ scenario, side, runs: 1 })) } : undefined;
   }
 
-  /** Looks for a smaller scenario with the same failure. That pays off, because a proof takes at least eight runs. */
+  /**
+   * Looks for a smaller scenario with the same failure. That saves time, because proving a bug new takes at least 8
+   * runs.
+   */
   #smallerFirst(chosen: Case): Partial<Round> | undefined {
     const { observation, side } = this;
     const { table, smaller } = this.#background;
     const [original] = this.#cases;
     if (side === "old" || !observation.failure || hasManyCauses(observation) || !original) return undefined;
-    // The small scenario of another failure may have shown this one too.
+    // A small scenario that was made for another failure may already have shown this failure too.
     const small = this.#cases.find(({ scenario }) => scenario.isShort);
     if (!small) {
       this.#smaller ??= smaller(original, observation.failure);
       const untried = this.#smaller.find((scenario) => table.resultsOf(scenario, side).length === 0);
       return untried && { wanted: [{ scenario: untried, side, runs: 1 }], seconds: 0 };
     }
-    // Ask for two runs of the small scenario, because a case in which the failure has repeated would otherwise outrank
-    // it.
+    // Ask for two runs of the small scenario. With only one, a longer scenario that has repeated the failure would rank
+    // higher.
     const { scenario, seconds } = small;
     if (seconds > chosen.seconds || table.resultsOf(scenario, side).length > 1) return undefined;
     const wanted = [
@@ -432,7 +458,9 @@ export class ObservationQuestion implements Question {
     return `${own}, and the ${otherSide} build's run couldn't decide it: ${wholeWords(why, REASON_CHARACTERS)}`;
   }
 
-  /** Returns the other values that the old build has given, in this case if it has any. */
+  /**
+   * Returns the old build's values that differ from the observed one. Values from the scenario of `best` are preferred.
+   */
   #oldValuesIn(best: Case | undefined): readonly string[] {
     const { observation } = this;
     const { table, seen } = this.#background;
@@ -448,7 +476,7 @@ export class ObservationQuestion implements Question {
     return topic === "status" && hasError(value) && !this.#oldValuesIn(best).some(hasError);
   }
 
-  /** Returns the observed value, with the old build's. */
+  /** Describes how the observed value differs from the old build's value. */
   #changeIn(best: Case | undefined): string {
     const { topic, value } = this.observation;
     const old = this.#oldValuesIn(best);
