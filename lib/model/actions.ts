@@ -1,10 +1,16 @@
-/** An action is one operation or odd request that a workload sends to a node, described as data. */
+/**
+ * An action is one request or ledger operation that a workload sends to a node, such as a payment or a malformed API
+ * request. Actions are plain data, so a scenario can list them.
+ */
 
 import * as v from "valibot";
 
 /** The start time and the target node of an action. */
 export interface Placed {
-  /** The time since the start of the drive. Without it, the action begins when all earlier ones are over. */
+  /**
+   * When the action starts, in ms since the workloads began. Without it, the action starts when all earlier actions are
+   * over.
+   */
   readonly atMs?: number | undefined;
   /** The node that gets the action; by default the first node. */
   readonly node?: string | undefined;

@@ -65,9 +65,12 @@ interface Call {
   readonly summary: string;
   readonly body: v.GenericSchema;
   readonly answer: v.GenericSchema;
-  /** Set if only `attach --run` makes this call. That command verifies its faults itself, so the call doesn't. */
+  /**
+   * Set if only the command `attach --run` makes this call. That command verifies the effect of its faults itself, so
+   * the server skips that verification.
+   */
   readonly isForAttach?: true;
-  /** Set if another call does the same under the name that scenarios use. */
+  /** Set if this is the old name of a call. Another call does the same, under the name that scenarios use. */
   readonly isFormer?: true;
 }
 
@@ -220,7 +223,7 @@ export function listOf(names: string | readonly string[] | undefined): readonly 
   return typeof names === "string" ? [names] : names;
 }
 
-/** The status of an answer with each code. Any other error has 500. */
+/** The HTTP status that the control API sends for each error code. Any other error gets status 500. */
 export const CONTROL_STATUSES = {
   "NR-CONTROL-REQUEST": 400,
   "NR-CONTROL-DENIED": 403,

@@ -1,6 +1,6 @@
 import type { Detail, Judgement } from "./verdict.ts";
 
-/** Prepends lines to the findings of a judgement, and records their kind in its details. */
+/** Puts lines at the start of a judgement's `findings`, and records in its `details` which kind of line they are. */
 export function withFirst(judgement: Judgement, kind: "machine" | "cause", texts: readonly string[]): Judgement {
   if (texts.length === 0) return judgement;
   const details = [...texts.map((text) => ({ kind, text })), ...(judgement.details ?? [])];
@@ -8,9 +8,11 @@ export function withFirst(judgement: Judgement, kind: "machine" | "cause", texts
 }
 
 /**
- * Returns the findings of a judgement, each with its kind. A finding without a detail counts as `summarised` if the
- * summary quotes it, because custom checks and stored runs have no other way to mark that.
- * @param added the lines that the run itself adds. Used for records of earlier versions, which have no details
+ * Returns the lines in a judgement's `findings`, each with its kind from `details`. A line that `details` doesn't list
+ * counts as `summarised` if the summary quotes it, because custom checks and stored runs have no other way to mark
+ * that.
+ * @param added the lines that the runner added to the check's own. Needed for runs of earlier versions, which have no
+ * `details`
  */
 export function findingsOf(
   { summary, findings, details }: Pick<Judgement, "summary" | "findings" | "details">,

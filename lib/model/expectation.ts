@@ -51,7 +51,10 @@ export interface Expectation {
   judge(evidence: Evidence): OwnJudgement;
 }
 
-/** Nodes that may be broken, although the evidence doesn't prove it yet. Empty if the check only needs more time. */
+/**
+ * A check's request to extend the run, because nodes may be broken but the evidence doesn't prove it yet. `nodes` is
+ * empty if the check suspects no node and only needs more time.
+ */
 export interface Suspicion {
   readonly nodes: readonly string[];
   /** The longest time for which the run should go on to find out, in ms. */
@@ -66,14 +69,20 @@ export type StopKind = "stop" | "kill";
 /** An object schema whose keys are the option names. Authors can also write a key that ends in `Ms` as a duration. */
 export type OptionsSchema = v.GenericSchema & { readonly entries: v.ObjectEntries };
 
-/** Converts a run duration to the value that the author must write to get it, undoing the profile's scaling. */
+/**
+ * Converts a duration of the run to the value that a scenario's author must write to get it. The two differ because a
+ * profile such as `fast` scales all durations.
+ */
 export type AsWritten = (durationMs: number) => number;
 
 /** A property of a check, for code that treats some checks specially. */
 export type Trait =
   /** The check detects a slow or stuck network, which may be a symptom of another check's failure. */
   | "seesSymptoms"
-  /** The check reports whether the run reached a state. With `hasSeveralStates`, each of its metrics is one state. */
+  /**
+   * The check reports whether the run reached a certain state of the network. If the check also has the trait
+   * `hasSeveralStates`, each of its metrics stands for one such state.
+   */
   | "namesStates"
   | "hasSeveralStates"
   | "forbidsExits"
@@ -94,8 +103,9 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   /** Schema of its options, with their defaults. Unless their type says otherwise, functions get checked options. */
   readonly options: Schema;
   /**
-   * When a plan gets this expectation: always, with node control, with wallets, with several programs, with the workload
-   * that adds it, or on request. A scenario can request any expectation except one of a workload that it lacks.
+   * The condition under which a plan gets this check automatically: always, if the scenario enables node control, has
+   * wallets or has several programs, with the workload that adds the check, or only on request. A scenario can request
+   * any check, except one that belongs to a workload that the scenario lacks.
    */
   readonly comes: "always" | "with-control" | "with-wallets" | "with-programs" | "with-workload" | "on-request";
   /** True if it judges the blockchain. Nodes without one can't have it. */
@@ -127,13 +137,19 @@ interface Planning<Options> {
     nodeKind: NodeKind,
     asWritten: AsWritten,
   ): readonly ValidationError[];
-  /** Returns defaults that follow from the plan's chain, and replace those of the schema. The plan is not checked yet. */
+  /**
+   * Returns default options that depend on the plan's chain, and that replace the defaults of the schema. The plan
+   * hasn't been validated yet when this is called.
+   */
   defaults?(plan: Plan, nodeKind: NodeKind): Readonly<Record<string, Json>>;
   /** Values for options that are missing from older plans, where today's defaults would change their verdicts. */
   readonly formerly?: Readonly<Record<string, Json>>;
   /** Returns true if the option at this dotted path is a wall-clock duration, which profiles don't scale. */
   isMachineTime?(options: PlannedComponent["options"], path: string): boolean;
-  /** Returns why it can't judge an attached network, or null if it can. The text follows the expectation's name. */
+  /**
+   * Returns why the check can't judge a network that the run only attaches to, or null if it can. The text continues a
+   * sentence that starts with the check's name.
+   */
   whyNotAttached?(means: AttachMeans): string | null;
   /** Returns why an option can't change after the run; null if it can. @param path the option's path */
   whyFixed?(path: readonly string[]): Pick<ValidationError, "message" | "hint"> | null;
@@ -141,9 +157,15 @@ interface Planning<Options> {
    * Returns the highest probability that healthy nodes fail the check by chance. Every statistical check needs this.
    */
   falseAlarm?(options: Options, plan: Plan): number;
-  /** Returns the error probabilities that it guarantees, if it judges how fast the chain grows. */
+  /**
+   * Returns the probabilities of a false alarm and of catching a slow chain that the check guarantees. Only for checks
+   * that judge how fast the chain grows.
+   */
   pacePromise?(options: Options): { readonly falseAlarm: number; readonly power: number };
-  /** Returns true if it judges how much the network carries. The plan's load is then never fitted to the nodes. */
+  /**
+   * Returns true if the check judges the network's throughput. The planner then never lowers the planned load to suit
+   * slow nodes.
+   */
   judgesThroughput?(options: Options): boolean;
 }
 
@@ -152,13 +174,16 @@ interface Observing<Options> {
   /** `observe` and `collect` work as in {@link Expectation}. */
   observe?(ctx: RunContext, options: Options): Promise<void>;
   collect?(ctx: RunContext, options: Options): Promise<void>;
-  /** Records evidence from a node that a step is about to stop, because `collect` won't see its present state. */
+  /**
+   * Records evidence from a node that a step is about to stop, because the node's current state will be gone when
+   * `collect` runs.
+   */
   lookBeforeStop?(ctx: RunContext, node: RunningNode, stop: StopKind): Promise<void>;
   /** Runs after the nodes' last stop, when their logs are complete. */
   readLogs?(ctx: RunContext, options: Options): void;
   /**
-   * Creates a test that sees each event once. If it returns true, the run soon judges this expectation, and ends early
-   * if it has failed. Only for expectations whose failure no later event can undo.
+   * Creates a predicate that is called once for each event of a live run. If it returns true, the run soon judges this
+   * check, and ends early if the check has failed. Only for checks whose failure no later event can undo.
    */
   alarm?(): (event: RunEvent) => boolean;
   /**
@@ -179,20 +204,26 @@ interface Results<Options> {
   figures?(options: Options): readonly string[];
   /** Pairs the metrics of a judgement with their limits. Absent if the expectation has no numeric limits. */
   margins?(judgement: Judgement): readonly Margin[];
-  /** The metric whose limit each kind of violation breaks, so that a limit's page shows only its own violations. */
+  /**
+   * Maps each kind of violation to the metric whose limit it breaks, so that a report about one limit shows only the
+   * violations of that limit.
+   */
   readonly metricBrokenBy?: Readonly<Record<string, string>>;
-  /** Further topics in which to look for the culprits of a failure, besides the topics of its margins. */
+  /**
+   * Further sections of the run's history in which the diagnosis looks for the cause of a failure, besides the sections
+   * that `margins` names.
+   */
   readonly topics?: readonly Topic[];
   /**
-   * Names the ways in which the check has failed, if its broken limits don't distinguish them. Shrinking preserves
-   * them.
+   * Names the ways in which the check has failed, if the limits that it broke don't tell them apart. When a search
+   * shrinks a failing scenario, the smaller scenario must fail in the same ways.
    */
   kindsOfViolation?(judgement: Judgement, recorded: Pick<Evidence, "plan" | "events">): readonly string[];
   /** Set if the check distinguishes known bugs from new ones, so that a scenario can declare a known bug for it. */
   readonly hasKnownFaults?: true;
   /**
-   * Returns true if a judgement is inconclusive only because less was tested than planned. A search then still counts
-   * the trial.
+   * Returns true if a judgement is inconclusive only because the run tested less than was planned. A search for bugs
+   * then still counts the run.
    */
   testedLess?(judgement: Judgement): boolean;
 }

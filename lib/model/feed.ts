@@ -21,7 +21,10 @@ export interface SeenBlock {
 export interface BlockOutline extends Omit<SeenBlock, "height"> {
   /** The key that signed the header. */
   readonly leaderKey: string;
-  /** Set if that key is new in each block. The node kind then finds the leader from these values. */
+  /**
+   * Set if the header's key is new in each block, and so doesn't identify the leader. The node kind then finds the
+   * leader from these values.
+   */
   readonly election?: {
     readonly entropy: Hex32;
     /** The block's transfers, whose notes may win later slots. */
@@ -88,7 +91,7 @@ export interface BlockFeed {
 /** A node's last report about its chain. */
 export interface NodeView {
   readonly node: string;
-  /** The start of the node that made the report, counted from 1. */
+  /** The number of times that the node had been started when it made the report; 1 until its first restart. */
   readonly start: number;
   readonly tip: HeaderId;
   readonly height: number;

@@ -6,7 +6,7 @@ import type { NodeRequest } from "./node/node-client.ts";
 /** JSON whose whole numbers can have any size. */
 export type Value = string | number | bigint | boolean | null | readonly Value[] | { readonly [key: string]: Value };
 
-/** What a sample request can refer to. All of it belongs to the run. */
+/** The values that a sample request to a node's API can use, such as ids and keys. All of them come from this run. */
 export interface RequestMaterial {
   readonly node: { readonly bound: Pick<RunningNode["bound"], "host" | "testingPort"> };
   readonly tip: HeaderId;
@@ -21,13 +21,19 @@ export interface RequestMaterial {
   readonly forkDigest?: string | undefined;
 }
 
-/** The values that the requests of a comparison can refer to. Here, `key` belongs to a wallet that takes part in transfers. */
+/**
+ * The values that the requests for comparing the API answers of two builds can use. Here, `key` belongs to a wallet
+ * that takes part in transfers.
+ */
 export interface ProbeMaterial extends RequestMaterial {
   /** Returns the block at this depth below the node's tip, or the first block if the chain is shorter. */
   belowTip(depth: number): SeenBlock;
   /** Returns the block at this depth below the node's last final block, or else the first block. */
   belowFinal(depth: number): SeenBlock;
-  /** The blocks that this round asks about. Over a short run, these are all blocks of the chain. */
+  /**
+   * The blocks that this round of requests asks about. In a short run, the rounds together cover all blocks of the
+   * chain.
+   */
   readonly blocks: readonly SeenBlock[];
   /** Those of `blocks` that aren't final, so that a node still has their ledgers. */
   readonly liveBlocks: readonly HeaderId[];
@@ -35,7 +41,7 @@ export interface ProbeMaterial extends RequestMaterial {
   readonly channels: readonly ChannelId[];
   /** The keys of the wallets that every node follows. */
   readonly keys: readonly NotePublicKey[];
-  /** Set in the last round of a short run, which has time to request the whole chain. */
+  /** Set in the last round of requests of a short run, which has enough time to request the whole chain. */
   readonly isSurvey: boolean;
   /** The key of a wallet with several notes that nothing else uses. */
   readonly spareKey: NotePublicKey | undefined;
@@ -59,23 +65,32 @@ export interface RouteSample {
    */
   probes?(material: ProbeMaterial): Readonly<Record<string, RequestParts | RequestParts[]>>;
   /**
-   * The fields that belong to the node itself, as paths such as `peers.*.id`. All others must be equal on nodes that
-   * have the same tip, even those that a later build adds.
+   * The fields of the answer that may differ from node to node, as paths such as `peers.*.id`. All other fields must be
+   * equal on nodes that have the same tip, even fields that a later build adds.
    */
   readonly ownFields?: "all" | readonly string[];
-  /** Set if the node's own state, such as its mempool, decides whether it takes a request. */
+  /**
+   * Set if a node's local state, such as its mempool, decides whether it accepts the request, so that two healthy nodes
+   * may answer differently.
+   */
   readonly isOwnDecision?: true;
-  /** Set if the node's own state also decides whether it answers with a server error. */
+  /** Set if a node's local state also decides whether it answers with a server error. */
   readonly hasOwnErrors?: true;
-  /** Set if a request takes a proof or reserves a note, so that a comparison sends only a few. */
+  /**
+   * Set if each request makes the node compute a proof or reserve a note, so that a comparison of builds sends only a
+   * few.
+   */
   readonly isCostly?: true;
   /** Set if the answer has a value on each line. */
   readonly lines?: "finite" | "endless";
-  /** The fields of an endless stream that depend on when a node got the line's block. */
+  /**
+   * The fields in a stream of blocks whose values depend on when the node received the block, and so may differ between
+   * nodes.
+   */
   readonly momentFields?: readonly string[];
   /** Set if the route gets only malformed requests, because others would change the node's settings or never end. */
   readonly onlyMalformed?: true;
-  /** The status with which this API refuses by design, if that isn't a 4xx. */
+  /** The HTTP status with which this route is designed to refuse invalid requests, if that status isn't a 4xx. */
   readonly refusesWith?: number;
   /** Returns true if a request is known to end the node. */
   isFatal?(request: RequestParts): boolean;

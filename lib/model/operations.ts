@@ -32,7 +32,10 @@ export type Act =
       readonly parent: MessageId;
       readonly inscription: Uint8Array;
       readonly signer: Signer;
-      /** A configuration that came after `parent`. Some builds treat it as the channel's latest message. */
+      /**
+       * The operation that reconfigured the channel after the message `parent`, if there was one. Some builds of the
+       * node treat that operation as the channel's latest message.
+       */
       readonly configured?: Act | undefined;
     }
   /** Gives a channel its keys. `threshold` of them must sign each later change and each move of its notes. */

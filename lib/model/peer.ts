@@ -19,7 +19,10 @@ export type Way = (typeof WAYS)[number];
 /** Bytes in hex, which pass unchanged between processes. */
 type Hex = string;
 
-/** The peer's answer to the next request for the block `want`. Without one, the peer says that it lacks the block. */
+/**
+ * The test peer's answer to a node's next request for the block `want`. If no answer is set, the peer says that it
+ * lacks the block.
+ */
 export interface DownloadAnswer {
   readonly want: HeaderId;
   readonly delayMs?: number;
@@ -28,7 +31,10 @@ export interface DownloadAnswer {
   readonly ending: "end" | "silence" | "break" | "refusal" | "overlong";
 }
 
-/** `overread`: the node has read more of an overlong message than the limit allows. */
+/**
+ * The state of the test peer's answer to a download. `overread` means that the node has read more of an oversized
+ * message than the protocol's limit allows.
+ */
 export type AnswerFate = "unasked" | "sending" | "sent" | "overread";
 
 /** A connection from the test peer to one node. Each call rejects with NR-PEER-LINK if the node doesn't take part. */
@@ -77,13 +83,16 @@ export type ForgedFlaw =
   | "uncle-with-false-proof"
   | "too-many-uncles";
 
-/** The ways to damage a copy of a true block. The copy still claims the original's id. */
+/** The ways in which the test peer corrupts a copy of a valid block. The copy still claims the original's id. */
 export type Damage = "damaged-signature" | "changed-body" | "unknown-version" | "trailing-bytes" | "cut-off";
 
 /** A block in the forms in which it can travel. */
 export interface Offer extends Partial<Readonly<Record<Way, Hex>>> {
   readonly id: HeaderId;
-  /** Set if the block's proof is invalid too. Only a log line with this reason then shows which rule applied. */
+  /**
+   * The log message with which a node should reject the block. Set if the block's proof is invalid too, so that only
+   * the log can show whether the node applied the rule under test.
+   */
   readonly reason?: RegExp;
 }
 
@@ -111,13 +120,19 @@ export interface PeerRules {
   readonly damages: { readonly [Flaw in Damage]?: (block: TrueBlock) => Offer | null };
   /** Returns true if the block has a format that the peer knows. A matching block id proves that. */
   canRead(block: TrueBlock): boolean;
-  /** Encodes a true block for sending. Omits the gossip form if the node might lack the block's transactions. */
+  /** Encodes a valid block for sending. Omits the gossip form if the node might lack the block's transactions. */
   offerOf(block: TrueBlock): Offer;
-  /** Returns a message that makes the node ask for the block `id`. Adds that block if a download must end with it. */
+  /**
+   * Returns a gossip message that makes the node request a download of the block `id`. The result also has that block,
+   * if the protocol requires a download to end with it.
+   */
   pointer(near: TrueBlock, random: Random): Offer & { readonly gossip: Hex };
   /** Returns the gossip message of a transaction, or null if it has no binary form. */
   transaction(tx: { readonly body: unknown; readonly binary?: () => Uint8Array }): Hex | null;
-  /** The line in which a node refuses a block for its leader's proof. Absent if no forgery has a `reason`. */
+  /**
+   * Matches the log line with which a node rejects a block because of an invalid leader proof. Absent if none of the
+   * forged blocks has a `reason`.
+   */
   readonly proofReason?: RegExp;
   /** The errors that a node logs when it refuses what the peer sends. */
   readonly provoked?: RegExp;

@@ -26,7 +26,10 @@ const plannedNode = v.object({
   /** The node's name, such as `validator-0` or `executor-0`. It is the same on every backend. */
   name: v.string(),
   role,
-  /** The role in the scenario, if the node's kind doesn't have it. Faults choose their targets by this role. */
+  /**
+   * The role that the scenario gave the node, if this kind of node doesn't support that role. Faults choose their
+   * targets by this role.
+   */
   writtenRole: v.optional(role),
   /** Position among all nodes, validators first. */
   index: count,
@@ -49,7 +52,10 @@ const plannedProgram = v.object({
   source: v.optional(v.object({ type: v.picklist(["file", "image", "release", "checkout"]), name: v.string() })),
   /** Merged into the configuration of the nodes that run it, after their own patch. */
   configPatch: v.optional(json),
-  /** Set if it may equal another program, as when a build is compared with itself. */
+  /**
+   * Set if this program is allowed to be identical to another program of the plan, as when a build is compared with
+   * itself.
+   */
   mayBeTwin: v.optional(v.literal(true)),
 });
 /** A build or a configuration that nodes can run. */
@@ -208,7 +214,10 @@ export const PlanSchema = v.object({
     restMs: v.optional(ms),
     /** Set if no node starts by itself. Steps choose the peers, so the layout is a full mesh of possible links. */
     startedBySteps: v.optional(v.literal(true)),
-    /** Set if the second node leads with the stake of the first. Its own stake is then the least possible. */
+    /**
+     * Set if the second node makes blocks with the first node's key and stake. The second node's own stake is then the
+     * smallest possible.
+     */
     sharedStake: v.optional(v.literal(true)),
   }),
   /** Wallets of the genesis. The total is split evenly; the first `total % count` wallets get one more. */
@@ -219,7 +228,10 @@ export const PlanSchema = v.object({
     named: v.optional(
       v.array(v.object({ name: v.string(), notes: v.array(wholeFromOne), copyOf: v.optional(v.string()) })),
     ),
-    /** The notes of the wallet from which each `logos` node pays its own fees; absent for the usual ones. */
+    /**
+     * The values of the notes in the wallet from which each `logos` node pays its own fees. Absent if the nodes get the
+     * default notes.
+     */
     ofNodes: v.optional(v.array(wholeFromOne)),
   }),
   /** The erasure code for blobs, and which nodes hold each share. Null if the node kind decides this itself. */
@@ -243,7 +255,10 @@ export const PlanSchema = v.object({
       digest: v.string(),
       version: v.string(),
       proofs: v.optional(v.literal("dev")),
-      /** True if slot 0 moves when the snapshot is an epoch old. Absent if the nodes cope with any gap. */
+      /**
+       * True if the run shifts the chain's start time when the snapshot is at least an epoch old, so that the nodes see
+       * no long gap without blocks. Absent if the nodes cope with any gap.
+       */
       skipsGap: v.optional(v.boolean()),
     }),
   ),
@@ -252,7 +267,10 @@ export const PlanSchema = v.object({
   observability: v.optional(observability),
   /** The pod settings. Present only if the backend runs nodes in pods. */
   kubernetes: v.optional(KubernetesSchema),
-  /** The changes that fit the scenario to its nodes. The other fields already have the new values. */
+  /**
+   * The values that the planner changed so that the scenario works with its nodes. The plan's other fields already have
+   * the new values.
+   */
   fitted: v.optional(v.array(FittedSchema)),
 });
 

@@ -20,7 +20,9 @@ const state = v.object({
   height: count,
   /** The state is guaranteed to contain a chain of this height, and this final block. Absent if that is unknown. */
   stored: v.optional(v.object({ height: count, lib: v.string(), libHeight: v.nullable(count) })),
-  /** Set if the node itself was restored to a state that has the notes of this other node. */
+  /**
+   * Set if the node had itself been restored from a snapshot, so that its state contains the wallet of this other node.
+   */
   walletOf: v.optional(nodeName),
   /** The digest of the node's archive. */
   sha256: v.string(),
@@ -85,7 +87,10 @@ export function networkOfPlan(plan: Plan): Manifest["network"] {
 export interface SnapshotSupport {
   /** Adapts the copied state in `folder` to this node. */
   handOver?(folder: string, node: string): Promise<void>;
-  /** Set if a state has only the notes of the node that made it, so that no other node finds its stake there. */
+  /**
+   * Set if a saved state contains only the wallet of the node that saved it. Another node that is restored from that
+   * state can't find its own stake.
+   */
   readonly holdsWallet?: true;
   /** Set if nodes make the lottery easier after each epoch without blocks, until each node wins every slot. */
   readonly infersStake?: true;

@@ -98,7 +98,10 @@ export interface Task {
   readonly description: string;
   /** The options that it takes, by name. */
   readonly options: Readonly<Record<string, TaskOption>>;
-  /** The secret values that a scenario passed, keyed by option name and their placeholder in the plan. */
+  /**
+   * The secret values that a scenario passed to the task. Each key consists of the option's name and the placeholder
+   * that replaces the secret in the plan.
+   */
   readonly handed: Map<string, string>;
   /** Names of tasks that must run first. */
   readonly needs: readonly string[];

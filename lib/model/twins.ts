@@ -1,9 +1,15 @@
 import type { Plan } from "./plan.ts";
 
-/** The node that leads with the first node's key if the stake is shared. Its own note is the smallest possible. */
+/**
+ * The position and stake of the twin: the node that makes blocks with the first node's key when two nodes share a
+ * stake. The twin's own stake is the smallest possible.
+ */
 export const TWIN = { index: 1, stake: 1 } as const;
 
-/** Returns the node with whose stake a node leads: itself, unless it is the twin. */
+/**
+ * Returns the node whose stake a node uses in the lottery. That is the node itself, unless it shares the first node's
+ * stake.
+ */
 export function stakeOwnerOf({ topology: { nodes, sharedStake } }: Pick<Plan, "topology">, name: string): string {
   return (sharedStake && name === nodes[TWIN.index]?.name && nodes[0]?.name) || name;
 }

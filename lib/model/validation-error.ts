@@ -24,9 +24,12 @@ export interface Fit {
   readonly path: string;
   readonly fromRoot?: true;
   readonly to: Json;
-  /** Set if the change is allowed only where the scenario left the default. */
+  /** Set if the planner may make this change only while the field still has its default value. */
   readonly onlyDefault?: true;
-  /** Set if the change is allowed only where no line, flag or variable has set the field. */
+  /**
+   * Set if the planner may make this change only if the field wasn't set by the scenario, a flag or an environment
+   * variable.
+   */
   readonly onlyImplied?: true;
   /** The reason to show for the change, if the message of its validation error isn't suitable. */
   readonly reason?: string;

@@ -61,7 +61,10 @@ export type OwnJudgement = Pick<Judgement, "outcome" | "summary"> & Partial<Judg
 export type Detail =
   /** A problem on the host, or a cause with its count. The run adds both kinds to the expectation's findings. */
   | { readonly kind: "machine" | "cause"; readonly text: string }
-  /** A result that the summary repeats, or its samples. `said` is the text that follows the metric's name. */
+  /**
+   * A metric's result that the judgement's summary repeats, or the samples of that metric. `said` is the text that
+   * follows the metric's name.
+   */
   | { readonly kind: "result" | "samples"; readonly text: string; readonly figure: string; readonly said: string };
 
 /** A known bug that occurred in a run. */

@@ -48,7 +48,7 @@ export interface Workload {
   abandon?(ctx: RunContext): void;
 }
 
-/** A planned node before the layout has assigned its peers. */
+/** A planned node whose neighbours haven't been assigned yet. */
 export type RosterEntry = Omit<PlannedNode, "neighbours" | "joinsLate">;
 
 /** The parts of the network that are known when `build()` runs. */

@@ -126,7 +126,10 @@ export interface NodeStarts {
   settingsOf(name: string): StartSettings;
   /** Replaces a node's settings. A running node gets them at its next start. */
   choose(name: string, settings: StartSettings): void;
-  /** Counts an exit of the node as expected, until the returned function is called. Earlier panics still count. */
+  /**
+   * Treats any exit of the node as expected, until the returned function is called. Panics that the node logged before
+   * this call still count as failures.
+   */
   allowExit(name: string): () => void;
 }
 
@@ -199,11 +202,14 @@ export interface Cluster {
   /** Counts the messages that link conditions have delayed or dropped so far. Only a simulation knows that. */
   impaired?(from: string, to: string): { readonly delayed: number; readonly dropped: number };
   /**
-   * Kills a node after its next write, before it sends the messages that follow from it. Returns false if it wrote
-   * nothing in time, and so still runs. Only a simulation can do that.
+   * Kills a node right after its next disk write, before it sends the messages that follow from that write. Returns
+   * false, and leaves the node running, if it wrote nothing in time. Only the simulation backend has this method.
    */
   killAtWrite?(name: string, withinMs: number, signal: AbortSignal): Promise<boolean>;
-  /** Set if relays carry the links. `filtered` then returns the relays' counts instead of the kernel's. */
+  /**
+   * Set if proxies (relays) inject the link faults instead of kernel filters. `filtered` then returns the packet counts
+   * of the proxies.
+   */
   readonly isRelayed?: true;
   /** Returns the conditions of the links that are in force. Absent if the run didn't start the nodes' processes. */
   links?(): readonly LinkCondition[];
@@ -250,11 +256,17 @@ export interface ProcessObservation {
   readonly identity: string | null;
   /** Absent if its disk is sound. */
   readonly disk?: Exclude<DiskCondition, "sound">;
-  /** The file or image that the backend sees running, and whether it is the one that was rendered for this start. */
+  /**
+   * The executable or image that the backend sees running, and whether it is the one that the run chose for this start
+   * of the node.
+   */
   readonly executable?: { readonly seen: string; readonly isRendered: boolean };
 }
 
-/** Returns true if one of two neighbours in the layout dials the other. Both do, unless steps chose other peers. */
+/**
+ * Returns true if at least one of two neighbouring nodes dials the other. By default both do, but a scenario's steps
+ * can give a node other peers.
+ */
 export function isLinked({ starts }: Cluster, a: string, b: string): boolean {
   const dials = (node: string, peer: string) => starts?.settingsOf(node).peers?.includes(peer) ?? true;
   return dials(a, b) || dials(b, a);

@@ -53,13 +53,16 @@ export interface FoundChain {
 
 /** A run's resources on a backend. */
 export interface Deployment {
-  /** Prepares the nodes in the backend's own way. Absent if they are prepared on this machine, before the reservation. */
+  /**
+   * Finds and checks the nodes' program where the backend runs it, such as inside a cluster. If this method is absent,
+   * the runner does so on this machine, before it reserves addresses.
+   */
   prepare?(signal: AbortSignal): Promise<PreparedNodes>;
   /** Reserves addresses and everything else that must be known before files are rendered. */
   reserve(nodes: PreparedNodes, signal: AbortSignal): Promise<Binding>;
   /** Returns the address at which nodes reach their host. Valid after `reserve`; absent if it is loopback. */
   gateway?(): string;
-  /** Overrides the services that the runner provides, for nodes that can't reach the runner's machine. */
+  /** Replaces the runner's time server and metrics receiver, for nodes that can't reach the runner's machine. */
   readonly services?: Pick<BindContext, "timeServer" | "receiveMetrics">;
   /** Writes all nodes' files and starts the nodes concurrently. Doesn't wait for them to respond. */
   deploy(nodes: BoundNodes, signal: AbortSignal): Promise<Cluster>;
@@ -73,7 +76,10 @@ export interface Deployment {
   sweep(signal: AbortSignal): Promise<readonly Leftover[]>;
 }
 
-/** The kind of a busy loop: it sleeps for no time, schedules events for the present, or only reads the clock. */
+/**
+ * The ways in which code can loop for ever while virtual time stands still: it keeps sleeping for 0 ms, keeps
+ * scheduling events for the current time, or only reads the clock.
+ */
 export type Standstill = "sleeps" | "events" | "reads";
 
 /** Virtual time of a simulated run. It passes only inside `drive`. */
@@ -104,12 +110,13 @@ export interface Deployer {
   /** The capabilities that work only if the nodes can apply the fault themselves. */
   readonly needsNodes: readonly Capability[];
   /**
-   * The faults that the backend injects with relays, for nodes that support relays. The nodes need no other support for
-   * them.
+   * The faults that the backend injects by routing the nodes' traffic through proxies (relays). They work for every
+   * node kind that can use such a proxy, even if its nodes can't apply the fault themselves.
    */
   readonly relayed?: readonly Capability[];
   /**
-   * True if the backend can put a relay in front of any program's ports, which makes all link faults possible for it.
+   * True if the backend can put a proxy in front of any program's ports, and can therefore inject all link faults for
+   * that program.
    */
   readonly hasGates?: boolean;
   /** The only node kinds that the backend can run; absent if it can run all. */
@@ -122,11 +129,14 @@ export interface Deployer {
   readonly lacksProc?: boolean;
   /** Set if nodes run in pods. Plans then have Kubernetes settings, and the deployment prepares the nodes itself. */
   readonly hasPods?: true;
-  /** Set when nodes exist before the run and stay after it. Such a run starts nothing, so it needs no guardian. */
+  /**
+   * Set if the backend attaches to nodes that exist before the run and stay after it. Such a run starts nothing, so it
+   * needs no guardian process to clean up after it.
+   */
   readonly attaches?: true;
   /**
-   * Creates the virtual time of one run, which its deployment then gets as its clock. Only for backends whose nodes
-   * live in this process. They start no processes, so they need no guardian.
+   * Creates the virtual clock of one run, which the run's deployment then uses. Only backends whose nodes live in this
+   * process have this method. They start no processes, so they need no guardian process to clean up after them.
    */
   simulate?(): SimulatedTime;
   /** Validates the backend's settings before the run folder is created. @throws CodedError */

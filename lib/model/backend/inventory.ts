@@ -1,9 +1,12 @@
-/** The creator of an item: the run, one of its faults, the guardian or something outside the run. */
+/**
+ * The creator of a resource: the run, one of its faults, the guardian (the run's clean-up process) or something outside
+ * the run.
+ */
 export type MadeBy = "run" | "fault" | "guardian" | "foreign";
 
 export interface InventoryItem {
   readonly kind: "process" | "container" | "network" | "volume" | "kubernetes" | "filter" | "socket" | "file";
-  /** Unique in the run: `pid 4711 @ 123456` for a process. */
+  /** An id that is unique within the run, such as `pid 4711 @ 123456` for a process. */
   readonly id: string;
   /** A human-readable name, such as `validator-0, start 2`. */
   readonly name: string;
@@ -24,7 +27,7 @@ export interface InventorySummary {
   readonly removed: number;
   readonly items: readonly (InventoryItem & {
     readonly removed: boolean;
-    /** Set only when something outside the run removed it. */
+    /** Set only if something outside the run removed the resource. */
     readonly removedBy?: "foreign";
   })[];
 }

@@ -35,7 +35,8 @@ function patchedList(base: readonly unknown[], patch: readonly unknown[], key: s
   const merged = base.filter((old) => !isGone(old));
   const known = merged.length;
   for (const item of items) {
-    // New items may share a key, as one port does for TCP and UDP.
+    // Match only against the original items, because two new items may have the same key, such as one port for both TCP
+    // and UDP.
     const at = merged.slice(0, known).findIndex((old) => isSame(old, item));
     if (at < 0) merged.push(patched(undefined, item));
     else merged[at] = patched(merged[at], item);

@@ -43,7 +43,10 @@ export function encodeBlob(data: Uint8Array, shares: number, needed: number): En
   return { blob, commitments, shares: made };
 }
 
-/** The nodes of a simulation and its runner pass the same shares around. */
+/**
+ * Caches the result of verifying each share, because the nodes of a simulation and its runner pass the same share
+ * objects around.
+ */
 const checks = new WeakMap<Share, Check>();
 
 /** Checks that a share's column matches its blob id at its index. Cached per object. */

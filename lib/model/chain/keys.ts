@@ -52,7 +52,10 @@ function fromPartialJwk(secret: Uint8Array): KeyPair {
   return pairOf(createPrivateKey({ key: { ...JWK, d, x: "" }, format: "jwk" }));
 }
 
-/** The standard requires the public half, and newer versions of Node refuse a key without it. */
+/**
+ * Tests whether this runtime imports a JSON web key without its public half. The standard requires that half, and newer
+ * versions of Node refuse a key that lacks it.
+ */
 function takesPartialJwk(): boolean {
   const secret = new Uint8Array(32);
   try {

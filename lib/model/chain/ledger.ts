@@ -92,7 +92,10 @@ export function applyTx(state: LedgerState, signed: SignedTx): Applied {
   return new AppliedTx({ ...state, channels }, ledger);
 }
 
-/** Moves the notes on demand, because a mempool only needs to know whether a transaction applies. */
+/**
+ * The result of a valid transaction. It computes the new set of notes only on demand, because a mempool only needs to
+ * know whether the transaction is valid.
+ */
 class AppliedTx {
   readonly ok = true;
   readonly #before: LedgerState;

@@ -23,12 +23,13 @@ let nonce: Nonce | undefined;
  * @param key the public key, if known; computing it costs as much as 50 signatures
  */
 export function openSignerOf(secret: Uint8Array, key: Hex32 = publicKeyOf(secret)): Signer {
-  // Any key pair can serve as r and R.
+  // The nonce r and the point R = r B have the same form as a key pair, so use the key pair of the all-zero seed.
   nonce ??= { scalar: expandSecret(new Uint8Array(32)).scalar, point: hexToBytes(publicKeyOf(new Uint8Array(32))) };
   const { point, scalar: r } = nonce;
   // Computed at the first signature, because most wallets of a large genesis never sign.
   let expanded: { readonly scalar: bigint; readonly head: Uint8Array } | undefined;
-  // A given key may be wrong. It is only checked if this process verifies a signature, because the check is slow.
+  // The caller's `key` may not belong to `secret`. Deriving the true key is slow, so do it only if this process
+  // verifies one of the signatures.
   let derived: Hex32 | undefined;
   const ownsKey = () => (derived ??= publicKeyOf(secret)) === key;
   return {

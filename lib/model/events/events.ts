@@ -15,18 +15,23 @@ const nodeProcess = v.object({ kind: v.picklist(["pid", "container"]), id });
 /** The process or container in which a node runs. */
 export type NodeProcess = v.InferOutput<typeof nodeProcess>;
 
-/** The release whose files an untried build takes. */
+/** For a build of the node that nomos-run doesn't know: the known release whose configuration format it accepts. */
 const treatedAs = v.optional(v.string());
 
 const programBuild = v.object({
   name: v.string(),
   version: v.string(),
   sha256: v.optional(v.string()),
-  /** Set if a test copy with dev proofs runs in place of the file. */
+  /**
+   * The checksum of the test copy that runs in place of the user's executable. Set only if the nodes use dev proofs.
+   */
   copySha256: v.optional(v.string()),
   /** The digest of the genesis tool and its inputs. Set if the tool of a node's checkout makes the genesis. */
   genesisDigest: v.optional(v.string()),
-  /** Set for a script. Two copies can start different programs, although they have one checksum. */
+  /**
+   * The path of the program, if it is a script. The checksum alone doesn't identify a script, because two identical
+   * copies can start different programs.
+   */
   scriptPath: v.optional(v.string()),
   isUntried: v.optional(v.boolean()),
   treatedAs,
@@ -49,8 +54,8 @@ const channelMessage = v.object({ channel: id, id, blob: v.nullable(id) });
  */
 export const EVENT_SCHEMAS = {
   /**
-   * The first line, and the only one with wall-clock time. This event is always the first line, and `plan` is the
-   * digest of the plan. A simulation has no `wallTime`.
+   * This event is always the first line, and the only one with wall-clock time. `plan` is the digest of the plan. A
+   * simulation has no `wallTime`.
    */
   "run.started": v.object({
     runId: v.string(),
@@ -68,9 +73,9 @@ export const EVENT_SCHEMAS = {
    * the creation of many wallets.
    */
   "task.started": v.object({ task: v.string(), options: v.record(v.string(), v.string()) }),
-  /** The task's current step; at most one event every 2 s. */
+  /** A task reported its current activity. There is at most one such event every 2 s. */
   "task.progress": v.object({ task: v.string(), text: v.string() }),
-  /** A task reported its current activity (`task.progress`), or a message that should stay visible (`task.note`). */
+  /** A task reported a message that should stay visible, unlike its progress reports. */
   "task.note": v.object({ task: v.string(), text: v.string() }),
   /** A task ended with the outcome `done`, `skipped`, `failed` or `cancelled`. */
   "task.ended": v.object({
@@ -80,8 +85,8 @@ export const EVENT_SCHEMAS = {
     ms,
   }),
   /**
-   * The version of real nodes, with `+` and the commit if they name one. Known bugs are looked up by it. `treatedAs` is
-   * the release whose files an untried build takes.
+   * The version of the real nodes, with `+` and the commit if they report one. Known bugs are looked up by this
+   * version. For an unknown build, `treatedAs` is the known release whose configuration format it accepts.
    */
   "build.found": v.object({ version: v.string(), treatedAs }),
   /** The time at which slot 0 starts, on the run's clock. */
@@ -91,7 +96,10 @@ export const EVENT_SCHEMAS = {
     node: id,
     start: int,
     handle: v.string(),
-    /** The process that `handle` names, as a value. Absent if the node is simulated or its process is unknown. */
+    /**
+     * The same process that the text `handle` describes, as structured data. Absent if the node is simulated or its
+     * process is unknown.
+     */
     process: v.optional(nodeProcess),
     /** The machine of a cluster that runs the node's pod. */
     machine: v.optional(id),
@@ -99,9 +107,15 @@ export const EVENT_SCHEMAS = {
     program: v.optional(programBuild),
     by: v.picklist(["run", "fault", "foreign"]),
   }),
-  /** A step gave the node these peers. With `atStart`, it dials no others. */
+  /**
+   * A step told the node to connect to these peers. If `atStart` is set, the node started with these peers and dials no
+   * others.
+   */
   "node.dialled": v.object({ node: id, peers: v.array(id), atStart: v.boolean() }),
-  /** The stopped node got the state of the node `of` from `snapshot`. `height` is the last height that `of` showed. */
+  /**
+   * A stopped node was restored from `snapshot`, with the state that was saved from the node `of`. `height` is the last
+   * height that the node `of` had reported.
+   */
   "node.restored": v.object({
     node: id,
     snapshot: v.string(),
@@ -109,14 +123,17 @@ export const EVENT_SCHEMAS = {
     height: int,
     /** The state is guaranteed to contain a chain of this height, and this final block. */
     stored: v.optional(v.object({ height: int, lib: id, libHeight: v.nullable(int) })),
-    /** Set if the state has only the notes of this other node. The node then makes no blocks. */
+    /**
+     * Set if the restored state contains only the wallet of this other node. The restored node then can't find its own
+     * stake, and makes no blocks.
+     */
     walletOf: v.optional(id),
   }),
   /** A step used the wallet that holds the node's stake. From then on, the node may have no stake. */
   "stake.used": v.object({ node: id }),
   /** A step saved the states of these nodes. `path` is as the step gave it, or else relative to the run folder. */
   "snapshot.saved": v.object({ name: v.string(), path: v.string(), nodes: v.array(id) }),
-  /** The node answered for the first time since that start. */
+  /** The node answered a request for the first time since it was started or restarted. */
   "node.answered": v.object({ node: id, start: int }),
   /** The node has its peers and, if blobs are planned, its subnetwork membership. */
   "node.ready": v.object({ node: id, start: int, peers: int }),
@@ -166,7 +183,7 @@ export const EVENT_SCHEMAS = {
     machine: v.optional(v.string()),
     by: v.picklist(["run", "fault"]),
   }),
-  /** The service passed its check for readiness for the first time since that start. */
+  /** The service passed its readiness check for the first time since it was started or restarted. */
   "service.ready": v.object({ service: id, start: int }),
   /** A service's process ended. The fields are those of `node.ended`. */
   "service.ended": v.object({
@@ -235,7 +252,7 @@ export const EVENT_SCHEMAS = {
     messages: v.array(channelMessage),
     /** The node that made the block; absent when the header doesn't show it. */
     leader: v.optional(id),
-    /** Set if the header proves that no note of this network has won the block. */
+    /** Set if the header proves that the block's leader holds no stake in this network. */
     isForeign: v.optional(v.literal(true)),
   }),
   /**
@@ -269,13 +286,19 @@ export const EVENT_SCHEMAS = {
   }),
   ...CHAIN_RULE_EVENTS,
   /**
-   * The judged window in slots, including both ends. `window.opened` has the first judged slot and the canonical height
-   * at that time. `window.closed` has the last judged slot, which is old enough that observers have seen its block.
+   * The period that the checks judge began. The event has the first judged slot, and the height of the canonical chain
+   * at that time.
    */
   "window.opened": v.object({ slot: int, height: int }),
-  /** The period that the checks judge began or ended, at this slot and chain height. */
+  /**
+   * The period that the checks judge ended. The event has the last judged slot, which is old enough that observers have
+   * seen its block.
+   */
   "window.closed": v.object({ slot: int, height: int }),
-  /** The run stops its workloads early, because `expectation` has failed for good. Without it, a search has ended. */
+  /**
+   * The run stops its workloads early, because the check `expectation` has failed for good. If that field is absent,
+   * the run was interrupted, as when a search ends.
+   */
   "window.cut": v.object({ expectation: v.optional(v.string()) }),
   /**
    * CPU usage of the runner's machine, in percent: the time that it was busy, and the time stolen by its hypervisor.
@@ -322,28 +345,34 @@ export const EVENT_SCHEMAS = {
     at: ms,
     /** The program that an upgrade or its rollback must change the target to. */
     program: v.optional(v.string()),
-    /** The first fault of this round. Set if the upgrade repeats endlessly, so that a whole round may be skipped. */
+    /**
+     * For an upgrade that repeats until the run ends: the first fault of the same round. The run may skip such a round
+     * as a whole.
+     */
     round: v.optional(v.string()),
     /** Set if a step injects the fault. */
     inStep: v.optional(v.literal(true)),
     /** The custom workload that injects the fault. */
     by: v.optional(v.string()),
   }),
-  /** The fault was not started, because of its cooldown, the quorum or the judged window. */
+  /**
+   * A planned fault was not started. `why` gives the reason: for example, too little stake would stay online, or too
+   * little of the run was left.
+   */
   "fault.skipped": v.object({ fault: v.string(), why: v.string() }),
   /** A fault began on the nodes in `targets`. For an upgrade, `program` names the new program. */
   "fault.started": v.object({
     fault: v.string(),
     kind: v.string(),
     target: v.string(),
-    /** The nodes that `target` names. */
+    /** The same nodes that the text `target` describes, as a list of names. */
     targets: v.optional(v.array(id)),
-    /** The program that an upgrade or its rollback changes them to. */
+    /** The program that the targets run after this upgrade or rollback. */
     program: v.optional(v.string()),
   }),
   /** An observer saw the effect of the fault, independently of the call that caused it. */
   "fault.effective": v.object({ fault: v.string(), seen: v.string() }),
-  /** The run did or didn't observe the fault's effect. */
+  /** The run didn't observe the fault's effect. */
   "fault.ineffective": v.object({ fault: v.string(), seen: v.string() }),
   /**
    * The fault was undone: its processes were started again or its links cleared. From now on the network can recover.
@@ -351,9 +380,12 @@ export const EVENT_SCHEMAS = {
   "fault.ended": v.object({ fault: v.string() }),
   /** The target answers, and its chain grows again. */
   "fault.healed": v.object({ fault: v.string(), seen: v.string() }),
-  /** The affected nodes did or didn't recover from the fault. */
+  /** The affected nodes didn't recover from the fault. */
   "fault.unhealed": v.object({ fault: v.string(), seen: v.string() }),
-  /** Other outages kept the nodes from recovering, so the run didn't wait for them. */
+  /**
+   * Other outages kept the nodes from recovering from this fault, so the run didn't wait for their recovery or judge
+   * it.
+   */
   "fault.unjudged": v.object({ fault: v.string() }),
   /** A sample of a metric that a custom workload or expectation declares. */
   "metric.recorded": v.object({ by: v.string(), name: v.string(), value: v.number(), node: v.optional(id) }),
@@ -384,7 +416,7 @@ export const EVENT_SCHEMAS = {
     why: v.string(),
     /** The place in the user's file that threw. Absent if the stack doesn't show it. */
     source: v.optional(v.object({ file: v.string(), line: int, column: int })),
-    /** `why` without that place. */
+    /** The message in `why`, without the file and line that threw. */
     unplaced: v.optional(v.string()),
     figures,
   }),
@@ -399,9 +431,11 @@ export const EVENT_SCHEMAS = {
     nodes: v.array(id),
     /** The deadline of a wait, counted from now. */
     withinMs: v.optional(ms),
-    /** Set if the step only gives other steps a title. */
+    /** Set if the step only groups other steps under a title. */
     isTitle: v.optional(v.literal(true)),
-    /** Set for the command after `up --`, and for a call of the control API. */
+    /**
+     * Set if the step isn't from the scenario, but is the command that follows `up --`, or a call of the control API.
+     */
     kind: v.optional(v.picklist(["command", "call"])),
   }),
   /** A step still waits, and sees something new. `withinMs` is its deadline, counted from its start. */
@@ -415,7 +449,7 @@ export const EVENT_SCHEMAS = {
     step: int,
     outcome: v.picklist(["passed", "failed", "cancelled"]),
     ms,
-    /** The failure. `nodes` are those that didn't do what was expected. */
+    /** What the step expected and last saw. `nodes` lists the nodes that didn't do what was expected. */
     failure: v.optional(v.object({ nodes: v.array(id), expected: v.string(), seen: v.string() })),
     /** Set if the failed check has no deadline, so that a slow machine can't explain the failure. */
     isProof: v.optional(v.literal(true)),
@@ -431,7 +465,7 @@ export const EVENT_SCHEMAS = {
     ...JudgementSchema.entries,
     /** The place in the user's file at which the judgement threw. */
     source: v.optional(v.object({ file: v.string(), line: int, column: int })),
-    /** `summary` without that place. */
+    /** The message in `summary`, without the file and line that threw. */
     unplaced: v.optional(v.string()),
   }),
   /** The run created a process, socket, file or container. */
@@ -446,7 +480,10 @@ export const EVENT_SCHEMAS = {
     text: v.string(),
     /** Set if the run gave up on something. The verdict then repeats the text. */
     gaveUp: v.optional(v.literal(true)),
-    /** The expectation that has stopped observing. It can still fail, but can't pass. */
+    /**
+     * The check that has stopped observing the network. With incomplete evidence, that check can still fail, but can't
+     * pass.
+     */
     observer: v.optional(v.string()),
   }),
   /** An error ended the run. `quoted` has the log lines that the error message quotes. */

@@ -34,7 +34,10 @@ export const LOG_EVENTS = {
         lastAt: v.optional(ms),
         counts: v.record(id, int),
         usual: v.optional(v.string()),
-        /** For a usual error: how many lines each node logged in the window while no fault explained them. */
+        /**
+         * For an error that healthy nodes log too: how many such lines each node logged during the judged period while
+         * no fault could explain them.
+         */
         calmCounts: v.optional(v.record(id, int)),
         /** Set if each line reports the end of a service while its node kept running. */
         endsService: v.optional(v.literal(true)),
@@ -44,7 +47,10 @@ export const LOG_EVENTS = {
         lacksOwnTx: v.optional(v.literal(true)),
       }),
     ),
-    /** The starts of the errors' messages, by the program that logged them. Set if the plan names programs. */
+    /**
+     * The beginnings of the error messages, grouped by the program that logged them. Set only if the scenario declares
+     * named programs.
+     */
     wordings: v.optional(
       v.array(v.object({ program: id, module: v.string(), stem: v.string(), isGrave: v.optional(v.literal(true)) })),
     ),
@@ -60,7 +66,7 @@ export const LOG_EVENTS = {
     message: v.string(),
     at: v.optional(ms),
     lastAt: v.optional(ms),
-    /** Set if the node's disk was full then, but its log names no failed write. */
+    /** Set if the node's disk was full at the time of the panic, but its log mentions no failed write. */
     withoutFailedWrite: v.optional(v.literal(true)),
     count: int,
   }),

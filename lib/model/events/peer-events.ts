@@ -6,9 +6,15 @@ const way = v.picklist(WAYS);
 
 /** The events of the test peer. `EVENT_SCHEMAS` includes them. */
 export const PEER_EVENTS = {
-  /** The test peer has connected to `node`. It cuts off the node `source`, to get true blocks from it. */
+  /**
+   * The test peer has connected to `node`. It isolates the node `source`, so that it can get valid blocks from there
+   * that `node` hasn't seen.
+   */
   "peer.joined": v.object({ node: id, source: v.optional(id) }),
-  /** The test peer has offered a true block, to show that its messages arrive. `isLast` is true after the cases. */
+  /**
+   * The test peer has offered a valid block, to prove that the node receives its messages. `isLast` is true for the
+   * block that it offers after all its test cases.
+   */
   "peer.proved": v.object({
     node: id,
     by: way,
@@ -49,7 +55,7 @@ export const PEER_EVENTS = {
   "peer.left": v.object({
     node: id,
     taken: v.array(v.object({ node: id, block: id })),
-    /** Why the peer couldn't test whether the node still accepts true blocks. */
+    /** The reason why the test peer couldn't check whether the node still accepts valid blocks. */
     doubt: v.optional(v.string()),
   }),
 } as const;

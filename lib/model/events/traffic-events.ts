@@ -24,7 +24,10 @@ export const TRAFFIC_EVENTS = {
    * is set if two simultaneous proofs slow each other down.
    */
   "proof.timed": v.object({ ms, cores: v.optional(int), fillsCores: v.optional(v.literal(true)) }),
-  /** A workload sends only this `share` of its load, because proofs are slow. The other fields are as in a plan's `fitted`. */
+  /**
+   * A workload sends only the fraction `share` of its planned load, because the nodes make proofs too slowly. The other
+   * fields mean the same as in the plan's `fitted` list.
+   */
   "load.fitted": v.object({
     workload: v.string(),
     share: v.number(),
@@ -58,7 +61,10 @@ export const TRAFFIC_EVENTS = {
      */
     made: v.optional(id),
   }),
-  /** A workload traces its transactions, and the nodes' mempools follow these rules. */
+  /**
+   * The rules that the nodes' mempools follow. Recorded when a workload asks the nodes about its pending transactions,
+   * so that a check can judge their answers.
+   */
   "mempool.rules": v.object({
     evictsWhenLeading: v.boolean(),
     reportsIncluded: v.boolean(),
@@ -66,8 +72,9 @@ export const TRAFFIC_EVENTS = {
     reconnectMs: ms,
   }),
   /**
-   * At `askedAt`, the run asked the nodes about a transaction that a block had left out. `waiting` is the number of
-   * such transactions. `pending` and `unknown` list the nodes that gave these answers.
+   * At `askedAt`, the run asked the nodes for the status of a transaction that a block had left out. `waiting` is the
+   * number of such transactions. `pending` lists the nodes that had it in their mempool, and `unknown` those that
+   * didn't know it.
    */
   "tx.traced": v.object({ tx: id, askedAt: ms, waiting: int, pending: v.array(id), unknown: v.array(id) }),
   /** A node refused the transaction. `final` is true when no other node will be asked. */
@@ -168,8 +175,9 @@ export const TRAFFIC_EVENTS = {
   /** The workload `operations` began its operation number `n`. */
   "operation.started": v.object({ n: int, kind: v.string() }),
   /**
-   * Before the drive, a node got the simplest valid transaction with one type of operation. The run sends more of that
-   * type only if the outcome is `taken`. `said` quotes the node, or describes what happened.
+   * Before the traffic started, the run sent a node the simplest valid transaction with one type of operation, to test
+   * whether the node supports that type. The run sends more of that type only if the outcome is `taken`. `said` quotes
+   * the node, or describes what happened.
    */
   "operation.probed": v.object({
     act: v.string(),
@@ -178,9 +186,12 @@ export const TRAFFIC_EVENTS = {
     outcome: v.picklist(["taken", "refused", "left-out", "undecided"]),
     said: v.string(),
   }),
-  /** The build doesn't support these kinds of operation and flaws, so the run leaves them out. */
+  /**
+   * The node's build doesn't support these kinds of operation and of deliberately invalid transaction, so the run
+   * doesn't send them.
+   */
   "operation.unsupported": v.object({ names: v.array(v.string()) }),
-  /** No operation could begin at the time of number `n`. */
+  /** Operation number `n` was due, but no operation could be started at that time. */
   "operation.missed": v.object({ n: int, why: v.string() }),
   /** An operation ended before it had sent all its transactions. Only runs without `action.ended` have this. */
   "operation.abandoned": v.object({ n: int, why: v.string() }),
@@ -194,13 +205,16 @@ export const TRAFFIC_EVENTS = {
     role: v.picklist(["valid", "rival", "wrong", "optional"]),
     what: v.string(),
     flaw: v.optional(v.string()),
-    /** The operation on a channel that has the flaw. */
+    /** For an invalid transaction: which of its channel operations contains the defect. */
     in: v.optional(v.string()),
-    /** Set if it is wrong in every state of the ledger, so that a node must refuse it. */
+    /** Set if the transaction is invalid in every state of the ledger, so that a node must refuse it. */
     mustRefuse: v.optional(v.literal(true)),
-    /** Set if this invalid transaction counts as rejected only once the chain has its twin: a copy without the flaw. */
+    /**
+     * Set if the run also sends a copy of this invalid transaction without the defect. The invalid one counts as
+     * rejected only once that copy is in the chain.
+     */
     hasTwin: v.optional(v.literal(true)),
-    /** The invalid transactions of which this one is the valid copy. */
+    /** Set if this transaction is the valid copy of invalid transactions. It lists their ids. */
     twinOf: v.optional(v.array(id)),
     /** The wallet's previous transaction, whose change this one spends. */
     after: v.optional(id),
@@ -222,9 +236,14 @@ export const TRAFFIC_EVENTS = {
     /** Set if the node's words are known to mean that it has nothing to claim. */
     hasNoReward: v.optional(v.literal(true)),
   }),
-  /** After a restart, a node was asked for a transaction that its mempool had `forMs` earlier. */
+  /**
+   * After a restart, the run asked a node whether it still has a transaction that was in its mempool `forMs` earlier.
+   */
   "operation.held": v.object({ n: int, node: id, tx: id, isKept: v.boolean(), forMs: ms }),
-  /** For `forMs`, a node's wallet kept refusing a payment that needs a note whose lock has ended. */
+  /**
+   * For `forMs`, a node's wallet kept refusing a payment, although the note that the payment needs was no longer
+   * locked.
+   */
   "operation.unfunded": v.object({ n: int, node: id, note: id, said: v.string(), forMs: ms }),
   /**
    * A wallet submitted a transaction for a listed operation. Only the first few are recorded. `body` is run-length
@@ -246,21 +265,30 @@ export const TRAFFIC_EVENTS = {
     status: v.optional(int),
     said: v.optional(v.string()),
     again: v.optional(v.literal(true)),
-    /** Set if the transaction is sent here because its first node, though running, didn't get it into the chain. */
+    /**
+     * Set if the transaction is resent to this node, because the node that got it first was running but didn't get it
+     * into the chain.
+     */
     handedOver: v.optional(v.literal(true)),
-    /** Set if the test peer sent it. The answer then tells whether the node has it in its mempool. */
+    /**
+     * Set if the test peer sent the transaction by gossip. Gossip has no reply, so `answer` then tells whether the node
+     * has the transaction in its mempool.
+     */
     by: v.optional(v.literal("gossip")),
   }),
   /**
-   * Nodes kept accepting a transaction whose inputs the chain has, but this many blocks left it out. `blocks` counts
-   * the blocks that left the transaction out.
+   * Nodes kept accepting a transaction whose inputs are in the chain, but no block included it. `blocks` counts the
+   * blocks that left the transaction out.
    */
   "operation.stuck": v.object({ tx: id, blocks: int, nodes: v.array(id), since: ms }),
   /** A node's wallet chose these notes for payments that were open at the same time. */
   "operation.funded": v.object({ n: v.optional(int), node: id, notes: v.array(v.array(id)) }),
   /** The workload `odd-requests` has this many different requests, for this many routes. */
   "requests.planned": v.object({ routes: int, requests: int }),
-  /** An odd request has ended. `status` is null if no answer came; `said` is the start of the answer, or the error. */
+  /**
+   * A request with unusual or invalid input has ended. `status` is null if no answer came. `said` is the start of the
+   * answer, or the error.
+   */
   "request.answered": v.object({
     node: id,
     route: v.string(),
@@ -278,7 +306,10 @@ export const TRAFFIC_EVENTS = {
     said: v.string(),
     /** Set if the request is malformed, so that no node can parse it. */
     isMalformed: v.optional(v.literal(true)),
-    /** Set if the status is the one with which this API refuses by design. */
+    /**
+     * Set if this API is designed to refuse requests with this HTTP status, so that the status doesn't indicate a
+     * server error.
+     */
     isRefusal: v.optional(v.literal(true)),
     timedOut: v.optional(v.literal(true)),
     /** Set if the answer was too long to read to its end. */
@@ -300,17 +331,21 @@ export const TRAFFIC_EVENTS = {
         outputs: notes,
         /** The amount by which the inputs must exceed the outputs. Absent if they must be equal. */
         fee: v.optional(v.object({ least: v.string(), isExact: v.boolean() })),
-        /** Notes that it moves into a channel. */
+        /** The notes that the transaction deposits in a channel. */
         deposits: v.optional(v.array(id)),
       }),
     ),
     rewards: v.optional(notes),
-    /** Names an operation that may move notes in a way that the model doesn't know. */
+    /**
+     * The name of an operation in the transaction whose effect on notes is unknown to nomos-run's model of the ledger.
+     */
     unknown: v.optional(v.string()),
   }),
   /** Wallet balances as a node reports them at its tip; null where it fails to tell one. */
   "node.balances": v.object({ node: id, tip: id, balances: v.record(v.string(), v.nullable(v.string())) }),
-  /** A node's chain breaks a rule of the ledger, or the node's answer differs from the model. */
+  /**
+   * A node's chain breaks a rule of the ledger, or the node's answer differs from nomos-run's own model of the ledger.
+   */
   "ledger.violated": v.object({
     kind: v.string(),
     text: v.string(),
@@ -318,13 +353,16 @@ export const TRAFFIC_EVENTS = {
     fields: v.record(v.string(), v.union([v.string(), v.number(), v.boolean(), v.null()])),
   }),
   /**
-   * The first block with an operation that the model doesn't know, and the parts that it no longer judges. `touches`
-   * lists the parts of the ledger that are no longer checked from this block on.
+   * The first block with an operation that nomos-run's model of the ledger doesn't know. `touches` lists the parts of
+   * the ledger that are no longer checked from this block on.
    */
   "ledger.unknown": v.object({ operation: v.string(), block: id, height: int, touches: v.array(v.string()) }),
   /** At the end, a node had a pending transaction for `ms`, and its neighbour `peer` didn't know it. */
   "ledger.stuck": v.object({ node: id, peer: id, tx: id, ms }),
-  /** How much the model replayed and compared in the whole run. `unanswered` lists nodes that the last poll missed. */
+  /**
+   * The numbers of blocks, transactions and answers that the run compared with its own model of the ledger.
+   * `unanswered` lists the nodes that didn't answer the last poll.
+   */
   "ledger.compared": v.object({
     nodes: int,
     looks: int,
@@ -339,7 +377,7 @@ export const TRAFFIC_EVENTS = {
     /** Describes the queries that these nodes don't support. */
     limits: v.optional(v.string()),
   }),
-  /** The model can't follow this chain. */
+  /** The run's own model of the ledger can't replay this chain, so the ledger isn't checked. */
   "ledger.skipped": v.object({ why: v.string() }),
   /** Number of transactions in a node's mempool. */
   "node.mempool": v.object({ node: id, pending: int }),

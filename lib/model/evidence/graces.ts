@@ -1,4 +1,4 @@
-/** A time before or after a disturbance, in which checks still excuse its effects. */
+/** A grace period before or after a fault or machine problem, during which checks still tolerate its effects. */
 interface Grace {
   readonly ms: number;
 }
@@ -6,77 +6,107 @@ interface Grace {
 /** All grace periods. No profile scales them. */
 export const GRACES = {
   /**
-   * Excuses a node just before its silence is recorded. Requests time out after 2 s; nodes are polled every 0.4 s.
+   * A node may have been unresponsive for this long before the run records it. Requests time out after 2 s, and nodes
+   * are polled every 0.4 s.
    */
   notice: { ms: 2_400 },
-  /** Excuses failed requests just before a planned exit, because the exit is recorded a moment late. */
+  /**
+   * Checks tolerate failed requests for this long before a planned exit, because the exit is recorded a moment late.
+   */
   exit: { ms: 2_000 },
-  /** Excuses errors just before any exit, because a node's services end one after the other. */
+  /**
+   * Checks tolerate errors for this long before any exit of a node, because the node's services end one after the
+   * other.
+   */
   ending: { ms: 5_000 },
-  /** Excuses silence just before any exit, because a node closes its API before it ends. */
+  /**
+   * Checks tolerate an unresponsive node for this long before it exits, because a node closes its API before it ends.
+   */
   stopping: { ms: 15_000 },
-  /** Excuses failed requests just before the machine kills a node. A node that runs out of memory slows down first. */
+  /**
+   * Checks tolerate failed requests for this long before the machine kills a node, because a node that runs out of
+   * memory slows down first.
+   */
   failing: { ms: 30_000 },
   /**
-   * Excuses failed requests and refusals after a restart or a recovery. A node answers before all its services do.
+   * Checks tolerate failed requests and refusals for this long after a restart or a recovery, because a node answers
+   * before all its services are ready.
    */
   answers: { ms: 10_000 },
   /**
-   * Excuses missing blocks of a node that never answers after a start or pause. Loading its state may take this long.
+   * If a node never answers after it was started or resumed, checks tolerate its missing blocks for this long, because
+   * loading its state may take that time.
    */
   returning: { ms: 30_000 },
   /**
-   * Excuses a node that doesn't lead or take its role in Blend just after it went online or an epoch began. The node is
-   * still starting its services.
+   * Checks tolerate a node that makes no blocks or doesn't take its role in Blend for this long after it went online or
+   * an epoch began, because the node is still starting its services.
    */
   warmUp: { ms: 10_000 },
-  /** Excuses early blocks just before a change of a node's clock is recorded. The node confirms the change late. */
+  /**
+   * Checks tolerate blocks from future slots for this long before a change of a node's clock is recorded, because the
+   * node confirms the change late.
+   */
   clockChange: { ms: 10_000 },
   /**
-   * Excuses late blocks after a fault in a simulation, for at least a slot. Nodes have to repeat the requests that were
-   * lost in the fault.
+   * In a simulation, checks tolerate late blocks for this long after a fault, and for at least a slot, because nodes
+   * have to repeat the requests that were lost in the fault.
    */
   retry: { ms: 1_000 },
   /**
-   * Excuses missed shares at the start, and missed blocks after a change of program. Embedded nodes dial again after at
-   * most 2 s.
+   * Checks tolerate missed blob shares for this long after the start, and missed blocks after a change of program,
+   * because embedded nodes take up to 2 s to dial again.
    */
   dial: { ms: 3_000 },
   /**
-   * Excuses shares and transactions that a node doesn't pass on after a fault. The node has to connect first, and
-   * doesn't resend them.
+   * For this long after a fault, checks tolerate that a node doesn't pass on blob shares and transactions. The node has
+   * to reconnect first, and doesn't resend them.
    */
   connect: { ms: 10_000 },
   /**
-   * Excuses transactions that an embedded node doesn't receive after a fault. Its peers may still write to the old
-   * connection.
+   * For this long after a fault, checks tolerate that an embedded node misses transactions, because its peers may still
+   * write to the old connection.
    */
   embeddedGossip: { ms: 30_000 },
-  /** Excuses transactions that a `logos` node misses after a fault. Gossip readmits a peer only after a minute. */
+  /**
+   * For this long after a fault, checks tolerate that a `logos` node misses transactions, because its gossip protocol
+   * readmits a peer only after a minute.
+   */
   realGossip: { ms: 70_000 },
-  /** Excuses a declaration or withdrawal that is lost after a fault. The node may still lack its peers. */
+  /**
+   * For this long after a fault, checks tolerate the loss of a Blend provider's declaration or withdrawal, because the
+   * node may still lack its peers.
+   */
   providerRequest: { ms: 30_000 },
   /**
-   * Excuses a node that is behind after a fault, because it has to connect and download. `keep-up` adds 20 slots and
-   * the delay of slow links.
+   * For this long after a fault, checks tolerate that a node is behind, because it has to reconnect and download
+   * blocks. The check `keep-up` adds 20 slots and the delay of slow links.
    */
   catchUp: { ms: 30_000 },
-  /** Excuses lost connections and their errors after a fault. Nodes drop a dead connection only when it times out. */
+  /**
+   * Checks tolerate lost connections and their errors for this long after a fault, because nodes drop a dead connection
+   * only when it times out.
+   */
   deadConnection: { ms: 60_000 },
-  /** Excuses lost blocks after a fault. Peers can take over a minute to receive from a real node again. */
+  /**
+   * Checks tolerate orphaned blocks for this long after a fault, because it can take over a minute until peers receive
+   * a real node's blocks again.
+   */
   unheard: { ms: 90_000 },
   /**
-   * Excuses lateness after a stall or CPU starvation, whose duration is added to this time. Also excuses lost blocks
-   * and transactions after a short silence. Nodes work off their backlog, and then reconnect.
+   * After the machine has stalled or lacked CPU time, checks tolerate lateness for this long plus the duration of that
+   * problem. They also tolerate lost blocks and transactions for this long after a node was briefly unresponsive. In
+   * both cases, nodes first work off their backlog and then reconnect.
    */
   overload: { ms: 5_000 },
   /**
-   * Excuses silence after an outage of the API server or of pods. A restarted API server forwards no requests at first.
+   * Checks tolerate unresponsive nodes for this long after an outage of the Kubernetes API server or of pods, because a
+   * restarted API server forwards no requests at first.
    */
   apiServer: { ms: 5_000 },
   /**
-   * Excuses lateness after an outage of the API server or of pods, whose duration is added to this time. The API server
-   * has to reach every pod again.
+   * After an outage of the Kubernetes API server or of pods, checks tolerate lateness for this long plus the duration
+   * of the outage, because the API server has to reach every pod again.
    */
   cluster: { ms: 60_000 },
 } as const satisfies Readonly<Record<string, Grace>>;

@@ -1,7 +1,10 @@
 /** A line's level, and the module that may follow it. Only the first counts, because messages can quote a level. */
 const LEVEL = /\b(TRACE|DEBUG|INFO|WARN(?:ING)?|ERROR|FATAL)\b\]?:?\s+(?:([\w:]+):\s+)?/;
 const LEVEL_WITHIN = 60;
-/** A list of bytes, or a word with a digit. The group makes `split` keep them. */
+/**
+ * Matches the parts of a log message that vary: a list of bytes, or a word with a digit. The capturing group makes
+ * `split` keep these parts in its result.
+ */
 const VARIABLE = /(\[[\d, ]+\]|(?<![\w.-])[\w.-]*\d[\w.-]*)/;
 const MOST_CHARACTERS = 1_000;
 const STEM_CHARACTERS = 120;

@@ -27,7 +27,8 @@ export function lastLines({ log }: Pick<Cluster, "log">, node: string, matching:
     const line = plainLine(written);
     if (!matching.test(line)) continue;
     const shown = line.length > MOST_CHARACTERS ? `${line.slice(0, MOST_CHARACTERS)}...` : line;
-    // A real node without peers logs the same error for each of its blocks, which would push out the cause.
+    // Keep only the last of identical lines. A real node without peers logs the same error for each of its blocks, and
+    // those repeats would displace the line with the cause.
     const earlier = last.findIndex((other) => withoutTime(other) === withoutTime(shown));
     if (earlier >= 0) last.splice(earlier, 1);
     last.push(shown);

@@ -43,7 +43,10 @@ export function few(list: readonly string[]): string {
   return names(all.length <= MAX_NAMES + 1 ? all : [...all.slice(0, MAX_NAMES), `${all.length - MAX_NAMES} more`]);
 }
 
-/** Returns the first line of a foreign message without its numbers and ids, so that its repeats are equal. */
+/**
+ * Returns the first line of another program's message without its numbers and ids, so that repeats of the message
+ * compare as equal.
+ */
 export function fingerprint(message: string): string {
   return message
     .replace(/\n.*/s, "")
@@ -52,7 +55,10 @@ export function fingerprint(message: string): string {
     .slice(0, 100);
 }
 
-/** Returns the fingerprint of a message from a scenario's own code, which often writes ids with `0x`. */
+/**
+ * Like `fingerprint`, but for a message from a scenario's own code. It also masks ids that start with `0x`, which such
+ * code often writes.
+ */
 export function ownFingerprint(message: string): string {
   return fingerprint(message.replace(/\b0x[\da-f]{8,}\b/gi, "0x0"));
 }

@@ -22,7 +22,7 @@ export function asTextLine(line: string): string {
   };
   const [time, level, module, message] = [take(NAMES.time), take(NAMES.level), take(NAMES.module), take(NAMES.message)];
   if (message === "") return line;
-  // A container's log wraps whole lines, and has no level of its own.
+  // A record without a log level is a container runtime's wrapper around a whole line, so return that line as it is.
   if (level === "") return message;
   const others = [...rest].flatMap(([name, value]) =>
     isObject(value) || Array.isArray(value) ? [] : `${name}=${JSON.stringify(value)}`,

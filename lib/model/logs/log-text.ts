@@ -7,7 +7,8 @@ const CONTROLS = new RegExp(
   [
     // Colours and cursor movements.
     `(?:${ESC}\\[|\\x9b)[0-?]*[ -/]*[@-~]`,
-    // Links, window titles and other strings. Without its terminator, the text stays, so that it can't hide a match.
+    // Hyperlinks, window titles and other control strings. A string without its terminator isn't removed, because
+    // removing it could hide text that a log search should find.
     `(?:${ESC}[\\]PX^_]|\\x9d)[^${BELL}${ESC}\\x9c\\x9d]*(?:${BELL}|${ESC}\\\\|\\x9c)`,
     // Short sequences, such as the choice of a character set that `tput sgr0` writes.
     `${ESC}[ -/]*[0-~]`,
@@ -86,7 +87,7 @@ export function panicIn(written: string, next = ""): Panic | null {
     const fields = isMessage ? line : rest;
     const location = LOCATION.exec(fields)?.[1];
     const payload = PAYLOAD.exec(fields)?.[1]?.replace(/\\(["\\])/g, "$1");
-    // Other lines can quote the words.
+    // Require the form of a real panic report, because other log lines can quote the words that announce a panic.
     if (isMessage || ((location ?? payload) !== undefined && !isQuoted(line, index)))
       return panicOf(location, payload ?? (location === undefined ? rest : ""));
   }

@@ -14,7 +14,7 @@ const from = (least: number) => v.pipe(v.number(), v.integer(), v.minValue(least
 export const LEAST_PROVIDERS = 2;
 /** Nodes refuse a shorter inactivity period, in epochs. */
 export const LEAST_INACTIVITY = 2;
-/** The latest genesis, in ms from the start: a day. */
+/** The longest time from the start of a run to the genesis, in ms: one day. */
 export const LATEST_GENESIS_MS = 86_400_000;
 
 const blend = v.object({
@@ -36,7 +36,7 @@ const epoch = v.object({ stakeStabilization: from(1), nonceBuffer: from(1), nonc
 export type EpochPhases = v.InferOutput<typeof epoch>;
 
 const mining = v.object({
-  /** The units of one reward in the first epoch. */
+  /** The size of one mining reward in the first epoch, in the chain's smallest units. */
   reward: from(1),
   /** The number of such rewards that the pool holds at the genesis. */
   rewards: from(1),
@@ -48,7 +48,10 @@ export type MiningSettings = v.InferOutput<typeof mining>;
 export const TESTNET_NAMES = ["testnet-0.2", "testnet-0.3"] as const;
 type TestnetName = (typeof TESTNET_NAMES)[number];
 
-/** The values in which the public networks differ. Blend's difficulty aims at `transactionsPerBlock`. */
+/**
+ * The settings in which the public testnets differ from each other. Blend adjusts its difficulty so that a block has
+ * about `transactionsPerBlock` transactions.
+ */
 export const TESTNETS = {
   "testnet-0.2": { k: 120, transactionsPerBlock: 512 },
   "testnet-0.3": { k: 1_000, transactionsPerBlock: 12 },
@@ -66,9 +69,12 @@ export const ChainDefinitionSchema = v.object({
   blend: v.optional(blend),
   epoch: v.optional(epoch),
   mining: v.optional(mining),
-  /** Time from the reservation of the addresses to slot 0. No profile scales it. */
+  /**
+   * For a genesis in the future: the time from when the run reserves its addresses until slot 0. Profiles don't scale
+   * it.
+   */
   genesisInMs: v.optional(v.pipe(v.number(), v.gtValue(0), v.maxValue(LATEST_GENESIS_MS))),
-  /** Time from slot 0 to the reservation of the addresses. No profile scales it. */
+  /** For a genesis in the past: the time from slot 0 until the run reserves its addresses. Profiles don't scale it. */
   genesisAgoMs: v.optional(v.pipe(v.number(), v.gtValue(0), v.maxValue(LATEST_GENESIS_MS))),
   settings: v.optional(NodeSettingsSchema),
   /** Patch that is merged into the deployment file of all nodes. */

@@ -29,7 +29,7 @@ export type Operation =
   | {
       readonly type: "deposit";
       readonly inputs: readonly NoteId[];
-      /** Returns the id that an input has inside the channel. */
+      /** Returns the new id that a deposited note gets inside the channel. */
       readonly heldAs?: (index: number, note: NewNote) => NoteId;
     }
   /** Replaces notes inside a channel. */
@@ -139,8 +139,8 @@ export interface ChainLedger {
   readonly genesis: readonly Operation[];
   readonly accounts: readonly Account[];
   /**
-   * True if a mempool looks at the chain. It then refuses a transaction that the chain has, and the status of such a
-   * transaction names its block.
+   * True if a node's mempool knows which transactions are in the chain. It then refuses a transaction that is already
+   * there, and reports that transaction's block as its status.
    */
   readonly mempoolKnowsChain: boolean;
   /** True if all routes of a node answer from one state, so that none of them can be a block behind. */

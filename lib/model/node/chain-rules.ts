@@ -8,7 +8,7 @@ const ofStart = { node: id, start: int };
 
 const epochs = v.object({
   slots: int,
-  /** The blocks in this many slots at the start of an epoch show how much stake takes part. */
+  /** The number of slots at the start of an epoch whose blocks the nodes count to estimate the total active stake. */
   countedSlots: int,
   /** The share of its error by which the estimate of the total stake is corrected in each epoch. */
   learningRate: v.number(),
@@ -48,13 +48,16 @@ export type BlockLine = v.InferOutput<v.ObjectSchema<typeof blockLine, undefined
 
 /** The events from which the rules of consensus and API are judged. */
 export const CHAIN_RULE_EVENTS = {
-  /** The node reported for the first time since that start that it has finished bootstrapping. */
+  /** The node reported that it has finished bootstrapping, for the first time since it was started or restarted. */
   "node.online": v.object(ofStart),
   /** The node was bootstrapping when it first answered. The plan allows that for `periodMs` after its download. */
   "node.bootstrapping": v.object({ ...ofStart, periodMs: v.number() }),
   /** A control call deleted the stopped node's state. */
   "node.wiped": v.object({ node: id }),
-  /** A patch or arguments may have given this start other rules, keys, stored state or time than the plan says. */
+  /**
+   * A configuration patch or extra arguments may have started the node with other rules, keys, stored state or time
+   * than the plan says.
+   */
   "node.altered": v.object(ofStart),
   /** The node answered a valid request with a status of 500 or more. Recorded once for each start and route. */
   "node.erred": v.object({ ...ofStart, route: v.string(), status: int, text: v.string() }),
@@ -78,7 +81,7 @@ export const CHAIN_RULE_EVENTS = {
   "tx.uneven": v.object({ tx: id, acceptedAt: v.number(), pending: v.array(id), unknown: v.array(id) }),
   /** The number of peers that a node reported. */
   "peers.counted": v.object({ node: id, peers: int }),
-  /** At the end, a node's mempool still had a transaction whose rival was final. */
+  /** At the end of the run, a node's mempool still had a transaction although a conflicting transaction was final. */
   "rival.kept": v.object({ node: id, tx: id }),
   /** The number of answers that were compared with the nodes' chains. */
   "chain.audited": v.object({ answers: int }),
@@ -98,16 +101,16 @@ export const CHAIN_RULE_EVENTS = {
   "finals.opened": v.object({ ...ofStart, lib: id }),
   /** A node announced a block on its stream of final blocks. */
   "finals.streamed": v.object({ ...ofStart, height: int, block: id }),
-  /**
-   * The run subscribed to a node's stream of final blocks, or the stream broke. `lib` is the node's last final block at
-   * the time of subscribing.
-   */
+  /** A node's stream of final blocks, which the runner was following, has ended or broken. */
   "finals.closed": v.object(ofStart),
   /** The runner began to follow a node's stream of new blocks. `tip` was the node's tip just after. */
   "blocks.opened": v.object({ ...ofStart, tip: id }),
-  /** `txs` is the number of the block's transactions, and `digest` covers their hashes in order. */
+  /**
+   * A node announced a block on its stream of new blocks. `txs` is the number of the block's transactions, and `digest`
+   * covers their hashes in order.
+   */
   "blocks.streamed": v.object({ ...ofStart, ...blockLine, txs: int, digest: v.string() }),
-  /** The node ended that stream, its connection broke, or the runner left it. */
+  /** A node's stream of new blocks was closed: the node ended it, the connection broke, or the runner unsubscribed. */
   "blocks.closed": v.object({ ...ofStart, by: v.picklist(["node", "connection", "runner"]) }),
   /** Whether a node works as a core node of Blend, and the declarations in its ledger. `slot` is that of its tip. */
   "blend.seen": v.object({
@@ -144,7 +147,7 @@ export type ChainLine =
 export interface ChainProtocol {
   /** The longest time from reporting a block to having it on disk, in ms. Absent if nodes store no chain. */
   readonly storesWithinMs?: number;
-  /** True if the route for headers is known to take both ends of a range. */
+  /** True if the node's API route for listing headers is known to accept both a start and an end of the range. */
   readonly listsRanges: boolean;
   /** The top-level keys of a node's configuration that can change its rules, keys, stored state or time. */
   readonly alteringKeys: readonly string[];

@@ -28,17 +28,23 @@ export const KnownFaultSchema = v.object({
 
 /** A fault of a node that is already known, and how to tell its findings from those of new faults. */
 export interface KnownFault extends v.InferOutput<typeof KnownFaultSchema> {
-  /** A node kind's table names the releases and commits in which the fault was confirmed. A user's entry names none. */
+  /**
+   * The releases and commits in which the bug was confirmed. Only the built-in list of known bugs has this field, and a
+   * user's entry doesn't.
+   */
   readonly confirmedIn?: readonly string[];
-  /** Alternative sets of conditions, of which at least one must also hold. Only a node kind's table can use this. */
+  /**
+   * Alternative sets of conditions, of which at least one must hold in addition to `where`. Only the built-in list of
+   * known bugs can use this field.
+   */
   readonly anyOf?: readonly KnownFault["where"][];
   /** The first release without the bug. From that release on, the same finding counts as a new bug. */
   readonly fixedIn?: string;
-  /** Set if only old releases have the fault. In a build from source, it counts as a new fault. */
+  /** Set if only old releases have the bug. If a build from source shows it, it counts as a new bug. */
   readonly onlyInReleases?: true;
 }
 
-/** A row of a node kind's table. */
+/** An entry in a node kind's built-in list of known bugs. */
 export type BuildFault = KnownFault & Required<Pick<KnownFault, "confirmedIn">>;
 
 /** Returns true if a finding meets every condition of a known bug. */

@@ -22,17 +22,22 @@ export interface BlobCode {
 
 /** Wallets whose private keys the nodes hold. Each node can pay from all of them. */
 export interface KeptWallets {
-  /** The plan's wallets in order. Deriving them is slow, so it waits until they are read. */
+  /**
+   * The public keys of the plan's wallets, in order. They are derived when they are first read, because that is slow.
+   */
   readonly keys: readonly NotePublicKey[];
   /** How many messages can be in flight. Each one locks a note until it is included in a block. */
   readonly messages: number;
-  /** True if the nodes follow the wallets' notes themselves, so that later runs can pay from them too. */
+  /**
+   * True if the nodes track the wallets' notes themselves, so that a later run that attaches to the network can pay
+   * from these wallets too.
+   */
   readonly serveLaterRuns: boolean;
   /** Returns the key from which a node pays for messages. */
   payerOf(node: string): NotePublicKey;
 }
 
-/** A chain's rules for the wallets of steps. */
+/** The rules of a chain for the named wallets that a scenario's steps pay from. */
 export interface NamedWallets {
   readonly hasFees: boolean;
   /** True if notes can be deposited in channels. */
@@ -68,7 +73,7 @@ export interface MempoolRules {
 export interface NodeChain {
   /** True if a client can predict a blob's message id. Then a channel can carry more than one blob per block. */
   readonly predictableMessageIds: boolean;
-  /** Set if a node can lead with the key of another. */
+  /** Set if two nodes can share one stake, by making blocks with the same leader key. */
   readonly sharesStake?: true;
   /** Slot lengths must be a multiple of this, in ms: 1 for the embedded node, 1000 for real ones. */
   readonly slotStepMs: number;
@@ -99,7 +104,9 @@ export interface NodeChain {
   genesis(plan: Plan): Genesis;
   /** Returns the wallets that the nodes keep. Absent when clients have the wallets and sign themselves. */
   keptWallets?(plan: Plan): KeptWallets;
-  /** Returns the wallets of steps. Absent if steps can't use any on this chain. */
+  /**
+   * Returns the named wallets that a scenario's steps can pay from. Absent if steps can't use wallets on this chain.
+   */
   namedWallets?(plan: Plan): NamedWallets;
   /** Returns all operations that the named wallets can send. Absent if clients can't write transactions. */
   operations?(plan: Plan): ChainOperations;
@@ -107,7 +114,9 @@ export interface NodeChain {
   peer?(plan: Plan): PeerRules;
   /** Returns the routes of the nodes' API, for odd requests. Absent if they aren't described. */
   routes?(): readonly RouteSample[];
-  /** Returns the calls of steps to a node's own wallet and services. Absent if nodes have none. */
+  /**
+   * Returns the client with which steps call a node's built-in wallet and services. Absent if the nodes have neither.
+   */
   readonly services?: (node: string, transport: Transport, signal: AbortSignal) => ServiceClient;
   /** Maps the leader key in block headers to the node's name. Absent if that key doesn't identify the leader. */
   leaders?(plan: Plan): ReadonlyMap<string, string>;

@@ -61,8 +61,8 @@ export interface Transport {
   /** Sends a request, and resolves as soon as the response begins. Reading the body has no time limit. */
   open?(request: NodeRequest): Promise<OpenResponse>;
   /**
-   * Resolves when a watched answer may have changed since it last resolved. Returns null while nothing is watched.
-   * Absent if the backend can't watch nodes.
+   * Resolves when the answer to a request with `watchMs` may have changed since this promise last resolved. Returns
+   * null while there is no such request. Absent if the backend can't repeat requests by itself.
    */
   changed?(): Promise<void> | null;
   /**
@@ -75,7 +75,10 @@ export interface Transport {
   close(): Promise<void>;
 }
 
-/** The start of slot 0, in ms since 1970, and the slot length. Has the current slot if the length is unknown. */
+/**
+ * The slot timing that a node reports: the start of slot 0, in ms since 1970, and the slot length. If the length is
+ * unknown, it has the current slot instead.
+ */
 export type ReportedSlots = { readonly chainStartMs: number } & (
   | { readonly slotMs: number }
   | { readonly slotMs: null; readonly slot: number }
@@ -228,7 +231,10 @@ export interface NodeClient {
   metrics(options?: CallOptions): Promise<string>;
   /** The wallet that the node keeps, for kinds whose transactions clients can't sign. */
   readonly wallet?: NodeWallet;
-  /** Lists notes and signs for the wallets of steps, for kinds whose nodes hold their keys. */
+  /**
+   * The client that lists notes and signs transactions for the wallets that steps use. Only for node kinds whose nodes
+   * hold the keys of these wallets.
+   */
   readonly ledger?: LedgerClient;
   /** Returns the length of slots, and when slot 0 began in ms since 1970. Absent when the node kind can't tell. */
   slots?(options?: CallOptions): Promise<ReportedSlots>;

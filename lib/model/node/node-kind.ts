@@ -22,7 +22,10 @@ interface NamedProgram {
   readonly knownFaults?: readonly BuildFault[];
   /** Finds settings that nodes of this kind don't support. Paths start at the plan's root. */
   validationErrors?(plan: Plan): readonly ValidationError[];
-  /** Finds settings that suit these nodes badly. The planner adjusts each one if it may, and otherwise keeps it. */
+  /**
+   * Finds settings that are valid but unsuitable for these nodes. The planner corrects each one if it is allowed to,
+   * and otherwise leaves it as it is.
+   */
   suggestions?(plan: Plan): readonly ValidationError[];
   /** Returns the secrets in files that the user gives the nodes. They are hidden like variables with these names. */
   secretsOf?(plan: Plan): Promise<Readonly<Record<string, string>>>;
@@ -33,7 +36,10 @@ export interface ChainKind extends NamedProgram {
   readonly chain: NodeChain;
   /** The settings of `chainWith` that these nodes take. Every chain can have a later genesis. */
   readonly chainSettings?: readonly ("publicNetwork" | "blend" | "epoch" | "mining" | "deploymentPatch")[];
-  /** The `settings` of `chainWith` that these nodes take. */
+  /**
+   * The node settings that a scenario can pass to `chainWith({ settings })` for this kind, each with the values that a
+   * search tries.
+   */
   readonly variedSettings?: VariedSettings;
   /** Returns the limits within which healthy nodes pass. `plan` warns outside them. */
   safeRanges?(plan: Plan): readonly SafeRange[];
@@ -50,8 +56,8 @@ export interface ServiceKind extends NamedProgram {
 export type NodeKind = ChainKind | ServiceKind;
 
 /**
- * Returns true if a kind's chain has other defaults than the embedded one. The durations of a scenario were probably
- * not chosen for it, so the planner adjusts them.
+ * Returns true if a node kind has other default consensus parameters than the embedded node. A scenario's durations
+ * were probably not chosen for such a chain, so the planner adjusts them.
  */
 export function hasOwnPace({ chain }: NodeKind): boolean {
   return chain?.consensus !== undefined;

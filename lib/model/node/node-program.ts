@@ -127,7 +127,7 @@ export interface PreparedProgram {
   readonly executable: RenderedNode["program"];
 }
 
-/** The quickest chain on which a program's healthy nodes still agree. */
+/** The settings of the profile `fast` for one program: the quickest chain on which its healthy nodes still agree. */
 export interface FastProfile {
   readonly consensus: Readonly<Partial<Pick<Plan["consensus"], "slotMs" | "k" | "f">>>;
   /** The target length of the drive, in ms. The profile shortens longer drives towards it, and keeps shorter ones. */
@@ -152,9 +152,15 @@ export interface NodeProgram {
   readonly applies?: readonly Capability[];
   /** The variable that sets the number of its threads, which a search varies. */
   readonly threadsVariable?: string;
-  /** Set if its nodes talk UDP, and use the `relay` and `timeServer` of their addresses. */
+  /**
+   * Set if the nodes work behind a UDP proxy: they communicate over UDP, and use the `relay` and `timeServer` addresses
+   * that the backend gives them.
+   */
   readonly worksWithRelays?: true;
-  /** Set if its nodes dial each other at the `gate` of their addresses, where there is one. */
+  /**
+   * Set if the nodes dial each other through the proxy in front of their ports (the `gate` address), where the backend
+   * provides one.
+   */
   readonly needsGates?: true;
   /** False if its nodes have no API for tests, and use that port for something else. */
   readonly hasTestingApi?: false;
@@ -213,7 +219,7 @@ export interface PreparedNodes {
   readonly found?: FoundProgram;
   /** The version by which known bugs are looked up, with `+` and the commit if the program names one. */
   readonly build?: string;
-  /** The release whose files that build takes, if it is untried. */
+  /** For a build of the node that nomos-run doesn't know: the known release whose configuration format it accepts. */
   readonly treatedAs?: string;
   /** The plan's named programs, in the plan's order. Any node may switch to any of them. */
   readonly programs?: readonly PreparedProgram[];
@@ -260,13 +266,20 @@ export interface BoundNodes extends NodeAccess {
    * @param isAtGenesis false if transactions may have changed the ledger
    */
   readonly readBack?: (node: RunningNode, isAtGenesis: boolean, call: CallOptions) => Promise<Mismatch | null>;
-  /** Returns a counter that rises whenever `readBack` learns something that changes the files of later starts. */
+  /**
+   * Returns a counter that increases whenever `readBack` learns something from a running node that changes the
+   * configuration files for later starts.
+   */
   revision?(): number;
-  /** Returns how a node finds a neighbour. Set if the nodes don't connect again by themselves, so that the run must. */
+  /**
+   * Returns the peer id and address with which a node can dial a neighbour. Set if the nodes don't reconnect by
+   * themselves, so that the run must tell them to.
+   */
   contactOf?(node: string, neighbour: string): { readonly id: string; readonly address: string };
   /**
-   * Returns the nodes that can have made a block, by its header: none if it is foreign, and null if that is unknown.
-   * It must get each block once, and after its parent. Absent if the chain's `leaders` tell, or only the logs do.
+   * Returns the nodes that can have made a block, judging by its header. The list is empty if no node of this network
+   * made it, and null if that is unknown. Call it once for each block, and after the block's parent. Absent if
+   * `NodeChain.leaders` identifies the leader, or if only the logs do.
    */
   leadersOf?(block: BlockOutline): readonly string[] | null;
   /** Absent if the nodes are of a custom kind. */

@@ -7,7 +7,9 @@ export type Reply<T> =
   | { readonly value: T }
   | {
       readonly refusal: string;
-      /** True if the node did nothing, and only lacks something that later blocks may bring. */
+      /**
+       * True if the request came too early: the node did nothing, and may accept the same request after more blocks.
+       */
       readonly isEarly: boolean;
     };
 

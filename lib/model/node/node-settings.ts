@@ -7,7 +7,10 @@ const timer = v.optional(v.pipe(v.number(), v.minValue(1_000), v.maxValue(LONGES
 
 const count = v.optional(v.pipe(v.number(), v.integer(), v.minValue(1)));
 
-/** Schema of the settings in which a test network may be closer to an operator's. No profile scales them. */
+/**
+ * Schema of the optional node settings with which a test network can behave more like a production network. Profiles
+ * don't scale them.
+ */
 export const NodeSettingsSchema = v.strictObject({
   initialDownload: v.optional(v.boolean()),
   downloadGivesUp: v.optional(v.boolean()),
@@ -46,7 +49,10 @@ export function optionOf(setting: string): string {
   return setting.replace(/Ms$/, "");
 }
 
-/** Returns the settings that define the chain. The others concern only the node that has them. */
+/**
+ * Returns those node settings on which all nodes of a chain must agree. The other settings affect only the node that
+ * has them.
+ */
 export function chainSettingsOf({ uncleWindow, learningRate }: NodeSettings = {}): NodeSettings {
   return { ...(uncleWindow && { uncleWindow }), ...(learningRate !== undefined && { learningRate }) };
 }

@@ -6,7 +6,10 @@ export interface StartSettings {
   readonly peers?: readonly string[];
   /** The peers from which it downloads the chain before it goes online. */
   readonly downloadFrom?: readonly string[];
-  /** Set if the node gives up the plan's initial download as quickly as a node with default settings. */
+  /**
+   * Set if the node gives up its initial block download as quickly as it would with its default settings. Otherwise the
+   * run configures it to keep trying.
+   */
   readonly isImpatient?: true;
   /** Further arguments for its program. */
   readonly args?: readonly string[];

@@ -10,18 +10,19 @@ import { slotStart, type Window } from "./window.ts";
 /** The arrival of one block at one node. Times are on the run's clock. */
 export interface Arrival {
   readonly block: SeenEvent;
-  /** The nodes that made the block. If they are unknown, the one that showed it first. */
+  /** The nodes that made the block. If they are unknown, this has the node that reported the block first. */
   readonly from: readonly string[];
   readonly node: string;
-  /** The time of the proposal, or else the start of the slot. */
+  /** When the block was made: the time of the proposal in the leader's log, or else the start of the block's slot. */
   readonly madeAt: number;
   /** When the node first showed the block in its chain, or the end of the window if it never did. */
   readonly t: number;
 }
 
 /**
- * Returns when each canonical block of the window reached each of the other nodes. Skips blocks with a rival at their
- * height, because a node may have them without showing them. Also skips nodes that were down, paused or cut off.
+ * Returns when each canonical block of the judged window reached each node other than its leader. Skips blocks that
+ * have a competing block at their height, because a node may have received them without adopting them. Also skips nodes
+ * that were down, paused or cut off.
  */
 export function foldArrivals(
   { events, plan }: Pick<Evidence, "events" | "plan">,
@@ -42,7 +43,8 @@ export function foldArrivals(
     const { leaders: from = [block.node], at = null } = made.get(block.block) ?? {};
     if (!from.some((node) => alive.counts(slot, node))) return [];
     const start = slotStart(window, slot);
-    // A time outside these bounds comes from a machine with another clock.
+    // Use the logged time only if it lies between the slot's start and the block's first sighting. Any other time comes
+    // from a machine whose clock differs from ours.
     const madeAt = at !== null && at >= start && at <= block.t ? at : start;
     return plan.topology.nodes.flatMap(({ name: node }) => {
       const t = Math.max(madeAt, shown.get(node)?.get(block.block) ?? window.closedAt);

@@ -12,9 +12,12 @@ export interface BlockFate {
   readonly slot: number;
   /** Null if the block is in the canonical chain. */
   readonly loss: {
-    /** The canonical block at the same height. If no observer saw the lost block, the one nearest to its slot. */
+    /**
+     * The canonical block that won against the lost block, which is the one at the same height. If no observer saw the
+     * lost block, it is the canonical block nearest to the lost block's slot.
+     */
     readonly rival: SeenEvent;
-    /** The canonical block on top of the rival, if there is one and an observer saw the lost block. */
+    /** The canonical child of `rival`. Null if there is none, or if no observer saw the lost block. */
     readonly successor: SeenEvent | null;
     /** The slot of the last block that both branches share. */
     readonly forkSlot: number;

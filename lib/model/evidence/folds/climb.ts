@@ -19,7 +19,7 @@ export class Climb {
   }
 }
 
-/** A range of heights that each node reached in one step, and the time at which the network reached it. */
+/** A range of consecutive heights that no node reported separately, and the time at which the network reached them. */
 export interface CommonRise {
   readonly lowest: number;
   readonly highest: number;
@@ -27,8 +27,8 @@ export interface CommonRise {
 }
 
 /**
- * Returns when the network reached its heights. With three or more nodes, that is when a second node reported them, so
- * that a withheld block doesn't make the others look slow.
+ * Returns when the network reached each height. With three or more nodes, that is when a second node reported the
+ * height, so that one node that withholds its block doesn't make the others look slow.
  */
 export function commonRises(reached: ReadonlyMap<string, Climb>): readonly CommonRise[] {
   const climbs = [...reached.values()];

@@ -1,4 +1,7 @@
-/** Finds the faults that calls of `cluster.control` have caused. Nothing planned or verified them. */
+/**
+ * Finds the faults that direct calls of `cluster.control` have caused. Unlike planned faults, they have no `fault.*`
+ * events, so they are derived from the calls.
+ */
 
 import type { EventOf, RunEvent } from "../../events/events.ts";
 import type { Draft } from "./start.ts";
@@ -6,11 +9,11 @@ import type { Draft } from "./start.ts";
 type Call = EventOf<"control.called">;
 type Link = NonNullable<Call["conditions"]>[number];
 
-/** A fault that a call began. It lasts until a later call or the run undoes it. */
+/** A fault that a call of `cluster.control` caused. It lasts until a later call or the run undoes it. */
 export interface ControlFault {
-  /** Such as `control call 2`. */
+  /** The fault's name in reports, such as `control call 2`. */
   readonly fault: string;
-  /** The kind of planned fault that does the same. */
+  /** The kind of planned fault that has the same effect as the call. */
   readonly kind: keyof typeof OF_LINKS | (typeof OF_PROCESSES)[number] | "pause" | "clock-offset" | "disk-full";
   readonly targets: readonly string[];
   readonly links: readonly Link[];
@@ -56,7 +59,10 @@ export function holdsProcess(fault: ControlFault): boolean {
 export class ControlFaults {
   readonly #all = new Set<Draft<ControlFault>>();
   readonly #open = new Set<Draft<ControlFault>>();
-  /** For each undone fault, the targets that have yet to pass the height that the network had then. */
+  /**
+   * The faults that were undone but whose targets are still recovering. Each entry has the network's height when the
+   * fault was undone, and the targets that haven't passed that height yet.
+   */
   readonly #recovering = new Map<Draft<ControlFault>, { readonly height: number; readonly nodes: Set<string> }>();
   readonly #running = new Set<string>();
   readonly #volatile = new Set<string>();
@@ -112,9 +118,9 @@ export class ControlFaults {
     this.#begin(call, kind, [node]);
   }
 
-  /** Returns null for a call that does no harm. */
+  /** Returns the kind of fault that a control call causes on a node, or null if the call does no harm. */
   #kindOf({ call, offsetMs, condition }: Call, node: string): ControlFault["kind"] | null {
-    // The wipe of a running node is refused.
+    // A call to wipe a running node is refused, so it causes no fault.
     if (call === "wipe") return this.#running.has(node) ? null : call;
     if (call === "setClockOffset") return offsetMs === 0 ? null : "clock-offset";
     if (call === "setDisk") return condition === "full" ? "disk-full" : null;
@@ -135,7 +141,10 @@ export class ControlFaults {
     }
   }
 
-  /** A call that failed has changed nothing, so it must excuse nothing. */
+  /**
+   * Discards the faults of a control call that failed. Such a call has changed nothing, so checks must not blame it for
+   * a node's misbehaviour.
+   */
   #failed({ call }: EventOf<"control.failed">): void {
     const isFailed = (event: RunEvent | null) => event?.type === "control.called" && event.seq === call;
     for (const fault of this.#all) {
@@ -144,7 +153,7 @@ export class ControlFaults {
         this.#recovering.delete(fault);
         this.#open.add(fault);
       }
-      // A restart can fail after it has ended the process.
+      // Keep the fault of a failed restart if the restart has already ended the node's process.
       const hasEnded = fault.call.call === "restart" && !this.#running.has(fault.call.target ?? "");
       if (!isFailed(fault.call) || fault.undone || hasEnded) continue;
       this.#all.delete(fault);

@@ -11,9 +11,15 @@ export interface Convergence {
   readonly endedAt: number;
   /** Time when all nodes first shared a chain again; null if that was never seen. */
   readonly sharedAt: number | null;
-  /** How long only ties kept the nodes apart before they converged, in ms. It doesn't count against the limit. */
+  /**
+   * The time before convergence in which the nodes disagreed only because their branches were equally long, in ms. This
+   * time doesn't count against the time limit for convergence.
+   */
   readonly tiedMs: number;
-  /** True if another fault began within the time limit, before the nodes converged. That fault is judged instead. */
+  /**
+   * True if another fault began before the nodes had converged and before the time limit was up. Convergence is then
+   * judged after that later fault instead.
+   */
   readonly isOvertaken: boolean;
   /** Nodes that had not converged when they were last observed. */
   readonly apart: readonly Apart[];

@@ -15,7 +15,7 @@ import { slotStart, type Window } from "./window.ts";
 
 type Blocks = ChainEvidence["blocks"];
 
-/** A block that no node of a program took into its chain, although it should have. */
+/** A block that none of the nodes running a certain program adopted, although they should have. */
 interface Missed {
   readonly block: SeenEvent;
   readonly leader: string;
@@ -28,7 +28,9 @@ export interface Exchange {
   readonly taker: ProgramBuild;
   /** The number of the maker's blocks that a node running `taker` had in its chain. */
   readonly accepted: number;
-  /** The missed blocks, in streaks. An accepted block ends a streak. */
+  /**
+   * The blocks that the receiving nodes failed to adopt, grouped into consecutive runs. Each adopted block ends a run.
+   */
   readonly streaks: readonly (readonly Missed[])[];
 }
 
@@ -42,13 +44,15 @@ export function foldExchanges(
   const made = madeBlocks(evidence.events, window, blocks, starts);
   const reachedFrom = reachOf(evidence, window, rejoinMs);
   const chains = new Map(starts.map((start) => [start, everInChain(start, blocks)]));
-  // A node may learn of a block only from the next one.
+  // A node may learn of a block only when the next block arrives, so it isn't expected to adopt the blocks made just
+  // before it stops.
   const listensUntil = ({ to }: ProgramStart) => Math.min(to, window.closedAt) - NOTICE_MS - 2 * window.slotMs;
 
   return sideBySide(starts).map(([maker, taker]) => {
     const streaks: Missed[][] = [[]];
     for (const { block, t, by, isAhead } of made.filter((one) => one.by.program.name === maker.name)) {
-      // A node that started later may have the block from its earlier program.
+      // Count only nodes that ran the receiving program when the block was made. A node that switched to that program
+      // later may have received the block while it ran its previous program.
       const running = starts.filter(({ program, from, to }) => program.name === taker.name && from <= t && t < to);
       if (running.some((start) => chains.get(start)?.has(block.block))) streaks.push([]);
       else if (running.length > 0 && isAhead) {
@@ -74,8 +78,8 @@ function sideBySide(starts: readonly ProgramStart[]): readonly (readonly [Progra
 }
 
 /**
- * Returns the blocks with a known maker, in the order of their slots. A block is ahead if it was higher than all others
- * when it was made. Every node must then prefer it, whereas a rival may lose for good reasons.
+ * Returns the blocks whose leader is known, in the order of their slots. `isAhead` is true if a block was higher than
+ * all others when it was made. Every node must adopt such a block, whereas a block that only ties may rightly lose.
  */
 function madeBlocks(events: readonly RunEvent[], window: Window, blocks: Blocks, starts: readonly ProgramStart[]) {
   const leaders = foldLeaders(events);
@@ -104,7 +108,10 @@ function everInChain({ views }: ProgramStart, blocks: Blocks): ReadonlySet<Heade
   return ids;
 }
 
-/** Returns a function that lists the nodes that a given node's block could reach at a given time, past all faults. */
+/**
+ * Returns a function that lists the nodes that a given node's block could reach at a given time, despite the faults
+ * that were active then.
+ */
 function reachOf({ events, plan }: Evidence, { closedSeq, slotMs }: Window, rejoinMs: number) {
   const { nodes } = plan.topology;
   const timeline = new Timeline({ events, plan }, closedSeq);

@@ -28,7 +28,8 @@ export const foldFinality = shared((events, untilSeq): FinalityEvidence => {
     if (event.type === "node.ended") stopped.add(event.node);
     if (event.type === "node.started") stopped.delete(event.node);
     if (event.type === "node.restored") {
-      // Only running nodes must keep their final blocks. Stopped nodes report theirs again when they start.
+      // A restore may roll the network back, so only the nodes that keep running must keep their final blocks. Stopped
+      // nodes report their final blocks anew when they start.
       era++;
       for (const node of stopped) current.delete(node);
       for (const [node, known] of current) {
@@ -74,7 +75,10 @@ function enter(chain: Map<number, HeaderId>, blocks: ReadonlyMap<HeaderId, SeenE
 /** Blocks that one node was seen to finalise: ids by height. */
 interface FinalChain {
   readonly node: string;
-  /** The number of restores so far; absent for none. A restore may take the network back behind its final blocks. */
+  /**
+   * The number of times that a node had been restored from a snapshot before this chain was recorded; absent for none.
+   * A restore may roll the network back behind its final blocks.
+   */
   readonly era?: number;
   readonly blocks: ReadonlyMap<number, HeaderId>;
 }

@@ -13,16 +13,22 @@ export const STARVED_PERCENT = 50;
 type Disturbance =
   /** The node has no process. */
   | { readonly cause: "stopped"; readonly node: string }
-  /** The node has ended or never run, and hasn't answered since. */
+  /** The node has exited or was never started, and hasn't answered a request since. */
   | { readonly cause: "ended"; readonly node: string }
   /** The node is about to end. */
   | { readonly cause: "ending"; readonly node: string }
   | { readonly cause: "paused"; readonly node: string }
-  /** `why` is the error of the first request that failed, at `noticedAt`. */
+  /**
+   * The node doesn't answer requests. `why` is the error of the first request that failed, and `noticedAt` is the time
+   * of that failure.
+   */
   | { readonly cause: "silent"; readonly node: string; readonly why: string; readonly noticedAt: number }
   | { readonly cause: "clock"; readonly node: string; readonly offsetMs: number }
   | { readonly cause: "links"; readonly conditions: EventOf<"links.set">["conditions"] }
-  /** A planned fault lasts until its nodes have recovered, or the run has given up on it. */
+  /**
+   * A planned fault is active. Its interval lasts until the affected nodes have recovered, or until the run stops
+   * waiting for that.
+   */
   | {
       readonly cause: "fault";
       readonly fault: string;

@@ -23,9 +23,9 @@ export interface Lag extends Span {
 }
 
 export interface LagRules {
-  /** A node may be this many blocks behind for any time. */
+  /** The number of blocks that a node may be behind the others for any length of time without counting as lagging. */
   readonly blocks: number;
-  /** A fault excuses its nodes and links for this long after its end. */
+  /** A lag isn't counted for the nodes and links that a fault affected until this long after the fault's end. */
   readonly afterFaultMs: number;
 }
 
@@ -42,7 +42,7 @@ export interface Lags {
   readonly running: ReadonlyMap<string, number>;
   /** The last time at which a node's chain grew. */
   readonly grewAt: number;
-  /** The time until which the last ended fault still excuses a lag. */
+  /** The end of the grace period after the most recent fault. A lag before this time isn't held against a node. */
   readonly excusedUntil: number;
 }
 
@@ -139,7 +139,8 @@ class Race {
         const height = this.heightOf(node);
         const gap = othersHeight - height;
         const lag = before.get(node);
-        // The time starts again if the node gains on the others, or has got the blocks that it lacked.
+        // Restart the lag's timer if the node is closing the gap to the others, or has got the blocks that it lacked
+        // when the lag began.
         const lasts = lag && gap >= lag.gap && height < lag.fromHeight + lag.gap - this.#blocks;
         const begin = lasts ? lag : { node, from: t, fromHeight: height, gap, isOpen: true };
         this.#open.set(node, { ...begin, to: t, height, othersHeight });

@@ -36,7 +36,10 @@ export const foldLeaders: (events: readonly RunEvent[]) => ReadonlyMap<HeaderId,
 /** One of a node's own blocks. */
 export interface Proposal {
   readonly block: HeaderId;
-  /** The time of its line in the log. Without that line, it is the later time at which the run saw the block. */
+  /**
+   * When the node logged that it made the block. If the log has no such line, this is the later time at which the run
+   * first saw the block.
+   */
   readonly at: number;
   readonly isLogged: boolean;
   /** How many transactions the leader removed from its mempool, if its log tells. */
@@ -44,8 +47,8 @@ export interface Proposal {
 }
 
 /**
- * Returns each node's blocks in the order of time. Only a log shows a block that was never a tip, so a list may have
- * gaps before a block that isn't logged.
+ * Returns the blocks that each node made, in chronological order. A block that never became a tip is known only from
+ * its leader's log, so blocks may be missing before an entry whose `isLogged` is false.
  */
 export const foldProposals: (events: readonly RunEvent[]) => ReadonlyMap<string, readonly Proposal[]> = shared(
   (events) => {
@@ -65,7 +68,10 @@ export const foldProposals: (events: readonly RunEvent[]) => ReadonlyMap<string,
   },
 );
 
-/** Returns true if a node's log has shown none of its blocks. The run then misses some that it lost in ties. */
+/**
+ * Returns true if a node's log mentions none of the blocks that the node made. The run may then not know of blocks that
+ * the node made but that lost a tie.
+ */
 export function logsNoBlock(events: readonly RunEvent[], node: string): boolean {
   return !foldProposals(events)
     .get(node)

@@ -12,17 +12,20 @@ import { foldStakeless } from "./restores.ts";
 import { slotAt, slotStart, type Window } from "./window.ts";
 
 /*
- * A gap is a time in which a node follows the chain but makes no block. Its length is counted in slots that others
- * won, not in time. In each such slot, a healthy node is among the winners with a chance that depends on its share of
- * the stake and hardly on the chain's pace. So a slow chain doesn't make a gap unlikely.
+ * A period in which a node follows the chain but makes no block. Its length is counted in slots that other nodes won,
+ * not in time. In each such slot, a healthy node is among the winners with a probability that depends on its share of
+ * the stake and hardly on the block rate. So a slow chain alone doesn't make the gap look suspicious.
  */
 
 export interface LeadingGap {
   readonly node: string;
-  /** The first and last slot that others won while the node should have led. */
+  /**
+   * The first and last slot of the gap. Only slots count that other nodes won while this node should have taken part in
+   * the lottery.
+   */
   readonly fromSlot: number;
   readonly toSlot: number;
-  /** The number of such slots. */
+  /** The number of slots that other nodes won during the gap. */
   readonly slots: number;
   /** The chance that a healthy node is among the winners of a slot that has any winner. */
   readonly share: number;
@@ -32,10 +35,13 @@ export interface LeadingGap {
   readonly isOpen: boolean;
 }
 
-/** A node that leads, but in far fewer slots than its stake should win. */
+/** A node that makes blocks, but far fewer than its stake should win in the lottery. */
 export interface Shortfall {
   readonly node: string;
-  /** The first and last slot with a winner in which the node should have entered the lottery, and their number. */
+  /**
+   * The first and last of the slots that had a winner while the node should have taken part in the lottery, and the
+   * number of these slots.
+   */
   readonly fromSlot: number;
   readonly toSlot: number;
   readonly slots: number;
@@ -45,19 +51,28 @@ export interface Shortfall {
 }
 
 export interface Leading {
-  /** The shortfalls that are less likely than {@link UNUSUAL}. */
+  /** The nodes that made so few blocks that the probability for a healthy node is below {@link UNUSUAL}. */
   readonly shortfalls: readonly Shortfall[];
   /** The number of slots that each node won. Nodes that won none are absent. */
   readonly led: ReadonlyMap<string, number>;
-  /** The gaps that are less likely than {@link UNUSUAL}, the least likely first. */
+  /**
+   * The periods without a block of a node whose probability for a healthy node is below {@link UNUSUAL}, the least
+   * likely first.
+   */
   readonly gaps: readonly LeadingGap[];
   /** The nodes that followed the chain but reported bootstrapping, each with the number of slots that others won. */
   readonly bootstrapping: ReadonlyMap<string, number>;
 }
 
-/** A gap that is less likely than this is suspicious. */
+/**
+ * A node is suspect if it goes without making a block for so long that a healthy node would do so with less than this
+ * probability.
+ */
 const UNUSUAL = 0.01;
-/** A gap that is less likely than this counts as a fault of the node. */
+/**
+ * A node counts as broken if it goes without making a block for so long that a healthy node would do so with less than
+ * this probability.
+ */
 export const PROVEN = 1e-6;
 /** A node that is more blocks than this behind a new block is catching up or stalled. Other checks judge that. */
 const FOLLOWS_WITHIN = 4;
@@ -70,14 +85,14 @@ const TURNS_TAKEN = { steady: 0.9, withEpochs: 0.6 };
 
 type View = EventOf<"chain.view">;
 
-/** Returns why a run's evidence can't show who should have led; null if it can. */
+/** Returns the reason why a run's events can't show which nodes should have made blocks; null if they can. */
 export function whyUnknown({ events, plan }: Pick<Evidence, "events" | "plan">): string | null {
   const isOwn = events.some((event) => event.type === "node.started" && event.by !== "foreign");
   if (!isOwn || plan.nodeFiles !== undefined) return "the stakes of these nodes are unknown";
   return events.some(({ type }) => type === "node.online") ? null : "the run recorded no node that was online";
 }
 
-/** Returns who led, and who didn't although it should have. */
+/** Counts the blocks that each node made, and finds the nodes that made none or too few for their stake. */
 export function foldLeading(evidence: Omit<Evidence, "judgementOf">, window: Window): Leading {
   const { events, plan } = evidence;
   const winners = winnersBySlot(events, window);
@@ -85,7 +100,8 @@ export function foldLeading(evidence: Omit<Evidence, "judgementOf">, window: Win
   for (const node of [...winners.values()].flatMap((nodes) => [...nodes])) {
     if (node !== null) led.set(node, (led.get(node) ?? 0) + 1);
   }
-  // Count the chances for a gap: one can begin at the start of the run, and after each of a node's blocks.
+  // Count the opportunities for a node to have a long gap between its blocks: a gap can begin at the start of the run,
+  // and after each of the node's blocks.
   const tries = plan.topology.nodes.length + sum(led.values());
   const chanceOf = (share: number, slots: number) => Math.min(1, tries * (1 - share) ** slots);
   // If only logs name the leaders, the newest blocks have no known leader yet.
@@ -161,10 +177,12 @@ function winnersBySlot(events: readonly RunEvent[], window: Window): ReadonlyMap
 function sharesOf({ events, plan, occupancy }: Omit<Evidence, "judgementOf">): ReadonlyMap<string, number> {
   const { nodes } = plan.topology;
   const total = stakeOf(nodes);
-  // At any pace of the chain, the chance is at least the share of the stake.
+  // If the block rate is unknown, use each node's share of the stake. At any rate, that is a lower bound for the chance
+  // that the node is among a slot's winners.
   const knowsPace = events.some((event) => event.type === "chain.protocol" && event.isPlanned);
   if (!knowsPace) return new Map(nodes.map(({ name, stake }) => [name, stake / total]));
-  // `occupancy` leaves out blocks that become rivals through Blend's delay. Add them back, because their leaders won.
+  // `occupancy` leaves out blocks that only compete with an earlier block because Blend delayed that block. Add them
+  // back, because their leaders did win the lottery.
   const won = (stakes: readonly number[]) => 1 / (1 / occupancy(stakes, total) - blendDelaySlots(plan));
   const byAny = won(nodes.map(({ stake }) => stake));
   const known = new Map<number, number>();
@@ -201,7 +219,8 @@ function foldDuty({ events, plan }: Omit<Evidence, "judgementOf">, window: Windo
     if (!follows || !hasStake || !alive.counts(slot, node)) return "excused";
     const last = phases.get(node)?.findLast((event) => event.t <= t);
     if (last?.type !== "node.online") return "bootstrapping";
-    // A real node checks its lottery only between two proofs.
+    // A real node can't check whether it has won a slot while it computes a proof, so it isn't expected to make a block
+    // then.
     return proving.get(node)?.some(({ from, to }) => from <= t && t < to) ? "excused" : "should lead";
   };
 }

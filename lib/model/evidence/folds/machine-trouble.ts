@@ -39,7 +39,8 @@ export function foldMachineTrouble(events: readonly RunEvent[], last?: RunEvent)
     ...(prover ? [prover.text] : []),
     ...stalls(since, wholeMs),
     ...[...Map.groupBy(jumps, ({ machine }) => machine).values()].flatMap((own) => steps(own, scheduled.slotMs)),
-    // The runner also needs the nodes after the window, to read their state.
+    // Count outages of the backend after the judged window too, because the runner still has to read the nodes' state
+    // then.
     ...absences(events.filter((event) => event.type === "backend.away").filter(({ seq }) => seq < judgedSeq)),
     ...unwatchedLoad(load),
     ...starvation(since, wholeMs, scheduled.slotMs, load),

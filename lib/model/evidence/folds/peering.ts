@@ -2,12 +2,15 @@ import type { RunEvent } from "../../events/events.ts";
 import type { Plan, PlannedNode } from "../../plan.ts";
 import type { Span } from "../span.ts";
 
-/** A period in which links of the layout didn't exist, because steps hadn't made them. `cut` has `from>to`. */
+/**
+ * A period in which some links of the planned topology didn't exist, because the scenario's steps hadn't connected
+ * their nodes. `cut` lists these links as `from>to`.
+ */
 export type Unconnected = Span & { readonly cut: readonly string[] };
 
 /**
- * Returns when which links were missing. A node that steps start has only the links that they name. Real nodes may find
- * more by themselves, but no expectation relies on that.
+ * Returns the periods in which planned links were missing. A node that a step starts has only the links that steps
+ * name. Real nodes may discover more peers by themselves, but no check relies on that.
  */
 export function foldUnconnected(events: readonly RunEvent[], nodes: readonly PlannedNode[]): readonly Unconnected[] {
   const dialled = events.filter((event) => event.type === "node.dialled");

@@ -44,7 +44,7 @@ export function foldProving(events: readonly RunEvent[]): ReadonlyMap<string, re
     if (event.type === "operation.proved")
       return { node: event.node, t: event.t - event.proofs * proofMs, ms: event.proofs * proofMs };
     if (event.type !== "tx.submitted") return [];
-    // A node that refuses at once has made no proof.
+    // If the node refused the transaction in less than half the time of a proof, it can't have made a proof for it.
     const isRefused = (refusedAt.get(event.tx) ?? Number.POSITIVE_INFINITY) - event.t < proofMs / 2;
     return isRefused ? [] : { node: event.node, t: event.t, ms: proofMs };
   });
@@ -83,7 +83,8 @@ export function foldProverTrouble(events: readonly RunEvent[]): ProverTrouble | 
     spans,
   });
 
-  // The load ends with the drive, so the time after it would hide an overload.
+  // Measure only until the last transaction was scheduled. The idle time after that would lower the average and hide an
+  // overload.
   const end = events.findLast(({ type }) => type === "tx.planned")?.t ?? events.at(-1)?.t ?? timed.t;
   const shareOf = (some: readonly Span[]) =>
     sumBy(some, ({ from, to }) => Math.max(0, Math.min(end, to) - Math.max(timed.t, from))) /

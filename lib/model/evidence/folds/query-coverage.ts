@@ -25,7 +25,8 @@ export function foldQueryCoverage(
   const sums = { completeMs: 0, answeredMs: 0, valuedMs: 0 };
   for (const [i, { t, values, error }] of answers.entries()) {
     const before = Math.min(LONGEST_CYCLE_MS, Math.max(0, t - Math.max(openedAt, answers[i - 1]?.t ?? 0)));
-    // The window may close while the next query is waiting for its turn or on its way.
+    // Extend the last answer to the end of the window, because the window may close before the next query has been
+    // answered.
     const after = i === answers.length - 1 ? Math.min(2 * QUERY_INTERVAL_MS, closedAt - t) : 0;
     const hasValue = Object.keys(values).length > 0;
     if (error === null) sums.completeMs += before + after;

@@ -60,8 +60,8 @@ export interface StakeAlive {
   /** Returns true if no link was impaired between two times, and the node counts in every slot that they touch. */
   isUndisturbed(node: string, from: number, to: number): boolean;
   /**
-   * Like `isUndisturbed`, but also covers a grace period before the span. The grace period is short after a silence
-   * that is too brief to break a connection.
+   * Like `isUndisturbed`, but also requires the node to have been undisturbed for a grace period before the span. A
+   * shorter grace period applies if the node was only unresponsive, and too briefly to lose its connections.
    * @param earliest the time before which nothing counts; by default, the start of the window's first slot
    */
   wasLinked(node: string, span: Span, graceMs: number, earliest?: number): boolean;
@@ -114,7 +114,8 @@ export function foldStakeAlive({ events, plan }: Recorded, window: Window): Stak
     isUndisturbed,
     wasLinked(node, { from, to }, graceMs, earliest = slotStart(window, window.fromSlot)) {
       const since = (ms: number) => Math.max(earliest, from - ms);
-      // A node that was only busy has its peers still, and needs just a moment for its backlog.
+      // A node that was only briefly unresponsive is still connected to its peers, so it needs only a short grace
+      // period to work off its backlog.
       const backlogMs = Math.min(graceMs, GRACES.overload.ms);
       return stayedConnected(node, since(graceMs), to) && isUndisturbed(node, since(backlogMs), to);
     },

@@ -61,8 +61,9 @@ export function failedStep(events: readonly RunEvent[]): StepLife | undefined {
 }
 
 /**
- * Names the check that failed. `name` survives edits elsewhere in its file. `byLine` is the name that earlier versions
- * used, and the only one available for their runs.
+ * Returns two identifiers for the assertion that failed in a scenario's steps. `name` stays the same when other parts
+ * of the scenario file are edited. `byLine` is the identifier that earlier versions used, and the only one available
+ * for their runs.
  */
 export function failedCheck(
   events: readonly RunEvent[],

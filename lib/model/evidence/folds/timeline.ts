@@ -7,7 +7,10 @@ import { holdsProcess } from "./control-faults.ts";
 import { foldIntervals, type Interval, type IntervalOf, neverStarted, withCause } from "./intervals.ts";
 import type { Window } from "./window.ts";
 
-/** The effects that a fault can have. Accepting invalid input isn't listed, because no fault excuses that. */
+/**
+ * The effects of a fault that checks must tolerate. Accepting invalid input isn't listed, because no fault can justify
+ * that.
+ */
 export type Effect =
   /** A node lacks blocks or transactions that others have, so it may refuse what builds on them. */
   | "stale-state"
@@ -31,7 +34,7 @@ export interface Silence extends Span {
 /** Connections survive a silence shorter than this, so a node that was only busy loses no messages. */
 const CONNECTION_KEPT_MS = 10_000;
 
-/** A period in which a node may lack what others have. */
+/** A period in which a disturbance may have left a node without blocks or transactions that other nodes have. */
 interface StaleTime extends Span {
   readonly cause: Interval;
   /** The affected nodes; undefined if every node can be affected. */
@@ -40,7 +43,10 @@ interface StaleTime extends Span {
 
 type NodeAbsence = IntervalOf<Absence["cause"]>;
 
-/** Tells checks what disturbed a run, and what that can excuse. A fault excuses only what it can cause. */
+/**
+ * Tells checks which faults and machine problems disturbed a run and when, so that they can tolerate the effects. A
+ * check tolerates only those effects that the disturbance can really cause.
+ */
 export class Timeline {
   readonly #events: readonly RunEvent[];
   readonly #nodes: readonly string[];
@@ -160,7 +166,8 @@ function staleTimes(one: Interval): StaleTime[] {
     case "fault":
       return [{ from, to: (one.harmlessAt ?? Infinity) + GRACES.answers.ms, cause: one, nodes: one.targets }];
     case "control":
-      // The intervals of the process say exactly when a stop or a pause hit the node.
+      // Skip control calls that stop or pause a node. The node's `stopped` and `paused` intervals already cover them,
+      // with more exact times.
       if (holdsProcess(one)) return [];
       return [{ from, to: Math.max(to, one.recoveredAt ?? to) + GRACES.answers.ms, cause: one, nodes: one.targets }];
     case "paused":
@@ -175,7 +182,10 @@ function staleTimes(one: Interval): StaleTime[] {
   }
 }
 
-/** A node whose clock was ahead stands still until the real time has caught up. */
+/**
+ * Extends the interval of a clock fault by the offset. After a clock that was ahead is corrected, the node makes no
+ * progress until the real time has caught up.
+ */
 export function withCatchUp<One extends Interval>(one: One): One {
   return one.cause === "clock" ? { ...one, to: one.to + Math.max(0, one.offsetMs) } : one;
 }

@@ -5,12 +5,18 @@ import { branchOf, type ChainEvidence, type SeenEvent } from "./chain.ts";
 import { foldProposals, logsNoBlock } from "./leaders.ts";
 import type { Acceptance } from "./transactions.ts";
 
-/** Returns the age from which a waiting transaction is traced, in ms. A younger one may still be on its way. */
+/**
+ * Returns how long a transaction must have been pending before the run asks the nodes about it, in ms. A younger
+ * transaction may still be on its way to them.
+ */
 export function tracedFromMs(slotMs: number): number {
   return Math.min(slotMs, 500);
 }
 
-/** A transaction about which the nodes were asked. If a node builds it, it has a new id each time it is sent. */
+/**
+ * A pending transaction whose status the run asked the nodes for. If a node builds the transaction itself, it has a new
+ * id each time it is sent.
+ */
 export interface Traced {
   readonly tx: TxHash;
   /** True if a node built it. */
@@ -44,12 +50,17 @@ export function foldTraces(events: readonly RunEvent[], chain: ChainEvidence): r
   return [...traced.values()];
 }
 
-/** The runner's view of a node can be this far behind the node or ahead of its mempool, in ms. */
+/**
+ * The tolerance, in ms, for comparing the time of a mempool answer with the times at which the run observed the node's
+ * chain and blocks.
+ */
 const SLACK_MS = 5_000;
 
 type MempoolRules = Pick<EventOf<"mempool.rules">, "evictsWhenLeading" | "reportsIncluded">;
 
-/** Tells whether a healthy node could answer that it doesn't know a transaction which it has had. */
+/**
+ * Decides whether a healthy node may rightly answer that it doesn't know a transaction that was in its mempool earlier.
+ */
 export class Forgetting {
   readonly #rules: MempoolRules;
   readonly #chain: ChainEvidence;
@@ -67,7 +78,10 @@ export class Forgetting {
     this.#events = events;
   }
 
-  /** Returns true if the node may have removed a transaction in this period, because it didn't apply to its block. */
+  /**
+   * Returns true if the node may have evicted a transaction from its mempool in this period. A leader does that with
+   * transactions that aren't valid in the block that it builds.
+   */
   mayHaveEvicted(node: string, from: number, to: number): boolean {
     if (!this.#rules.evictsWhenLeading) return false;
     if (logsNoBlock(this.#events, node)) return true;
@@ -75,7 +89,10 @@ export class Forgetting {
     return own.some(({ at, evicted }) => evicted !== 0 && at >= from - SLACK_MS && at <= to + SLACK_MS);
   }
 
-  /** Returns true if the node's own chain may have had the transaction at this time, without the node saying so. */
+  /**
+   * Returns true if the transaction may have been in the node's own chain at this time, and nodes of this kind report
+   * such a transaction as unknown.
+   */
   mayHaveIncluded(node: string, { blocks }: Traced, t: number): boolean {
     if (this.#rules.reportsIncluded || blocks.length === 0) return false;
     const views = this.#views.get(node) ?? [];

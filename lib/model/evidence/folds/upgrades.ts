@@ -1,7 +1,7 @@
 import type { RunEvent } from "../../events/events.ts";
 import { type FaultLife, foldFaults } from "./faults.ts";
 
-/** A planned change of program: one turn of an upgrade, or of its rollback. */
+/** A planned switch of nodes to another program: one step of an upgrade or of its rollback. */
 export interface PlannedChange extends FaultLife {
   readonly program: string;
 }

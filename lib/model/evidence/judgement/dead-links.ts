@@ -15,7 +15,10 @@ const LAST_SHARES = [1, 1 / 2, 1 / 4];
 /** A link is suspect if a healthy link would miss as many blocks with at most this probability. */
 const SUSPECT_CHANCE = 0.01;
 
-/** A block that a link's sender made, and the receiver's first own block after the sent block should have arrived. */
+/**
+ * One sample of whether a link delivers blocks: a block that the sender made, and the first block that the receiver
+ * made after the sender's block should have arrived.
+ */
 export interface Turn {
   readonly sent: SeenEvent;
   readonly next: SeenEvent;
@@ -32,8 +35,9 @@ export interface DeadLink {
 }
 
 /**
- * Finds link directions that carry no blocks. The count of a leader's lost blocks misses them, because nodes download
- * the blocks instead. `suspects` are the senders of links that missed many blocks, but too few to be sure.
+ * Finds the directions of links that deliver no blocks. Counting each leader's orphaned blocks wouldn't reveal them,
+ * because the receivers download the missing blocks later. `suspects` are the senders of links that missed many blocks,
+ * but too few to be sure.
  */
 export function judgeLinks(
   { events, plan }: Evidence,
@@ -43,7 +47,8 @@ export function judgeLinks(
 ): { readonly dead: readonly DeadLink[]; readonly suspects: readonly string[] } {
   const made = foldLeaders(events);
   const inWindow = [...blocks.values()].filter(({ slot }) => slot >= window.fromSlot && slot <= window.toSlot);
-  // A block that several nodes made says nothing about a single link, and matches no name here.
+  // A block that several nodes made says nothing about a single link. Its key joins their names, so a lookup by one
+  // node's name never finds it.
   const byLeader = Map.groupBy(
     inWindow.sort((a, b) => a.slot - b.slot),
     ({ block }) => made.get(block)?.leaders.join(),
@@ -90,7 +95,10 @@ function isMissed({ sent, next }: Turn): boolean {
   return next.height <= sent.height;
 }
 
-/** Uses each block at most once, so that one lost message never counts twice. */
+/**
+ * Pairs blocks of a link's sender with the receiver's next blocks. Each block is used at most once, so that one lost
+ * message never counts twice.
+ */
 function turnsOf(
   ofSender: readonly SeenEvent[],
   ofReceiver: readonly SeenEvent[],
@@ -123,8 +131,8 @@ function forkOf({ sent, next }: Turn, blocks: ChainEvidence["blocks"], k: number
 }
 
 /**
- * Returns the median arrival time over a fast link direction. A median over all links would let dead links excuse each
- * other.
+ * Estimates how long a block takes to cross a working link, in ms: the lower quartile of the links' median times. A
+ * median over all links would be too long if many links are dead, and would hide them.
  */
 function workingWayMs(arrivals: readonly Arrival[]): number {
   const directions = [...Map.groupBy(arrivals, ({ from, node }) => `${from.join()}>${node}`).values()];

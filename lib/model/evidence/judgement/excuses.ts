@@ -14,7 +14,10 @@ const LEAST_SHARE = 0.25;
 /** The part of a finding that says when something was late. */
 export type Lateness = Pick<Violation, "lateSinceMs" | "atMs" | "lateByMs">;
 
-/** The machine's trouble in a run, and the lateness that it explains. */
+/**
+ * Decides whether problems of the runner's machine, such as stalls or a lack of CPU time, explain why something in a
+ * run was late.
+ */
 export class Excuses {
   readonly #events: readonly RunEvent[];
   #trouble: readonly string[] | undefined;
@@ -24,7 +27,10 @@ export class Excuses {
     this.#events = events;
   }
 
-  /** Nodes can be late after the window too, such as when they are told to stop. */
+  /**
+   * Describes the machine's problems during the judged window, or else those of the whole run. Nodes can be late after
+   * the window too, such as when they are told to stop.
+   */
   get #sentences(): readonly string[] {
     if (this.#trouble) return this.#trouble;
     const inWindow = foldMachineTrouble(this.#events);
@@ -32,7 +38,10 @@ export class Excuses {
     return this.#trouble;
   }
 
-  /** Returns true if trouble and its after-effects cover enough of the time in which something was late. */
+  /**
+   * Returns true if the machine's problems and their after-effects cover enough of the time in which something was late
+   * to explain the delay.
+   */
   explains(late: Lateness): boolean {
     if (late.lateSinceMs === undefined || this.#sentences.length === 0) return false;
     this.#spans ??= troubledTimes(this.#events);
@@ -41,9 +50,9 @@ export class Excuses {
   }
 
   /**
-   * Makes a failed judgement inconclusive if machine trouble explains all its violations. A judgement without
-   * violations has no time of failure. Then any trouble in the window counts, if the expectation depends on the
-   * machine's pace.
+   * Makes a failed judgement inconclusive if the machine's problems explain all its violations. A judgement that lists
+   * no violations has no time of failure. For such a judgement, any machine problem in the judged window suffices, if a
+   * slow machine can make the check fail (`dependsOnPace`).
    */
   weigh(judgement: Judgement, dependsOnPace: boolean): Judgement {
     if (judgement.outcome !== "failed") return judgement;
@@ -73,7 +82,7 @@ function covers(spans: readonly Span[], { from, to }: Span, lateByMs = Number.PO
 function troubledTimes(events: readonly RunEvent[]): readonly Span[] {
   const intervals = foldIntervals(events);
   const withBacklog = ({ from, to }: Span, graceMs: number) => to + (to - from) + graceMs;
-  // Older builds recorded only the load of the whole drive.
+  // Older versions recorded only the machine's average load, so their runs don't show when the machine was overloaded.
   const isUndated = events.some((event) => event.type === "machine.load" && event.waitedPercent === undefined);
   const spans = joined([
     ...joined(withCause(intervals, "stalled", "starved")).map((one) => ({
@@ -94,12 +103,16 @@ function troubledTimes(events: readonly RunEvent[]): readonly Span[] {
   return joined([...spans, { from: conflict.from, to: Infinity }]);
 }
 
-/** Returns the part of a period that the machine doesn't explain, in ms: it neither stood still nor starved the nodes. */
+/**
+ * Returns how much of a period remains, in ms, after subtracting the times in which the machine stalled or the nodes
+ * lacked CPU time.
+ */
 export function unexplainedMs(events: readonly RunEvent[], { from, to }: Span): number {
   const intervals = foldIntervals(events);
   const sharedMs = (one: Span, end: number) =>
     Math.max(0, Math.min(end, one.to) - Math.max(from - NOTICE_MS, one.from));
-  // Nobody knows how long an API server needs to reach every node again, so only the time before its outage counts.
+  // It is unknown how long a Kubernetes API server needs to reach every node again after an outage, so count only the
+  // time before its first outage.
   const outages = withCause(intervals, "backend").filter((one) => sharedMs(one, to) > 0);
   const end = outages.reduce((first, one) => Math.min(first, one.from - NOTICE_MS), to);
   const slowed = withCause(intervals, "stalled", "starved");

@@ -114,7 +114,8 @@ export function nextRate(search: LimitSearch, probed: readonly Probed[]): number
           [Math.max(...unclear), high],
         ];
   const [below, above] = gaps.reduce((widest, gap) => (gap[1] / gap[0] > widest[1] / widest[0] ? gap : widest));
-  // Even the widest gap is narrow, so undecided rates block the search, and another probe won't change that.
+  // Give up if undecided rates lie in the range and even the widest untested gap between rates is narrow. Another probe
+  // wouldn't narrow the range any further.
   if (unclear.length > 0 && above / below <= 1 + precision / 2) return null;
   return Math.sqrt(below * above);
 }

@@ -11,27 +11,37 @@ import { slotStart, type Window } from "../folds/window.ts";
 import { unexplainedMs, wasClockSet } from "./excuses.ts";
 
 /**
- * Two blocks tie if their slots are at most this far apart, or this many times the median arrival time of other blocks.
+ * Two competing blocks count as a tie if their slots are at most this far apart, or at most this many times the median
+ * time in which other blocks reach the nodes.
  */
 export const LEAST_TIE_MS = 1_000;
 export const TIE_MEDIANS = 2;
-/** A node is suspect if it lost this many blocks, not counting ties and faults, since its last block in the chain. */
+/**
+ * A node is suspect if this many of its blocks were orphaned since its last block in the canonical chain. Blocks that
+ * lost a tie or were lost in a fault don't count.
+ */
 const SUSPECT_LOSSES = 2;
 /** Like `SUSPECT_LOSSES`, but including blocks lost in ties. A healthy node wins about every second tie. */
 const SUSPECT_TIES = 15;
 
-/** A restarted node is judged by its last blocks alone if it has lost this many in a row. */
+/**
+ * A restarted node fails on its most recent blocks alone, regardless of its earlier ones, if this many in a row were
+ * orphaned.
+ */
 const RESTARTED_STREAK = 20;
 
 export type Lost = BlockFate & { readonly loss: NonNullable<BlockFate["loss"]> };
 
-/** A node that lost too many of its blocks. */
+/** A node that had too many of its blocks orphaned, which suggests that its peers don't receive them. */
 export interface Unheard {
   readonly node: string;
   readonly made: number;
   readonly inChain: number;
   readonly unexplained: readonly Lost[];
-  /** Set if only the node's last blocks are evidence: none of them reached the chain from this slot on. */
+  /**
+   * The slot since which none of the node's blocks has reached the canonical chain. Null unless that losing streak is
+   * the only evidence against the node.
+   */
   readonly sinceSlot: number | null;
   /** Gossip brings a block to other nodes within this time after the start of its slot. */
   readonly gossipMs: number;
@@ -42,7 +52,7 @@ export interface Unheard {
 interface Blocks {
   readonly canonical: readonly SeenEvent[];
   readonly fates: readonly BlockFate[];
-  /** A function, because most runs don't need the arrival times here. */
+  /** Returns when each block reached each node. It is computed on demand, because most runs don't need it here. */
   readonly arrivals: () => readonly Arrival[];
 }
 
@@ -66,7 +76,8 @@ export function judgeLostBlocks(
   const { nodes } = plan.topology;
   const made = foldLeaders(events);
   const { isUndisturbed, wasLinked } = foldStakeAlive({ events, plan }, window);
-  // The winner counts too: a node that comes back with a longer branch displaces the blocks of healthy nodes.
+  // A fault on the leader of the winning block explains the loss too, because a node that comes back with a longer
+  // branch displaces the blocks of healthy nodes.
   const isFault = (node: string, { slot, loss: { rival, forkSlot } }: Lost, afterMs = afterFaultMs) => {
     const span = { from: slotStart(window, forkSlot), to: slotStart(window, Math.max(slot, rival.slot)) };
     return [node, ...(made.get(rival.block)?.leaders ?? [])].some((name) => !wasLinked(name, span, afterMs));
@@ -81,19 +92,22 @@ export function judgeLostBlocks(
   // No leader can know of a block while Blend holds it back, so that time doesn't count.
   const apartMs = ({ slot, loss }: Lost) =>
     Math.max(0, Math.abs(loss.rival.slot - slot) - blendDelaySlots(plan)) * window.slotMs;
-  // If the smaller id wins ties, a block with the smaller id could still win until a node built on its rival.
+  // If ties go to the smaller block id, a lost block with the smaller id could still have won until a node built on the
+  // competing block. So the other nodes must have missed it for that long.
   const unheardMs = (one: Lost) => {
     const { rival, successor } = one.loss;
     const shouldWin = plan.consensus.tieBreak === "smaller-id" && successor && one.id < rival.block;
     return Math.max(apartMs(one), shouldWin ? (successor.slot - one.slot) * window.slotMs : 0);
   };
 
-  // Real nodes keep the first block of a tie. Once one has restarted, healthy ones can lose many blocks in a row.
+  // Real nodes break ties in favour of the block that they see first. After any restart, even healthy nodes can then
+  // lose many blocks in a row, so losing streaks prove nothing.
   const restarted = new Set(
     events.flatMap((event) => (event.type === "node.started" && event.start > 1 ? event.node : [])),
   );
   const judgesStreaks = plan.consensus.tieBreak === "smaller-id" || restarted.size === 0;
-  // Cap this at a slot, or few losses would count with short slots. A slow node is cleared by one block in the chain.
+  // Limit the time within which blocks count as tied to one slot. With short slots, almost every loss would otherwise
+  // count as a tie. This is safe for a node that is only slow, because one block in the chain ends its losing streak.
   const leastInStreakMs = Math.min(LEAST_TIE_MS, window.slotMs);
 
   const byNode = Map.groupBy(
@@ -113,7 +127,8 @@ export function judgeLostBlocks(
     if (isQuiet && !tooMany(lost.filter((one) => apartMs(one) > LEAST_TIE_MS).length, inChain)) return [];
     const tie = tieMs(node, arrivals(), window);
     const unexplained = lost.filter((one) => apartMs(one) > Math.max(LEAST_TIE_MS, tie) && !isFault(node, one));
-    // Ties, and losses soon after a fault, prove nothing. But they can be a reason to go on watching.
+    // Blocks that lost a tie or were lost soon after a fault don't prove that the node is broken. But they can make it
+    // a suspect, for which the run is extended.
     const odd = last.filter((one) => unheardMs(one) > tie && !isFault(node, one, 0));
     const isSuspect =
       odd.length >= SUSPECT_LOSSES || since.filter((one) => !isFault(node, one, 0)).length >= SUSPECT_TIES;

@@ -16,10 +16,13 @@ type Outage = IntervalOf<"links" | "paused" | "stopped">;
 /** After an outage, nodes get this time and some slots to connect again and to exchange their branches. */
 const MEETING_MS = 5_000;
 const MEETING_SLOTS = 5;
-/** A healthy node may make this many blocks within reach of the other branch: one in a tie, one until it hears of it. */
+/**
+ * A healthy node may add this many blocks to its own branch while it can reach the other branch: one while the branches
+ * are equally long, and one before it hears of the longer branch.
+ */
 const MOST_IN_REACH = 2;
 
-/** Returns true if a link doesn't bring a block to the next slot's leader. */
+/** Returns true if a link is cut, or so slow that a block doesn't cross it before the next slot. */
 export function keepsApart({ loss, delayMs, jitterMs }: Omit<LinkCondition, "bandwidthKbit">, slotMs: number): boolean {
   return loss === 1 || delayMs + jitterMs >= slotMs;
 }
@@ -71,7 +74,10 @@ export function ownSplit(
   return inReach > MOST_IN_REACH || during.length === 0 ? null : causeText(during);
 }
 
-/** Returns true for an outage that the user's code causes. Unlike chaos faults, `plan` hasn't limited its length. */
+/**
+ * Returns true for an outage that the user's own code causes. Unlike the faults of the chaos workload, such an outage
+ * wasn't checked during planning, so it may last long enough to split the chain.
+ */
 function isOwnAct(event: RunEvent): boolean {
   if (event.type === "fault.planned") return event.inStep === true || event.by !== undefined;
   return event.type === "control.called" || (event.type === "step.started" && event.kind === "call");
