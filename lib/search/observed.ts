@@ -8,7 +8,7 @@ export interface Fact {
   readonly value: string;
 }
 
-/** The value of the topic `answer` for a successful answer that is blank or cut off. */
+/** The value that is recorded for an HTTP response with a success status, but an empty or truncated body. */
 export const BROKEN = "broken";
 
 /** A difference between two nodes that have the same chain. */
@@ -17,7 +17,10 @@ export interface Disagreement {
   readonly subject: string;
   /** True if the disagreement fails the comparison once it is confirmed. */
   readonly fails: boolean;
-  /** True if both nodes ran the old build. Otherwise the first node ran the old build, and the second the new one. */
+  /**
+   * True if both nodes ran the old build, so that the new build isn't the cause. If false, the first node is old and
+   * the second new.
+   */
   readonly isNoise: boolean;
   /** Set if the answers differed twice, but a block may have arrived between them each time. */
   readonly isUnsteady?: true;
@@ -49,7 +52,7 @@ export interface Observed {
   readonly error: string | null;
   /** The reason that a node logged before it ended by itself, in a run with both builds. */
   readonly said?: string | undefined;
-  /** True if the run had both builds. It has no facts then. */
+  /** True if the run had both builds. Its `facts` are then empty. */
   readonly isMixed: boolean;
   /** The nodes that never ran the old build. */
   readonly newNodes: readonly string[];

@@ -29,7 +29,7 @@ export interface Trial {
   readonly isSkipped?: true;
   /** The names of the tests in a saved file that didn't run. */
   readonly otherTests?: readonly string[] | undefined;
-  /** The text of an error that no other commit can cure. Only `bisect` reads it. */
+  /** The text of an error in the setup, which every commit of the node would get. Only `bisect` reads it. */
   readonly mistake?: string;
   /** Absent if no run began. */
   readonly run?: {
@@ -99,8 +99,8 @@ export function hasEndedEarly(trial: Trial): boolean {
 }
 
 /**
- * Returns true if a broken rule ended a trial of one theme, after all its faults and traffic. Another try would only
- * break that rule again.
+ * Returns true if a rule violation ended a single-theme trial after all its faults and traffic had run. A retry would
+ * only violate that rule again.
  */
 export function isCutByItsTheme(trial: Trial): boolean {
   const { isCutAfterDrive, themes } = trial.run?.coverage ?? {};
@@ -114,7 +114,10 @@ export function runsToRuleOut(rate: number, confidence = 0.95): number {
   return Math.max(1, Math.ceil(Math.log(1 - confidence) / Math.log(1 - rate)));
 }
 
-/** The nodes' program can refuse a plan that has passed all other checks. */
+/**
+ * Turns a refused plan into a trial with an error. The node's program can refuse a plan that has passed all other
+ * checks.
+ */
 export function asError(thrown: unknown): Trial {
   if (thrown instanceof RefusedPlan) return { verdict: "error", why: thrown.message, failures: [] };
   throw thrown;

@@ -194,7 +194,7 @@ export class Guide {
     if (again && document) return { type: "document", document, asTrial: { themes: again.themes } };
     const random = randomStream(draw.seeds.trial, "explore", "guide");
     const suspects = random.float() < AVOIDING_SHARE ? this.#triggers.suspects : [];
-    // An opening trial of a theme must have that theme's faults and workloads.
+    // A theme's first trials must keep its faults and workloads, so they avoid only single operations and routes.
     const avoid =
       small || this.mixes?.isOpening
         ? suspects.filter(({ type }) => type === "operation" || type === "route")

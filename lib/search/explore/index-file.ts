@@ -70,7 +70,8 @@ export class IndexFile {
       if (bug === undefined || !isTaken(path) || found.some((one) => one.path === path || one.bug === bug)) return [];
       const { title = bug, harm } = memory?.findingIn(relative(saved, path)) ?? {};
       const isShown = seen.has(bug) || trial.failures.some((one) => bugOf(one) === bug);
-      // Another failure may have ended the run before the saved bug could occur.
+      // Report a saved bug as gone only after a complete run: another failure may have ended the run before it could
+      // occur.
       const isWhole = !doubt && isDecided(trial) && !trial.run?.coverage.isCut;
       const state = isShown ? (known.length > 0 ? "marked" : "known") : isWhole ? "gone" : "undecided";
       return [{ state, title, harm, path }];

@@ -22,10 +22,10 @@ import { hasEndedEarly, type StoppingRule, type Trial, tallyOf } from "../trial.
 import type { Means } from "./context.ts";
 import type { Findings } from "./findings.ts";
 
-/** Ends an inquiry whose next run the queue has refused. */
+/** Thrown to end an investigation when the queue refuses its next run. */
 class OutOfRuns extends Error {}
 
-/** Returns the bug that may have caused the leads of a run. */
+/** Returns the name of a bug that disturbed a run, and so may explain the run's other suspicious behaviour. */
 export function causeOf(trial: Trial, findings: Findings): string | undefined {
   const cause = troubleAmong(findings.bundlesOf(trial), hasEndedEarly(trial));
   return cause && bugOf(cause);
@@ -34,13 +34,13 @@ export function causeOf(trial: Trial, findings: Findings): string | undefined {
 /** Returns how often a run shows a lead. Null if it doesn't, but may have ended too early to tell. */
 function countIn(trial: Trial, lead: Lead): number | null {
   const { verdict, leads = [] } = trial;
-  // An undecided check can hide a delay.
+  // The absence of a delay proves nothing if a check was inconclusive, because that check may have missed the delay.
   const isHidden = isHarm(lead) && leads.some(({ kind }) => kind === "undecided");
   const isWhole = verdict !== "error" && !hasEndedEarly(trial) && !isHidden;
   return leads.find(({ id }) => id === lead.id)?.count ?? (isWhole ? 0 : null);
 }
 
-/** Returns a run with the failures that it would have if its scenario forbade a lead's error. */
+/** Returns a run's result as it would be if the scenario failed on the logged error under investigation. */
 function forbidding({ stem }: Lead, trial: Trial): Trial {
   const failures = trial.ifForbidden?.filter(({ finding }) => stem !== undefined && finding.includes(stem)) ?? [];
   return { ...trial, failures };
@@ -53,7 +53,7 @@ export class Inquirer {
   readonly #findings: Findings;
   readonly #queue: Queue;
   readonly #hasNewLeads: (trial: Trial) => boolean;
-  /** Called when judging a run again produces a finding, because the queue doesn't report such findings. */
+  /** Called when re-evaluating a recorded run yields a finding. The queue reports only the findings of new runs. */
   readonly #onFinding: (() => void) | undefined;
   /** Describes each repeated scenario for the log, by its id. */
   readonly #words = new Map<string, string>();
@@ -79,9 +79,10 @@ export class Inquirer {
   }
 
   /**
-   * Follows up a lead. Returns undefined if the budget ends before the first repeat.
-   * @param times the times of all leads of its trial
-   * @param isWanted returns false once another trial shows the lead better
+   * Reruns a trial to investigate a lead, which is suspicious behaviour that fails no check. Returns undefined if the
+   * time budget ends before the first rerun.
+   * @param times the times at which the trial's leads occurred
+   * @param isWanted returns false once another trial is better evidence for the lead
    */
   async inquire(
     given: Pick<Inquiry, "lead" | "document" | "hasHarm"> & { readonly trial: number; readonly shownBy?: Trial },
@@ -90,7 +91,7 @@ export class Inquirer {
   ): Promise<Conclusion | undefined> {
     const { lead, document, trial } = given;
     const { session, setting } = this.#means;
-    // On the fast clock, such a trial took minutes. In real time it needs hours.
+    // A trial with the public network's settings takes hours in real time, so rerun it only if the budget allows that.
     const realMs = document.chain?.publicNetwork && session.workers.clock === "real" ? document.durationMs : 0;
     if (realMs && !this.#queue.hasTimeFor(realMs)) return undefined;
     let runs = 0;
@@ -146,7 +147,7 @@ export class Inquirer {
       return this.#bugOf(trial, lead) !== undefined || (count === null ? undefined : count > 0);
     };
     const rule: StoppingRule = ({ failed, runs, tries }) => Number(failed === 0 && runs < misses && tries === runs);
-    // An urgent repeat is saved as a finding, so it opens no leads.
+    // Don't keep an urgent rerun for its other suspicious behaviour, because it will be saved as a finding anyway.
     const keeps = (trial: Trial) =>
       findings.isNew(trial) || findings.isNew(forbidding(lead, trial)) || (!isUrgent && this.#hasNewLeads(trial));
     const until: StoppingRule = (tally) => (isWanted() ? rule(tally) : 0);
@@ -155,7 +156,10 @@ export class Inquirer {
     return { results, isDone: rule(tallyOf(results, symptom)) === 0 };
   }
 
-  /** Returns the outcome of the most informative run. Other leads may have requested more runs than this lead did. */
+  /**
+   * Returns the outcome of the most informative of a scenario's runs. They include runs that other investigations asked
+   * for.
+   */
   #outcomeOf(results: readonly Trial[], lead: Lead): Repeated {
     const all = results.map((trial) => ({
       count: countIn(trial, lead),
@@ -167,13 +171,14 @@ export class Inquirer {
     return telling ?? { count: 0, hasHarm: false, bug: undefined };
   }
 
-  /** Returns the finding that a repeat ties a lead to. */
+  /** Returns the name of the bug that, according to a rerun, is behind the suspicious behaviour in `lead`. */
   #bugOf(trial: Trial, lead: Lead): string | undefined {
     const findings = this.#findings;
     const { stem } = lead;
     const strict = stem === undefined ? undefined : trial.failures.find(({ finding }) => finding.includes(stem));
     if (strict) return bugOf(strict);
-    // If the behaviour now fails a check, the run no longer lists it as a lead. Only a logged error is still listed.
+    // The rerun's new finding may be this same behaviour, now failing a check. For a logged error, assume that only if
+    // the rerun logged the error again.
     const fresh = lead.kind !== "error" || countIn(trial, lead) ? findings.openedBy(trial) : undefined;
     const isOfItsCheck = (one: Failure) => bugOf(one) === fresh && one.expectation === lead.expectation;
     const cause = causeOf(trial, findings);

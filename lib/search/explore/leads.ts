@@ -21,10 +21,13 @@ import type { FindingsOptions } from "./saved-scenarios.ts";
 /** The files in this folder don't end in `.scenario.ts`, so no search runs them as saved findings. */
 export const LEADS_FOLDER = "leads";
 
-/** The limit on leads, so that ever-changing errors can't fill the disk. Further ones are counted as one. */
+/**
+ * At most this many anomalies (leads) are tracked, so that ever-changing errors can't fill the disk. Any more count as
+ * one.
+ */
 const MAX_LEADS = 200;
 const OTHER_LEADS = "further leads beyond the limit";
-/** A search reopens a lead at most this many times. */
+/** A search resumes the investigation of the same anomaly (lead) at most this many times. */
 const MAX_REOPENINGS = 3;
 
 const WAITING: Conclusion = { state: "open", why: "its scenario hasn't run again yet" };
@@ -46,7 +49,7 @@ export class Leads {
   readonly #queue: Queue;
   readonly #inquirer: Inquirer;
   readonly #leads = new Map<string, KeptLead>();
-  /** How often this search has seen each lead, and taken it up. */
+  /** For each anomaly (lead), how many trials of this search showed it, and how often its investigation was started. */
   readonly #counts = new Map<string, { trials: number; openings: number }>();
 
   constructor(options: FindingsOptions, findings: Findings, queue: Queue, onFinding?: () => void) {
@@ -123,7 +126,7 @@ export class Leads {
   async #follow(kept: KeptLead): Promise<void> {
     const document = this.#options.session.reveal(kept.document);
     if (!document) return;
-    // The leads of one trial share their longer repeats.
+    // Pass the times of all anomalies in this trial, so that their investigations can share the same extended reruns.
     const times = [...this.#leads.values()].filter(({ file }) => file === kept.file).map(({ lead }) => lead.atMs);
     const isCurrent = () => this.#leads.get(kept.lead.id) === kept;
     const conclusion = await this.#inquirer.inquire({ ...kept, document }, times, isCurrent);
@@ -189,7 +192,7 @@ export class Leads {
     if (isFrequentError(lead) && !isFrequentError(kept.lead)) return true;
     if (lead.kind === "error" && !kept.hasHarm && showHarm(trial.leads)) return true;
     if (state === "explained") return this.#refutes(kept, lead, trial);
-    // The files of an earlier search may be gone.
+    // Use this trial instead if the files that an earlier search kept as evidence are gone.
     return openings === 0 && (!this.#folderOf(kept) || !isTaken(join(this.#options.saved, LEADS_FOLDER, kept.file)));
   }
 

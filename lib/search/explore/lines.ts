@@ -66,7 +66,7 @@ export class SearchLines {
     attempt(() => rmSync(folder, { recursive: true, force: true }));
     if (this.#session.seconds - this.#storedAt >= STORE_EVERY) {
       this.#storedAt = this.#session.seconds;
-      // The last store reports any problem.
+      // Ignore errors here, because the final write at the end of the search reports them.
       this.#storing = this.#storing.then(() => this.#store()).catch(() => undefined);
     }
     return trial.signals ? { ...trial, signals: [...trial.signals, ...raised] } : trial;

@@ -90,12 +90,13 @@ function themesOf({ options, coverage }: Exploration): string[] {
 
 function untriedBy(search: Exploration, verdict: Verdict): Untried | undefined {
   const { memory, session } = search.options;
-  // The user has chosen how much to try.
+  // Don't list untested themes if the user limited the search with `--trials` or interrupted it.
   if (search.hasAllTrials || session.interrupted.aborted) return undefined;
   const lengths = search.queue.table.rows.flatMap(({ purpose, seconds }) => (purpose === "trial" ? seconds : []));
   const usual = lengths.length > 0 ? meanOf(lengths) : session.seconds;
   const ofFirstRound = search.guide.firstRound.untried(session.seconds, usual / search.queue.jobs);
-  // A comparison needs only the first round. The simulation has none, and the long themes come after it.
+  // A comparison needs only the first round of short trials. Other searches that pass must also list the themes outside
+  // that round: the long themes, and all themes of a simulation, which has no first round.
   if (ofFirstRound || search.comparison || verdict !== "passed") return ofFirstRound;
   const isTried = (name: string) => search.coverage.themes.get(name) || memory?.earlier.themes[name];
   const themes = themesOf(search).filter((name) => !isTried(name));
@@ -289,7 +290,7 @@ export function coverageRows(
     ["operations", outcomesText(result.operations, "kinds succeeded")],
     ["rules", outcomesText(result.rules, "judged something")],
     ["known bugs", countsText(result.known)],
-    // Omit the warnings if there are leads, which describe them in more detail.
+    // Omit the warnings if the result lists anomalies (`leads`), which describe the same warnings in more detail.
     ...(result.leads.length > 0 ? [] : warningRows(result.warnings)),
     ["states", countsText({ ...result.states, ...result.sometimes })],
     [

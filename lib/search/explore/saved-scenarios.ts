@@ -42,7 +42,10 @@ export interface SavedRun {
   readonly doubt?: string;
 }
 
-/** The budget stops only stuck runs of saved scenarios. Otherwise a failure that was found before could go unseen. */
+/**
+ * Runs all saved scenarios, even beyond the time budget, so that no earlier failure goes unseen. Only stuck runs are
+ * stopped.
+ */
 export async function runSavedScenarios(
   options: FindingsOptions,
   queue: Queue,
@@ -78,7 +81,7 @@ async function runSaved(path: string, options: FindingsOptions, queue: Queue, he
   if (!words || trial.failures.some((one) => bugs.includes(bugOf(one)))) return run;
   if (isDecided(trial) && hasOtherNodes(words, setting.flags))
     return { ...run, state: "undecided", doubt: "didn't show its bug, but that was found in another node program" };
-  // The file runs once more as it was found, because the fast clock or dev proofs may hide its bug.
+  // Rerun the scenario with the clock and proofs that it was found with: the fast clock or dev proofs may hide its bug.
   const needsTime = foundOn !== "fast" && trial.run?.clock !== undefined;
   const needsProofs =
     valueOf("--proofs", words) !== "dev" && session.workers.proofs === "dev" && trial.run?.proofs === "dev";
@@ -93,7 +96,7 @@ async function runSaved(path: string, options: FindingsOptions, queue: Queue, he
   });
   const shownAgain = again.trial.failures.map(bugOf);
   if (mainFailures(trial.failures).every((one) => shownAgain.includes(bugOf(one)))) return again;
-  // Another failure of the first run still counts.
+  // The first run had a failure that the second run lacks, so report the first run.
   return shownAgain.some((bug) => bugs.includes(bug)) ? { ...run, doubt: `showed its bug only ${gets}` } : run;
 }
 
@@ -101,14 +104,17 @@ function valueOf(flag: string, words: readonly string[]): string | undefined {
   return words.find((_, i) => words[i - 1] === flag);
 }
 
-/** Returns true if the flags of a search name no build of the program that the flags of a finding name. */
+/** Returns true if the current search tests another node program than the one in which a saved bug was found. */
 function hasOtherNodes(found: readonly string[], now: readonly string[]): boolean {
   const kindIn = (words: readonly string[]) => kindName(valueOf("--node-kind", words) ?? "embedded");
   const isBuiltIn = (words: readonly string[]) => !words.includes("--node-kind") && !words.includes("--node-bin");
   return kindIn(found) !== kindIn(now) || (found.includes("--node-bin") && isBuiltIn(now));
 }
 
-/** Judges a saved file's run. A file that a search saved represents its bug; any other represents all that it shows. */
+/**
+ * Evaluates the run of a saved scenario file. A file that a search saved stands for the bug that it was saved for. Any
+ * other file stands for all bugs that its run shows.
+ */
 export function savedRun(path: string, ran: Trial, options: FindingsOptions): SavedRun {
   const own = findingOf(path, ran, options);
   const failures = ran.failures.map((one) =>
@@ -159,7 +165,8 @@ export interface FindingsOptions extends Means {
   readonly saved: string;
   readonly memory?: Memory | undefined;
   /**
-   * Set in a comparison. Failures are then grouped by full name, because only one of the names with a key may be new.
+   * Set in a comparison of builds. Failures are then grouped by their full name instead of their key, because one
+   * variant of a bug may be new while the others are old.
    */
   readonly against?: object | undefined;
 }

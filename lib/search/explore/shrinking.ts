@@ -32,7 +32,7 @@ export interface Shrunk {
   readonly undecided: string | null;
   /** The outcome of a repeat in real time. Set if the other runs used the fast clock. */
   readonly inRealTime?: RealTimeOutcome;
-  /** The outcome of that repeat, which had the unchanged executable. Set if the other runs had dev proofs. */
+  /** The outcome of a rerun with the unmodified executable and real proofs. Set if the other runs had dev proofs. */
   readonly withRealProofs?: RealTimeOutcome;
 }
 
@@ -56,11 +56,11 @@ export interface ShrinkMeans extends Means {
 
 /** A test of a fix should fail at least this often. */
 const RELIABLE = 0.8;
-/** A single pass or failure says too little about a rate. */
+/** The fewest runs that say anything about a failure rate. */
 const TELLING_RUNS = 2;
 /** The last part of the budget, which is reserved for measuring how often the shrunk scenario fails. */
 const MEASURING = { share: 0.2, maxMs: 10 * 60_000 };
-/** A simulation measures within seconds, so it may exceed its budget by this. */
+/** A simulation may exceed its time budget by this much to measure the failure rate, which takes only seconds. */
 const SIMULATED_SEEDS_MS = 10_000;
 const UNMEASURED: Rate = { failed: 0, runs: 0 };
 
@@ -80,10 +80,10 @@ export async function shrinkInto(
   const repeat = () => (file.clock === "fast" || file.mayGetRealProofs) && shrinking.repeatInRealTime();
   const [smallest, ofSmallest] = [file.written?.document, repeat()];
   const hasRepeated = rateBefore.failed > 0 || (end !== "lost" && end !== "undecided");
-  // The rate of an edited file says nothing about the scenario on the page.
+  // Don't measure a file that the user has edited, because its failure rate wouldn't match the scenario in the report.
   const unmeasured = { rate: hasRepeated ? UNMEASURED : rateBefore, rateOverSeeds: UNMEASURED, shownBy: null };
   const result = hasRepeated && !file.isEdited ? await shrinking.measureSteadiest() : unmeasured;
-  // The outcome must be that of the scenario on the page.
+  // If measuring has replaced the scenario, rerun the new one in real time, because the report describes that one.
   const inRealTime = file.written?.document === smallest ? ofSmallest : repeat();
   const sizes = { from: sizeOf(document), to: sizeOf(shrinking.best) };
   const shrunk = { end, ...sizes, rateBefore, ...result, undecided: shrinking.undecided };
@@ -167,7 +167,10 @@ class Shrinking {
     return { end: this.#means.session.interrupted.aborted ? "interrupted" : "budget", rateBefore };
   }
 
-  /** The file will probably stay as it is, so its rate can use these runs. */
+  /**
+   * Reruns the smallest scenario until a run passes. It runs the written file, so that these runs count for the file's
+   * rate.
+   */
   async #measureBest(): Promise<Rate> {
     return this.#file.isEdited ? UNMEASURED : (await this.#measureFile(({ failed, runs }) => failed < runs)).rate;
   }
@@ -182,7 +185,9 @@ class Shrinking {
     if (rate.failed === 0 && rate.runs >= TELLING_RUNS) this.#take(proven);
   }
 
-  /** Measures the written file's failure rate. If it fails only with its own seed, a more reliable form replaces it. */
+  /**
+   * Measures the written file's failure rate. If it fails only with its own seed, a more reliable scenario replaces it.
+   */
   async measureSteadiest(): Promise<Pick<Shrunk, "rate" | "rateOverSeeds" | "shownBy">> {
     const smallest = this.best;
     let own = await this.#measureLikeliest();
@@ -196,7 +201,8 @@ class Shrinking {
       if (steadier) this.#take(steadier);
       if (this.best === steadier) own = await this.#measureFile(() => false);
     }
-    // Start no more runs than failures are still needed, or the rate would depend on the number of workers.
+    // Start at most as many runs as failures are still needed. Otherwise the rate would depend on the number of
+    // workers.
     const enough: Measurement["until"] = (tally) => Math.min(forRate(false)(tally), ENOUGH_FAILURES - tally.failed);
     return { ...own, rateOverSeeds: await this.#measureSeeds(isRough ? few : enough) };
   }
@@ -264,13 +270,15 @@ class Shrinking {
   async #measure(measurement: Omit<Measurement, "symptom">) {
     const { queue, rank, others } = this.#means;
     const { failure } = this.#file;
-    // A run that another bug ended early can't rule out a change, but it does lower the rate that a user will see.
+    // When shrinking, ignore a run that another bug ended early, because it doesn't show that the candidate lacks the
+    // failure. When measuring the failure rate, count such a run, because a user would get it too.
     const isSpoiled = (trial: Trial) =>
       measurement.purpose === "shrink" && hasEndedEarly(trial) && !shows(trial, failure);
     const symptom = (trial: Trial) => (!this.#isExact && isSpoiled(trial) ? undefined : symptomOf(failure)(trial));
     const keeps = (trial: Trial) => measurement.keeps?.(trial) === true || others?.wants(trial) === true;
     const tally = await measure(queue, { ...measurement, symptom, rank, keeps });
-    // A simulation doesn't pass these runs to other findings, because some depend on the number of workers.
+    // In a simulation, don't offer these runs to other findings, because which runs are made depends on the number of
+    // workers.
     if (!this.#isExact) this.#share(measurement.scenario);
     for (const trial of queue.table.resultsOf(measurement.scenario, "new")) {
       this.#file.experiments.add(trial);
@@ -329,11 +337,12 @@ class Shrinking {
 /** Returns the failure at which a run may end. */
 function earlyEndFor(failure: Failure): SoughtFailure | undefined {
   const { expectation, finding, identity } = failure;
-  // A symptom, such as a late transaction, may still pass, and growth may level off.
+  // End a run early only at a failure that is final. A delayed transaction may still arrive, and growth may level off.
   const isCertain =
     (roleOf(failure) !== "symptom" && expectation !== growth.kind) ||
     (expectation === keepUp.kind && finding === NODE_BEHIND);
-  // A run can't distinguish a node's error messages, so it might end at a different variant of the failure.
+  // Don't end early at a failure that is identified by a node's error message. The run can't tell such messages apart,
+  // so it might stop at a different bug.
   const variant = variantOf(failure);
   if (!identity || !isCertain || (variant && variant.by !== "way")) return undefined;
   return { expectation, finding, way: variant?.way };

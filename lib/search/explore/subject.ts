@@ -34,7 +34,7 @@ export function calmNetwork(given: Settings, registry: Registry): { written: Wri
     const written = ofSize(5).expectConvergence().expect("promptness").build();
     return { written, settings: { ...given, deployer: "sim" } };
   }
-  // A snapshot brings the pace of its chain.
+  // Don't apply the profile `fast` to a snapshot, because the snapshot's chain already has its own block rate.
   const profile = sources.overrideOf("profile") || saved ? given.profile : "fast";
   return { written: ofSize(4).build(), settings: { ...given, profile } };
 }
@@ -48,7 +48,7 @@ export async function buildMark(
   const nodeKind = must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`);
   const deployer = must(deployers.get(plan.deployer), `backend ${plan.deployer}`);
   const { prepared, program } = await prepareEarly(resolved, nodeKind, deployer, new AbortController().signal);
-  // A program that can't run is refused before the first trial.
+  // This throws if the node's program can't run, so that the search stops before its first trial.
   await prepared;
   if (nodeKindHas(plan.nodeKind, "isEmbedded")) return BUILD;
   // The image hasn't been inspected yet, so its name identifies the build.

@@ -75,15 +75,16 @@ export function busyBefore(atMs: number, events: readonly RunEvent[]): Listed[] 
     .filter(({ t }) => t <= atMs)
     .flatMap(({ n, role }) => {
       const one = operations.get(n);
-      // For an operation with a flaw, count only the invalid transaction. The valid ones are just preparation.
+      // If an operation sends a deliberately invalid transaction, count only that one. Its valid ones are just
+      // preparation.
       return one && (role === "wrong" || !("flaw" in one.action)) ? one : [];
     });
   return [...new Set(busy.toReversed())].slice(0, MAX_BUSY);
 }
 
 /**
- * Returns a failure's hints about actions, if any.
- * @param workload the workload, whose name its expectation shares
+ * Returns hints about which actions caused a failure, if there are any.
+ * @param workload the name of the workload, which is also the name of its check
  */
 export function cluesOf(
   workload: string,

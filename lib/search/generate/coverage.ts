@@ -32,13 +32,13 @@ export interface Coverage {
   readonly rules: Readonly<Record<string, boolean>>;
   /** True if a failure ended the trial or one of its workloads early. */
   readonly isCut: boolean;
-  /** Set if that happened only after the drive, so that the trial has had all its faults and traffic. */
+  /** Set if the failure ended the trial only after the stage `drive`, so that all its faults and traffic have run. */
   readonly isCutAfterDrive?: true;
   /** The kind of each fault that took effect. */
   readonly faults: readonly string[];
-  /** The states that every search counts, if this trial reached them. */
+  /** The built-in coverage states that this trial reached. Every search counts them. */
   readonly states: readonly string[];
-  /** The states of `sometimes`, and whether this trial reached them. */
+  /** The states that the scenario asks for with the check `sometimes`, and whether this trial reached each. */
   readonly sometimes: Readonly<Record<string, boolean>>;
   /** The other expectations that couldn't decide. */
   readonly undecided: readonly string[];
@@ -56,17 +56,23 @@ const TROUBLED = "the machine had trouble, such as too little CPU time; fewer --
 export const isExcused = ({ details = [] }: Pick<JudgedExpectation, "details">) =>
   details.some(({ kind }) => kind === "machine");
 
-/** Returns true if an expectation only asks for states, so that it is judged over the whole search. */
+/**
+ * Returns true if a check only requires that some run reaches a state. It is then judged over the whole search, not per
+ * trial.
+ */
 function isAboutStates({ kind, expectation }: JudgedExpectation, customs: Customs): boolean {
-  // Only the trials that draw an upgrade can show that programs are compatible.
+  // The check of compatibility counts as such a check too, because only trials with an upgrade can satisfy it.
   return hasTrait("namesStates")({ kind }) || customs.expectations.get(expectation)?.isState === true;
 }
 
-/** Returns true if a trial counts despite this inconclusive judgement. Its coverage omits the untested part. */
+/**
+ * Returns true if a trial still counts as judged although this check was inconclusive, because it only tested less than
+ * planned.
+ */
 export function leavesTrialDecided(judged: JudgedExpectation, customs: Customs): boolean {
   const testedLess =
     judged.outcome === "inconclusive" && BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.testedLess?.(judged);
-  // A failure that is blamed on the machine doesn't count as a test that was merely left out.
+  // A check whose failure was blamed on a busy machine does make the trial inconclusive: it didn't merely test less.
   return (testedLess === true && !isExcused(judged)) || isAboutStates(judged, customs);
 }
 
@@ -77,7 +83,7 @@ export function coverageOf(
   themes: readonly string[] = [],
 ): Omit<Coverage, "refused" | "falseAlarm"> {
   const faults = foldFaults(events).filter(({ effectiveAt }) => effectiveAt !== null);
-  // The events call each part of a rolling restart a restart.
+  // Take each fault's kind from the plan, because the events record the steps of a rolling restart as plain restarts.
   const written = new Map(chaosIn(plan, chaosOf(plan)).schedule.map(({ fault, options }) => [fault, options?.kind]));
   const { blocks } = foldChain(events, events.length);
   const states = {
@@ -98,7 +104,7 @@ export function coverageOf(
   const had = THEMES.filter(({ name }) => themes.includes(name));
   const cutAt = events.findIndex(cutsShort);
   const lacked = had.flatMap((theme) => {
-    // A node that has crashed says nothing about what its build supports.
+    // Conclude that a build doesn't support a theme only from a complete run, because a crash can look the same.
     const why = cutAt < 0 && theme.lackedIn?.(events);
     return why ? [[theme.name, why] as const] : [];
   });
@@ -125,7 +131,8 @@ export function coverageOf(
 }
 
 /**
- * Tells which kinds of operation succeeded. An operation must finish, and have an included or an invalid transaction.
+ * Returns, for each kind of operation, whether one succeeded. That means it finished, and one of its transactions was
+ * included in a block or was deliberately invalid.
  */
 function operationsIn(events: readonly RunEvent[], included: ReadonlySet<string>): Record<string, boolean> {
   const effective = new Set(
@@ -162,7 +169,7 @@ function untestedIn({ warnings = [] }: JudgedExpectation): [string, string][] {
 }
 
 function warningsOf({ expectation, warnings = [] }: JudgedExpectation): string[] {
-  // Most trials don't meet a given known bug.
+  // Drop the warning that a known bug didn't occur, because that is true of most trials.
   return warnings
     .filter(({ kind }) => kind !== "known-fault-absent")
     .map(({ kind, fields }) => `${expectation}: ${wholeWords(String(fields["template"] ?? kind), 150)}`);
@@ -189,12 +196,12 @@ const MAX_WARNINGS = 200;
 /** Counts what the trials of a search have tested. Its size doesn't grow with their number. */
 export class CoverageTotals {
   readonly themes = new Map<string, number>();
-  /** The trials that had both of two themes. */
+  /** For each pair of themes, the number of trials that had both. */
   readonly mixed = new Map<string, number>();
   readonly known = new Map<string, number>();
   readonly warnings = new Map<string, number>();
   readonly faults = new Map<string, number>();
-  /** The trials that had both of two kinds of fault. */
+  /** For each pair of fault kinds, the number of trials that had both. */
   readonly pairs = new Map<string, number>();
   readonly states = new Map<string, number>();
   readonly sometimes = new Map<string, number>();

@@ -85,7 +85,7 @@ export function byIndex<T>(values: readonly (T | undefined)[]): Record<number, T
   return Object.fromEntries(values.flatMap((value, index) => (value === undefined ? [] : [[index, value]])));
 }
 
-/** A printed scenario has its components in this order, and the order can change a simulated run. */
+/** Sorts custom workloads and checks last, as a printed scenario has them. Their order can change a simulated run. */
 function customLast(components: readonly PlannedComponent[]): WrittenComponent[] {
   return components
     .toSorted((a, b) => Number(a.custom) - Number(b.custom))
@@ -178,7 +178,7 @@ export function withoutWorkload(document: WrittenDocument, name: string): Writte
   const workloads = document.workloads.filter((one) => one.custom || one.name !== name);
   const own = walletsOfWorkloads(document.workloads.filter((one) => !workloads.includes(one)));
   const { named = [], ...unnamed } = document.wallets;
-  // The genesis of a snapshot keeps its wallets.
+  // Keep all wallets if the scenario starts from a snapshot, because they are part of the snapshot's genesis.
   const others = named.filter(
     (wallet) => document.snapshot !== undefined || !own.some((one) => one.name === wallet.name),
   );

@@ -56,7 +56,7 @@ export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner, 
   for (let left = MAX_NETWORKS; left > 0; left--) {
     const workloads = base.workloads.map((workload) => drawLoad(workload, space, random));
     const topology = { ...drawNodes(space, shared), layout: random.pick(space.layouts) };
-    // The keys of a snapshot derive from its seed.
+    // A trial that starts from a snapshot must keep the snapshot's seed, because the keys derive from it.
     const plain = { ...base, seed: base.snapshot === undefined ? seeds.family : base.seed, topology, workloads };
     const calm = accept(withFaults(plain, []));
     if (!calm) continue;
@@ -79,7 +79,7 @@ export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner, 
     const episodes = new Episodes(kinds, resolved, planner.kindOf(resolved), random, isWide);
     const given = faultsOf(drawn.document);
     const document = withEpisodes(network, given, resolved.plan, episodes, { wanted, lengthens, accept, isWide });
-    // A theme's own faults can leave no room for more.
+    // Try another network if the theme's own faults left no room for the minimum number of random faults.
     if (faultsOf(document).length < Math.min(wanted, faultCount[0])) continue;
     const refused = problems.map(({ code }) => code);
     return { document, refused, themes: themes.map(({ name }) => name), lastProblem: problems.at(-1)?.message };
@@ -139,7 +139,10 @@ function skipsFault(plan: Plan): boolean {
   return chaosIn(plan, chaosOf(plan)).foreseen.some(({ skipped }) => skipped !== undefined);
 }
 
-/** Adds one episode after the other behind the `given` faults, and leaves out those that the checks refuse. */
+/**
+ * Appends random episodes (groups of overlapping faults) after the `given` faults. Skips episodes that make the plan
+ * invalid.
+ */
 function withEpisodes(
   network: WrittenDocument,
   given: readonly FixedFault[],
@@ -186,7 +189,7 @@ export function withSize(topology: WrittenDocument["topology"], size: number): W
 }
 
 function drawLoad(workload: WrittenComponent, { load: [least, most] }: Space, random: Random): WrittenComponent {
-  // A search for the highest rate chooses its own load.
+  // Don't scale a workload with the option `limit`, because it searches for the highest rate by itself.
   if (workload.custom || workload.options["limit"] || (least === 1 && most === 1)) return workload;
   const factor = least * (most / least) ** random.float();
   return { ...workload, options: searched(workload).draw(workload.options, factor) };

@@ -19,24 +19,30 @@ import { type FixedFault, fixedFault } from "./document.ts";
 import { TRIAL_FALSE_ALARM } from "./false-alarms.ts";
 import { drawAbsence, drawTargets, losesQuorum } from "./outage.ts";
 
-/** The length of an episode if finality allows more, or if the nodes have no chain, in blocks. */
+/**
+ * The longest length of a group of overlapping faults (an episode), in blocks. The second value is for nodes without a
+ * chain.
+ */
 const LONGEST_BLOCKS = 40;
 const BLOCKS_WITHOUT_CHAIN = 5;
-/** The nodes get at least this many blocks to meet on one chain after an episode. */
+/** After each group of overlapping faults, the nodes get at least this many blocks to converge on one chain. */
 export const CALM_BLOCKS = 3;
-/** A real node that comes back is alone for this long, in ms. The run skips many faults that are due meanwhile. */
+/**
+ * A restarted real node needs this long to reconnect to its peers, in ms. A run skips many faults that are due in that
+ * time.
+ */
 export const RECONNECT_MS = 20_000;
 
 /**
- * Draws the faults of one trial, in episodes of up to three overlapping faults. The plan checks each fault alone, so a
- * whole episode is kept as short as a safe partition.
+ * Draws the faults of one trial, in episodes of up to three overlapping faults. The plan validates each fault only by
+ * itself, so a whole episode is kept no longer than a partition that the network can safely recover from.
  */
 export class Episodes {
   readonly maxUnavailable: number;
   readonly #plan: Plan;
   readonly #random: Random;
   readonly #kinds: readonly FaultName[];
-  /** Most faults hit this node, because a bug often needs several in the same place. */
+  /** The node that most faults target, because a bug often needs several faults on the same node. */
   readonly #victim: string;
   readonly #blockSlots: number;
   readonly #safeSlots: number;
@@ -76,7 +82,7 @@ export class Episodes {
     const { slotMs } = this.#plan.consensus;
     const from = this.#nextStart(earlier, most);
     const until = from + this.#safeSlots * slotMs;
-    // A node can't join after a fault has hit it, so a possible join is drawn as the first fault half the time.
+    // A late join must be a node's first fault. So if a join is possible, half of the draws begin with it.
     const { early = [], later = [] } = Object.groupBy(this.#kinds, (kind) =>
       kindOf({ kind }).joins ? "early" : "later",
     );
@@ -86,7 +92,8 @@ export class Episodes {
     const first = this.#fault(kind, from, until, this.#wideTargets(kind));
     const { joins, turns, takesDown } = kindOf(first);
     if (joins || turns) return [first];
-    // An outage that leaves the others connected may outlast finality. Its node then has a long way to catch up.
+    // Sometimes make an outage last longer than finality takes, so that the node has a lot to catch up on. That is safe
+    // only if the other nodes stay connected.
     const isHarmless = takesDown && !sidesLeft(planned(first, this.#plan), this.#plan.topology.nodes);
     if (isHarmless && "forMs" in first && random.int(1, 6) === 1 && this.#leavesQuorum(first)) {
       const longMs = 3 * (until - from);
@@ -141,7 +148,10 @@ export class Episodes {
     return fixedFault({ kind, ...options }, atMs);
   }
 
-  /** Returns false if the run would skip the fault, or couldn't see its effect. */
+  /**
+   * Returns false if, next to the other faults of its episode, the run would skip this fault or couldn't see its
+   * effect.
+   */
   #fitsBeside(fault: FixedFault, episode: readonly FixedFault[]): boolean {
     const next = planned(fault, this.#plan);
     const open = episode.map((one) => planned(one, this.#plan));

@@ -7,7 +7,7 @@ import type { WrittenComponent, WrittenDocument } from "../../plan/written.ts";
 
 /** The highest probability that a whole search reports healthy nodes by chance. */
 export const SEARCH_FALSE_ALARM = 0.01;
-/** The probability for one statistical test of a trial. It leaves room for a few 100,000 trials. */
+/** The false-alarm probability of one statistical test in a trial. It is low enough for a few 100,000 trials. */
 export const TRIAL_FALSE_ALARM = 1e-9;
 /** The false-alarm probability of one statistical test in an ordinary run. */
 const USUAL = 1e-6;
@@ -16,7 +16,9 @@ function isStatistical({ kind, custom }: Pick<WrittenComponent, "kind" | "custom
   return !custom && BUILT_IN_EXPECTATIONS.get(kind)?.options.entries["falseAlarm"] !== undefined;
 }
 
-/** Makes the statistical tests of a scenario demand the evidence that one trial among many needs. */
+/**
+ * Lowers the false-alarm probability of a scenario's statistical checks, because a search runs them very many times.
+ */
 export function withRareFalseAlarms(document: WrittenDocument, plan: Plan): WrittenDocument {
   const strict = plan.expectations.filter(isStatistical).map(({ kind, name, options }) => {
     const written = document.expectations.find((one) => one.name === name)?.options;

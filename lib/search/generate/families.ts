@@ -1,9 +1,9 @@
 /**
- * Groups the trials of a search into families, which share a seed, a number of nodes and their stakes. The lottery
- * takes a quarter of a simulated trial's time, and a worker draws it only once for a family.
+ * Groups the trials of a search into families, which share a seed, a number of nodes and their stakes. Computing the
+ * leader lottery takes a quarter of a simulated trial's time, and a worker can reuse the result for a whole family.
  */
 
-/** The first trials share nothing, so that a short search sees as many networks as it can. */
+/** This many first trials each get their own seed and nodes, so that a short search sees as many networks as it can. */
 const SINGLE_TRIALS = 32;
 const FAMILY_SIZE = 8;
 
@@ -14,7 +14,10 @@ export interface TrialSeeds {
   readonly trial: string;
 }
 
-/** Yields the trials of a shard, family by family. In real time, sharing saves nothing, so each trial is alone. */
+/**
+ * Yields a shard's trial numbers, grouped by shared seed. Outside the simulation, sharing saves nothing, so groups have
+ * one trial.
+ */
 export function* families(
   trials: number,
   isSimulated: boolean,

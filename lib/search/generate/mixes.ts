@@ -19,7 +19,7 @@ export const NOTHING_COVERED: Covered = { themes: {}, repeats: {}, pairs: {} };
 
 /** Each mix of themes is the best of this many random candidates. */
 const CANDIDATES = 8;
-/** More themes than this get in each other's way. */
+/** The most themes in one trial. More would interfere with each other. */
 const MAX_THEMES = 6;
 
 /** Returns a theme with all that it builds on. Null if one of those is not among `themes`. */
@@ -41,7 +41,10 @@ export class Mixes {
   #themes: readonly Theme[];
   readonly #seed: string;
   #opening: (readonly Theme[])[];
-  /** Counts the mixes that were handed out, so that the choice doesn't depend on which trial ends first. */
+  /**
+   * How often each pair of themes was assigned to a trial. It is counted at assignment, so that later choices don't
+   * depend on which trial ends first.
+   */
   readonly #pairs: Map<string, number>;
   readonly #trials: Map<string, number>;
   readonly #repeats: Map<string, number>;
@@ -109,7 +112,7 @@ export class Mixes {
     const isWanted = (theme: Theme) => random.float() < this.#weight(theme);
     const order = random.shuffle(this.#themes);
     const wanted = order.filter(isWanted);
-    // A theme that is being drawn less often is still added if a chosen theme builds on it.
+    // A theme that wasn't picked is still added if a picked theme depends on it.
     return (wanted.length > 0 ? wanted : order).reduce<readonly Theme[]>(
       (mix, theme) => (mix.length < size ? this.#joined(mix, theme) : mix),
       [],
@@ -129,8 +132,8 @@ export class Mixes {
   #novelty(mix: readonly Theme[]): number {
     const pairs = pairsOf(namesOf(mix));
     const rarity = pairs.reduce((sum, pair) => sum + 1 / (1 + (this.#pairs.get(pair) ?? 0)), 0);
-    // A rarely drawn theme has the rarest pairs, so scale by the lowest weight to avoid favouring it again. Ignore the
-    // themes that others in the mix build on.
+    // Scale the score by the lowest theme weight. Otherwise a theme that is meant to be rare would be favoured, because
+    // its pairs have been tried least. Themes that are included only as a dependency don't count.
     const chosen = mix.filter(({ name }) => !mix.some(({ buildsOn }) => buildsOn?.includes(name)));
     return (rarity / Math.max(1, pairs.length)) * Math.min(...chosen.map((theme) => this.#weight(theme)));
   }

@@ -39,7 +39,10 @@ export function drawTargets(random: Random, plan: Plan, weights: Weights<Scope>)
   return [...([chosen, choose("one")].find(({ length }) => length > 0) ?? choose("one", true))];
 }
 
-/** Returns true if a majority may go down. The nodes rejoin safely only with a large k, which short epochs rule out. */
+/**
+ * Returns true if faults may take down a majority. Recovering from that needs a large k, which short epochs don't
+ * allow.
+ */
 export function canLoseQuorum({ chain }: Plan): boolean {
   return chain?.epoch === undefined;
 }

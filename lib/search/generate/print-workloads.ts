@@ -92,7 +92,7 @@ function faultCall(fault: FaultOptions): string {
   const fields: Readonly<Record<string, Field>> = { ...TIMES, ...kindOf(fault).fields };
   const written = Object.entries(fields).flatMap(([name, field]) => {
     const value: Json = Reflect.get(fault, field.key) ?? null;
-    // A reader shouldn't have to know how long a fault lasts by default.
+    // Always print a fault's duration, even the default, so that a reader of the scenario needn't look it up.
     const isImplied = value === null || (name !== "for" && isEqual(value, v.getDefault(field.schema)));
     return isImplied ? [] : [[name, asWritten(field, value)]];
   });

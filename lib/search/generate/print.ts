@@ -15,7 +15,10 @@ export interface Lender {
   readonly exported: string;
   /** Its title as a test, if that isn't its name. */
   readonly title?: string | undefined;
-  /** True if the name of its export depends on its position in a list or a feature. */
+  /**
+   * True if the scenario's export name depends on its position in a list or a feature file, so that an edit can change
+   * it.
+   */
   readonly mayMove?: boolean;
   /** The files that export the tasks which it calls by name. */
   readonly taskPaths: readonly string[];
@@ -95,7 +98,10 @@ function lenderImports({ document, path, exported, title, mayMove, taskPaths }: 
   ];
 }
 
-/** The call names the options of custom components that a profile or `--set` has changed. */
+/**
+ * Prints the call that imports custom code from the original scenario, with the options that a profile or `--set`
+ * changed.
+ */
 function borrowCall(document: WrittenDocument, original: WrittenDocument): string {
   const changes = (["workloads", "expectations"] as const).flatMap((list) =>
     document[list]
@@ -164,5 +170,5 @@ function expectationCalls({ kind, options }: WrittenComponent): string[] {
   return [keys === "" ? call("expect", kind) : call("expect", kind, withDurations(options))];
 }
 
-/** A threshold can't have an exponent. */
+/** Prints a number without an exponent, because the syntax of thresholds doesn't allow one. */
 const PLAIN_DIGITS = { useGrouping: false, maximumSignificantDigits: 21 } as const;

@@ -21,7 +21,7 @@ function keyText(key: string): string {
   return /^[A-Za-z_]\w*$/.test(key) ? key : JSON.stringify(key);
 }
 
-/** A hidden secret is read from its variable. */
+/** Prints a string literal. A placeholder for a secret becomes a call that reads the secret's environment variable. */
 function textLiteral(text: string): string {
   const parts = text.split(SECRET);
   const written = parts.map((part, i) => (i % 2 === 1 ? `secret("${part}")` : JSON.stringify(part)));

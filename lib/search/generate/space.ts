@@ -54,7 +54,7 @@ export function spaceOf(
   const keepsSize = isFixed || reliesOnNodes(document) || sources.overrideOf("topology") !== undefined;
   const keepsStakes = isFixed || Object.keys(document.topology.stakes).length > 0;
   const keepsLayout = isFixed || startedBySteps || sources.overrideOf("topology.layout") !== undefined;
-  // Each trial needs the security parameter that fits its own nodes.
+  // Drop a k that was chosen automatically, so that each trial gets the k that fits its own nodes.
   const { k: _, ...unfitted } = document.consensus;
   const base = plan.fitted?.some(({ path }) => path === "consensus.k")
     ? { ...document, consensus: unfitted }
@@ -63,7 +63,8 @@ export function spaceOf(
   const isCalm = !bounds.faults && !plan.workloads.some(isChaos) && controlsNodes(resolved);
   const faultCount = bounds.faultCount ?? (isCalm ? [0, 0] : [1, isSimulated ? 12 : 4]);
   return {
-    // Few trials fit into real time, and stricter tests would make each of them longer.
+    // Make the statistical tests stricter only in a simulation. A search in real time has few trials, and stricter
+    // tests would make each longer.
     base: isSimulated ? withRareFalseAlarms(base, plan) : base,
     nodes: keepsSize ? [size, size] : [Math.max(3, size - 2), Math.max(3, size + (isSimulated ? 2 : 0))],
     layouts: keepsLayout ? [layout] : LAYOUTS,
@@ -112,6 +113,6 @@ function faultKinds(resolved: ResolvedPlan, { faults }: SearchBounds): readonly 
       return sources.locate({ code: "NR-PLAN-CAPABILITY", path: "explore.faults", message, hint });
     });
   if (problems.length > 0) throw new RefusedPlan("the search", problems);
-  // Steps expect their nodes to be there.
+  // By default, don't let a node join late in a scenario with steps, because the steps expect all nodes to be running.
   return possible.filter((kind) => faults?.includes(faultMethod(kind)) ?? !(hasSteps(plan) && kindOf({ kind }).joins));
 }

@@ -8,7 +8,7 @@ import { type FixedFault, faultsOf, withFaults } from "./document.ts";
 import { driveFor } from "./episodes.ts";
 import { checked, type Planner, resolvedIfValid } from "./planner.ts";
 
-/** Actions and faults within this many ms before a lead are treated as its possible causes. */
+/** Actions and faults within this many ms before an anomaly are treated as its possible causes. */
 const JUST_BEFORE_MS = 30_000;
 
 /** Returns the first candidate that resolves to a valid plan without a new warning. */

@@ -110,7 +110,7 @@ const SEARCHED: Readonly<Record<WorkloadName, SearchedWorkload>> = {
       inWords: (action) => requestInWords(v.parse(RequestSchema, action)),
       details: [],
       ordinary: { route: "GET /cryptarchia/info" },
-      // The exit of a node takes some seconds to be noticed.
+      // Leave spare time, because the run needs a few seconds to notice that a request has crashed a node.
       lasts: () => ({ usualMs: 200, spareMs: 5_000 }),
     },
     draw: scaling("rate"),
@@ -160,7 +160,7 @@ function smallerThan(size: number): number[] {
   );
 }
 
-/** Returns a cut that gives these options their defaults, one at a time. */
+/** Returns a shrinking step that resets these options to their defaults, one at a time. */
 function resetting(...keys: readonly string[]): SearchedWorkload["cut"] {
   return (options) =>
     keys
@@ -168,7 +168,10 @@ function resetting(...keys: readonly string[]): SearchedWorkload["cut"] {
       .map((key) => [`usual ${key}`, Object.fromEntries(Object.entries(options).filter(([other]) => other !== key))]);
 }
 
-/** Yields the options with each half of a list of names, and then without single names. @param all stands for null */
+/**
+ * Shrinks an option that lists names: yields each half of the list, and then the list without one name at a time.
+ * @param all the names to use if the option is null
+ */
 function* narrowing(options: JsonObject, key: string, all: readonly string[]): ReturnType<SearchedWorkload["cut"]> {
   const written = options[key];
   const names: readonly Json[] = Array.isArray(written) ? written : all;

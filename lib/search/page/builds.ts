@@ -4,7 +4,9 @@ import { compareMetrics } from "../compare/metrics.ts";
 import { entriesOf, type Outcome, type State, symptomsOf } from "../compare/outcome.ts";
 import { COLOURS, type LinkTo } from "./findings.ts";
 
-/** Says whether the old build and the new one show a fault. The other states describe their own difference. */
+/**
+ * For each state of a bug, whether the old build and the new build show it. Other states have their own description.
+ */
 const SIDES: Readonly<Partial<Record<State, readonly [string, string]>>> = {
   new: ["no", "yes"],
   fixed: ["yes", "no"],

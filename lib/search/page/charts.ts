@@ -39,7 +39,7 @@ export function charts({ trials, bugs }: History, findings: readonly Finding[], 
   );
   const ofVerdicts = (["passed", "inconclusive", "error", "failed"] as const).map((verdict) => {
     const own = others.get(verdict);
-    // These failed trials are networks that didn't start, and that belong to no finding yet.
+    // The remaining failed trials are those whose network didn't start, and that belong to no finding yet.
     return own && (verdict === "failed" ? lane("other failures", "dim", own) : lane(verdict, verdict, own));
   });
   const step = TICK_SECONDS.find((one) => whole / one < MAX_TICKS) ?? whole;

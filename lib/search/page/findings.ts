@@ -39,7 +39,8 @@ export function findingsOf({ failures, comparison }: JoinedSearch) {
     if (!best || !first) return [];
     const own = nameOf(findingNamed(bug, best.rest));
     const alike = entries.filter(({ name }) => isAccepted(name, [own]));
-    // Prefer an entry that links to this finding: the old build may have the panic only harmlessly or in another crate.
+    // Prefer the comparison's entry that links to this finding. Another entry with the same name may be about a panic
+    // that is harmless in the old build, or that is in another crate.
     const linking = alike.filter(({ path }) => same.some(({ page, file }) => path === (page ?? file)));
     const entry =
       linking.find(({ state }) => state !== "in both") ??

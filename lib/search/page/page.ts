@@ -98,7 +98,7 @@ function titleOf({ comparison, trials }: JoinedSearch, { length }: readonly Find
 function sentenceOf({ why, comparison }: JoinedSearch, [worst]: readonly Finding[], runningAt?: string): string {
   if (runningAt)
     return `This is how the search stood at ${runningAt.slice(11, 19)} UTC on ${runningAt.slice(0, 10)}. It had no verdict yet.`;
-  // Don't mention a broken rule: it is the least harm, and each finding already names its rule.
+  // Don't mention the harm `rule`: it is the mildest, and each finding already names the rule that was violated.
   const harm = !comparison && worst?.harm !== "rule" && worst?.harm;
   return harm ? `${why}; the worst harm is that ${HARMS[harm]}` : why;
 }

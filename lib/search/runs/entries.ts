@@ -30,7 +30,7 @@ const RowSchema = v.object({
   search: v.string(),
   subject: v.string(),
   purpose: v.picklist(PURPOSES),
-  /** The number of the trial that the run is, or follows up. */
+  /** The number of this trial, or of the trial that this run investigates. */
   trial: v.optional(v.number()),
   side: v.picklist(SIDES),
   /** These four fields determine a run's result. The first three are digests. */

@@ -54,7 +54,10 @@ function read<Content>(path: string, format: string, subject: string, content: v
   return subjects[subject];
 }
 
-/** A lead that belongs to no finding is followed up afresh. */
+/**
+ * Reads the anomalies (leads) that an earlier version stored. Those that aren't tied to a finding are investigated
+ * again.
+ */
 function leadsIn(folder: string, { subject }: Search): Entry[] {
   const stored = read(join(folder, EARLIER_FILES.leads), "leads 1", subject, leadsOfSubject);
   return (stored?.leads ?? []).flatMap(({ scenario: file, ...kept }): Entry[] => {

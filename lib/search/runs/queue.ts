@@ -20,8 +20,8 @@ const ORDER: readonly (readonly (Purpose | "first round" | "further proof" | "ov
   // The verdict depends on these: whether a bug is new, or a lead is a bug.
   ["confirm"],
   ["first round"],
-  // Confirming runs that can't change the verdict, or have used up their share. They must not crowd out the first
-  // round.
+  // Reruns that confirm a bug, but can't change the verdict or have used up their share. They wait for the first
+  // trials.
   ["further proof"],
   ["difference"],
   FINISHING,
@@ -29,7 +29,10 @@ const ORDER: readonly (readonly (Purpose | "first round" | "further proof" | "ov
   ["trial"],
   ["lead"],
 ];
-/** Trials never run out, so the leads get one run for this many trials after the first round. */
+/**
+ * After the first round, investigating anomalies gets one run per this many trials. Otherwise trials would take all
+ * runs.
+ */
 const TRIALS_PER_LEAD = 4;
 /**
  * A comparison starts a later trial only if time remains for this many runs of the usual length. It needs those runs to
@@ -55,7 +58,7 @@ export interface QueueOptions {
 export interface Request {
   readonly job: Job;
   readonly side: Side;
-  /** A trial's scenario is known only once it has run. */
+  /** The run's scenario. For a trial this is a function, because the scenario is known only once the trial has run. */
   readonly scenario: Scenario | ((trial: Trial) => Scenario);
   /** Returns true if the run's folder is to be kept. */
   readonly keeps?: ((trial: Trial) => boolean) | undefined;
@@ -124,7 +127,8 @@ export class Queue {
     this.#begunAt = options.session.seconds;
     this.budget = options.session.within(options.budgetMs);
     for (const purpose of PURPOSES) {
-      // These runs may exceed the budget, so that a failure that was found before doesn't go unseen.
+      // Runs with these purposes may exceed the time budget, so that a failure that was already found doesn't go
+      // unreported.
       const outlastsBudget = ["start", "saved", ...FINISHING].includes(purpose);
       const closed = new AbortController();
       const signal = AbortSignal.any([closed.signal, outlastsBudget ? options.session.within(Infinity) : this.budget]);
@@ -202,8 +206,8 @@ export class Queue {
   }
 
   /**
-   * Defers choosing the next run until callers have asked again. Otherwise a trial would interrupt each sequence of
-   * runs.
+   * Chooses the next run on the next tick, so that a caller whose run just ended can first ask for another. Otherwise a
+   * trial would interrupt each sequence of runs.
    */
   #schedule(): void {
     if (this.#isScheduled) return;
@@ -229,7 +233,10 @@ export class Queue {
     );
   }
 
-  /** Chooses only once the machine has room, because that can take minutes. */
+  /**
+   * Waits until the machine has room for a run, and only then chooses which run starts, because the wait can take
+   * minutes.
+   */
   async #admit(): Promise<void> {
     const first = this.#next();
     if (!first) return;
@@ -280,7 +287,7 @@ export class Queue {
       const { job, side, keeps, onRefusal } = request;
       turn.request = request;
       const ran = await session.workers.run(job, signal, keeps).catch(onRefusal);
-      // A run without a length would rank before all others.
+      // Record at least 0.1 s, because a scenario with a duration of 0 would get priority over all others.
       const seconds = Math.max(1, Math.round(10 * (session.seconds - turn.since))) / 10;
       this.#accountOf(purpose).seconds += seconds;
       if (ran.verdict === "interrupted") return ran;

@@ -18,8 +18,8 @@ const ENTRY_START = '{"type":';
 /** A file that grows beyond this size is compacted: entries that nothing reads are dropped. */
 const MAX_CHARACTERS = 8 * 2 ** 20;
 /**
- * A compacted file keeps this many of the newest trials with new coverage, and as many rows of old builds, for each
- * subject.
+ * For each kind of search, compaction keeps this many of the newest trials that reached new coverage, and as many runs
+ * of old builds.
  */
 const MAX_KEPT_ROWS = 200;
 
@@ -28,7 +28,9 @@ export class TableFile {
   readonly entries: readonly Entry[];
   readonly #path: string;
   readonly #hide: Hide;
-  /** Holds entries back until a later search could use one. Null once the file is being written. */
+  /**
+   * The entries that aren't written yet, because none of them is useful to a later search. Null once writing has begun.
+   */
   #waiting: Entry[] | null;
   /** Set if the file must be replaced before anything is added. */
   #mustRewrite: boolean;
@@ -66,7 +68,8 @@ export class TableFile {
       if (line === "" || line === HEADING) return [];
       const entry = entryIn(line);
       if (entry) return entry;
-      // A full disk can cut a line short. It stays the last one, or another search appends a whole line to it.
+      // Tolerate a line that a full disk cut short. It is either the last line, or another search has appended an entry
+      // to it.
       if (beginsLike(line, ENTRY_START) || beginsLike(line, HEADING)) {
         const appended = entryAtEnd(line);
         if (appended || line.endsWith(HEADING) || i === lines.length - 1) return appended ?? [];

@@ -1,4 +1,7 @@
-/** The table of all runs of a folder's searches. Leads, kept trials and old builds' observations derive from it. */
+/**
+ * The table of all runs of the searches that share a folder. Open investigations, the corpus of trials and what old
+ * builds have shown are all derived from it.
+ */
 import { randomUUID } from "node:crypto";
 import { digestOf } from "../../core/canonical-json.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
@@ -18,7 +21,7 @@ export interface Scenario {
   readonly id: string;
   /** @param round counts the runs on this side, from 1 */
   jobFor(side: Side, round: number): Job;
-  /** The number of the trial that it comes from. Absent if no finding may be saved from its runs. */
+  /** The number of the trial that the scenario comes from. Absent if no finding may be saved from its runs. */
   readonly trial?: number | undefined;
   /** Set if its runs take a fraction of the usual time. */
   readonly isShort?: true;
@@ -120,7 +123,8 @@ export class Table {
     const row = this.#rowOf(ended);
     this.rows.push(row);
     if (purpose !== "trial") getOrMake(this.#results, `${side} ${scenario.id}`, (): Trial[] => []).push(trial);
-    // A search removes the snapshots that it has made.
+    // Store a scenario that reached new coverage, unless it starts from a snapshot, which is deleted when the search
+    // ends.
     const kept = row.signals && trial.run && !trial.run.document.snapshot ? trial.run.document : undefined;
     this.#file?.append([...(kept ? [{ type: "scenario", id: row.scenario, document: kept } as const] : []), row]);
     return row;
@@ -137,7 +141,7 @@ export class Table {
   #rowOf({ purpose, scenario, side, job, trial, atSeconds, seconds }: EndedRun): Row {
     const { id: search, subject, settings } = this.search;
     const { verdict, run, failures } = trial;
-    // Another version of nomos-run may name the same bug differently.
+    // Include the build of nomos-run in the digest, because another version may name the same bug differently.
     const patches = job.programs?.map(({ embeddedPatch = {} }) => embeddedPatch) ?? [];
     const program = idOf([
       BUILD,

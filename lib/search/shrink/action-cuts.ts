@@ -34,7 +34,7 @@ export function namedAction(document: WrittenDocument, { actions }: Failure): Li
   return found && { ...found, action: { ...found.action, ...(type && { in: type }) } };
 }
 
-/** Keeps only the action that the violation names, or else those that started. */
+/** Yields a scenario with only the action that the violation names, and then one with only the actions that started. */
 export function* tellingActions(document: WrittenDocument, _: ResolvedPlan, failure: Failure): Generator<Candidate> {
   const named = namedAction(document, failure);
   if (named) yield ["named action", withActions(document, [named])];

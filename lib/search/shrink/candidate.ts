@@ -3,7 +3,10 @@ import type { ResolvedPlan } from "../../plan/resolve.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import type { Failure } from "../triage/failure.ts";
 
-/** A smaller scenario. The name `change` is stable across other changes, so that a round doesn't try it twice. */
+/**
+ * A smaller scenario, with the name of its change. The name survives other changes, so a round can avoid trying it
+ * twice.
+ */
 export type Candidate = readonly [change: string, document: WrittenDocument];
 
 /** One way to make a scenario smaller. It lists its boldest changes first. */

@@ -37,7 +37,10 @@ import {
 } from "./action-cuts.ts";
 import { type Candidate, type Cut, partsOf, unitOf } from "./candidate.ts";
 
-/** Other expectations go first, because some of them need a long run. Less traffic makes all later runs cheaper. */
+/**
+ * The shrinking steps, in order. Unrelated checks go first, because some of them need a long run. Traffic goes early,
+ * because less of it makes all later runs cheaper.
+ */
 export const CUTS: readonly Cut[] = [
   fewerExpectations,
   tellingActions,
@@ -63,7 +66,7 @@ export const CHEAPEST_FIRST: readonly Cut[] = [
   ...new Set([quicker, fewerExpectations, tellingActions, soundDisks, lessWaiting, ...CUTS]),
 ];
 
-/** The cuts that remove whole parts. The others may only make a failure rarer. */
+/** The shrinking steps that remove whole parts of a scenario. Other steps may only make a failure rarer. */
 export const CUTS_OF_PARTS: readonly Cut[] = [lessTraffic, fewerFaults, fewerActions, fewerNodes];
 
 /** A search has only a few runs for each finding, and spends them on these cuts. */
@@ -79,7 +82,7 @@ export function* fewerExpectations(document: WrittenDocument, _: ResolvedPlan, f
     if (component.custom || falseAlarm !== TRIAL_FALSE_ALARM) return [component];
     return automatic.includes(component.name) && Object.keys(options).length === 0 ? [] : [{ ...component, options }];
   });
-  // `divergence` changes what the other expectations demand.
+  // Never remove the check `divergence`, because it changes what the other checks demand.
   const needed = [...automatic, failure.expectation, "divergence"];
   for (const part of partsOf(usual.filter(({ name, custom }) => !custom && !needed.includes(name)))) {
     yield [JSON.stringify(part), { ...document, expectations: usual.filter((component) => !part.includes(component)) }];
@@ -118,7 +121,7 @@ export function* lessTraffic(document: WrittenDocument): Generator<Candidate> {
   }
 }
 
-/** Returns the names of a scenario's workloads and kinds of fault, as `fewerKinds` names their removal. */
+/** Lists a scenario's workloads and kinds of fault, under the names that `fewerKinds` uses for removing them. */
 export function kindsIn(document: WrittenDocument): readonly string[] {
   const traffic = document.workloads.filter((one) => !isChaos(one)).map(({ name }) => `workload ${name}`);
   return [...traffic, ...faultsOf(document).map(({ kind }) => `fault ${kind}`)];
@@ -134,7 +137,9 @@ export const fewerKinds: Cut = function* (document) {
   }
 };
 
-/** Speeds the whole schedule up. One run then achieves what takes the other cuts a dozen runs. */
+/**
+ * Compresses the times of all faults at once. That takes one run, where the other shrinking steps would need a dozen.
+ */
 function* quicker(document: WrittenDocument, resolved: ResolvedPlan): Generator<Candidate> {
   const { plan } = resolved;
   if (hasSteps(plan) || faultsOf(document).length === 0) return;
@@ -185,7 +190,7 @@ export function* lessWaiting(document: WrittenDocument, resolved: ResolvedPlan):
   const faults = faultsOf(document);
   const step = 5 * unitOf(plan);
   const blocksMs = CALM_BLOCKS * Math.max(forecast.blockIntervalMs, plan.consensus.slotMs);
-  // Treat a long list like steady traffic: keep no time for its actions, and drop those in the period that is cut.
+  // Treat a long list of actions like steady traffic: reserve no time for them, and drop those in a removed period.
   const actions = actionsOf(document).length > FEW_ACTIONS ? [] : actionsOf(document);
   for (const [change, shorter] of earlierEnd(document, resolved)) {
     if (faultsOf(shorter).length === faults.length && actionsOf(shorter).length >= actions.length)
@@ -207,7 +212,7 @@ export function* lessWaiting(document: WrittenDocument, resolved: ResolvedPlan):
   }
 }
 
-/** A fault of the disk ends with a restart. If the restart alone shows the bug, the title shouldn't blame the disk. */
+/** Replaces disk faults with plain kills. If the restart alone shows the bug, its title shouldn't blame the disk. */
 function* soundDisks(document: WrittenDocument): Generator<Candidate> {
   const faults = faultsOf(document);
   const sound = faults.map((fault) =>
@@ -280,7 +285,10 @@ export function* plainerNetwork(document: WrittenDocument): Generator<Candidate>
   }
 }
 
-/** This cut comes last, because nodes with their usual number of notes need a third more CPU time. */
+/**
+ * Gives the nodes their default wallets again. This step comes last, because the extra notes cost a third more CPU
+ * time.
+ */
 function* usualNodeWallets(document: WrittenDocument): Generator<Candidate> {
   const { ofNodes, ...wallets } = document.wallets;
   if (ofNodes) yield ["usual node wallets", { ...document, wallets }];

@@ -19,7 +19,7 @@ interface Part {
   readonly words?: string | undefined;
 }
 
-/** A part without which the failure didn't show. `text` completes "it fails in 0 of 5 runs ...". */
+/** A part of a scenario that the failure seems to need. `text` completes the sentence "it fails in 0 of 5 runs ...". */
 export interface Need {
   readonly type: Part["type"];
   readonly text: string;
@@ -58,7 +58,7 @@ export class Experiments {
     this.#all.push({ parts: partsOf(run.document), durationMs: run.document.durationMs ?? 0, shown });
   }
 
-  /** Returns what came before a failure, and also before that of each other run. */
+  /** Returns the events that preceded the failure in every run that showed it. */
   triggers(last: Failure): readonly Trigger[] {
     const all = new Set([this.#failure, ...this.#all.flatMap(({ shown }) => shown ?? []), last]);
     const triggersOf = ({ trace }: Failure) => trace?.story?.triggers ?? [];
@@ -77,7 +77,10 @@ export class Experiments {
     });
   }
 
-  /** Counts the runs that had all of the smallest scenario except one part, if none of them failed. */
+  /**
+   * For each part of the smallest scenario, counts the runs that lacked only that part, provided that none of them
+   * failed.
+   */
   #controls(smallest: WrittenDocument): { readonly part: Part; readonly left: number; readonly runs: number }[] {
     const wanted = partsOf(smallest);
     const longEnough = this.#all.filter(({ durationMs }) => durationMs >= (smallest.durationMs ?? 0));
@@ -92,7 +95,7 @@ export class Experiments {
   }
 }
 
-/** The index of findings asks for the parts of each scenario whenever it is written. */
+/** A cache, because the parts of every scenario are needed each time the index of findings is written. */
 const partsByDocument = new WeakMap<WrittenDocument, Parts>();
 
 /** Shrinking moves times and renames nodes, so a part is known only by its kind. */

@@ -44,7 +44,10 @@ const otherTraffic: Cut = (document) =>
 
 const byTime = (a: Listed, b: Listed) => (a.action.atMs ?? 0) - (b.action.atMs ?? 0);
 
-/** Returns the guesses, the boldest first. There are none if the failure occurred at an unknown time of the drive. */
+/**
+ * Returns small scenarios that may show the same failure, the smallest first. Returns none if the failure's time is
+ * unknown.
+ */
 export function guesses(document: WrittenDocument, failure: Failure, accept: Accept): Candidate[] {
   const { node, atMs: seenMs, driveAtMs = 0 } = failure.trace ?? {};
   const role = roleOf(failure);
@@ -67,7 +70,7 @@ export function guesses(document: WrittenDocument, failure: Failure, accept: Acc
     const plain = cutAll(withFaults(base, faults), [fewerExpectations], failure, accept);
     const actions = actionsOf(plain);
     const ofFew = actions.length > FEW_ACTIONS ? [] : drivesFor(actions, original);
-    // Keep the whole drive for a symptom, because its check may need the rest of the run to be sure of it.
+    // Don't shorten the run for a symptom such as a delay, because its check may need the rest of the run to be sure.
     const endMs = role === "symptom" ? Infinity : Math.max(leastMs, driveFor(faults, original.plan), ...ofFew);
     const durationMs = Math.min(1_000 * Math.ceil(endMs / 1_000), original.plan.durationMs);
     const short = withoutPeriod({ ...plain, durationMs }, durationMs - 1, Infinity);

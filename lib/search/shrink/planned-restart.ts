@@ -6,8 +6,9 @@ import { checked, type Planner, resolvedIfValid } from "../generate/planner.ts";
 import type { Failure } from "../triage/failure.ts";
 
 /**
- * Adds a kill to a scenario whose node restarted only because of a known panic. Otherwise the scenario would stop
- * failing once that panic is fixed. Shrinking removes the requests that cause the panic first, and so keeps the kill.
+ * If a node restarted only because a known panic crashed it, adds an explicit kill of that node. Otherwise the scenario
+ * would stop failing once that panic is fixed. Shrinking first removes the requests that cause the panic, and so keeps
+ * the kill.
  */
 export function withPlannedRestart(document: WrittenDocument, { trace }: Failure, planner: Planner): WrittenDocument {
   const revived = trace?.story?.revived;

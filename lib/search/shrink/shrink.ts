@@ -33,18 +33,19 @@ export interface ShrinkOptions {
 export const ENOUGH_FAILURES = 4;
 const MAX_MEASURED = 20;
 /**
- * Rough shrinking tries this many candidates. The cuts get a few even if the initial guesses have used up the total.
+ * Quick shrinking tries `all` candidates in total. At least `cuts` of them come after the initial guesses, even if the
+ * guesses have used up the total.
  */
 const ROUGH_CANDIDATES = { all: 8, cuts: 4 };
 /** A simulation tries each cut with so many seeds that it misses the failure in only 2 % of the cases. */
 const SEEDS_CONFIDENCE = 0.98;
-/** A lower rate would take too many seeds. */
+/** The number of seeds to try assumes at least this failure rate, because a lower rate would take too many seeds. */
 const MIN_RATE = 0.1;
-/** A longer scenario would be hard to read, and slow to measure. */
+/** A scenario's faults and traffic are repeated at most this often. More would be hard to read, and slow to measure. */
 const MAX_REPEATS = 5;
 /** The failure rate that repeating the drive aims for. */
 const REPEATED_RATE = 0.95;
-/** An idle network can also fail before and after its drive, and makes about this many blocks then. */
+/** A run makes about this many blocks before and after its stage `drive`. An idle network can fail during those too. */
 const BLOCKS_AROUND_DRIVE = 15;
 
 /**
@@ -66,11 +67,14 @@ interface Proof {
   readonly passes: number;
 }
 const ONE_RUN: Proof = { failures: 1, passes: 1 };
-/** One lucky run could lead to a scenario that hardly ever fails. */
+/**
+ * Requires two failures in a row. Accepting a candidate after one lucky run could yield a scenario that hardly ever
+ * fails.
+ */
 const TWO_IN_A_ROW: Proof = { failures: 2, passes: 1 };
 const ANOTHER_FAILURE: Proof = { failures: 2, passes: 2 };
 
-/** A change that was accepted after a single failure. If it is undone, it counts as ruled out. */
+/** A shrinking step that was accepted after a single failing run. If it has to be undone, it isn't tried again. */
 interface Step {
   readonly from: WrittenDocument;
   readonly rejected: Set<string>;
@@ -82,7 +86,7 @@ interface Step {
  */
 export function forRate(isExact: boolean): StoppingRule {
   return ({ failed, runs, tries }) => {
-    // More runs than the rate so far calls for would only keep other work waiting.
+    // Ask only for the runs that the rate so far suggests are needed, because more would keep other work waiting.
     const needed = Math.ceil(((ENOUGH_FAILURES - failed) * (runs + 1)) / (failed + 1));
     return Math.min(needed, (isExact ? 1 : MAX_MEASURED) - tries);
   };
@@ -111,7 +115,9 @@ export class Shrinker {
   #best: WrittenDocument;
   /** True while the scenario is the original, and has failed only in the run that found the failure. */
   #isUnproven = true;
-  /** The changes, other than the last accepted one, with which some run still failed. */
+  /**
+   * The candidate changes that also kept the failure in some run, but weren't accepted because another one came first.
+   */
   #promising = new Set<string>();
   /** True if the scenario has failed in each of its repeats before the cuts. */
   #isSteady = false;
@@ -131,7 +137,8 @@ export class Shrinker {
 
   /**
    * Measures how often the unchanged scenario fails. If a simulation doesn't fail, other seeds are tried. In real time,
-   * the measurement is skipped if a smaller guess fails, and the rate is that of the run that found the failure.
+   * small guessed scenarios run first. If one of them fails, nothing is measured, and the result is one failure in one
+   * run.
    */
   async reproduce(): Promise<Rate> {
     const { signal, isExact, isRough, failure, measure } = this.#options;
@@ -139,7 +146,7 @@ export class Shrinker {
     this.#isSteady = await this.#tryOnce(() => this.#takeFirst(guessed, new Set(), TWO_IN_A_ROW));
     this.#undecided.clear();
     if (this.#isSteady) return { failed: 1, runs: 1 };
-    // The original scenario is the most costly to run, so don't measure its rate if its first repeat fails.
+    // In quick shrinking, stop at the first repeat that fails, because the original scenario is the most costly to run.
     const again: StoppingRule = isRough
       ? ({ failed, tries }) => Number(failed === 0 && tries < ENOUGH_FAILURES)
       : forRate(isExact);
@@ -153,8 +160,8 @@ export class Shrinker {
   }
 
   /**
-   * Applies the cuts until none is left. Outside the simulation, it first gives each change one chance. Most bugs show
-   * in every run, and then that is enough.
+   * Shrinks the scenario until no step keeps the failure. Outside the simulation, each change first gets only one run,
+   * which is enough for most bugs, because they show in every run.
    * @param measureBest measures the smallest scenario so far with fresh runs, until one passes
    */
   async shrink(measureBest?: () => Promise<Rate>): Promise<"smallest" | "small" | "undecided" | "unfinished"> {
@@ -182,7 +189,10 @@ export class Shrinker {
     return 2 * this.#undecided.size > candidates.tried ? "undecided" : "small";
   }
 
-  /** Reverts to the smallest form that fails a second time. If that undoes a step, returns the changes it ruled out. */
+  /**
+   * Undoes shrinking steps until the scenario fails a second time. If it undoes any, returns the changes that are ruled
+   * out.
+   */
   async #undoLuckySteps(): Promise<Set<string> | undefined> {
     const { signal, onSmaller } = this.#options;
     let undone: Step | undefined;
@@ -199,7 +209,7 @@ export class Shrinker {
     return undone?.rejected;
   }
 
-  /** The last form that has failed twice. Undefined if that is the smallest one. */
+  /** The smallest scenario that has failed twice. Undefined if that is the current smallest scenario. */
   get proven(): WrittenDocument | undefined {
     return this.#steps[0]?.from;
   }
@@ -210,7 +220,8 @@ export class Shrinker {
     for (let before: WrittenDocument | undefined; before !== this.#best; ) {
       before = this.#best;
       this.#undecided.clear();
-      // Most runs go to cuts that lose the failure, and a scenario that is known to fail often needs few of them.
+      // Measure the failure rate first. Most candidates lose the failure, and a high rate lets few passes rule them
+      // out.
       const passes = isExact ? 1 : runsToRuleOut(probabilityOf(await measure(before, forRate(false), signal)));
       for (const cut of cuts) await this.#exhaust(cut, { failures: 2, passes });
       if (isExact && before === this.#best && !this.#original.plan.snapshot) await this.#cutWithOtherSeeds();
@@ -235,7 +246,9 @@ export class Shrinker {
     return result;
   }
 
-  /** Shrinks with other seeds. Any change can undo a seed's lucky failure, while other seeds still fail. */
+  /**
+   * Tries the shrinking steps with other seeds, because any change can make one seed pass while other seeds still fail.
+   */
   async #cutWithOtherSeeds(): Promise<void> {
     const { measure, signal } = this.#options;
     const rate = { failed: 0, runs: 0 };
@@ -266,7 +279,9 @@ export class Shrinker {
     }
   }
 
-  /** Makes all promising changes at once. Otherwise each would cost two more runs, one after the other. */
+  /**
+   * Combines all changes that kept the failure into one candidate. Trying them in turn would cost two more runs each.
+   */
   #together(cut: Cut): Candidate[] {
     const { planner, failure } = this.#options;
     const changes = [...this.#promising];
@@ -301,7 +316,8 @@ export class Shrinker {
       onTried?.(document);
       if (fails) {
         const isSingle = !isExact && proof.failures === 1;
-        // A single run that is under way soon tells whether its change is promising.
+        // If each candidate gets only one run, let the running ones finish: they soon show which other changes keep the
+        // failure.
         if (!isSingle) over.abort();
         const from = this.#best;
         this.#best = document;
@@ -322,7 +338,7 @@ export class Shrinker {
   *#worthTrying(candidates: Iterable<Candidate>, rejected: ReadonlySet<string>) {
     const listed = new Set<string>();
     const had = kindsIn(this.#best);
-    // Many changes also drop a workload or a kind of fault, which an earlier run may have shown to be needed.
+    // Skip a candidate that drops a workload or a kind of fault that an earlier run has shown to be necessary.
     const lacksNeeded = (kinds: readonly string[]) =>
       kinds.every((kind) => had.includes(kind)) &&
       had.some((kind) => rejected.has(kind) && !this.#undecided.has(kind) && !kinds.includes(kind));

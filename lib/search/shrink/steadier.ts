@@ -8,7 +8,9 @@ import { accepting } from "./guesses.ts";
 import { delayed } from "./repeated.ts";
 import type { ShrinkOptions } from "./shrink.ts";
 
-/** A steadier form must fail with so many seeds that luck is unlikely. Simulated runs are cheap. */
+/**
+ * A scenario counts as reliable once it fails with this many seeds. A simulation asks for more, as its runs are cheap.
+ */
 const FAILING_SEEDS = { exact: 6, other: 3 };
 const PASSING_SEEDS = 2;
 const DELAY_BLOCKS = 12;
@@ -18,9 +20,9 @@ export function needsItsSeed({ failed, runs }: Rate): boolean {
 }
 
 /**
- * Returns a form that has the same parts as the smallest one, but fails with most seeds. That form begins later, or has
- * the nodes and times of an earlier form.
- * @param earlier the forms that have failed, the largest first
+ * Returns a scenario that has the same parts as the smallest one, but fails with most seeds. It starts its faults
+ * later, or has the nodes and times of an earlier shrinking step.
+ * @param earlier the scenarios that have failed during shrinking, the largest first
  */
 export async function steadierForm(
   smallest: WrittenDocument,

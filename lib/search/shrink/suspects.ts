@@ -33,7 +33,7 @@ export function suspectsAmong(latest: readonly Listed[]): readonly Listed[] {
   return sorts.map((all) => all.reduce((most, one) => (sizeOf(one) > sizeOf(most) ? one : most))).toReversed();
 }
 
-/** Returns one node's most recent types of action as a sequence, in the order in which they first occurred. */
+/** Returns one action of each type that a node got most recently, ordered by when each type first occurred. */
 export function inTurnAt(node: string | undefined, latest: readonly Listed[]): readonly Listed[] {
   const own = latest.filter(({ action }) => action.node === node);
   const firstMs = (one: Listed) =>

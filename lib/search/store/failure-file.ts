@@ -159,9 +159,9 @@ export class FailureFile {
   readonly experiments: Experiments;
   /** The run that the page describes. Code that writes a different scenario must also replace this run. */
   evidence: DescribedRun;
-  /** Set if the failure doesn't come from the clock of the search. */
+  /** The clock on which the failure occurred. Set only if the search itself uses another clock. */
   readonly #clock: ClockName | undefined;
-  /** The scenario as it ran, for a file that the search may never write. */
+  /** The scenario as it ran. It is needed if the search never writes this file. */
   readonly #ran: WrittenDocument | undefined;
   readonly #setting: SearchSetting;
   readonly #session: SearchSession;
@@ -338,7 +338,8 @@ function demandsOf({ expectation }: Failure, { plan, forecast }: ResolvedPlan): 
   return knownExpectations(plan, { expectations: BUILT_IN_EXPECTATIONS })
     .filter(({ component }) => component.name === expectation)
     .flatMap(({ kind, options }) =>
-      // The number of blocks that a run needs follows from its actual length, so the plan's would contradict it.
+      // For a check of the block rate, print only its rule. The plan's block count would contradict the failure's,
+      // which follows from the run's actual length.
       kind.planning?.pacePromise ? kind.rule : (kind.planning?.describe?.(options, plan, forecast) ?? kind.rule),
     );
 }

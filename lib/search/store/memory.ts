@@ -30,9 +30,9 @@ const FindingSchema = v.object({
   alias: v.optional(v.string()),
   /** The digest of the file's text. Present only until the file is shrunk. */
   unshrunk: v.optional(v.string()),
-  /** The bug's name without its circumstances. */
+  /** The bug's name without details that vary between runs, such as the preceding warning or fault. */
   key: v.optional(v.string()),
-  /** The words of a panic that its name leaves out. */
+  /** The rest of the panic's message. The bug's name has only its start. */
   rest: v.optional(v.string()),
   title: v.optional(v.string()),
   harm: v.fallback(v.optional(v.picklist(WORST_FIRST)), undefined),

@@ -69,7 +69,7 @@ const failure = v.object({
   summary: v.string(),
   file: v.string(),
   bug: v.optional(v.string()),
-  /** The words of a panic that `bug` leaves out. */
+  /** The rest of the panic's message. `bug` has only its start. */
   rest: v.optional(v.string()),
   title: v.optional(v.string()),
   harm: v.optional(v.picklist(WORST_FIRST)),
@@ -132,8 +132,8 @@ function pathOf(out: string, name: string, shard: Shard): string {
 }
 
 /**
- * Removes an earlier result, so that it isn't mistaken for the result of this search if that is killed. Returns the
- * names of the runs that the earlier search had judged, because they stay in the folder.
+ * Removes this shard's earlier result, so that it isn't mistaken for the new one if this search is killed. Returns the
+ * names of the runs that the earlier search has already judged, because they stay in the folder.
  */
 export function forgetShardResult(out: string, name: string, shard: Shard): readonly string[] {
   const path = pathOf(out, name, shard);
@@ -142,7 +142,10 @@ export function forgetShardResult(out: string, name: string, shard: Shard): read
   return weighed.map((folder) => basename(folder));
 }
 
-/** Turns an earlier pass of this shard into an error. Its record stays, because it accounts for the kept runs. */
+/**
+ * Turns this shard's earlier passing result into an error, because the new search couldn't start. The file stays,
+ * because it lists the runs that were kept.
+ */
 export function outdateShardResult(out: string, target: string, { index, count }: Shard): void {
   for (const name of globSync(`search-*-${index}-of-${count}.json`, { cwd: out })) {
     const path = join(out, name);
@@ -223,7 +226,10 @@ function joined(name: string, shards: readonly ShardResult[]) {
   return { ...totals, name, verdict, why, comparison, absence, shards: counted(shards.length, "shard") };
 }
 
-/** Combines a verdict with the error for missing shards. A failed verdict stands, whatever those would have shown. */
+/**
+ * Combines a verdict with the error about missing shards. `failed` stays, because the missing shards couldn't change
+ * it.
+ */
 function unlessAbsent(own: ReturnType<typeof verdictOf>, absence: ReturnType<typeof absenceAmong>) {
   if (!absence) return own;
   return own.verdict === "failed" ? { ...own, why: `${own.why}; ${absence.why}` } : absence;
@@ -238,8 +244,9 @@ export function asJoined(result: Pick<ExploreResult, "name" | "shard">, out: str
 }
 
 /**
- * Returns the folders of the kept runs whose own verdicts must not count, because their search has weighed them. Such a
- * run may show a bug of both builds, or only a lead. The runs of a failed search without `--against` still count.
+ * Returns the folders of the runs whose own verdicts must be ignored, because their search's verdict already accounts
+ * for them. Such a run may show a bug that both builds have, or only an anomaly. The runs of a failed search without
+ * `--against` still count.
  * @throws CodedError NR-CLI-VALUE, NR-EVIDENCE-ALTERED
  */
 export function weighedRuns(path: string): readonly string[] {
@@ -279,7 +286,8 @@ function totalsOf(shards: readonly ShardResult[]) {
     proofs: shards.find(({ proofs }) => proofs)?.proofs,
     failures: shards.flatMap(({ failures }) => failures),
     firstError: shards.find(({ firstError }) => firstError)?.firstError,
-    // Charts of only some shards would look like those of the whole search.
+    // Omit the charts unless all shards have a history, because partial charts would look like those of the whole
+    // search.
     history: histories.length === shards.length ? joinHistories(histories) : undefined,
     leftOut: merged("leftOut"),
     differences: merged("differences"),

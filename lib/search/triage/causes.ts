@@ -44,9 +44,11 @@ export interface Remains {
 
 /** A node's warning is unusual if it logs it this many times as often as the others do. */
 const UNUSUAL = 3;
-/** A warning is near the start of the trouble if it is logged at most this long before or after it. */
+/**
+ * A warning counts as related to a node's failure if it is logged within this time before or after the failure began.
+ */
 const NEAR_MS = 20_000;
-/** A node that logs a warning this often in its trouble is probably stuck in a loop. */
+/** A node that logs the same warning this often after its failure began is probably stuck in a loop. */
 const LOOP_LINES = 20;
 /** A panic that lies further back than this didn't end the node. */
 const DYING_MS = 30_000;
@@ -60,13 +62,13 @@ const OTHER_SIGNALS = ["SIGSEGV", "SIGBUS", "SIGFPE", "SIGKILL"];
 const MAX_SIGNS = 20;
 const MAX_DETAILS = 5;
 
-/** The causes that mean a node has fallen out of step, each with its title. */
+/** The diagnoses that mean a node no longer follows the same chain as the others, each with a title for its finding. */
 const ASTRAY: Readonly<Partial<Record<Cause, string>>> = {
   forked: "a node follows another branch than the others",
   behind: "a node stays behind the others",
   unheard: "a node's blocks don't reach the other nodes",
 };
-/** These causes name a node only because a fault hit it. */
+/** These diagnoses don't blame the node that they name: it is named only because an injected fault hit it. */
 const INNOCENT: readonly Cause[] = ["fault", "away", "ahead", "not-joined"];
 
 type LoggedPanic = EventOf<"log.panicked">;
@@ -118,7 +120,7 @@ function causesOf(own: Case, warningsOf: (node: string) => Warnings): readonly T
   }
   const [first] = violations;
   if (hasTrait("seesSymptoms")(judged) && (first?.lateSinceMs !== undefined || !first)) {
-    // Lateness must not hide a broken rule that the same check has seen.
+    // Report the check's rule violations separately, so that a delay doesn't hide them.
     const broken = violations.filter((one) => one.lateSinceMs === undefined && named(one, own).variant !== undefined);
     return [symptomTrace(own, warningsOf), ...brokenRules(broken, own)];
   }
@@ -148,14 +150,14 @@ function brokenRules(violations: readonly Violation[], own: Case): readonly Trac
   }));
 }
 
-/** Some checks report no structured violations, so the node comes from the diagnosis of causes. */
+/** Traces a failure whose check reports no violations, only a limit that was exceeded. The diagnosis names the node. */
 function brokenLimit(own: Case): Traced {
   const { failure, judged, remains } = own;
   const culprits = talliesOf(judged, () => remains.history)
     .filter(({ broken }) => !broken || labelOf(broken.limit.subject, judged).name === failure.finding)
     .flatMap(({ topic, culprits }) => culprits.map((one) => ({ ...one, topic })));
   const culprit = culprits.find(isNodeAtFault);
-  // No fault after the last bad sample can be the trigger.
+  // Date the failure at the last sample that broke the limit, because a later fault can't be its trigger.
   const badAt = culprits.flatMap(({ topic, lastAt }) => (topic === "samples" ? lastAt : []));
   return {
     identity: { kind: "rule", variant: named(undefined, own).variant },
@@ -174,7 +176,7 @@ function withEvidence({ identity, ...found }: Traced, own: Case): Failure {
   const violation = alike.find(({ node }) => node === found.node) ?? alike[0];
   const { title, isPeriodic } = named(violation, own);
 
-  // The failure's own summary and actions describe only its first variant.
+  // The failure's summary and action hints describe only its first violation, so compute them anew for a later one.
   const isLater = violation !== undefined && !alike.includes(violations[0] ?? violation);
   const actions = isLater ? cluesOf(failure.expectation, violation, remains) : failure.actions;
   const siblings = variantOf(failure) ? (judged.violations ?? []).filter(hasVariant) : [];
@@ -209,7 +211,7 @@ function withEvidence({ identity, ...found }: Traced, own: Case): Failure {
   };
 }
 
-/** Any request fails in these ways if its node ends, whatever has ended the node. */
+/** The violations that any request gets if its node crashes, even if the request didn't cause the crash. */
 const UNANSWERED = ["exit-on-request", "silent-after-request", "connection-dropped", "no-answer"];
 
 /** Returns the exit of a node that left a request unanswered, if a panic caused that exit. */
@@ -243,13 +245,18 @@ function factsOfRun({ expectations, events }: Remains): Trace {
   };
 }
 
-/** Returns a check's first finding if it is about this node. The summary of a check without violations has only counts. */
+/**
+ * Returns a check's first message if it is about this node. It says more than the summary, which may have only counts.
+ */
 function lineAbout(node: string | undefined, { findings, details }: JudgedExpectation): string | undefined {
   const first = findings.find((line) => !details?.some(({ text }) => text === line));
   return node !== undefined && first?.startsWith(node) ? first : undefined;
 }
 
-/** Returns the title of a violation, or of a failure without one. Adds a variant if the finding covers several bugs. */
+/**
+ * Returns the title of a violation, or of a failure without one. If different bugs can fail the check in this way, it
+ * also returns a variant that tells them apart.
+ */
 function named(
   violation: Violation | undefined,
   { failure: { expectation, finding, summary }, judged, remains }: Case,
@@ -304,7 +311,8 @@ function panicTrace(node: string | undefined, atMs: number | undefined, location
   const start = wholeWords(fingerprint(message), NAME_CHARACTERS);
   const inName = plainWords(start);
   const further = plainWords(message).filter((word) => !inName.includes(word));
-  // A chain of errors ends with its cause. But the end of a truncated message varies with the length of its ids.
+  // Keep the message's last words too, because a chain of errors ends with its root cause. Skip them if the message is
+  // truncated, because the cut varies with the length of its ids.
   const last = message.endsWith("...") ? [] : further.slice(REST_WORDS.first).slice(-REST_WORDS.last);
   const rest = [...further.slice(0, REST_WORDS.first), ...last].join(" ");
   return {
@@ -338,7 +346,8 @@ function exitTrace(exit: EventOf<"node.ended">, { events, expectations }: Remain
   const isNew = ({ message }: LoggedPanic) =>
     !logs?.known || logs.violations?.some((one) => one.node === node && one.fields["message"] === message);
   const panic = fatal.find(isNew) ?? fatal[0];
-  // A node's other threads can crash while a panic ends it.
+  // Blame the panic even for a signal such as SIGSEGV if the exit followed at once: other threads can crash during a
+  // panic.
   const isAtOnce = fatal.some(({ at = atMs, lastAt = at }) => atMs - lastAt < GRACES.exit.ms);
   if (!panic || (OTHER_SIGNALS.includes(exit.signal ?? "") && !isAtOnce))
     return { identity: { kind: "exit" }, node, atMs };
@@ -364,12 +373,13 @@ function symptomTrace(own: Case, warningsOf: (node: string) => Warnings): Traced
   const fork = history.nodes.find(({ name }) => name === node)?.fork;
   const atMs = fork?.t ?? ofNode?.firstAt ?? violation?.lateSinceMs ?? history.end;
   const astray = fork ? ASTRAY.forked : ofNode && ASTRAY[ofNode.cause];
-  // A figure that breaks its limit doesn't say what the node did.
+  // True if only a metric exceeded its limit, which doesn't say what the node did wrong.
   const isFigure = !violation && own.failure.finding !== "" && !isNodeBehind;
   const warnings = warningsOf(node);
   const { near, looping, earlier } = tellingWarnings(warnings, atMs);
   const warning = near ?? looping ?? earlier;
-  // Control calls stay out of a bug's name, so that stored names keep matching.
+  // Ignore faults that the scenario's own code injected. They would change the bug's name, and stored names must keep
+  // matching.
   const fault = history.faults.findLast(
     ({ by, targets, inForce }) => by === undefined && inForce && inForce.from <= atMs && targets.includes(node),
   );
@@ -407,7 +417,10 @@ function unusualWarnings({ complaints, usualErrors, events, history }: Remains):
   };
 }
 
-/** Returns three warnings: the oldest near the trouble's start, one that repeats during it, and the last before it. */
+/**
+ * Returns three warnings that may explain a failure which began at `since`: the oldest one logged around that time, one
+ * that keeps repeating afterwards, and the last one before it.
+ */
 function tellingWarnings(warnings: Warnings, since: number) {
   const all = [...warnings];
   return {

@@ -49,11 +49,11 @@ export interface Trace {
   readonly atMs?: number | undefined;
   /** The unusual warnings that the node logged in the run, without numbers and ids. */
   readonly signs?: readonly string[];
-  /** The panic that ended the node while it had the failed request, or before. */
+  /** The panic that crashed the node before or while it handled the failed request. */
   readonly endedBy?: Panic | undefined;
-  /** The requests and statuses behind a failure that is a node's answer. */
+  /** If the failure is a wrong HTTP response: the requests, each with its status. */
   readonly answers?: readonly string[];
-  /** The start of the logged error that is the failure. */
+  /** If the failure is a logged error: the start of its message. */
   readonly stem?: string;
   /** The flaw of the invalid transaction that caused the failure. */
   readonly flaw?: string | undefined;
@@ -127,7 +127,7 @@ export function mainFailures(failures: readonly Failure[]): readonly Failure[] {
   const { symptom = [], crash = [] } = Object.groupBy(failures, roleOf);
   const forks = symptom.filter(({ expectation: kind }) => isExpectationThat("forbidsForks")({ kind }));
   const followsCrash = (failure: Failure) => crash.some((other) => explains(other, failure));
-  // No crash makes nodes disagree about a final block.
+  // Always keep a disagreement about a final block, because no crash can explain it.
   const open = [...forks, ...symptom.filter((one) => !forks.includes(one) && !followsCrash(one))];
   const placed = open.filter(({ trace }) => trace?.node !== undefined);
   const ofNodes = placed.filter((one, i) => placed.findIndex(({ trace }) => trace?.node === one.trace?.node) === i);
@@ -194,7 +194,7 @@ export function failuresOf(
 const namesKinds = ({ kind }: JudgedExpectation) => BUILT_IN_EXPECTATIONS.get(kind)?.results?.hasKnownFaults === true;
 
 /**
- * One proven violation fails a check. The machine may still have caused the other violations, which then aren't bugs.
+ * Returns a check's violations without those that a busy machine may have caused, or all of them if that leaves none.
  */
 function unexplained(
   { violations = [] }: JudgedExpectation,

@@ -57,7 +57,7 @@ export interface FindingFacts {
     readonly overSeeds: Rate;
     readonly needs: readonly Need[];
   } | null;
-  /** Set if the search had the fast clock. The outcome comes after the shrinking. */
+  /** The rerun in real time. Set if the search used the fast clock. Its outcome is known only after shrinking. */
   readonly inRealTime?: Repeat;
   /** Set if the scenario ran with dev proofs. */
   readonly withRealProofs?: Repeat | "impossible";
@@ -105,7 +105,7 @@ const MAX_DETAILS = 3;
 
 function actual({ summary, trace }: Failure): string[] {
   const { symptom = summary, details = [], backtrace: frames } = trace ?? {};
-  // Each report of a panic repeats its message.
+  // Omit the details for a panic, because they only repeat its message.
   const more = frames ? [] : [summary, ...details].filter((text) => !text.startsWith(symptom));
   return [symptom, ...more.slice(0, MAX_DETAILS)];
 }

@@ -12,8 +12,9 @@ const MAX_CHARACTERS = 120;
 const MAX_KINDS_OF_TRAFFIC = 2;
 
 /**
- * @param triggers what came before the failure in every run that showed it
- * @param isShrunk false if most of them may be needless. Then only the last one is named.
+ * Returns a finding's title, which names its symptom and the events that trigger it.
+ * @param triggers the events that preceded the failure in every run that showed it
+ * @param isShrunk if false, most triggers may be irrelevant, so only the last one is named
  */
 export function titleOf(
   { trace, summary }: Failure,
@@ -35,7 +36,7 @@ function causesAmong(triggers: readonly Trigger[], isShrunk: boolean): readonly 
   const { node = [], peer = [], traffic = [] } = Object.groupBy(triggers, ({ of }) => of);
   const sent = traffic.length <= MAX_KINDS_OF_TRAFFIC ? traffic : [];
   if (!isShrunk) return node.length > 0 ? node.slice(-1) : sent;
-  // Another node's absence and its return are one fault.
+  // Don't name another node's absence if its return follows, because both belong to one fault.
   const ofPeers = peer.filter(({ name }, i) => name !== PEER_ABSENCE || i === peer.length - 1);
   return [...sent, ...(node.length > 0 ? node : ofPeers)].slice(-MAX_TRIGGERS);
 }
@@ -71,7 +72,7 @@ export function fewWords(text: string, most = MAX_FILE_WORDS): string[] {
 export function fileNamesFor(failure: Failure): readonly [string, ...string[]] {
   const { title, story } = failure.trace ?? {};
   const panic = panicOf(failure);
-  // The whole path of a panic would leave no room for its message.
+  // Use only the panic's file or module name, because the whole path would leave no room for its message.
   const parts = panic?.location?.replace(/\.\w+(:\d+)*$/, "").split("/") ?? [];
   const source = parts.findLast((part) => !["src", "lib", "mod", "main"].includes(part)) ?? "";
   const text = panic ? `panic ${source} ${panic.start}` : title;

@@ -46,7 +46,7 @@ export interface Inquiry {
   repeat(document: WrittenDocument, how: Repeating): Promise<Repeated>;
   /** Judges this search's runs of `document` again, by the checks of `strict`. Returns the bug if a run then fails. */
   judgeAgain(document: WrittenDocument, strict: WrittenDocument): string | undefined;
-  /** Returns a finding that occurred in every run with this lead, although most trials don't show that finding. */
+  /** Returns a bug that occurred in every run with this anomaly, but in few other trials, and so probably causes it. */
   steadyCompanion(): string | undefined;
 }
 
@@ -77,7 +77,10 @@ async function failOnError(
   return bug === undefined ? undefined : belongsTo(bug);
 }
 
-/** A frequent error is a bug if it comes with a delay or an undecided check, or if nothing provokes it. */
+/**
+ * Treats a frequently logged error as a bug if a delay or an inconclusive check came with it, or if the scenario has no
+ * faults or invalid input that could explain it.
+ */
 const failOnFrequentError: FollowUp = async (inquiry) => {
   const { lead, hasHarm, document } = inquiry;
   const isSuspect = isFrequentError(lead) && (hasHarm || provocationIn(document) === null);
@@ -89,7 +92,9 @@ const matchWithFinding: FollowUp = async ({ steadyCompanion }) => {
   return bug === undefined ? undefined : belongsTo(bug);
 };
 
-/** Returns why one longer repeat without the lead is enough to close it; undefined if it isn't enough. */
+/**
+ * Returns why an anomaly can be dismissed after a single extended rerun without it; undefined if it needs more reruns.
+ */
 function plainReason({ kind, wasBusy }: Lead): string | undefined {
   if (kind === "undecided") return "a longer repeat decided all its checks";
   if (kind === "chance") return "a longer repeat with another lottery didn't show it";
@@ -113,7 +118,10 @@ const amplify: FollowUp = async (inquiry) => {
   return (await failOnError(inquiry, longer)) ?? open(why);
 };
 
-/** An error that wrong input or a passing fault causes is harmless. One that needs neither is a bug. */
+/**
+ * Reruns a scenario without faults and invalid input. A logged error that still occurs is a bug, and one that stops is
+ * harmless.
+ */
 const removeProvocation: FollowUp = async (inquiry) => {
   const { lead, document, repeat } = inquiry;
   const needs = provocationIn(document);

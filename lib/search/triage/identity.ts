@@ -38,7 +38,9 @@ interface BrokenRule {
 export type Variant =
   /** The way in which the rule was broken. `isOneRule` is true if all ways of this rule are one finding. */
   | { readonly by: "way"; readonly way: string; readonly isOneRule: boolean }
-  /** A node's error message points to one place in its code, whichever request has triggered it. */
+  /**
+   * A variant by the node's error message, which points to one place in its code, whichever request has triggered it.
+   */
   | { readonly by: "answer"; readonly status: number; readonly message: string }
   | { readonly by: "custom rule"; readonly rule: string };
 
@@ -50,7 +52,7 @@ interface Symptom {
 }
 
 interface NodeTrouble {
-  /** True if the node has fallen out of step. Such a node fails whichever check notices it first. */
+  /** True if the node is behind, forked or unheard by its peers. Such a node fails whichever check notices it first. */
   readonly isAstray: boolean;
   /** The unusual warning that the node logged then, without numbers and ids. */
   readonly warning?: string | undefined;
@@ -76,7 +78,10 @@ export interface Identified {
   readonly identity?: Identity | undefined;
   /** The name of the saved finding that this failure shows, if shrinking has changed the failure's own name. */
   readonly savedName?: string | undefined;
-  /** Set if the failure needed no restart, although an earlier version saved its name for a bug that needs one. */
+  /**
+   * Set if this failure occurred without a restart, while an earlier version saved a bug of the same name that needs
+   * one.
+   */
   readonly isWithoutRestart?: true | undefined;
 }
 
@@ -171,7 +176,10 @@ export function sharedKeyOf(failure: Identified): string | undefined {
   return variant?.by === "way" && variant.isOneRule ? checkOf(failure) : undefined;
 }
 
-/** Returns true if two failures are the same bug. One line can panic for several reasons, which share their name. */
+/**
+ * Returns true if two failures are the same bug. Panics on one source line share a name, so their messages must match
+ * too.
+ */
 export function isSameBug(first: Identified, second: Identified): boolean {
   return bugOf(first) === bugOf(second) && panicOf(first)?.rest === panicOf(second)?.rest;
 }
@@ -200,11 +208,11 @@ interface StoredIdentity {
 /** The ways in which a failure can match a saved finding of any version. The most certain comes first. */
 export const STORED_MATCHES: readonly ((stored: StoredIdentity, failure: Identified) => boolean)[] = [
   ({ bug }, failure) => withFormerName(failure).map(bugOf).includes(bug),
-  // The first versions named each variant only after its check.
+  // The first versions of nomos-run named a bug only after its check, without the variant.
   ({ bug, alias, knowsVariants }, failure) =>
     !knowsVariants && variantOf(failure) !== undefined && [bug, alias].includes(checkOf(failure)),
   ({ bug }, failure) => roleOf(failure) === "symptom" && wasSymptomNamed(bug, failure),
-  // An edit of the node's source has moved the panic.
+  // Match a panic that an edit of the node's source has moved to another line.
   ({ bug, rest }, failure) =>
     (rest === undefined || rest === panicOf(failure)?.rest) &&
     portable(bug) === portable(bugOf(failure)) &&
@@ -214,11 +222,13 @@ export const STORED_MATCHES: readonly ((stored: StoredIdentity, failure: Identif
 /** Earlier versions named a symptom after its check if they found no node at fault, or else after another warning. */
 function wasSymptomNamed(stored: string, failure: Identified): boolean {
   if ([checkOf(failure), symptomName(failure, troubleOf(failure)?.formerWarning)].includes(stored)) return true;
-  // Healthy nodes log this warning too, so it no longer names a bug.
+  // Earlier versions named bugs after this warning. They no longer are, because healthy nodes log it too.
   return stored.startsWith(`${symptomKey(failure)} after "failed to fetch tip`);
 }
 
-/** Returns the name that the runs of a saved finding give its bug. Only a search's findings are told apart by restarts. */
+/**
+ * Returns a stored bug's name without the suffix for "no restart needed", which only a search adds and a run never has.
+ */
 export function nameInRuns(stored: string): string {
   return stored.replace(WITHOUT_RESTART, "");
 }
@@ -241,7 +251,7 @@ export function portable(bug: string): string {
   );
 }
 
-/** Returns the folders of a place that `portable` removes, although they are the same in every checkout. */
+/** Returns the leading folders of a source path that `portable` drops, although they are the same in every checkout. */
 export function leadingFolders(location: string): string {
   // Rust names a workspace's files from its root. In any other path, only a library's own folder stays the same.
   const own = /^\w/.test(location) ? location : (/[^/]+-\d+\.\d+[^/]*\/src\/.*/.exec(location)?.[0] ?? "");

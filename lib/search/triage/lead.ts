@@ -93,7 +93,7 @@ export function isHarm({ kind }: Lead): boolean {
   return kind === "undecided" || kind === "tolerance";
 }
 
-/** Returns true if a run's leads include harm that a busy machine doesn't explain. */
+/** Returns true if a run had a delay or an inconclusive check that a busy machine doesn't explain. */
 export function showHarm(leads: readonly Lead[] = []): boolean {
   return leads.some((lead) => isHarm(lead) && !lead.wasBusy);
 }
@@ -109,7 +109,7 @@ const OF_WARNING: Readonly<Record<string, Lead["kind"] | null>> = {
   "stopped-leading": "chance",
   "leads-too-rarely": "chance",
   "provider-inactive": "chance",
-  // This only counts errors, and two builds with different words log twice as many.
+  // Ignore this warning: it only counts errors, and two builds with different wording seem to log twice as many.
   "more-log-errors": null,
   "known-fault-absent": null,
   "empty-group": null,
@@ -196,7 +196,8 @@ function ofWarning(expectation: string, finding: Violation, recorded: Recorded):
 }
 
 /**
- * Returns true if block headers identify the leaders of real nodes, but no log has a known message about a proposal.
+ * Returns true if the real nodes seem to word their logs differently than nomos-run expects: headers show that they
+ * made blocks, but no log has a known message about a proposal.
  */
 function hasOtherWords({ events }: Recorded): boolean {
   const leaders = [...foldProposals(events).keys()];
@@ -236,7 +237,10 @@ function longSilences({ events, plan }: Recorded): Lead[] {
     }));
 }
 
-/** Returns a lead for each warning that the run gave something up. A check may then pass for lack of evidence. */
+/**
+ * Returns an anomaly for each warning that the run skipped part of its work. A check may then pass for lack of
+ * evidence.
+ */
 function givenUp({ events }: Recorded): Lead[] {
   if (events.some(cutsShort)) return [];
   return events.flatMap((event): Lead[] => {

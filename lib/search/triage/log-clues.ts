@@ -102,7 +102,7 @@ export function logClues(logs: Logs, { node, healthy, until, restartedAt }: Susp
     peers.every((peer) => (peer.get(key)?.count ?? 0) <= 2 && peer.get(key)?.first.numbers !== last.numbers);
   return {
     own: gravest([...own.values()]).map(({ first, count }) => quote(first, count)),
-    // Keep the last ones, because a peer's first lines are about the genesis, which a restarted node skips.
+    // Keep the last missing lines, because a peer's first lines are about the genesis, which a restarted node skips.
     missing: [...(peers[0] ?? [])]
       .filter(isMissing)
       .slice(-MAX_MISSING)

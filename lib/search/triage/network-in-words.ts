@@ -26,7 +26,7 @@ export function networkText(document: WrittenDocument): string {
   const first = nodes.filter(({ name }) => !late.includes(name));
   const roles = names([...Map.groupBy(first, ({ role }) => role)].map(([role, all]) => counted(all.length, role)));
   const origin = snapshot === undefined ? "" : " from a snapshot";
-  // All layouts of two nodes are the same.
+  // Don't name the layout for two nodes, because all layouts are the same then.
   const layout = nodes.length > 2 ? LAYOUTS[topology.layout] : "";
   const start = topology.startedBySteps ? `let the steps start ${roles}${origin}` : `start ${roles}${origin}${layout}`;
   const settings = [...ofConsensus(document), ...ofChain(chain), ...ofNodes(document), ...besideNodes(document)];
@@ -83,7 +83,7 @@ function ofNodes({ topology, nodeEnv = {}, programs = [] }: WrittenDocument): st
 }
 
 function besideNodes({ wallets: { count, named = [] }, workloads, services = [], setup }: WrittenDocument): string[] {
-  // Workloads bring their own wallets.
+  // Don't count the wallets that workloads add by themselves.
   const implied = walletsOfWorkloads(workloads).map(({ name }) => name);
   const wallets = count + named.filter(({ name }) => !implied.includes(name)).length;
   return [

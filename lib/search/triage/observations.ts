@@ -48,7 +48,7 @@ export function currentName(stored: string): string {
 
 export function isAccepted(written: string, accept: readonly string[]): boolean {
   const name = currentName(written);
-  // The name of a broken rule also covers each named way to break it, so that names from earlier versions still work.
+  // An accepted name also matches its more specific variants, so that names from earlier versions still work.
   const covers = (one: string) =>
     name === one ||
     (one.startsWith("finding panic") && name.startsWith(`${one} [`)) ||
@@ -84,7 +84,10 @@ export function observationsOf({ failures, leads = [], run }: Trial): readonly O
   ];
 }
 
-/** Returns a run's bugs and leads, for later comparisons to reuse. A fatal panic also counts as a harmless one. */
+/**
+ * Returns the bugs and anomalies of a run that later comparisons may reuse. A panic that crashed its node also matches
+ * the same panic without a crash.
+ */
 export function recallable(trial: Trial): readonly Observation[] {
   const crashes = trial.failures.filter((one) => roleOf(one) === "crash" && !one.trace?.known);
   return [...observationsOf(trial).filter(isFault), ...crashes.map(findingOf)];
@@ -124,7 +127,10 @@ export function wasJudged({ run, verdict }: Trial): boolean {
   return run !== undefined && verdict !== "error" && verdict !== "interrupted";
 }
 
-/** Returns true if a trial has a generic panic at fewer places than `first`. An edit can't merge two panics. */
+/**
+ * Returns true if `trial` has a panic with a common message on fewer source lines than `first` has. An edit can move a
+ * panic but can't merge two, so `trial` lacks one of them.
+ */
 function lacksPlaceOf(observation: Observation, trial: Trial, first: Trial): boolean {
   if (!observation.failure || !GENERIC_PANIC.test(observation.subject)) return false;
   const placesIn = ({ failures }: Trial) =>
@@ -132,7 +138,7 @@ function lacksPlaceOf(observation: Observation, trial: Trial, first: Trial): boo
   return placesIn(trial).size < placesIn(first).size;
 }
 
-/** @param first the run that showed the observation first */
+/** Returns a test of whether a run shows an observation. @param first the run that showed the observation first */
 export function showing(observation: Observation, first: Trial): Symptom {
   return (trial) => {
     const shown = shownIn(trial);

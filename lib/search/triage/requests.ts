@@ -31,7 +31,7 @@ const LAST_BLOCKS = 3;
 
 /**
  * Returns the steps that reproduce a run up to the time `until`; none if there are too many or one wasn't recorded.
- * @param culprit the odd request that the node mishandled. It is used alone if the others can't be listed
+ * @param culprit the request that the node mishandled. It is the only step if the others can't be listed
  */
 export function movesOf(events: readonly RunEvent[], until: number, culprit: Asked | undefined): readonly Move[] {
   const asked = events
@@ -54,7 +54,10 @@ function isQuotable(move: Move): boolean {
   return path !== "" && path.length <= LONGEST_PATH && packedLength(body) <= LONGEST_BODY;
 }
 
-/** Returns the drive's transactions, preceded by the probes whose change they spend. Null if one wasn't recorded. */
+/**
+ * Returns the workloads' transactions, after the probe transactions whose change they spend. Null if one wasn't
+ * recorded.
+ */
 function transactionsOf(events: readonly RunEvent[], until: number): Sent[] | null {
   const made = events.filter((one) => one.type === "operation.made").filter(({ t }) => t <= until);
   const sent = events.filter((one) => one.type === "operation.sent");

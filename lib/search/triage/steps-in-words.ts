@@ -61,7 +61,7 @@ function endText(document: WrittenDocument, check: string): string[] {
   const { durationMs, expectations } = document;
   const limits = optionsText(expectations.find(({ name }) => name === check)?.options ?? {});
   const parts = [
-    // Steps end their run themselves.
+    // Don't mention a duration for a scenario with steps, because it ends when its steps do.
     ...(durationMs === null || hasSteps(document)
       ? []
       : [`let it run until ${formatDuration(durationMs)} and then until the chain has settled`]),

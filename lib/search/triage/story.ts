@@ -11,10 +11,10 @@ import { type Move, movesOf } from "./requests.ts";
 
 /** An event before a failure: something that happened to the node at fault or to another node, or some traffic. */
 export interface Trigger {
-  /** Completes "after ...". */
+  /** Describes the event so that it completes a title such as "the node panics after ...". */
   readonly name: string;
   readonly of: "node" | "peer" | "traffic";
-  /** The part of the name that a symptom may have too, such as a route. */
+  /** The part of `name` that the failure's own description may already contain, such as a route. */
   readonly subject?: string;
   /** Set if the event also happens by chance, so that one run can't show that it is a cause. */
   readonly isCommon?: true;
@@ -35,7 +35,7 @@ export interface Story {
   readonly isAfterRestart: boolean;
   /** When the node last restarted before the failure. Absent if it never did. */
   readonly restartedAt?: number | undefined;
-  /** Set if the run had started this node again, because a request for a known panic had ended it. */
+  /** Set if the run restarted this node after one of its requests had triggered a known panic. */
   readonly revived?: { readonly node: string; readonly downMs: number } | undefined;
   /** True if the node mishandled an odd request. */
   readonly isAfterRequest?: boolean;
@@ -59,7 +59,7 @@ interface Happening extends Moment {
   readonly trigger?: Trigger | undefined;
 }
 
-/** A delay is dated from the last time that all was well, which can be this long before the delay's cause. */
+/** A delay's start is recorded as the last time that all was well. Its cause can come up to this much later. */
 export const NOTICE_MS = 30_000;
 /** The run notices an exit, or the result of a reorganisation, within this time. */
 const SOON_MS = 5_000;
@@ -129,7 +129,7 @@ const TRIGGERS: Readonly<Partial<Record<FaultHistory["harm"]["effect"], string>>
 function ofFault({ kind, target, targets, inForce, harm }: FaultHistory, node: string | undefined, until: number) {
   if (!inForce || inForce.from > until) return [];
   const isOwn = node === undefined || targets.includes(node) || harm.effect === "cut";
-  // A node may run on with a full disk, so no later start stands for that fault.
+  // A node may keep running with a full disk, so the fault itself is the trigger, and not a later restart.
   const name = faultHas(kind, "fillsDisk") ? "writes to a full disk" : TRIGGERS[harm.effect];
   const own: Trigger | undefined = name === undefined ? undefined : { name, of: "node" };
   const ofPeer: Trigger = { name: name ? `${name} at another node` : PEER_ABSENCE, of: "peer" };
@@ -151,7 +151,7 @@ function ofStart(
   history: History,
   all: readonly Start[],
 ): Happening {
-  // A fault stays in force until its node has recovered, and the node may start several times before that.
+  // Consider only faults since the node's previous start, because a node may start several times during one fault.
   const earlier = all.findLast((one) => one.node === node && one.t < t)?.t ?? -Infinity;
   const ended = history.faults.filter(
     ({ targets, inForce }) =>
@@ -171,7 +171,7 @@ function ofStart(
         : ["a restart", `starts again${had}`];
   const isOwn = (blamed ?? node) === node;
   const text = `${node} ${does}`;
-  // This restart is part of its fault, which is a trigger already.
+  // The restart after a full disk isn't a trigger of its own, because the disk fault already is one.
   if (ended.some(({ kind }) => faultHas(kind, "fillsDisk"))) return { t, text };
   return { t, text, trigger: isOwn ? { name, of: "node" } : { name: `${name} of another node`, of: "peer" } };
 }

@@ -40,7 +40,10 @@ const isAcceptance = ({ trace }: Failure) => trace?.rule === "wrong-accepted";
 
 const isUnanswered = ({ trace }: Failure) => trace?.rule === "no-answer";
 
-/** If a node's service has ended, or has never begun to lead, requests to that service hang until the node restarts. */
+/**
+ * Returns true if an unanswered request only waited for a service that had ended, or that never began to make blocks.
+ * Such requests hang until the node restarts.
+ */
 function waitsForService(failure: Failure, { trace: other }: Failure): boolean {
   const { story, atMs = 0 } = failure.trace ?? {};
   if (!other || !isUnanswered(failure)) return false;
@@ -62,12 +65,12 @@ export function beginsWith(failure: Failure, main: Failure): boolean {
   if (own?.atMs === undefined || other?.atMs === undefined || roleOf(failure) === "crash") return false;
   // A bug that creates money must not be listed as a mere symptom of a lesser bug.
   if (harmOf([failure], [], true) === "money" && harmOf([main], [], true) !== "money") return false;
-  // A block can take a wrong transaction only after a node has accepted it.
+  // An invalid transaction gets into a block only after a node has accepted it, so both failures are one bug.
   if (isAcceptance(failure) && other.rule === "wrong-included") return own.flaw === other.flaw;
-  // The chain lacks the blocks of a node that has stopped leading.
+  // A node that has stopped making blocks explains why the chain has too few.
   if (own.rule === "too-few-blocks" && other.rule === "stopped-leading") return true;
   const apartMs = Math.abs(own.atMs - other.atMs);
-  // The nodes may differ here, because one node can log an error that delays another.
+  // Don't require the same node here, because an error in one node can delay another.
   if (isLogged(main) && roleOf(main) === "proof" && roleOf(failure) === "symptom") return apartMs <= NOTICE_MS;
   if (roleOf(main) === "crash") return (own.node ?? other.node) === other.node && apartMs <= EXIT_MS;
   if (own.node === undefined || own.node !== other.node) return false;
@@ -119,7 +122,9 @@ export function bundlesOf(
   return bundles.sort((a, b) => own.indexOf(a.main) - own.indexOf(b.main));
 }
 
-/** Returns the bug that has disturbed a run. A broken rule counts only if it has a symptom, or has ended the run. */
+/**
+ * Returns the bug that has disturbed a run. A rule violation counts only if it caused other trouble or ended the run.
+ */
 export function troubleAmong(bundles: readonly Bundle[], hasEndedEarly: boolean): Failure | undefined {
   const isHarmful = ({ main, symptoms }: Bundle) => [main, ...symptoms].some((one) => roleOf(one) !== "proof");
   const [latest] = bundles.toSorted((a, b) => (b.main.trace?.atMs ?? 0) - (a.main.trace?.atMs ?? 0));

@@ -11,7 +11,10 @@ import type { Trial } from "../trial.ts";
 
 export type SearchClock = ClockName | "fast if possible";
 
-/** With `dev`, single runs can still have real proofs. A given test copy or a snapshot rules that out. */
+/**
+ * The proofs of a search. `dev` still allows single runs with real proofs. `only dev` doesn't, because the user gave a
+ * test copy of the node or a snapshot.
+ */
 export type SearchProofs = "real" | "dev" | "only dev";
 
 /** The values that all runs of a search share. */
@@ -65,7 +68,7 @@ type Work =
       /** The folder in which to save a snapshot if the trial finds no failure. */
       readonly snapshotTo?: string;
     }
-  /** Each round after the first has another seed. */
+  /** Runs a scenario file. Each `round` after the first uses another seed. */
   | {
       readonly type: "file";
       readonly file: string;
@@ -102,7 +105,9 @@ export const END = "end";
 export const PROBE = "probe";
 
 export type Reply =
-  /** `isSpent` is true if the run may have left state in the worker. */
+  /**
+   * The result of a run. `isSpent` is true if the run may have left state in the worker, which must then not be reused.
+   */
   | {
       readonly trial: Trial;
       readonly isSpent: boolean;

@@ -130,7 +130,8 @@ export async function testedPrograms(
   });
   if (named.length > 0 || !nodeProgram || nodeKindHas(nodeKind, "isEmbedded")) return named;
   const { program, version } = nodeProgram;
-  // The run has started the program, so a file that is gone has been replaced. An image has only its version.
+  // A program file that is missing now was replaced during the run. An image has no file, so only its version
+  // identifies it.
   const sha256 = isAbsolute(program) ? await programDigest(program).catch(() => "gone") : "";
   return [{ name: program, digest: `${version} ${sha256}` }];
 }

@@ -117,7 +117,10 @@ export class Workers implements AsyncDisposable {
     }
   }
 
-  /** Only a run can tell whether a script starts a program that follows the fast clock. */
+  /**
+   * Makes a run, and repeats it in real time if the fast clock doesn't work. If the node's program is a script, only a
+   * run can show that.
+   */
   async #onSomeClock(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Attempt> {
     const mayChange = this.#setting.clock === "fast if possible";
     const reply = await this.#attempt(job, signal, keeps);
@@ -175,7 +178,7 @@ export class Workers implements AsyncDisposable {
     const temporary = trial.run.folder;
     const problem = keeps?.(trial) ? await disk?.fetch(temporary) : undefined;
     disk?.remove(temporary);
-    // Another worker may have shown the same bug while the folder was on its way.
+    // Ask `keeps` again, because another worker may have found the same bug while the folder was being copied.
     const folder = problem === undefined && keeps?.(trial) ? await this.#keep(temporary, trial) : null;
     if (folder === null) rmSync(temporary, { recursive: true, force: true });
     const placed = { ...trial, run: { ...trial.run, folder } };
@@ -194,7 +197,7 @@ export class Workers implements AsyncDisposable {
     return join(this.#out, place);
   }
 
-  /** Waits for a worker. A cluster may have fewer than there are callers, and then the earliest one must not starve. */
+  /** Waits for a free worker, first come, first served. A cluster may have fewer workers than there are callers. */
   async #inTurn(signal: AbortSignal): Promise<Worker> {
     const { changes } = this.#launcher;
     const turn = Symbol();
@@ -210,7 +213,7 @@ export class Workers implements AsyncDisposable {
   #take(): Worker | null {
     for (const worker of this.#idle) if (worker.isOutdated) worker.end();
     this.#idle = this.#idle.filter((worker) => this.#all.has(worker) && !worker.isOutdated);
-    // The worker that became idle last has the caches for its caller's next run.
+    // Take the most recently used worker, because its caches probably fit the caller's next run.
     const idle = this.#idle.pop();
     if (idle) return idle;
     const started = this.#launcher.start();

@@ -13,7 +13,7 @@ export const transfers: Theme = {
   about: "steady transfers between wallets",
   add(document, { random, isSimulated }) {
     const rate = random.pick([0.5, 1, 2]);
-    // A trial in real time is too short to spend transfers on these variations.
+    // Vary the transfers only in a simulation, because a trial in real time sends too few of them.
     const varied = isSimulated && { othersPercent: random.pick([0, 50]), invalid: { percent: random.pick([0, 10]) } };
     return withWorkload(withWallets(document, TRANSFER_WALLETS), "transactions", { rate, ...varied });
   },

@@ -9,7 +9,7 @@ export const blobs: Theme = {
   excludes: ["bursts", "idle-times"],
   add(document, { random }) {
     const { topology } = document;
-    // The last validators become executors, so the stakes keep their places.
+    // Turn the last validators into executors, so that each node keeps its index, and with it its stake.
     const executors = Math.max(topology.executors, random.int(1, 2));
     const validators = topology.validators + topology.executors - executors;
     return withWorkload({ ...document, topology: { ...topology, validators, executors } }, "data-availability", {

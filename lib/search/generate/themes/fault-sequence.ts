@@ -21,7 +21,7 @@ const KEEPS_CONNECTIONS: readonly FaultEffect[] = ["delay", "bandwidth", "clock"
 export const FEW: Weights<Scope> = { spare: 3, minority: 1 };
 export const ANY: Weights<Scope> = { any: 4, minority: 1, majority: 2 };
 
-/** The options of a fault that a sequence doesn't leave to chance. */
+/** The options of a fault that the caller sets. All others are drawn at random. */
 interface Chosen {
   readonly when?: Moment;
   readonly targets?: string[];
@@ -96,7 +96,9 @@ export class FaultSequence {
     return this;
   }
 
-  /** Starts a fault now. @param forMs its length, of which a kind may draw a part */
+  /**
+   * Adds a fault at the sequence's current time. @param forMs its duration; some kinds of fault use only a part of it
+   */
   hit(kind: FaultName, forMs: number, options: Chosen = {}): this {
     const { random, resolved } = this.#draw;
     const room = { random, plan: resolved.plan, targets: this.targets, forMs: 1_000 * Math.ceil(forMs / 1_000) };
@@ -122,7 +124,7 @@ export class FaultSequence {
       .hit(kind, forMs);
   }
 
-  /** Returns the trial, with this much of the drive left after the nodes have recovered. */
+  /** Returns the trial's scenario, which runs on for `afterMs` after the nodes have recovered from the last fault. */
   end(afterMs = 0): WrittenDocument {
     return this.#until(this.#recovered() + afterMs);
   }
@@ -144,7 +146,7 @@ export class FaultSequence {
   }
 }
 
-/** Keeps the kinds of fault that both the backend and the nodes can take. */
+/** Keeps the kinds of fault that both the backend and the nodes support. */
 export function possible({ resolved: { capabilities } }: ThemeDraw, kinds: readonly FaultName[]): readonly FaultName[] {
   const able = capabilities.filter(({ backend, nodeKind }) => backend && nodeKind).map(({ capability }) => capability);
   return kinds.filter((kind) => FAULT_KINDS[kind].needs.every((need) => able.includes(need)));

@@ -23,7 +23,7 @@ export const longChain: Theme = {
     return resolved.isUnmeasured ? "local processes are measured only on Linux" : null;
   },
   share: 0.5,
-  // Later trials with any theme start from this theme's chain, and may need the notes.
+  // The genesis needs notes for fees, because later trials with any theme start from this theme's chain.
   needsFeeNotes: true,
   add(document, draw) {
     if (!draw.isGrown)
@@ -48,7 +48,8 @@ export function spaceToGrow(space: Space, planner: Planner): Space | null {
   if (!snapshots || calm.plan.snapshot || calm.plan.nodeFiles || checkoutOf(calm.plan)) return null;
   // The genesis can't change later, so it has the wallets of all themes.
   const { chain, wallets, ...rest } = withWallets(space.base, TRANSFER_WALLETS);
-  // The epochs between two trials are empty, which must not make the lottery easier.
+  // Freeze the estimate of the total stake. Otherwise the empty epochs between two trials would make the lottery
+  // easier.
   const steady = snapshots.infersStake ? { ...chain, settings: { ...chain?.settings, learningRate: 0 } } : chain;
   const base = {
     ...rest,

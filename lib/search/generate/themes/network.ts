@@ -7,7 +7,7 @@ import { FaultSequence, FEW } from "./fault-sequence.ts";
 import { lacksSetting, withSettings } from "./settings.ts";
 import type { Theme, ThemeDraw } from "./theme.ts";
 
-/** The smallest possible stake. Next to default stakes, such a node leads about once in a few thousand blocks. */
+/** The smallest possible stake. Beside nodes with the default stake, such a node makes one in a few thousand blocks. */
 const NO_STAKE = 1;
 
 export const unevenStakes: Theme = {
@@ -63,7 +63,7 @@ export const lowLimits: Theme = {
     const { random } = draw;
     const taken = LIMITS.filter((name) => !lacksSetting(draw, name));
     const set = withSettings(document, draw, random.shuffle(taken).slice(0, random.int(1, taken.length)));
-    // If another theme has added faults, its nodes already have a chain to download.
+    // Add a fault that makes a node download the chain, unless another theme's faults already cause a download.
     if (faultsOf(set).length > 0) return set;
     const sequence = new FaultSequence(set, draw, FEW);
     return sequence

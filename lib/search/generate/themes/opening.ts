@@ -33,12 +33,18 @@ export const FIRST_ROUND: Round = [
 
 export const LONG_THEMES: Round = [["long-chain"], ["public-network"]];
 
-/** After the first round, its trials come again at their full size. Only then is there time for the long themes. */
+/**
+ * The fixed order of a search's first trials: each short theme in a small trial, then again at full size, then the long
+ * themes.
+ */
 export const OPENING: Round = [...FIRST_ROUND, ...FIRST_ROUND, ...LONG_THEMES];
 
 /** A theme, with the positions of its opening trials in a search outside the simulation. */
 export interface PlacedTheme extends Theme {
-  /** Themes with the same number share an opening trial. A theme without numbers gets its own trial after those. */
+  /**
+   * The positions of this theme's trials among a search's first trials. Themes with the same number share a trial. A
+   * theme without numbers gets its own trial afterwards.
+   */
   readonly openings?: readonly number[];
 }
 

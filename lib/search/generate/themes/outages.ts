@@ -72,18 +72,18 @@ export const blackout: Theme = {
   name: "blackout",
   about: "all nodes go down at once, for seconds or whole epochs, and must go on from their own disks",
   needs: ["node.stop", "node.kill"],
-  // With the settings of these themes, each node would wait for the others.
+  // Under the settings of the excluded themes, nodes that all restart at once would wait for each other for ever.
   excludes: ["initial-download", "bootstrap", "lone-start"],
   add(document, draw) {
     const { random, resolved } = draw;
     const { plan } = resolved;
-    // Empty epochs make the lottery easier, unless the nodes keep their estimate of the stake.
+    // Stay down for whole epochs only if the stake estimate can be frozen: empty epochs would make the lottery easier.
     const skipsEpochs = plan.chain?.epoch && !plan.chain.blend && !lacksSetting(draw, "learningRate");
     const settings = { ...document.chain?.settings, learningRate: 0 };
     const set = skipsEpochs ? { ...document, chain: { ...document.chain, settings } } : document;
     const sequence = new FaultSequence(set, draw, { all: 1 });
     const epochMs = epochSlots(plan) * plan.consensus.slotMs;
-    // Nobody sends shares again, so a blob is lost if all disks lose it.
+    // Avoid power cuts if the trial has blobs. Shares are never sent again, so a blob is lost if all nodes lose it.
     const hasBlobs = document.workloads.some(isWorkloadThat("sendsBlobs"));
     const kind = random.pick(possible(draw, hasBlobs ? ["stop", "kill"] : ["stop", "kill", "power-cut"]));
     const forMs = skipsEpochs ? epochMs * random.pick([0.5, 1.5, 2.5]) : sequence.blockMs * random.int(1, 15);
@@ -103,7 +103,7 @@ export const loneStart: Theme = {
     const set = withSettings(document, draw, ["initialDownload"]);
     // A node that gives up its download is restarted and then waits, so one trial tests both behaviours.
     const givesUp = !lacksSetting(draw, "downloadGivesUp") && { downloadGivesUp: true };
-    // Two nodes on one side of the cut could download from each other.
+    // Cut off only one node, because two nodes on the same side of the partition could download from each other.
     const sequence = new FaultSequence(withChain(set, { settings: { ...set.chain?.settings, ...givesUp } }), draw, {
       spare: 1,
     });

@@ -10,19 +10,21 @@ import { whyNoPeer } from "../../../workloads/peer/support.ts";
 import { lacksSetting, widestUncleWindow, withChain } from "./settings.ts";
 import { type Theme, type ThemeDraw, withDrive, withWorkload } from "./theme.ts";
 
-/** The cases that trials omit. They run only in a scenario that has all cases of the test peer. */
+/** The cases of the test peer that a search skips. They run only in a scenario that asks for all cases. */
 const LEFT_OUT: readonly PeerAction["case"][] = ["download-empty", "copy-before-download"];
-/** The last node makes the true blocks, so it gets this many times the stake of all others. */
+/** The last node makes the valid blocks that the test peer uses, so it gets this many times the stake of all others. */
 const SOURCE_STAKE = 9;
-/** The blocks that the peer needs before and after its cases, with spare ones for bad luck. */
+/** The number of blocks that the test peer needs before and after its test cases, with a margin for bad luck. */
 const OWN_BLOCKS = 14;
-/** A forgery takes about a quarter of a second, and a case with true blocks waits for one or two. */
+/**
+ * The time allowed for each forged block, which takes about 250 ms. Other test cases wait for one or two valid blocks.
+ */
 const FORGERY_MS = 400;
 const BLOCKS_PER_CASE = 2;
-/** A node waits this long in all for the downloads that stall. */
+/** The total time that a node waits for the downloads that the test peer stalls on purpose. */
 const STALLS_MS = 15_000;
 
-/** The forgeries come first, because they need no new block. */
+/** Adds the test peer's cases to a trial. Forged blocks come first, because they needn't wait for a new valid block. */
 function withCases(document: WrittenDocument, draw: ThemeDraw): WrittenDocument {
   const { nodeKind, random, resolved } = draw;
   const rules = must(nodeKind.chain?.peer?.(resolved.plan), "the rules of the test peer");
@@ -41,7 +43,10 @@ function withSource(document: WrittenDocument, { bounds }: ThemeDraw): WrittenDo
   return { ...document, topology: { ...document.topology, stakes: { [last]: SOURCE_STAKE * last * DEFAULT_STAKE } } };
 }
 
-/** Widens the uncle window. Otherwise an uncle on the chain breaks a second rule, which would hide a missing check. */
+/**
+ * Widens the window in which a block may refer to an uncle. Otherwise a forged block whose uncle is on the chain would
+ * also break the window's rule, and the node would reject it even without the check under test.
+ */
 function withUncles(document: WrittenDocument, draw: ThemeDraw): WrittenDocument {
   const { plan } = draw.resolved;
   if (plan.snapshot || plan.nodeFiles || lacksSetting(draw, "uncleWindow")) return document;
@@ -64,7 +69,7 @@ export const invalidBlocks: Theme = {
   needs: ["link.partition"],
   lacks: ({ bounds, nodeKind, resolved }) =>
     bounds.nodes[1] < 2 ? "the test peer needs two nodes" : (whyNoPeer(resolved.plan, nodeKind)?.message ?? null),
-  // The peer makes the only cut itself, and needs blocks without transactions.
+  // This theme runs alone: the test peer controls the only partition, and needs blocks without transactions.
   onlyWith: [],
   add: withCases,
   lackedIn: whyNoExchange,

@@ -8,7 +8,7 @@ import { type Theme, withDrive } from "./theme.ts";
 const MINUTE_MS = 60_000;
 /** Outage lengths below and above both the 20-minute grace period and the hour that a block needs to become final. */
 const ABSENCES_MS = [5, 25, 70, 130].map((minutes) => minutes * MINUTE_MS);
-/** The chain has its first final block by then. */
+/** With the public network's settings, the chain has its first final block after this time. */
 const FINAL_MS = 80 * MINUTE_MS;
 
 export const publicNetwork: Theme = {

@@ -10,7 +10,10 @@ import type { Candidate } from "../../shrink/candidate.ts";
 import { type Subject, type Theme, type ThemeDraw, withDrive } from "./theme.ts";
 
 export const SHORTEST_EPOCH = { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 };
-/** Stakes, providers and rewards all take effect two epochs later, and their effects show after two more. */
+/**
+ * A trial lasts this many epochs. Stakes, providers and rewards apply two epochs later, and their effects show after
+ * two more.
+ */
 const EPOCHS = 5;
 
 export const shortEpochs: Theme = {
@@ -18,7 +21,7 @@ export const shortEpochs: Theme = {
   about: "five epochs or more pass",
   lacks: (subject) => lacksFeature(subject, "epoch", "epochs"),
   add(document, { isSimulated, random, resolved: { plan } }) {
-    // With the plan's own k, the stakes can stay as they are, but a trial takes three times as long.
+    // Sometimes keep the plan's own k. That allows any distribution of stake, but the trial takes three times as long.
     const keepsK = random.int(1, isSimulated ? 4 : 8) === 1;
     if (!keepsK) return throughEpochs(document, plan, random.int(0, plan.topology.nodes.length - 1));
     const epochal = withChain(document, { epoch: SHORTEST_EPOCH });
@@ -54,7 +57,7 @@ export const oddGenesis: Theme = {
   cut: (document) => [...without(document, "genesisInMs"), ...without(document, "genesisAgoMs")],
 };
 
-/** The settings that are drawn here. The themes about a node's start draw the others. */
+/** The node settings that this theme varies. The themes about a node's start vary the remaining settings. */
 const TUNED = ["peerSearchMs", "timeRequestMs", "uncleWindow", "learningRate"] as const;
 
 /** From release 0.4 on, nodes refuse an uncle window above this share of k. */
@@ -70,7 +73,8 @@ export const otherSettings: Theme = {
   lacks: (subject) => (TUNED.some((name) => !lacksSetting(subject, name)) ? null : "these nodes list no such settings"),
   faults: ["restart", "kill", "pause", "partition"],
   add(document, draw) {
-    // A short epoch has too few blocks for a quick correction of the stake's estimate.
+    // Don't vary `learningRate` with short epochs: they have too few blocks for a fast-changing estimate of the total
+    // stake.
     const names = TUNED.filter((name) => name !== "learningRate" || !document.chain?.epoch);
     const tuned = withSettings(document, draw, draw.random.shuffle(names).slice(0, draw.random.int(1, names.length)));
     const settings = tuned.chain?.settings;
@@ -105,7 +109,7 @@ function valuesOf(nodeKind: NodeKind, name: SettingName): readonly (number | boo
   return (nodeKind.chain && nodeKind.variedSettings?.[name]) ?? [];
 }
 
-/** Gives these settings values that the nodes' kind lists. */
+/** Gives each named setting a random one of the values that the node kind lists for it. */
 export function withSettings(
   document: WrittenDocument,
   { nodeKind, random }: Pick<ThemeDraw, "nodeKind"> & { readonly random: Random },
@@ -124,14 +128,17 @@ const QUICK_K = 6;
 /** One node gets this many times the stake of each other one. */
 const MAIN_STAKE = 12;
 
-/** So small a k is safe only if one node makes most blocks, so that forks stay short. */
+/**
+ * Makes blocks final sooner with a small k. That is safe only if forks stay short, so node `main` gets most of the
+ * stake.
+ */
 export function withQuickFinality(document: WrittenDocument, { topology }: Plan, main: number): WrittenDocument {
   const stakes = { [main]: MAIN_STAKE * DEFAULT_STAKE * Math.max(1, topology.nodes.length - 1) };
   const quick = { consensus: { ...document.consensus, k: QUICK_K }, topology: { ...document.topology, stakes } };
   return { ...document, ...quick };
 }
 
-/** An epoch lasts at least 3 k blocks. */
+/** Makes epochs as short as possible. That needs a small k, because an epoch lasts at least 3 k blocks. */
 function withQuickEpochs(document: WrittenDocument, plan: Plan, main: number): WrittenDocument {
   return withChain(withQuickFinality(document, plan, main), { epoch: SHORTEST_EPOCH });
 }

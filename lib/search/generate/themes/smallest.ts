@@ -1,4 +1,7 @@
-/** The smallest forms of the themes, for the first round: each trigger once, and no more time than its checks need. */
+/**
+ * The smallest version of each theme, for a search's first round. It sends each kind of traffic or fault once, and
+ * lasts no longer than its checks need.
+ */
 
 import { must } from "../../../core/errors.ts";
 import { liveness } from "../../../expectations/liveness.ts";
@@ -43,11 +46,13 @@ type Add = NonNullable<Theme["add"]>;
 /** A trial of the first round drives for this many blocks, unless a theme needs more. */
 const DRIVE_BLOCKS = 10;
 const FAULT_BLOCKS = 4;
-/** The probes use up the last wallet's only declaration, so that wallet can't send every operation. */
+/** The last wallet sends no operations, because the initial probe transactions use up its only declaration. */
 const SENDERS = WALLET_COUNT - 1;
-/** Many timeouts of a node's start last a minute. */
+/** An outage that outlasts a minute, because many timeouts in a node's startup are one minute long. */
 const PAST_A_MINUTE_MS = 75_000;
-/** An estimate of the stake, or a proof of activity, first shows its effect in the fourth epoch. */
+/**
+ * A trial must reach the fourth epoch, because a stake estimate or a proof of activity has no visible effect earlier.
+ */
 const FEWEST_EPOCHS = 3.5;
 
 /** Returns the plans of the first round: the fewest nodes, equal stakes, no drawn fault, and no check of the chain's pace. */
@@ -102,11 +107,11 @@ function onLastNode(document: WrittenDocument, draw: ThemeDraw): FaultSequence {
   return new FaultSequence(document, draw, isEqual ? last : { leaf: 1 });
 }
 
-/** Lets blocks become final soon, for a trial that tests no fork. */
+/** Lowers k so that blocks become final soon. Only for trials that don't test forks. */
 const quick: Add = (document, { bounds, resolved: { plan } }) =>
   bounds.stakes ? withQuickFinality(document, plan, 0) : document;
 
-/** Stands for an operation without a seed, which makes the simplest choices. */
+/** The seed that stands for "no seed": an operation then makes its simplest choices instead of random ones. */
 const PLAIN = 0;
 
 /** Sends each of these operations that the nodes can carry. @param blocks the time that one takes at most */
@@ -157,7 +162,7 @@ function withSetting(settings: NodeSettings): Add {
   };
 }
 
-/** Adds faults to the last node. @param afterBlocks the drive that is left once it is back */
+/** Adds faults to the last node. @param afterBlocks how many blocks the trial runs on after the node is back */
 function faulting(hit: (sequence: FaultSequence, blockMs: number) => FaultSequence, afterBlocks = 0): Add {
   return (document, draw) => {
     const sequence = onLastNode(document, draw);
@@ -165,17 +170,20 @@ function faulting(hit: (sequence: FaultSequence, blockMs: number) => FaultSequen
   };
 }
 
-/** A node is suspect if it leads in none of these blocks, nor during the following wait for finality. */
+/** A node is suspected of no longer making blocks if it makes none of this many, nor any in the wait for finality. */
 const LEADING_BLOCKS = 20;
 /** A k so large that a partition of more than a minute ends before its blocks become final. */
 const LONG_CUT_K = 50;
-/** At these blocks of the drive, a node's last final block lies in the first and in the third short epoch. */
+/**
+ * The node restarts after these numbers of blocks, when its last final block is in the first and the third short epoch.
+ */
 const RESTARTS = { first: 12, second: 40 } as const;
 const BOTH_WAYS = { oneWay: false } as const;
 
 /**
- * The last node stops twice, and each time it has final traffic that only its saved state knows about. The traffic is
- * uneven, because a small price of storage shows only whether an epoch has had more bytes than the average:
+ * Restarts the last node twice, each time after traffic has become final, so that the node must remember that traffic
+ * from its saved state. A low storage price reveals only whether an epoch had more bytes than the average, so the
+ * traffic is uneven:
  * - The first epoch has a long message. A node that forgets it has too low an average, and raises its price too soon.
  * - Later epochs stay below that average. A node that forgets the average in its second restart raises its price too.
  */
@@ -196,7 +204,7 @@ const restartingTwice: Add = (document, draw) => {
     { kind: "held", wallet: 1, node },
   ]);
   const later = sending(5, () => [{ kind: "reward", wallet: 4, node }], RESTARTS.second + traffic.RESTART_BLOCKS);
-  // With this stake, the node nearly always has a reward to lose, and its forks still stay short.
+  // Raise the node's stake, so that it nearly always earns a reward that a restart could lose. Forks still stay short.
   const stakes = { ...document.topology.stakes, [index]: Math.max(stake, 3 * DEFAULT_STAKE) };
   const busy = inTurn(before, later)({ ...document, topology: { ...document.topology, stakes } }, draw);
   const sequence = new FaultSequence(busy, draw, [node]);
@@ -228,7 +236,7 @@ const SMALLEST = new Map<Theme, Add>([
     traffic.rivalsAcrossCuts,
     inTurn(sending(8, withFewItems(["rivals", "rivals", "repeat"]), FAULT_BLOCKS + 1), eachOnce(["partition"])),
   ],
-  // The node that is cut off doesn't always make a block, so it gets a second chance.
+  // Partition twice, because the isolated node doesn't always make a block during the first partition.
   [traffic.fundingAcrossCuts, (document, draw) => traffic.fundingThrough(2, document, draw).stop()],
   [
     traffic.largeMessages,
@@ -252,7 +260,8 @@ const SMALLEST = new Map<Theme, Add>([
       ),
     ),
   ],
-  // The epochs in between stay empty, and a reward is due by the third.
+  // Send traffic only at the start and the end. The epochs in between stay empty, and a reward can be claimed in the
+  // third.
   [
     traffic.idleTimes,
     inTurn(sending(6, withFewItems(["payment", "message"])), sending(10, withFewItems(["payment", "claim"]), 48)),
@@ -347,7 +356,7 @@ const SMALLEST = new Map<Theme, Add>([
   [
     outages.blackout,
     (document, draw) => {
-      // The stakes stay equal. A node with most of the stake would need a larger k for its time alone.
+      // Keep the stakes equal: a node with most of the stake would need a larger k for the time in which it runs alone.
       const all = new FaultSequence(document, draw, { all: 1 });
       return all
         .wait(all.finalityMs)

@@ -15,7 +15,7 @@ import { FaultSequence, FEW, possible } from "./fault-sequence.ts";
 import { epochMs } from "./settings.ts";
 import { type Subject, type Theme, type ThemeDraw, withDrive, withExpectation, withWorkload } from "./theme.ts";
 
-/** Enough blocks for each of a theme's kinds of operation to be sent several times. */
+/** A trial lasts this many blocks, so that it can send each of its kinds of operation several times. */
 const DRIVE_BLOCKS = 40;
 /**
  * The size of a trial's longest message, as a power of two; null means the chain's limit. A size limit in gossip,
@@ -50,7 +50,8 @@ function withKinds(
   const kinds = carriedKinds.filter((kind) => all.includes(kind));
   const funded = { ...document, wallets: withOwnWallets(document.wallets, OPERATION_WALLETS) };
   const longer = withDrive(funded, DRIVE_BLOCKS * draw.resolved.forecast.blockIntervalMs);
-  // Real trials are few, so raise the rate when themes share one. Otherwise each kind would be sent less often.
+  // When several themes share a trial on real nodes, add up their rates. Otherwise each kind of operation would be sent
+  // less often, and such trials are too few to make up for that.
   const shared = earlier && !draw.isSimulated && { rate: Math.min(MAX_RATE, before.rate + (own.rate ?? 1)) };
   const uneven = !earlier && draw.random.int(0, 1) === 0 && { uneven: true };
   return withWorkload(longer, "operations", { kinds, ...own, ...shared, ...uneven });
@@ -77,7 +78,10 @@ function someOf(random: Random, kinds: readonly OperationKind[]): readonly Opera
 
 export const CHANNEL_KINDS = ["message", "configuration", "deposit", "withdrawal", "sequencers"] as const;
 
-/** The theme `payments` sends every other kind, so a new kind needs no theme of its own. */
+/**
+ * The kinds of operation that other themes send. `payments` sends all the rest, so a new kind needs no theme of its
+ * own.
+ */
 const OF_OTHER_THEMES: readonly OperationKind[] = [
   ...CHANNEL_KINDS,
   "large-message",
@@ -124,13 +128,15 @@ export const nodeWallets: Theme = {
   needsFeeNotes: true,
   lacks: lacking("node-wallet", "wallets of their own"),
   add(document, draw) {
-    // A reward can be claimed only after its epoch, so short epochs are the chance for claims.
+    // With short epochs, always include reward claims, because a reward can be claimed only after its epoch has ended.
     const more = document.chain?.epoch ? BESIDE_PAYMENTS : [draw.random.pick(BESIDE_PAYMENTS)];
     return withKinds(document, draw, ["funded", "declaration", "chain", ...more]);
   },
 };
 
-/** A short partition ends before the wallets give their transactions to other nodes. */
+/**
+ * The range of a partition's length, in blocks. It ends before the wallets resend their transactions to other nodes.
+ */
 const CUT_BLOCKS = [5, 9] as const;
 const CUTS = 3;
 
@@ -184,7 +190,8 @@ export const bursts: Theme = {
   excludes: ["transfers", "messages"],
   add(document, draw) {
     const { nodeKind, random } = draw;
-    // So many notes keep real nodes busy for long, and slow the trials beside them.
+    // Seldom send a burst of many transactions to real nodes: its many notes keep them busy, and slow down parallel
+    // trials.
     const isCounted = random.int(0, hasOwnPace(nodeKind) ? 5 : 2) === 0;
     const ofBytes = () => random.pick(["byte-burst", "thread-burst"] as const);
     return withKinds(withPatience(document, draw), draw, ["payment", isCounted ? "count-burst" : ofBytes()]);
@@ -203,7 +210,9 @@ export const idleTimes: Theme = {
   },
 };
 
-/** An outage of this many blocks outlasts the old connections, which would keep a real node from being heard. */
+/**
+ * A node stays down for this many blocks, so that its old connections time out. Its peers wouldn't hear it otherwise.
+ */
 export const RESTART_BLOCKS = 7;
 const OVER_RESTARTS = [
   "payment",
@@ -257,7 +266,8 @@ export const oddRequests: Theme = {
     // List the routes explicitly, because `shrink` can only narrow a list that is in the scenario.
     const routes = nodeKind.chain?.routes?.().map(routeName) ?? null;
     const funded = { ...document, wallets: withOwnWallets(document.wallets, [REQUEST_WALLET]) };
-    // The requests that are known to end a real node come last, and `liveness` then gets fewer blocks.
+    // Run longer on real nodes. Requests that are known to crash them come last, and leave `liveness` fewer blocks to
+    // judge.
     const longer = isSimulated ? funded : withDrive(funded, 1.5 * DRIVE_BLOCKS * resolved.forecast.blockIntervalMs);
     return withWorkload(longer, "odd-requests", { rate: isSimulated ? 2 : 10, routes });
   },
