@@ -24,9 +24,12 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
   readonly #events: EventSink;
   readonly #members = new Map<string, Member>();
   readonly #listeners = new Set<(end: NodeEnd) => void>();
-  /** The length of each node's log at its last crash. A log covers all starts, but a panic explains only one crash. */
+  /**
+   * The length of each node's log at its last crash. A log spans all restarts, so only the panics after this position
+   * can explain the next crash.
+   */
   readonly #linesAtCrash = new Map<string, number>();
-  /** The nodes that may exit, with the length that their logs had when that was allowed. */
+  /** The nodes that the scenario allows to exit, each with the length of its log when the exit was allowed. */
   readonly #mayExit = new Map<string, number>();
   readonly #disks = new Map<string, DiskCondition>();
 
@@ -42,7 +45,7 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
   readonly nodes = (): readonly Node[] => this.members().map((member) => member.view());
   readonly node = (name: string): Node => this.member(name).view();
   readonly running = (): readonly RunningNode[] => this.nodes().filter((node) => node.state === "running");
-  /** A run with services overrides this function. */
+  /** Always throws, because the plan has no services. A run with services overrides this function. */
   readonly service = (name: string): never => {
     const hint = "Declare it with .service(...) in the scenario.";
     throw new CodedError("NR-SERVICE-USE", `the plan has no service ${JSON.stringify(name)}`, { hint });
@@ -70,7 +73,9 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
     this.#members.set(name, member);
   }
 
-  /** Creates `starts` for a backend whose members keep their settings. */
+  /**
+   * Creates the accessors for the nodes' start settings, for a backend that stores those settings on its node objects.
+   */
   protected startsOf(member: (name: string) => { settings: StartSettings }): NodeStarts {
     return {
       settingsOf: (name) => member(name).settings,
@@ -94,12 +99,12 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
       };
       this.#events.emit("node.stopped", { node: exit.node, start: exit.start, ...stop, ...(panic && { panic }) });
     }
-    // A kill by the backend or a lost port never counts as an allowed exit, because the node didn't cause it.
+    // Even if the node may exit, its exit is unexpected if the backend killed it or another program took its port.
     const mayExit = this.#mayExit.has(exit.node) || this.#disks.get(exit.node) === "full";
     const expected = mayExit && exit.cause === undefined;
     const panics = exit.expected ? [] : this.#finalPanics(exit.node, this);
     const end = exit.expected ? exit : { ...exit, expected, why: exit.why + panicText(panics[0]) };
-    // An exit on a full disk lists no panics. Their timestamps distinguish them from earlier panics instead.
+    // Don't attach panics to an exit that a full disk allows. Checks match those panics by their timestamps instead.
     const own = this.#mayExit.has(exit.node) && { panics };
     this.#events.emit("node.ended", { ...end, ...(!exit.expected && expected && { allowed: true, ...own }) });
     for (const listener of this.#listeners) listener(end);
@@ -145,7 +150,7 @@ export interface Controlled {
 /**
  * Creates the node control for workloads. It records every pause and every change to links and clocks, because
  * expectations must know the network's conditions.
- * @param disks gets the condition of each disk that isn't sound
+ * @param disks is kept up to date with the disk faults that are active, by node
  */
 export function controlOf(
   backend: Controlled,
@@ -153,13 +158,13 @@ export function controlOf(
   disks = new Map<string, DiskCondition>(),
 ): NodeControl {
   const paused = new Set<string>();
-  /** The nodes that a call may have frozen, even one that failed or was aborted. */
+  /** The nodes that may be paused. A node is listed even if the call to pause it failed or was aborted. */
   const frozen = new Set<string>();
   const shifted = new Set<string>();
   let linked = false;
 
   const perform = async (name: string, act: NodeAct, signal?: AbortSignal): Promise<void> => {
-    // Even a failed call may have shifted the clock.
+    // Note the clock shift before the call, because even a call that fails may have shifted the node's clock.
     if (typeof act === "object") shifted.add(name);
     if (act === "pause") frozen.add(name);
     await backend.act(name, act, signal);
@@ -186,7 +191,7 @@ export function controlOf(
     linked = false;
   };
   const setDisk = async (name: string, condition: DiskCondition, signal?: AbortSignal): Promise<void> => {
-    // A node may fail as soon as the call begins, and until it ends.
+    // A disk fault can affect the node during the call, so record the fault's start before the call and its end after.
     if (condition !== "sound") {
       disks.set(name, condition);
       events.emit("node.disk", { node: name, condition });
@@ -207,7 +212,7 @@ export function controlOf(
     setLinks,
     setDisk,
     async release(signal) {
-      // A node that froze by itself stays frozen: resuming it would hide that from the verdict.
+      // Resume only the nodes that this run paused. Resuming a node that froze by itself would hide that failure.
       await Promise.all([...frozen].map((name) => perform(name, "resume", signal)));
       await Promise.all([...shifted].map((name) => perform(name, { clockOffsetMs: 0 }, signal)));
       await Promise.all([...disks.keys()].map((name) => setDisk(name, "sound", signal)));

@@ -38,7 +38,7 @@ interface Destination {
 
 /**
  * Writes a plan's network as files for another tool, and returns its nodes.
- * @throws CodedError NR-CLI-OPTION if the format can't carry it, NR-NODE-PROOFS
+ * @throws CodedError NR-CLI-OPTION if the format doesn't support the plan, NR-NODE-PROOFS
  */
 export async function writeNetwork(
   plan: Plan,
@@ -71,7 +71,8 @@ export async function writeNetwork(
   const { secret = [], open = [] } = Object.groupBy(contents, ({ path }) =>
     prepared.found?.proofs && basename(path) === ROOT_ARCHIVE ? "secret" : "open",
   );
-  // Containers run as another user, who must be able to read the files. A test copy is only for its owner.
+  // Containers run as another user, who must be able to read the files. The exception is a test copy of the node's
+  // executable, which only its owner may read.
   await writeNodeFiles(folder, open, 0o644);
   await writeNodeFiles(folder, secret, 0o600);
   return prepared;

@@ -7,7 +7,7 @@ import { type NodeAct, wrongState } from "./cluster.ts";
 
 /** The base class of every node that a run controls. A node has at most one process at a time. */
 export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "start" | "handle" | "process">> {
-  /** The settings of its next start. */
+  /** The settings for the node's next start. */
   settings: StartSettings = {};
   protected readonly planned: PlannedNode;
   protected readonly bound: BoundNode;
@@ -38,7 +38,10 @@ export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "sta
     await this.inTurn(() => this.#perform(act, signal), signal);
   }
 
-  /** Runs `work` on the stopped node's state. The node can't start meanwhile. @param act names the work in an error */
+  /**
+   * Runs `work` on the stopped node's state. The node can't start meanwhile.
+   * @param act describes the work in error messages
+   */
   async whileStopped(act: string, work: () => Promise<void>): Promise<void> {
     await this.inTurn(() => {
       this.#checkStopped(act);
@@ -55,7 +58,7 @@ export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "sta
   protected abstract stop(life: Life, signal?: AbortSignal): Promise<void>;
   protected abstract kill(life: Life): Promise<void>;
   protected abstract pause(life: Life, signal?: AbortSignal): Promise<void>;
-  /** Does nothing unless the node is paused. */
+  /** Resumes the node. Does nothing unless it is paused. */
   protected abstract resume(signal?: AbortSignal): Promise<void>;
   protected abstract wipe(): Promise<void>;
   protected abstract setDisk(condition: DiskCondition, signal?: AbortSignal): Promise<void>;

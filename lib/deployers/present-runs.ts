@@ -35,7 +35,10 @@ export interface PresentRuns {
 /** Time that nodes in containers have to shut down cleanly. */
 const GRACE_MS = 5_000;
 
-/** Finds every run on this machine, in its Docker Engine and in its cluster, oldest first, by marks and labels. */
+/**
+ * Finds every run on this machine, in its Docker Engine and in its cluster, oldest first. It recognises processes by
+ * their environment variables, and other resources by their labels.
+ */
 export async function presentRuns(env: Variables, clock: Clock): Promise<PresentRuns> {
   const { inClusters, noCluster } = await searchCluster(env, clock);
   const local = listRuns();
@@ -90,9 +93,9 @@ async function searchEngine(
 /** The result of removing a run. */
 export interface Removal {
   readonly processes: Removed;
-  /** The result for Docker containers and networks. */
+  /** The result of removing the run's Docker containers and networks. */
   readonly things: Removed;
-  /** The result for Kubernetes objects. */
+  /** The result of removing the run's Kubernetes objects. */
   readonly objects: Removed;
 }
 

@@ -11,7 +11,7 @@ import { CodedError, errorText, systemCode } from "../core/errors.ts";
 import { type AnswerOf, type CallName, CONTROL_CALLS, ControlErrorSchema } from "../model/control-calls.ts";
 import { attempt } from "./files/attempt.ts";
 
-/** The file with a run's control URL. Only its owner can read it, and it exists only while the URL works. */
+/** The file with the URL of a run's control API. Only its owner can read it, and it exists only while the URL works. */
 export function controlFile(folder: string): string {
   return join(folder, "control.url");
 }
@@ -20,7 +20,7 @@ export function forgetControl(folder: string): void {
   rmSync(controlFile(folder), { force: true });
 }
 
-/** Returns null if the run takes no calls, or belongs to another user. */
+/** Returns the URL of a run's control API; null if the run has no such API, or belongs to another user. */
 export function controlUrlOf(folder: string): string | null {
   return attempt(() => readFileSync(controlFile(folder), "utf8").trim(), ["ENOENT", "EACCES"]) ?? null;
 }

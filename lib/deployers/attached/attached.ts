@@ -44,7 +44,7 @@ export function createAttachedDeployer(options: AttachOptions): Deployer {
 function open(context: DeployContext, options: AttachOptions): Deployment {
   const { runId, plan, nodeKind, genesis, clock } = context;
   const lost = Promise.withResolvers<CodedError>();
-  // Until the chain is found, the address checks give better error messages.
+  // Ignore these errors until the chain has been found, because the checks of the addresses report them better.
   const access = nodeKind.program.attach(options.own === null, (error) => chain && lost.resolve(error));
   const nodes = plan.topology.nodes.map((planned) => {
     const bound = must(
@@ -161,7 +161,7 @@ function attachedClient(client: NodeClient, node: string, allowWrites: boolean):
   };
   const { transport } = client;
   const open = transport.open?.bind(transport);
-  // Nothing shows whether an unknown route changes the network, so only GET counts as reading.
+  // There is no way to tell whether an unknown route changes the network, so treat only GET requests as read-only.
   const onlyGet =
     <Answer>(send: (request: NodeRequest) => Promise<Answer>) =>
     (request: NodeRequest) =>

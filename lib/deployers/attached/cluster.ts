@@ -29,16 +29,16 @@ export interface OwnRun {
   readonly runId: string;
   /** Absolute path of the run folder. */
   readonly folder: string;
-  /** True if its nodes are local processes, which can be checked directly. Other nodes are polled over HTTP. */
+  /** True if that run's nodes are local processes, which can be checked directly. Other nodes are polled over HTTP. */
   readonly hasProcesses: boolean;
-  /** Set if its runner serves the control API, and so can inject faults. */
+  /** Set if the process that runs the network serves the control API, through which this run can inject faults. */
   readonly control?: RemoteControl | undefined;
 }
 
 export interface RemoteControl {
   readonly url: string;
   readonly capabilities: readonly Capability[];
-  /** True if its backend counts the packets that faults hit. */
+  /** True if the network's backend counts the packets that faults affect. */
   readonly countsPackets: boolean;
 }
 
@@ -53,13 +53,16 @@ export async function remoteControlOf(folder: string): Promise<RemoteControl | u
     const { packets } = await callControl(url, "observe", { name: nodes[0]?.name, signal });
     return { url, capabilities: capabilities.filter(isPassedOn), countsPackets: packets !== undefined };
   } catch {
-    // A runner that is frozen or ending has nodes that can still be watched.
+    // Continue without the control API if the network's runner is frozen or exiting. Its nodes can still be watched.
     return undefined;
   }
 }
 
 const POLL_MS = 1_000;
-/** The polling interval is short, because checks excuse a fault only from the time at which this run learns of it. */
+/**
+ * The polling interval is short, because checks tolerate the effects of another caller's fault only from the time at
+ * which this run learns of that fault.
+ */
 const FOLLOW_MS = 200;
 const CALL_TIMEOUT_MS = 2_000;
 /** A node that isn't a local process counts as down if it hasn't responded for this long. */
@@ -71,9 +74,12 @@ interface Member extends AttachedNode {
   /** Cached, because scanning the process table takes milliseconds and `view` is called often. */
   handle: string;
   process?: NodeProcess;
-  /** This run's own pauses are recorded by its node control. */
+  /** Who paused the node: this run, or another caller of the control API. This run records its own pauses elsewhere. */
   pausedBy: "run" | "call" | null;
-  /** The number of the node's last start that has ended, as the network's runner counts. Absent until first queried. */
+  /**
+   * The number of the node's latest start that has since exited, as reported by the process that runs the network.
+   * Absent until first queried.
+   */
   endedStart?: number;
   /** Number of starts. A node that responds again after an outage counts as restarted. */
   start: number;
@@ -93,9 +99,9 @@ export class AttachedCluster extends BackendCluster<Member> {
   readonly #own: OwnRun | null;
   #hasLinks = false;
   #recordedLinks: readonly LinkCondition[] = [];
-  /** Keeps an older answer from being applied after a newer one. */
+  /** Runs control calls one at a time, so that an older response is never applied after a newer one. */
   readonly #calls = new Turns();
-  /** Ends this run's own faults. Those of other callers stay in force. */
+  /** Ends the faults that this run injected. Faults from other callers of the control API stay active. */
   readonly releaseOwn: NodeControl["release"];
 
   constructor({ clock, events }: DeployContext, nodes: readonly AttachedNode[], own: OwnRun | null) {
@@ -104,7 +110,7 @@ export class AttachedCluster extends BackendCluster<Member> {
     this.#events = events;
     this.#own = own;
     const url = own?.control?.url;
-    // A run that can inject no faults has nothing to release.
+    // Without a control API this run can't inject faults, so it has none to undo.
     this.releaseOwn = url ? this.control.release : async () => undefined;
     const release = async (signal?: AbortSignal) => {
       await this.releaseOwn(signal);
@@ -154,7 +160,7 @@ export class AttachedCluster extends BackendCluster<Member> {
 
   async setLinks(conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void> {
     const url = this.#controlUrl();
-    // Another attached run may have faults in force.
+    // Don't clear link faults that this run never set, because they may belong to another attached run.
     if (conditions.length === 0 && !this.#hasLinks) return;
     this.#hasLinks = true;
     await this.#calls.take(async () => {
@@ -164,7 +170,7 @@ export class AttachedCluster extends BackendCluster<Member> {
     this.#hasLinks = conditions.length > 0;
   }
 
-  /** The nodes can't be judged at the end while one is paused or cut off, whoever did that. */
+  /** Ends the faults of other callers too, because the final checks need every node running and connected. */
   async #releaseOthers(url: string, signal?: AbortSignal): Promise<void> {
     for (const { planned, pausedBy } of this.members()) {
       if (pausedBy === "call") await this.act(planned.name, "resume", signal);

@@ -15,14 +15,14 @@ const MOST_LISTED = 2_048;
 export class RecentBlocks {
   readonly blocks = new Map<HeaderId, BlockOutline>();
   readonly #signal: AbortSignal;
-  /** Nodes that gave no list, for instance because a proxy in front of them doesn't pass that route on. */
+  /** Nodes that returned no list of block ids, for instance because a proxy in front of them blocks that route. */
   readonly #withoutLists = new Set<NodeClient>();
 
   constructor(signal: AbortSignal) {
     this.#signal = signal;
   }
 
-  /** Returns a block, or null if the node doesn't have it. Also reads its next ancestors above the final block. */
+  /** Returns a block, or null if the node doesn't have it. Also prefetches the block's nearest non-final ancestors. */
   async read(client: NodeClient, id: HeaderId, lib: HeaderId): Promise<BlockOutline | null> {
     if (!this.blocks.has(id)) {
       const ids = new Set([id, ...(await this.#ancestors(client, id, lib))]);
@@ -53,7 +53,7 @@ export class RecentBlocks {
         if (block) this.blocks.set(id, block);
       }
     };
-    // After a failure, the other workers find nothing more to do.
+    // If one download fails, empty the queue so that the other workers stop too.
     await Promise.all(Array.from({ length: AT_ONCE }, work)).finally(() => waiting.splice(0));
   }
 }

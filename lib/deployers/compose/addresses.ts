@@ -51,7 +51,10 @@ export function exportAddresses(runId: string, names: readonly string[]): Candid
   return candidateAt(2 * (CELLS + cell), { host: "127.0.0.1", port: FIRST_EXPORT_PORT + cell * CELL_PORTS }, names);
 }
 
-/** @param subnet the third number of the peers' subnet; the next one is for control */
+/**
+ * Returns the subnets and node addresses that a run tries to reserve.
+ * @param subnet the third octet of the subnet that nodes share; the runner's subnet has the next octet
+ */
 function candidateAt(subnet: number, { host, port }: Address, names: readonly string[]): Candidate {
   return {
     peers: `${SUBNETS}.${subnet}.0/24`,

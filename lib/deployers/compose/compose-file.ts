@@ -67,7 +67,7 @@ function service(node: ComposeNode) {
       target: posix.join(IMAGE_HOME, path),
       read_only: true,
     })),
-    // The engine would make root the owner of the folder, and a compose file can't change that.
+    // If the image lacks the node's folder, Docker would create it as root. A tmpfs lets the node's user own it.
     ...(!user.hasHome && { tmpfs: [`${IMAGE_HOME}:uid=${user.uid},mode=0755`] }),
     networks: { control: {}, peers: { ipv4_address: bound.host } },
     ports: publishedPorts(bound).map(({ containerPort, hostIp, hostPort }) => `${hostIp}:${hostPort}:${containerPort}`),

@@ -29,11 +29,11 @@ export interface ContainerDriverOptions {
   readonly inventory: Inventory;
   readonly links: RunLinks;
   readonly imageOf: ImageOf;
-  /** True if the plan names programs. Only then is the running image worth another request. */
+  /** True if the plan has named programs. Only then does the driver ask Docker which image a container runs. */
   readonly hasPrograms: boolean;
   /**
-   * Renders the node for a later start. The run folder keeps the files without conditions, so a network
-   * booted from it later has no faults.
+   * Generates the node's configuration for a restart. The copy in the run folder omits these fault conditions, so that
+   * a network booted from that folder later has no faults.
    */
   render(conditions: NodeConditions, settings: StartSettings): RenderedNode;
   /** Files that replace the initial ones when the node starts in a running network. */

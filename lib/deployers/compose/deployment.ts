@@ -106,7 +106,8 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
       const { binding } = access;
       const { engine, imageOf, subnets, ...networks } = must(reserved, "the reservation");
       const delivered = await deliver(context, { imageOf, nodes: access, networks }, signal);
-      // Write no compose file with relays: the nodes know only the relays' addresses, which are gone after the run.
+      // Don't write a compose file if relays forward the nodes' traffic: the nodes know only the relays' addresses,
+      // which are gone after the run.
       if (!isRelayed) {
         // Leave out services, because only the runner can start them in the right order.
         const specs = delivered.flatMap(({ planned, spec }) => (isService(planned) ? [] : [spec]));

@@ -34,7 +34,7 @@ export async function composeFiles(network: Exported): Promise<readonly Rendered
     const known = images.get(key);
     const image = known ?? (await exportedImage(rendered.program, `images/${images.size + 1}`, network, runId));
     images.set(key, image);
-    // Compose would build an image once for each service that has a `build` section.
+    // Give only an image's first service a `build` section, or Compose would build the image once for each service.
     const build = !known && image.files.length > 0 && { buildFolder: `./${image.folder}` };
     nodes.push({
       ...rendered,
@@ -58,7 +58,7 @@ export async function composeFiles(network: Exported): Promise<readonly Rendered
 interface ExportedImage {
   readonly settings: Pick<ComposeNode, "image" | "user" | "entrypoint">;
   readonly folder: string;
-  /** Empty if the image can't be built from this machine's files. */
+  /** The files from which Compose builds the image. Empty if the image can't be built from this machine's files. */
   readonly files: readonly RenderedFile[];
 }
 
@@ -74,7 +74,7 @@ async function exportedImage(
     const { name, files } = await buildContextOf(recipe);
     return { settings: { image: name, user: OWN_USER }, folder, files };
   }
-  // Only the engine has this image, and knows its user.
+  // This image exists only in the Docker Engine, so ask the engine which user the image runs as.
   const imageOf = nodeImages(await connectEngine(engineAddress(env), clock), clock, runId);
   return { settings: await imageOf(program), folder, files: [] };
 }

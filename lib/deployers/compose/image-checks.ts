@@ -22,7 +22,7 @@ export function openImageChecks(runId: string, spawner: Spawner, env: Variables)
     },
     async close() {
       isClosed = true;
-      // Each check has a deadline, and removes its own container.
+      // Waiting for the running checks is enough: each has a deadline, and removes its own container.
       await Promise.allSettled(checks);
     },
   };

@@ -1,4 +1,7 @@
 import type { Capability } from "../../model/backend/capability.ts";
 
-/** Many kernels can't delay packets, and none can shift the clock of one container. */
+/**
+ * The faults that this backend injects with relays (proxies between nodes). Many kernels can't delay packets, and no
+ * kernel can shift the clock of one container.
+ */
 export const RELAYED: readonly Capability[] = ["link.delay", "clock.offset"];

@@ -23,7 +23,10 @@ interface ReservingRun {
   readonly inventory: Pick<Inventory, "add">;
   /** The host for published ports, if it isn't the engine's. */
   readonly host?: string | undefined;
-  /** True if relays carry the links. Nodes then can't reach each other directly, so no packet goes around a fault. */
+  /**
+   * True if relays forward the traffic between nodes. Nodes then can't reach each other directly, so no packet can
+   * bypass an injected fault.
+   */
   readonly isRelayed?: boolean;
 }
 
@@ -98,7 +101,10 @@ const KEPT_APART = { "com.docker.network.bridge.enable_icc": "false" } as const;
 
 /** Settings of a run's two networks, whether this program or the compose tools create them. */
 export const NETWORKS = {
-  /** Connects the nodes. It has no gateway, so nothing leaves it and published ports stay in the other network. */
+  /**
+   * This network connects the nodes. It has no gateway, so no traffic leaves it, and ports are published only through
+   * the runner's network.
+   */
   peers: { internal: true, options: {} },
   /**
    * Connects the runner to the nodes. Nodes can't reach each other here: their traffic must use the other network,

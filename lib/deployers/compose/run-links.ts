@@ -30,7 +30,7 @@ interface RunLinksOptions extends FaultPlace {
  */
 export async function checkTools(place: FaultPlace, needs: readonly Capability[]): Promise<void> {
   const { kernel } = await prepareTools(place);
-  // The nodes can inject the other faults themselves if the kernel can't.
+  // Only bandwidth limits need kernel support, because the nodes can inject the other link faults themselves.
   if (needs.includes("link.bandwidth")) checkKernelSupport(kernel, NARROW_LINK, place.engine.address.url);
 }
 
@@ -53,7 +53,7 @@ export class RunLinks {
     this.#options = options;
   }
 
-  /** Returns the conditions that the nodes must apply themselves. */
+  /** Returns the link faults that the kernel can't inject, which the nodes must therefore apply themselves. */
   ownLinks(links: readonly LinkCondition[]): readonly LinkCondition[] {
     const kernel = this.#kernel;
     if (!kernel) return [];

@@ -15,14 +15,14 @@ export function launchOf(rendered: RenderedNode, { path }: PodProgram, isLater: 
   return { program: path, args, env, files, ...(takesInput && { takesInput }) };
 }
 
-/** Returns true if these files would fill much of a Secret, which the cluster stores and copies for each node. */
+/** Returns true if a node's files are too large to put into its Secret. The cluster stores one Secret for each node. */
 export function isLarge({ files }: Launch): boolean {
   const text = files.map(({ content }) => content).join("");
   const bytes = Buffer.byteLength(text);
   return bytes > 8 * MOST_SECRET_BYTES || (bytes > LARGE_BYTES && gzipSync(text).length > LARGE_BYTES);
 }
 
-/** A node, and the network around it. */
+/** A node, with the plan and the addresses of the network that it belongs to. */
 interface Member {
   readonly plan: Plan;
   readonly binding: Binding;
@@ -38,5 +38,5 @@ export function bootOf({ plan, binding, node }: Member, rendered: RenderedNode, 
   return { launch: launchOf(rendered, program, false), port: POD_PORTS.apiPort, after };
 }
 
-/** Pods can't reach the runner's machine, so each supervisor acts as the time server for its node. */
+/** Pods can't reach the runner's machine, so the supervisor process in each pod acts as its node's time server. */
 export const IN_PODS = { timeServer: `127.0.0.1:${SUPERVISOR_PORT}`, receiveMetrics: async () => null } as const;

@@ -48,7 +48,7 @@ export interface PodNode extends DrivenNode {
 interface Delivery {
   readonly tenancy: Tenancy;
   readonly nodes: BoundNodes;
-  /** The programs that any node may come to run. */
+  /** All programs that the nodes may run, at their first start or after an upgrade. */
   readonly programs: readonly PreparedProgram[];
   readonly machines: Machines;
   readonly relays: PodRelays | undefined;
@@ -70,7 +70,8 @@ export async function deliverPods(
   const find = podPrograms(release.settings, clock);
   const found = await Promise.all(programs.map(({ executable }) => find(executable)));
   const images = [...new Map(found.map(({ image }) => [image.name, image])).values()];
-  // A supervisor that was copied into its pod runs under a loader, and can't start itself.
+  // Always give the program's full path: a supervisor that was copied into its pod runs under a dynamic loader, so it
+  // can't start its own executable.
   const programOf = async ({ program }: RenderedNode) => {
     const { image, path } = await find(program);
     return { image, path: path ?? PROGRAM_PATH };
@@ -82,7 +83,8 @@ export async function deliverPods(
     const program = await programOf(rendered);
     await writeNodeFiles(nodeFolder(folder, name), rendered.files);
     const boot = bootOf({ plan, binding, node }, rendered, program);
-    // The runner starts a node whose state or large files it must bring first. It sends all files with each start.
+    // A pod doesn't start its node by itself if the runner must first upload saved state or large files. The runner
+    // then sends all files with each start.
     const autostart = joinsLate || context.states || isLarge(boot.launch) ? "never" : "once";
     const mayChange = rendered.build !== undefined && images.length > 1;
     const shape: PodShape = {

@@ -77,7 +77,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
     return tenancy;
   };
 
-  /** A NetworkPolicy always blocks both directions, so nodes apply one-way cuts themselves if they can. */
+  /** A NetworkPolicy always blocks both directions, so nodes apply one-way partitions themselves if they can. */
   const cutPeers = (node: string, links: readonly LinkCondition[]): readonly string[] => {
     if (enforcement !== "all" && !(enforcement === "new" && cutsItself)) return [];
     const cuts = links.filter(({ loss }) => loss === 1);
@@ -117,7 +117,8 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
     void machines.watch(nodes.map(({ pod }) => pod));
     const first = nodes.filter(({ planned }) => !planned.joinsLate).map(({ pod }) => pod);
     const started = managed.startAll(signal);
-    // A node whose files are still on their way isn't waiting for the other pods.
+    // Check that the pods reach each other only if all nodes start by themselves. A node that waits for its files from
+    // the runner isn't waiting for other pods.
     const meet = first.every(({ shape }) => shape.autostart === "once");
     await withProgress(() => "starting the nodes", meet ? checkPodsMeet(tenancy, first, started) : started);
   };

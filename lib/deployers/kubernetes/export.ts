@@ -34,7 +34,7 @@ const MARKS = {
 const ARCHITECTURE = "kubernetes.io/arch";
 /** Helm refuses to load a larger file of a chart. */
 const MOST_TEMPLATE_BYTES = 5 * 2 ** 20;
-/** Helm compresses a little differently, and stores some more fields. */
+/** A safety factor for the estimated size of a release, because Helm compresses differently and stores more fields. */
 const HELM_MARGIN = 1.03;
 
 export type Exported = Pick<DeployContext, "plan" | "nodeKind" | "genesis" | "clock"> & {
@@ -142,7 +142,7 @@ function withSecrets(statefulSet: KubeObject, secrets: readonly KubeObject[]): K
   return patched(statefulSet, { spec: { template: { spec: { volumes } } } }) as KubeObject;
 }
 
-/** Kubernetes reads YAML 1.1, in which more words have a special meaning. */
+/** Write YAML 1.1, which Kubernetes reads. More words have a special meaning in that version and need quotes. */
 function asYaml(value: object): string {
   return yaml.stringify(value, {
     version: "1.1",

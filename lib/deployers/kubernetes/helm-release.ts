@@ -26,7 +26,7 @@ export function withoutSecrets(object: KubeObject): KubeObject {
 
 /**
  * Returns the Secret in which Helm 3 stores a release, so that helm commands work on a run.
- * @param objects without secrets
+ * @param objects the run's Kubernetes objects, with secrets removed
  */
 export function releaseSecret(
   release: Release,

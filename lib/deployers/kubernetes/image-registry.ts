@@ -9,7 +9,7 @@ import { hasTag, pushImage } from "./registry/push.ts";
 import { type RegistryAccess, Repository } from "./registry/repository.ts";
 
 const PROGRESS_MS = 2_000;
-/** Kubelets know no refresh tokens. Azure's registry, which issues them, takes one as the password of this user. */
+/** Kubelets don't support refresh tokens. Azure's registry, which issues them, accepts one as this user's password. */
 const REFRESH_USER = "00000000-0000-0000-0000-000000000000";
 
 /** The registry through which images get from this machine to a cluster. Its methods throw NR-HOST-REGISTRY. */

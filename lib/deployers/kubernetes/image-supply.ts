@@ -62,7 +62,7 @@ async function publishImage(registry: ImageRegistry, image: PodImage, events: Ev
     isThere = await registry.has(local);
   } catch (thrown) {
     if (!(thrown instanceof CodedError)) throw thrown;
-    // Somebody else may have pushed the image to a registry that only the cluster can read.
+    // Only warn if the push fails, because somebody else may have pushed the image already.
     events.emit("warning", { text: `${local.name} isn't pushed: ${thrown.message}` });
     return {
       ...image,

@@ -11,7 +11,7 @@ const ENDING_MS = 6_000;
 /**
  * Removes the run's objects. A pod stays until its kubelet confirms its end, so the pods of a lost machine are deleted
  * by force. If the machine returns, its kubelet stops their containers.
- * @param silent machines that the runner no longer hears, although the cluster may not miss them yet
+ * @param silent machines that have stopped answering the runner, although the cluster may still report them as ready
  */
 export async function sweepDespiteLostMachines(
   tenancy: Tenancy,
@@ -24,7 +24,7 @@ export async function sweepDespiteLostMachines(
       await pause(tenancy.api.clock, ENDING_MS, over.signal);
       if (over.signal.aborted) return;
       for (const machine of new Set([...silent, ...tenancy.pods.lostMachines])) {
-        // The sweep reports the pods that remain after a failure.
+        // Ignore errors here, because the clean-up reports any pods that remain.
         const deleted = await deletePodsOn(tenancy, machine, over.signal).catch(() => 0);
         const text = `the cluster's machine ${machine} doesn't answer, so its pods were deleted without waiting for their end`;
         if (deleted > 0) events.emit("warning", { text });

@@ -17,7 +17,7 @@ import type { SupervisorClient } from "./supervisor-client.ts";
  * busy.
  */
 const SILENT_LOOKS = 3;
-/** A slow exchange can hide an offset, so each clock is read this often. */
+/** How many times each machine's clock is read. One slow round trip could hide a clock offset. */
 const CLOCK_READS = 3;
 
 type Pod = Pick<SupervisedPod, "machine" | "supervisor" | "runsProgram">;
@@ -29,9 +29,9 @@ interface Heard {
   steppedMs: number;
 }
 
-/** Watches the machines of a run's pods, so that their trouble isn't blamed on the nodes. */
+/** Watches the machines of a run's pods, so that outages and overload of a machine aren't blamed on the nodes. */
 export class Machines {
-  /** The machines with a silent supervisor at the last poll. */
+  /** The machines on which a pod's supervisor had stopped sending updates at the last poll. */
   silent: readonly string[] = [];
   readonly #api: KubeApi;
   readonly #events: EventSink;
@@ -59,7 +59,7 @@ export class Machines {
     });
   }
 
-  /** Records silence, clock jumps and waits for processors, until the watch ends. */
+  /** Records unresponsive machines, clock jumps and CPU wait times, until the signal aborts. */
   async watch(pods: readonly Pod[]): Promise<void> {
     const { clock } = this.#api;
     for (;;) {
@@ -144,7 +144,9 @@ export class Machines {
     });
   }
 
-  /** Records the machine whose nodes wait longest. An average over the cluster would hide one crowded machine. */
+  /**
+   * Records the longest CPU wait time of any machine. An average over the cluster would hide one overloaded machine.
+   */
   #noteWaits(machines: ReadonlyMap<string, readonly SupervisorClient[]>, ms: number): void {
     const means = [...machines].flatMap(([machine, supervisors]) => {
       const known = supervisors
@@ -157,7 +159,9 @@ export class Machines {
     if (worst) this.#events.emit("machine.waits", { ms, ...worst });
   }
 
-  /** All supervisors of a machine see the same jump, so only that of the first is recorded. */
+  /**
+   * Records a jump of a machine's clock. All pods on the machine report the same jump, so only the first one counts.
+   */
   #noteStep(machine: string, supervisors: readonly SupervisorClient[]): void {
     for (const supervisor of supervisors) {
       const heard = this.#heardOf(supervisor);

@@ -81,7 +81,7 @@ function madeFrom(local: LocalImage, { registry, pullPolicy }: KubernetesSetting
   }
   const name = `${registry.replace(/^https?:\/\/|\/$/g, "")}/${local.name}`;
   if (!REGISTRY.test(registry) || !URL.canParse(`https://${name}`)) {
-    // The value isn't quoted, because it may hold a password.
+    // The error message doesn't quote the value, because it may contain a password.
     const form = "Write a host with an optional path in lower case, such as registry.example.org/team.";
     throw configError("the name of the registry is invalid", form);
   }

@@ -52,7 +52,7 @@ export class NodeProxy {
     const head = { status: answer.status, type: answer.headers["content-type"] };
     if (head.status < 400) return { ...head, body: answer.body };
     const bytes = await buffer(answer.body);
-    // The proxy shows the node the API server's host name, whereas a port-forward comes as localhost.
+    // Through the API server's proxy, the node sees that server's host name. Through a port-forward, it sees localhost.
     if (!wasForwarded && refusesHost({ status: head.status, text: bytes.toString() })) {
       route.useForwards();
       return await this.#send(pod, port, request);
@@ -85,7 +85,7 @@ export class NodeProxy {
       const what = `${method} ${path} to ${node}`;
       const limit = { clock: patientClock(this.#api.clock), what, timeoutMs, ...(signal && { signal }) };
       try {
-        // The time in this process's own queue doesn't count against the node.
+        // The time that a request waits in this process's own queue doesn't count towards the node's timeout.
         return await this.#inTurn(() => withDeadline({ ...limit, code: "NR-NODE-TIMEOUT" }, work));
       } catch (cause) {
         signal?.throwIfAborted();

@@ -24,7 +24,7 @@ import { type Autostart, type Boot, SECRET, SUPERVISOR_PORT } from "./supervisor
 
 /** A node's ports in its pod. 18080 is the real node's default API port. */
 export const POD_PORTS = { apiPort: 18_080, testingPort: 18_081, peerPort: 18_082 } as const;
-/** Added to a node's memory limit, since its supervisor is in the same container. */
+/** Added to a node's memory limit, since the supervisor process that starts the node shares its container. */
 const SUPERVISOR_MIB = 48;
 const STORAGE_MIB = 1_024;
 /** The folder that nomos-run is copied to in pods that use another image. */
@@ -47,7 +47,7 @@ export interface PodShape {
   readonly name: string;
   readonly role: Role | "service" | "helper";
   readonly image: PodImage;
-  /** All images that the node may come to run. Absent if it keeps its first one. */
+  /** All images that the node may run during the scenario. Absent if its image never changes. */
   readonly images?: readonly PodImage[];
   readonly autostart: Autostart;
 }
@@ -65,7 +65,7 @@ export function metadataOf(release: Release, { name, role }: Pick<PodShape, "nam
     ...release.labels,
     "app.kubernetes.io/name": "nomos-run",
     "app.kubernetes.io/instance": release.name,
-    // Users of the Rust framework select pods by this label.
+    // Users of the original Rust test framework select pods by this label.
     "nomos/logical-role": role,
     [NODE_LABEL]: name,
     [POD_LABEL]: memberName(release, name),

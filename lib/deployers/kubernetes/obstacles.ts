@@ -7,12 +7,12 @@ import type { PodImage } from "./pods/pod-settings.ts";
 /** A problem that prevents a pod from running. */
 export interface Obstacle {
   readonly error: CodedError;
-  /** How long the problem may last before the run fails. It is 0 if waiting can't help. */
+  /** How long the problem may last before the run fails. It is 0 if the problem can't resolve itself. */
   readonly patienceMs: number;
 }
 
 const WAIT_LONGER = "If the cluster just needs more time, use --set kubernetes.graceMs=5m.";
-/** Warnings that no longer apply once the pod's containers have been created. */
+/** Matches the pod warnings that become obsolete once the pod's containers have been created. */
 const SETUP_WARNINGS = /^Failed(Mount|AttachVolume|CreatePodSandBox)$/;
 
 /**

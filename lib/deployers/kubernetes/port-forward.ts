@@ -4,7 +4,7 @@ import { WebSocketHandler } from "@kubernetes/client-node/dist/web-socket-handle
 import type { KubeApi } from "./client/api.ts";
 import { objectPath } from "./client/resources.ts";
 
-/** Each message begins with its channel. The other channel carries errors. */
+/** The first byte of each WebSocket message is its channel. This channel carries data, and the other one errors. */
 const DATA_CHANNEL = 0;
 /** The first message of each channel holds the number of the port. */
 const PORT_BYTES = 2;
@@ -43,7 +43,7 @@ export class PortForwardAgent extends Agent {
     );
     const opened = opening.then(
       (socket: ChannelSocket) => socket,
-      // The library rejects with an event, not an error.
+      // The Kubernetes library rejects with a WebSocket event instead of an Error, so convert it.
       ({ message }: { message: string }) => void stream.destroy(new Error(message)),
     );
     const stream: Duplex = new Duplex({
@@ -58,7 +58,7 @@ export class PortForwardAgent extends Agent {
       },
     });
     void opened.then((socket) => socket?.once("close", () => stream.push(null)));
-    // An agent calls these methods of TCP sockets.
+    // Add the socket methods that Node's HTTP agent calls. They do nothing here.
     const same = () => stream;
     return Object.assign(stream, { setKeepAlive: same, setTimeout: same, ref: same, unref: same });
   }

@@ -60,7 +60,7 @@ export async function checkPodsMeet(
     while (!areConnected()) await clock.sleep(500, over.signal);
     await clock.sleep(POLICY_MS + tenancy.release.settings.graceMs + pods.length * CONTACT_MS, over.signal);
     if (areConnected()) throw await isolationError(tenancy);
-    // A pod has failed in the meantime, and its own error is more specific.
+    // Don't report a timeout if a pod has failed in the meantime, because that pod's own error is more specific.
     await started;
   };
   await Promise.race([started, watch()]).finally(() => over.abort("the wait is over"));
@@ -102,7 +102,7 @@ export async function prepareNodes(
     const { code } = await withDeadline(limit, () => pod.exitOf(start));
     return { code, said: Buffer.concat(output).toString(), imageId: pod.imageId };
   };
-  // One pod makes all checks, so they take turns.
+  // All checks run in the same pod, so run them one at a time.
   const checks = new Turns();
   const runInImage: RunInImage = (...args) => checks.take(() => run(...args));
   const prepared = await nodeKind.program.prepare({ plan, runId, runInImage });

@@ -17,7 +17,7 @@ import type { OutputPlace } from "./supervisor/protocol.ts";
 import { SupervisorClient } from "./supervisor-client.ts";
 import { definedVariables, type Tenancy } from "./tenancy.ts";
 
-/** What the relay process needs to take over from a runner that leaves its network running. */
+/** The data that a runner hands over to a background process if it exits and leaves its network running. */
 interface Handover {
   readonly place: PlaceRecord;
   readonly lease: string;
@@ -30,7 +30,10 @@ interface Handover {
   }[];
 }
 
-/** The handover data may be too long for a command line. The relay deletes this file once its ports are open. */
+/**
+ * The handover data goes into this file, because it may be too long for a command line. The background process deletes
+ * the file once its ports are open.
+ */
 const FILE = ".kept.json";
 const TOKEN = "NOMOS_RUN_POD_TOKEN";
 

@@ -1,4 +1,4 @@
 import type { Capability } from "../../model/backend/capability.ts";
 
-/** The faults that need relays, because a NetworkPolicy can't inject them. */
+/** The faults that need relays (proxies between nodes), because a NetworkPolicy can't inject them. */
 export const RELAYED: readonly Capability[] = ["link.delay", "link.loss", "link.bandwidth", "clock.offset"];

@@ -20,25 +20,25 @@ import {
   type WatchedAnswer,
 } from "./supervisor/protocol.ts";
 
-/** After this long without an answer, the other route is tried. */
+/** If a request gets no response for this long, the client tests both the API server's proxy and a port-forward. */
 const PATIENCE_MS = 2_000;
-/** A larger body is sent in pieces. */
+/** A request body larger than this is uploaded in pieces. */
 const MOST_BODY_BYTES = 1.5 * PIECE_BYTES;
 
 /** Talks to the supervisor of one pod, through the API server. */
 export class SupervisorClient {
-  /** How far the output has been read. */
+  /** The position up to which the program's output has been read. */
   place: OutputPlace = { id: "", offset: 0 };
   /** Explains why the supervisor's stream is down; null while it is connected. */
   problem: string | null = "its supervisor hasn't responded yet";
-  /** The build that the supervisor has reported. */
+  /** The nomos-run build that the supervisor has reported. */
   build: string | undefined;
   machine: MachineReading | undefined;
-  /** The number of updates so far. */
+  /** The number of updates received from the supervisor so far. */
   updates = 0;
   /** Set this before `follow` if the program must keep running when nobody follows its output. */
   isKept = false;
-  /** Receives the changed answers to watched requests. It is called with an empty list when the updates stop. */
+  /** Receives the changed responses to the requests that the supervisor polls. Gets an empty list when updates stop. */
   onAnswers: (answers: readonly WatchedAnswer[]) => void = () => undefined;
   readonly namespace: string;
   readonly pod: string;
@@ -52,13 +52,16 @@ export class SupervisorClient {
     this.#headers = { [TOKEN_HEADER]: token };
   }
 
-  /** Only one call at a time may have a large body. @throws CodedError NR-K8S-* */
+  /**
+   * Calls the supervisor's API. Only one call at a time may have a large body.
+   * @throws CodedError NR-K8S-*
+   */
   async call<Name extends CallName>(name: Name, body: CallBody<Name>, signal: AbortSignal): Promise<CallResult<Name>> {
     const text = JSON.stringify(body);
     const isLarge = Buffer.byteLength(text) > MOST_BODY_BYTES;
     if (isLarge) await this.#stage(text, signal);
     const content = isLarge ? { path: `/${name}?staged` } : { path: `/${name}`, body: text };
-    // All nodes are asked to watch at once, and duplex requests share their connections.
+    // Send `watch` calls as duplex requests, which share connections, because all nodes get that call at once.
     const request = { method: "POST", ...content, duplex: name === "watch" };
     const send = (inner: AbortSignal) =>
       this.#api.call<CallResult<Name>>(
@@ -99,7 +102,8 @@ export class SupervisorClient {
 
   /** Streams output and state changes until the signal aborts. After a disconnect, resumes where it left off. */
   async follow(receive: (output: Buffer, state: ProgramState) => Promise<void>, signal: AbortSignal): Promise<void> {
-    // Until the program runs, only this stream can reveal a blocked route. After that, requests to the program do.
+    // Until the program starts, only silence on this stream can show that a firewall blocks the pod. After that,
+    // requests to the program show it.
     const started = new AbortController();
     let heard = 0;
     const isSilent = () => {
@@ -126,7 +130,7 @@ export class SupervisorClient {
     }
   }
 
-  /** Counts the stream as down until its next update. */
+  /** Marks the stream from the supervisor as disconnected until its next update arrives. */
   lose(problem: string): void {
     this.problem = problem;
     this.onAnswers([]);
@@ -141,7 +145,10 @@ export class SupervisorClient {
     if (build !== undefined && answers.length > 0) this.onAnswers(answers);
   }
 
-  /** Compares the routes while a request stays unanswered. A firewall may drop a request without any error. */
+  /**
+   * While a request gets no response, tests whether the proxy or a port-forward reaches the pod. A firewall may drop a
+   * request without any error.
+   */
   async #findRoute(signal: AbortSignal, isSilent = () => true): Promise<void> {
     for (;;) {
       await pause(this.#api.clock, PATIENCE_MS, signal);
@@ -150,7 +157,7 @@ export class SupervisorClient {
     }
   }
 
-  /** Returns a signal that also aborts when the route changes. */
+  /** Returns a signal that also aborts when the client switches from the API server's proxy to port-forwards. */
   #onRoute(signal: AbortSignal): AbortSignal {
     const { forwarded } = podRoute(this.#api);
     return forwarded.aborted ? signal : AbortSignal.any([signal, forwarded]);

@@ -48,10 +48,10 @@ export class Tenancy {
   readonly release: Release;
   /** The optional permissions that the user has. Only some runs need them. */
   readonly optionalRules: readonly Rule[];
-  /** Ensures that only this run can control its supervisors. */
+  /** A secret token, which ensures that only this run can control the supervisors in its pods. */
   readonly token = randomUUID();
   readonly pods = new PodWatch((text) => this.#options.events.emit("task.note", { task: "kubernetes", text }));
-  /** Aborted with the error when the run can't go on. */
+  /** Aborts with the error when the run can't continue. */
   readonly broken = new AbortController();
   /** Aborts when the run has failed or teardown has begun. */
   readonly signal: AbortSignal;

@@ -6,7 +6,7 @@ import type { NodeRequest, NodeResponse, OpenResponse, Transport } from "../../m
 import type { WatchedAnswer } from "./supervisor/protocol.ts";
 import type { SupervisorClient } from "./supervisor-client.ts";
 
-/** Time for the round trip to the supervisor, on top of the node's own time limit. */
+/** Extra time for the round trip to the pod's supervisor, on top of the timeout of the request to the node. */
 const DETOUR_MS = 3_000;
 /** A gateway or the API server may answer with these statuses in place of the node. */
 const DOUBTFUL = [429, 502, 503, 504];
@@ -14,14 +14,17 @@ const DOUBTFUL = [429, 502, 503, 504];
 interface Watched {
   readonly node: { readonly name: string; readonly apiPort: number; readonly testingPort: number };
   readonly clock: Clock;
-  /** Carries the requests that aren't watched. */
+  /** Sends the requests that the supervisor doesn't poll. */
   readonly direct: Transport;
   readonly supervisor: SupervisorClient;
   /** Called after a request has failed. Returns true if the network path to the pod is broken. */
   isCutOff(): Promise<boolean>;
 }
 
-/** The transport to one start of a node in a pod. It answers watched requests from what the supervisor has pushed. */
+/**
+ * The transport to one process of a node in a pod. The pod's supervisor polls some routes and pushes the responses, so
+ * requests for those routes are answered locally.
+ */
 export class WatchedTransport implements Transport {
   readonly #options: Watched;
   readonly #answers = new Map<string, WatchedAnswer>();
@@ -47,7 +50,8 @@ export class WatchedTransport implements Transport {
       const answer = this.#answers.get(this.#current.get(route) ?? "");
       if (answer) return this.#responseOf(request, answer);
     }
-    // The pushed answer may be older than the direct one, so stop using it. A node must never seem to go back.
+    // The response that the supervisor pushed may be older than this direct one, so discard it. Otherwise the node's
+    // state could seem to go backwards.
     return await this.#askDirectly(request).finally(() => this.#current.delete(route));
   }
 
@@ -72,7 +76,7 @@ export class WatchedTransport implements Transport {
     const { node, clock, supervisor } = this.#options;
     const watched = { port: node[`${server}Port`], path, everyMs, timeoutMs };
     const limit = { clock, what: "the watch", timeoutMs: timeoutMs + DETOUR_MS, ...(signal && { signal }) };
-    // After a failure the node is asked directly, which also finds the cause.
+    // Ignore a failure here, because the node is then asked directly, which also reveals the cause.
     const answer = await withDeadline(limit, (inner) => supervisor.call("watch", watched, inner)).catch(() => null);
     if (!answer || supervisor.problem !== null) return;
     this.#keep(answer);

@@ -12,7 +12,10 @@ export interface Candidate {
 /** Ports per node: API server, testing server and peer transport. */
 const PORTS_PER_NODE = 3;
 
-/** Addresses in a block: 127.x.y.0/20. The first usable one is the block's lock; nodes use the rest. */
+/**
+ * The number of addresses in a block, 127.x.y.0/20. A run locks the block by listening on its first usable address, and
+ * nodes use the rest.
+ */
 const BLOCK_SIZE = 4096;
 /** Number of blocks in 127.0.0.0/8. Runs skip the first (localhost, DNS resolvers) and the last (broadcast). */
 const BLOCKS = 2 ** 24 / BLOCK_SIZE;

@@ -19,7 +19,10 @@ import { ProcessDriver } from "./process-driver.ts";
 import { type Reservation, reserveAddresses } from "./reserve.ts";
 import { PeerProcess } from "./test-peer.ts";
 
-/** Bandwidth can't be limited without relays: all nodes share one interface and can't limit it themselves. */
+/**
+ * All capabilities except bandwidth limits, which need relays: the nodes share one interface, and can't limit their own
+ * bandwidth.
+ */
 const LOCAL_CAPABILITIES = CAPABILITIES.filter((capability) => capability !== "link.bandwidth");
 const RELAYED = [...NODE_CONDITIONS, "link.bandwidth"] as const;
 /** Delay from the reservation to slot 0. */
@@ -107,8 +110,8 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
 const NOTICE_MS = 1_000;
 
 /**
- * Stops every process of the run except the guardian and its deputy: gracefully, or immediately once `signal` aborts.
- * Scans the process table instead of trusting our records, until two consecutive scans find nothing.
+ * Stops every process of the run except the guardian and its standby process: gracefully, or immediately once `signal`
+ * aborts. Scans the process table instead of trusting our records, until two consecutive scans find nothing.
  */
 async function sweepNodes(
   { runId, clock }: DeployContext,

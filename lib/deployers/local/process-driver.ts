@@ -51,7 +51,7 @@ export class ProcessDriver implements NodeDriver {
     const { home, bound, rendered } = this.#node;
     if (by === "fault" && rendered.later) await writeNodeFiles(home, rendered.later.files);
     const process = await spawner.spawn(this.#spec(), {
-      // Recorded in the callback, because the process may still start after `spawn` has timed out.
+      // Record the process in the callback, because it may still start after `spawn` has timed out.
       started: (identity) => {
         const id = `pid ${identity.pid} @ ${identity.startTicks}`;
         const name = `${bound.name}, start ${start}`;
@@ -91,7 +91,7 @@ export class ProcessDriver implements NodeDriver {
     }
     if (condition === "volatile") await this.saveState(durable);
     if (condition === "full" || this.#disk === "full") {
-      // A script that wraps the program may have started it as its child.
+      // Include child processes, because a wrapper script may have started the real program as its child.
       const own = processesOf(this.#context.runId).filter(({ node }) => node === this.#node.bound.name);
       await Promise.all(own.map(({ pid }) => setFull(pid, condition === "full")));
     }
@@ -166,7 +166,7 @@ export class ProcessDriver implements NodeDriver {
     const taken = await firstTaken(listenAddresses(this.#node.bound));
     if (!taken && !ours) return { code, signal };
     const what = taken ? describeTaken(taken) : "a port was in use but is free again";
-    // Other programs have their own exit codes, so all we know is that one of the ports is in use.
+    // For programs other than nomos-run, the exit code doesn't show the cause. All we know is that a port is in use.
     const before = ours ? "" : `exit code ${code}, and `;
     return { code, signal, why: `NR-LOCAL-PORT-TAKEN: ${before}${what}` };
   }

@@ -11,13 +11,16 @@ const BATCH_SIZE = 64;
 /** Addresses that belong to this run until it releases them. */
 export interface Reservation extends Candidate {
   release(): Promise<void>;
-  /** Checks this run's own listeners, because another run may listen on the same addresses right after the release. */
+  /**
+   * Returns true while this run still holds the addresses. It checks the run's own listeners, because another run may
+   * listen on the same addresses right after the release.
+   */
   isHeld(): boolean;
 }
 
 /**
- * Reserves the first free candidate. The run listens on its locks, which keeps other runs away, and checks that no
- * other program uses a port of its nodes, at their addresses or at all addresses.
+ * Reserves the first free set of addresses. The run listens on the set's lock addresses, which keeps other runs away.
+ * It also checks that no other program uses a port of its nodes, at their addresses or at the wildcard address.
  * @throws CodedError NR-LOCAL-ADDRESSES if every candidate is taken or listening fails; NR-HOST-OPEN-FILES or
  *   NR-HOST-LOOPBACK if this machine can't run the network
  */

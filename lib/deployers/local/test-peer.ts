@@ -6,7 +6,10 @@ import { type HelperContext, HelperProcess } from "../managed/helper-process.ts"
 
 const NAMES = { name: "test peer", subject: "the test peer", code: "NR-HOST-PEER" } as const;
 
-/** The test peer of a run. Its process starts with the first link, and gets only the addresses of the run's nodes. */
+/**
+ * The process of the test peer, a fake node that talks to real ones over their peer protocol. It starts with the first
+ * connection, and is given only the addresses of this run's nodes.
+ */
 export class PeerProcess {
   readonly #process: HelperProcess;
   #started: Promise<void> | undefined;

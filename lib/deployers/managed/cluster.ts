@@ -32,7 +32,10 @@ export interface ManagedClusterOptions {
   readonly nodes: readonly DrivenNode[];
   readonly access: Pick<BoundNodes, "connect" | "render" | "revision">;
   openTransport(node: BoundNode): Transport;
-  /** Returns the link conditions that the nodes must apply themselves. Set only if drivers filter traffic. */
+  /**
+   * Returns the link faults that the nodes must apply themselves. Set only if the backend's packet filter does the
+   * rest.
+   */
   ownLinks?(links: readonly LinkCondition[]): readonly LinkCondition[];
   /** If set, the relays inject faults instead of the drivers and the nodes. */
   readonly relays?: Relays | undefined;

@@ -13,7 +13,7 @@ export interface DeliveredNode {
   /** Absolute path of the node's folder. */
   readonly home: string;
   readonly rendered: RenderedNode;
-  /** Renders the node again, for a later start. */
+  /** Generates the node's files and command again, for a restart. */
   render(conditions: NodeConditions, settings: StartSettings): RenderedNode;
 }
 

@@ -13,7 +13,7 @@ export const DEFAULT_MEMORY_MIB = 1_024;
 export interface NodeExit {
   readonly code: number | null;
   readonly signal: string | null;
-  /** The reason, if the backend knows more than the exit code and signal. */
+  /** The reason for the exit, if the backend knows more than the exit code and signal. */
   readonly why?: string;
   /** Set if the node exceeded its own memory limit. */
   readonly isOverLimit?: true;
@@ -28,7 +28,7 @@ export interface StartedNode {
   /** The backend's name for the process: `pid 4711`, `container 3f2a9c...`. */
   readonly handle: string;
   readonly process?: NodeProcess | undefined;
-  /** The machine that it runs on, if the backend has several. */
+  /** The machine that the process runs on, if the backend has several. */
   readonly machine?: string | undefined;
   /** Resolves when the program has ended. Never rejects. */
   readonly exited: Promise<NodeExit>;
@@ -50,7 +50,7 @@ export interface StartMark {
 
 /** Controls one node's program, files and disk for a backend. Calls for the same node run one at a time. */
 export interface NodeDriver {
-  /** Rewrites the node's files so that it starts under these conditions, and with these settings. */
+  /** Rewrites the node's files so that it starts with these faults active, and with these settings. */
   redeliver(conditions: NodeConditions, settings: StartSettings): Promise<void>;
   /** Starts the node's program and adds it to the inventory. */
   start(mark: StartMark): Promise<StartedNode>;
@@ -58,7 +58,10 @@ export interface NodeDriver {
   checkAddresses(): Promise<void>;
   /** Deletes the state of a stopped node. */
   wipe(): Promise<void>;
-  /** Sets the condition of the node's disk. For `volatile`, the node is frozen or stopped. Absent if the backend can't. */
+  /**
+   * Starts or ends a disk fault. For `volatile`, the node must be paused or stopped. Absent if the backend has no disk
+   * faults.
+   */
   setDisk?(condition: DiskCondition, isStopped: boolean): Promise<void>;
   /** Copies the state of a stopped node into a folder on this machine. */
   saveState(folder: string): Promise<void>;
@@ -74,6 +77,6 @@ export interface NodeDriver {
    * nodes apply them to their own outgoing messages.
    */
   filter?(links: readonly LinkCondition[]): Promise<void>;
-  /** Returns the filter's counters; null if the node isn't running. */
+  /** Returns the counters of the node's packet filter; null if the node isn't running. */
   filtered?(): Promise<readonly FilteredPeer[] | null>;
 }

@@ -17,9 +17,9 @@ import type { SpawnedProcess } from "../../model/backend/spawner.ts";
 const TIMEOUT_MS = 30_000;
 
 interface NamedHelper extends Helper {
-  /** Its name in lists of processes. */
+  /** The helper's name in process lists. */
   readonly name: string;
-  /** Its name in sentences. */
+  /** The helper's name in error messages. */
   readonly subject: string;
   readonly code: ErrorCode;
 }
@@ -28,7 +28,7 @@ interface NamedHelper extends Helper {
 export type HelperContext = Pick<DeployContext, "spawner" | "folder" | "clock"> &
   Partial<Pick<DeployContext, "inventory">>;
 
-/** A nomos-run process that serves one run. The guardian owns the process, so it doesn't outlive the nodes. */
+/** A nomos-run helper process that serves one run. The run's guardian starts it, so it is cleaned up with the nodes. */
 export class HelperProcess {
   readonly #context: HelperContext;
   readonly #helper: NamedHelper;
@@ -47,7 +47,7 @@ export class HelperProcess {
     this.#onLost = onLost;
   }
 
-  /** Ends the process. It has no state to save. */
+  /** Kills the helper process. It has no state to save, so it needs no graceful shutdown. */
   async remove(): Promise<void> {
     this.#isWanted = false;
     const process = this.#process;

@@ -21,7 +21,7 @@ export interface ManagedNodeOptions {
   readonly driver: NodeDriver;
   /** Minimum downtime between the node's exit and its next start. */
   readonly restMs: number;
-  /** By default, the node stops as most programs do. */
+  /** The signal and the grace period for stopping the node; `USUAL_STOPPING` by default. */
   readonly stopping?: Stopping | undefined;
   readonly events: EventSink;
   readonly clock: Clock;
@@ -30,7 +30,7 @@ export interface ManagedNodeOptions {
   /** Returns the program that these settings choose; undefined if the plan names no programs. */
   buildOf(settings: StartSettings): ProgramBuild | undefined;
   connect(): NodeClient;
-  /** See `BoundNodes.revision`. */
+  /** Returns a counter that rises whenever the node's files must be generated again before its next start. */
   revision(): number;
   onEnd(end: NodeEnd, stop?: NodeStop): void;
 }
@@ -42,7 +42,9 @@ export class ManagedNode extends BackendNode<NodeLife> {
   #starts = 0;
   /** The settings that were last written to the node's files. */
   #rendered = { conditions: CLEAR_CONDITIONS, settings: this.settings };
-  /** A node stores the link conditions that it receives, and restarts with them unless its files give others. */
+  /**
+   * True if the node may have stored link faults. It would restore them at a restart unless its files override them.
+   */
   #mayHaveStoredLinks = false;
   /** Aborts when the run is being removed. */
   readonly #removing = new AbortController();
@@ -63,7 +65,7 @@ export class ManagedNode extends BackendNode<NodeLife> {
     return this.life?.started;
   }
 
-  /** Applies the current conditions. A paused or stopped node gets them when it resumes or restarts. */
+  /** Applies the current faults to the node. A paused or stopped node gets them when it resumes or restarts. */
   async impose(signal?: AbortSignal): Promise<void> {
     this.#mayHaveStoredLinks ||= Object.keys(this.#conditions().links).length > 0;
     await this.inTurn(async () => this.life?.impose(this.#conditions(), signal), signal);
@@ -98,7 +100,7 @@ export class ManagedNode extends BackendNode<NodeLife> {
     await life.setPaused(true, signal);
   }
 
-  /** Resumes the node under the current conditions. */
+  /** Resumes the node, and applies the faults that are active now. */
   protected async resume(signal?: AbortSignal): Promise<void> {
     const life = this.life;
     if (!life || !(await life.isPaused())) return;
@@ -113,7 +115,7 @@ export class ManagedNode extends BackendNode<NodeLife> {
   protected async setDisk(condition: DiskCondition, signal?: AbortSignal): Promise<void> {
     const { driver, life } = this;
     if (!driver.setDisk) throw wrongState("change the disk of", this.planned.name, "this backend can't reach it");
-    // Files that change while they are copied would give a state that the disk never had.
+    // Pause the node while its files are copied. Otherwise the copy could be a state that the disk never had.
     const freezes = condition === "volatile" && life && !(await life.isPaused());
     if (freezes) await life.setPaused(true, signal);
     try {
@@ -132,7 +134,9 @@ export class ManagedNode extends BackendNode<NodeLife> {
     return conditionsOf(this.planned.name, this.#options.links(), this.#clockOffsetMs);
   }
 
-  /** Writes the current conditions and settings into the node's files, so that they apply as soon as it starts. */
+  /**
+   * Writes the active faults and the current settings into the node's files, so that they apply as soon as it starts.
+   */
   async #prepare(): Promise<void> {
     const wanted = { conditions: this.#conditions(), settings: this.settings };
     const revision = this.#options.revision();
@@ -145,7 +149,7 @@ export class ManagedNode extends BackendNode<NodeLife> {
   /** Starts the node with the same addresses as before. @throws CodedError if an address was taken */
   protected async begin(cause: "run" | "fault"): Promise<void> {
     const { planned, events, clock, restMs } = this.#options;
-    // A service always starts after the nodes, so its first start counts as the run's and not as a fault's.
+    // A service's first start comes after the nodes have started, but it counts as a normal start and not as a fault.
     const by = isService(planned) && this.#starts === 0 ? "run" : cause;
     const rest = this.#endedAt + restMs - clock.now();
     if (rest > 0) await clock.sleep(rest, this.#removing.signal);

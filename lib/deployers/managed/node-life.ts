@@ -12,7 +12,7 @@ import type { NodeExit, StartedNode } from "./driver.ts";
 
 /** A process that is still alive this long after SIGKILL is stuck in uninterruptible I/O. */
 const KILL_TIMEOUT_MS = 5_000;
-/** Timeout for a node to accept new conditions. It may still be booting. */
+/** Timeout for a node to accept new link or clock faults. It may still be booting. */
 const IMPOSE_TIMEOUT_MS = 15_000;
 const CALL_TIMEOUT_MS = 2_000;
 const POLL_MS = 20;
@@ -23,7 +23,7 @@ export interface NodeLifeOptions {
   readonly start: number;
   readonly started: StartedNode;
   readonly client: NodeClient;
-  /** The conditions in the node's files at this start. */
+  /** The link and clock faults that were in the node's files at this start. */
   readonly conditions: NodeConditions;
   readonly stopping: Stopping;
   readonly clock: Clock;
@@ -36,7 +36,7 @@ export class NodeLife {
   readonly start: number;
   readonly client: NodeClient;
   readonly #options: NodeLifeOptions;
-  /** The last conditions that the node accepted. */
+  /** The link and clock faults that the node accepted last. */
   #conditions: NodeConditions;
   /** Set once we have signalled the node to exit. Resolves to true if it was still alive at that point. */
   #ending: Promise<boolean> | null = null;
@@ -101,7 +101,8 @@ export class NodeLife {
     const { at, isOverdue } = this.#request;
     const { signal: asked, code: cleanCode } = this.#options.stopping;
     const seen = { asked, ms: Math.round(endedAt - at), code, signal };
-    // Some containers get SIGKILL at once, because their program can't be asked to stop.
+    // A SIGKILL counts only after the grace period. Some containers get it at once, because their program has no
+    // graceful stop.
     if (signal === "SIGKILL" || code === shellCode("SIGKILL"))
       return isOverdue ? { ...seen, outcome: "killed" } : undefined;
     const isClean = signal === asked || code === 0 || code === cleanCode || code === shellCode(asked);
@@ -145,7 +146,9 @@ export class NodeLife {
     return (await this.#options.started.look())?.paused ?? false;
   }
 
-  /** Sends these conditions to the node. A node that is paused or exits gets them when it resumes or restarts. */
+  /**
+   * Sends these link and clock faults to the node. If it is paused or exits, it gets them when it resumes or restarts.
+   */
   async impose(conditions: NodeConditions, signal?: AbortSignal): Promise<void> {
     if (isDeepStrictEqual(conditions, this.#conditions)) return;
     const { name, clock, client } = this.#options;
@@ -197,7 +200,7 @@ export class NodeLife {
   }
 }
 
-/** Returns the exit code by which shells and container engines report an end by a signal. */
+/** Returns the exit code that shells and container engines report for a process that this signal killed. */
 function shellCode(signal: ProcessSignal): number {
   return 128 + constants.signals[signal];
 }

@@ -8,7 +8,10 @@ import { behindRelay, type Relays, type RelayTasks } from "./relays.ts";
 
 const NAMES = { name: "link relay", subject: "the relay between the nodes", code: "NR-HOST-RELAY" } as const;
 
-/** The relays of a run, in one process of this machine. The guardian owns it, so it lives as long as the nodes. */
+/**
+ * The process on this machine that runs all relays (fault-injecting proxies) of a run. The run's guardian starts it, so
+ * it lives as long as the nodes.
+ */
 export class RelayProcess implements Relays {
   readonly links: boolean;
   readonly clocks: boolean;
@@ -41,7 +44,7 @@ export class RelayProcess implements Relays {
       const ends = Object.fromEntries(this.links ? neighbours.map((peer) => [peer, anyPort]) : []);
       const source = { host: bound.host, port: bound.peerPort };
       const front = { target: { host: bound.host, port: bound.testingPort }, at: anyPort };
-      // Relay only the API port of a chain's node, because services use no other.
+      // For a blockchain node, proxy only the API port, because services connect to no other port.
       const isOwn = isService(planned) || nodeKind.program.needsGates;
       const ports = isOwn ? [bound.apiPort, bound.testingPort, bound.peerPort] : [bound.apiPort];
       return {

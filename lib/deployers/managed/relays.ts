@@ -5,13 +5,13 @@ import type { FilteredPeer } from "../../model/backend/cluster.ts";
 import type { DeployContext } from "../../model/backend/deployer.ts";
 import { isService } from "../../model/service.ts";
 
-/** What the relays must do in a run. */
+/** The jobs that the relays, which are proxies between nodes, have in a run. */
 export interface RelayTasks {
   /** True if the relays carry all packets between nodes, and so inject all link faults. */
   readonly links: boolean;
   /** True if the relays serve each node its own time. */
   readonly clocks: boolean;
-  /** Set if relays carry the connections of services and custom nodes. Maps a member's host to that of its relay. */
+  /** Set if relays carry the connections of services and custom nodes. Maps the host of each to that of its relay. */
   readonly gateOf?: ((host: string) => string) | undefined;
 }
 
@@ -22,9 +22,9 @@ export interface Relays extends RelayTasks {
 }
 
 /**
- * Returns what relays must do in a run; null if it needs none.
- * @param relayed the faults that the backend can only make with relays
- * @param holdsLayout true if relays also keep nodes from connecting to others than their neighbours
+ * Returns the jobs of the relays in a run; null if the run needs no relays.
+ * @param relayed the faults that the backend can inject only with relays
+ * @param holdsLayout true if relays must also keep nodes from connecting to anyone but their planned neighbours
  */
 export function relayTasks(
   { plan: { topology }, nodeKind, needs }: Pick<DeployContext, "plan" | "nodeKind" | "needs">,
@@ -40,13 +40,13 @@ export function relayTasks(
   return links || clocks ? { links, clocks } : null;
 }
 
-/** Returns true if faults of links may hit services or custom nodes, which know nothing of relays. */
+/** Returns true if link faults may affect services or custom nodes. Their connections then need TCP proxies (gates). */
 export function needsGates({ plan, nodeKind, needs }: Pick<DeployContext, "plan" | "nodeKind" | "needs">): boolean {
   const hasMembers = plan.services !== undefined || nodeKind.program.needsGates === true;
   return hasMembers && needs.some((need) => need.startsWith("link."));
 }
 
-/** Adds the addresses of a node's relay to its own. */
+/** Returns a node's addresses, together with the addresses of its relay. */
 export function behindRelay(
   bound: BoundNode,
   { source, ends, front, gates, time }: RelayedNode,

@@ -80,7 +80,7 @@ export function createCallTransport(node: string, servers: SimulatedServers, clo
       handled = await dispatch.handle({ method, target: path, contentType, body: text });
     } catch (thrown) {
       if (died.aborted) throw thrown;
-      // The server of a process answers in the same way.
+      // Respond to a handler's exception with an error, as the HTTP server of a real process does.
       servers.onError(`${method} ${path}`, thrown);
       handled = refuse("failed", errorText(thrown));
     }

@@ -2,7 +2,7 @@ import type { HeaderId } from "../../model/chain/types.ts";
 import { type FinalBlock, FinalBlocks, finalSince } from "../../nodes/embedded/io/final-blocks.ts";
 import type { Machine } from "../../nodes/embedded/machine/types.ts";
 
-/** The final blocks of a simulated node. They are only tracked once somebody follows them, because that is rare. */
+/** The stream of a simulated node's final blocks. They are tracked only once it has a subscriber, which is rare. */
 export class SimulatedFinalBlocks extends FinalBlocks {
   readonly #machine: () => Machine;
   #last: FinalBlock | undefined;
@@ -21,7 +21,7 @@ export class SimulatedFinalBlocks extends FinalBlocks {
     return super.follow(listener, signal);
   }
 
-  /** Publishes the blocks up to the node's new last final one. */
+  /** Publishes the blocks that have become final, up to and including `lib`. */
   advance(lib: HeaderId): void {
     if (!this.#last) return;
     const blocks = finalSince(this.#machine(), this.#last, lib);

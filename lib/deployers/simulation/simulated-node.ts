@@ -58,7 +58,7 @@ export class SimulatedNode extends BackendNode<Life> {
   readonly #name: string;
   #log: Log;
   #config: NodeConfig;
-  /** The settings that `#config` has. */
+  /** The start settings from which `#config` was generated. */
   #configured = this.settings;
   #starts = 0;
   #paused: PromiseWithResolvers<void> | null = null;
@@ -196,7 +196,9 @@ export class SimulatedNode extends BackendNode<Life> {
     });
   }
 
-  /** Reads the configuration as a process does. Returns false if the node has refused it and ended. */
+  /**
+   * Validates the configuration as a real process does at startup. Returns false if the node rejected it and exited.
+   */
   #configure(life: Life, settings: StartSettings): boolean {
     if (settings === this.#configured) return true;
     const { deployed, genesis, network, print } = this.#options;

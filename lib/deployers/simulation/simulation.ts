@@ -15,7 +15,7 @@ import { VirtualClock } from "./virtual-clock.ts";
 const SIMULATED_CAPABILITIES = CAPABILITIES.filter((capability) => capability !== "link.bandwidth");
 
 export interface SimulationOptions {
-  /** A cache that runs with the same genesis can share to save work. */
+  /** A cache that saves work. Runs with the same genesis can share it. */
   readonly memo?: SharedMemo;
   /** Called once the network is up, before any time has passed. */
   readonly begin?: (cluster: SimulatedCluster, clock: VirtualClock) => void;

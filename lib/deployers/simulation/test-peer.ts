@@ -9,7 +9,7 @@ import type { VirtualNetwork } from "./virtual-network.ts";
 
 const DELAY_MS = 1;
 
-/** Connects the test peer to a simulated node. Its frames pass through the node's own codec. */
+/** Connects the test peer to a simulated node. The peer's messages are decoded by the node's own codec. */
 export async function simulatedPeer(
   network: VirtualNetwork,
   clock: VirtualClock,

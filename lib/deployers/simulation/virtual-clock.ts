@@ -10,12 +10,12 @@ import type { SimulatedTime, Standstill } from "../../model/backend/deployer.ts"
 const GRACE_MS = 2_000;
 
 /**
- * Code that exceeds one of these counts within one ms of virtual time is in a busy loop. A normal run with 200 nodes
- * sleeps for no time once or twice, and schedules one event for the present for each link that a partition cuts.
+ * Code that exceeds one of these counts within one ms of virtual time is in a busy loop. For comparison, a normal run
+ * with 200 nodes has one or two zero-length sleeps, and one immediate event for each link that a partition cuts.
  */
 const MOST_IDLE: Readonly<Record<Standstill, number>> = { sleeps: 100_000, events: 1_000_000, reads: 20_000_000 };
 
-/** After this many events in a row, the process gets a turn to handle signals. */
+/** After this many events in a row, the clock yields to the event loop so that the process can handle signals. */
 const EVENTS_PER_TURN = 10_000;
 
 /**
@@ -26,7 +26,9 @@ export class VirtualClock implements SimulatedTime {
   readonly #events = new EventQueue<() => void>();
   #now: number;
   #woken = false;
-  /** Counts of idle actions in the ms of virtual time that began at `#idleSince`. */
+  /**
+   * Counts the actions that took no virtual time, within the ms that began at `#idleSince`. Used to detect busy loops.
+   */
   #idle = { sleeps: 0, events: 0, reads: 0 };
   #idleSince = Number.NEGATIVE_INFINITY;
   #onStandstill: (standstill: Standstill) => void = () => undefined;

@@ -8,15 +8,15 @@ export type LinkModel = Omit<SentUnder, "blocked">;
 /** The links from one node to its peers. */
 interface Outgoing {
   readonly random: Map<string, Random>;
-  /** Conditions that apply in addition to the common model. */
+  /** The injected faults of each link, which apply on top of the delay and loss that all links have. */
   imposed: ReadonlyMap<string, SentUnder>;
-  /** When the last message arrives on each link with imposed conditions. Later messages never overtake it. */
+  /** The arrival time of the last message on each link that has an injected fault. Later messages never overtake it. */
   readonly lastArrival: Map<string, number>;
 }
 
 /** The links of a network, with their conditions. Each direction has its own random stream. */
 export class VirtualLinks {
-  /** The model that applies to every link. */
+  /** The delay and loss that apply to every link. */
   common: LinkModel;
   readonly #seed: string;
   readonly #outgoing = new Map<string, Outgoing>();
@@ -48,7 +48,7 @@ export class VirtualLinks {
     return !this.#from(a).imposed.get(b)?.blocked && !this.#from(b).imposed.get(a)?.blocked;
   }
 
-  /** Counts the messages that imposed conditions have delayed or dropped on a link. */
+  /** Counts the messages that injected faults have delayed or dropped on a link. */
   impaired(from: string, to: string) {
     return getOrMake(this.#impaired, `${from}>${to}`, () => ({ delayed: 0, dropped: 0 }));
   }
@@ -76,7 +76,7 @@ export class VirtualLinks {
   }
 }
 
-/** Combines two models: delays add up, and a message must survive both losses. */
+/** Combines two link models: their delays add up, and a message is lost if either model drops it. */
 function worse(a: LinkModel, b: LinkModel): LinkModel {
   return {
     delayMs: a.delayMs + b.delayMs,

@@ -30,7 +30,7 @@ export interface VirtualNetworkOptions {
   readonly onCrash?: (node: string, error: unknown) => void;
 }
 
-/** A node's persistent state, plus its machine while it is running. */
+/** A node's persistent state, plus its state machine while it is running. */
 interface Node {
   config: NodeMachineConfig;
   /** How far the node's clock is ahead of the virtual clock, in ms. */
@@ -52,12 +52,14 @@ interface Node {
 }
 
 /**
- * Many node machines in one process, with one virtual clock and simulated links. The same seed and calls always produce
- * the same history.
+ * The state machines of many nodes in one process, with one virtual clock and simulated links. The same seed and calls
+ * always produce the same history.
  */
 export class VirtualNetwork {
   readonly links: VirtualLinks;
-  /** The links of the test peer by name, each with the function that gets its messages; null once it is closed. */
+  /**
+   * The test peer's connections by name, each with the function that receives its messages, or null once it is closed.
+   */
   readonly guests = new Map<string, ((message: Message) => void) | null>();
   readonly #clock: VirtualClock;
   readonly #options: VirtualNetworkOptions;
@@ -89,7 +91,7 @@ export class VirtualNetwork {
     this.reconfigure(config);
   }
 
-  /** Replaces a node's configuration. Its machine gets it at the next start. */
+  /** Replaces a node's configuration. The change takes effect at the node's next start. */
   reconfigure(config: NodeMachineConfig): void {
     const { name } = config.identity;
     const node = this.#node(name);
@@ -123,12 +125,12 @@ export class VirtualNetwork {
     return this.#node(name).machine !== null;
   }
 
-  /** Returns the names and machines of running nodes. */
+  /** Returns the names and state machines of running nodes. */
   running(): readonly (readonly [string, Machine])[] {
     return [...this.#nodes].flatMap(([name, { machine }]) => (machine ? [[name, machine] as const] : []));
   }
 
-  /** Returns a running node's machine. @throws CodedError NR-NODE-STATE if the node isn't running */
+  /** Returns a running node's state machine. */
   machine(name: string): Machine {
     const { machine } = this.#node(name);
     if (machine) return machine;
@@ -312,7 +314,7 @@ export class VirtualNetwork {
 
   /** Applies a step's outputs in order, stopping early if a planned crash is due. */
   #apply(name: string, node: Node, step: Step): void {
-    // A process commits a step's records before it sends anything, so a step that can't be stored sends nothing.
+    // A node commits its records to disk before it sends anything, so send no messages if the write fails.
     const isLast = (node.onLastWrite || node.disk.isFull) && step.outputs.some(({ type }) => type === "persist");
     for (const output of isLast ? step.outputs.filter(({ type }) => type === "persist") : step.outputs) {
       if (output.type === "persist" && node.recordsLeft-- <= 0) return this.kill(name);
@@ -333,7 +335,8 @@ export class VirtualNetwork {
       return node.onLastWrite?.();
     }
     const wake = step.wake - node.skewMs;
-    // Rounding can leave the node's clock just short of its deadline. It would then ask for the same tick for ever.
+    // Wake 1 ms later if rounding would leave the node's clock just short of its deadline. Otherwise the node would ask
+    // for the same tick forever.
     this.#schedule(name, node, wake + node.skewMs < step.wake ? wake + 1 : wake);
   }
 

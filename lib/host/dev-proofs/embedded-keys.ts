@@ -4,13 +4,16 @@ import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import * as v from "valibot";
 
-/** Says why a file can't get a test copy. The message continues a sentence whose subject is the file. */
+/**
+ * Says why an executable can't be turned into a test copy, which has cheap proofs. The message omits its subject, the
+ * file.
+ */
 export class NotCopyable extends Error {}
 
 export const G1_BYTES = 64;
 export const G2_BYTES = 128;
 export const COEFFICIENT_BYTES = 44;
-/** The length of the start of a proving key, and of the start of each of its sections. */
+/** The size of a proving key's file header, and of the header of each of its sections. */
 export const HEADING_BYTES = 12;
 /** The sections of a proving key, in the order of their numbers. */
 export const SECTIONS = ["protocol", "header", "ic", "coefficients", "a", "b1", "b2", "c", "h", "ceremony"] as const;
@@ -44,14 +47,14 @@ const g2 = v.array(g1);
 const PointsSchema = v.object({ vk_alpha_1: g1, vk_beta_2: g2, vk_gamma_2: g2, vk_delta_2: g2, IC: v.array(g1) });
 type Points = v.InferOutput<typeof PointsSchema>;
 
-/** All buffers are views of the file. */
+/** A Groth16 proving key in an executable. All buffers are views of the executable's content, not copies. */
 export interface ProvingKey {
   readonly bytes: Buffer;
   readonly sections: Sections;
   readonly variables: number;
   /** The number of public inputs, with the constant 1. */
   readonly inputs: number;
-  /** The points that its verification key must have. */
+  /** The curve points that the matching verification key must contain. */
   readonly points: Points;
 }
 
@@ -67,7 +70,10 @@ export interface EmbeddedKeys {
   readonly privateSignals: readonly Buffer[];
 }
 
-/** @throws NotCopyable unless each key is whole, has its counterpart, and can be replaced */
+/**
+ * Finds the proving and verification keys in an executable.
+ * @throws NotCopyable unless each key is intact, has its matching key, and can be replaced
+ */
 export function findKeys(file: Buffer): EmbeddedKeys {
   const proving = placesOf(file, MAGIC).map((at) => readProvingKey(file, at));
   if (proving.length === 0) throw new NotCopyable("embeds no proving key");
@@ -124,7 +130,7 @@ function readProvingKey(file: Buffer, start: number): ProvingKey {
     [sections.h, G1_BYTES * header.readUInt32LE(HEADER.domain)],
   ] as const;
   if (lengths.some(([body, length]) => body.length !== length)) throw damaged();
-  // The verification key confirms all other points that a copy keeps.
+  // Check only these two points. The others that a test copy keeps are later compared with the verification key.
   if (!isOnCurve(header, HEADER.beta1) || !isOnCurve(header, HEADER.delta1)) throw damaged();
   const points = {
     vk_alpha_1: g1At(header, HEADER.alpha),
@@ -150,7 +156,7 @@ function isOnCurve(bytes: Buffer, at: number): boolean {
   return (y * y - x * x * x - 3n) % PRIME === 0n;
 }
 
-/** Returns a point as a verification key writes it. */
+/** Reads a G1 point, and returns it in the JSON format of a verification key. */
 function g1At(bytes: Buffer, at: number): string[] {
   return [...pairAt(bytes, at).map(String), "1"];
 }

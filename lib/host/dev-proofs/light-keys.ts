@@ -69,7 +69,7 @@ function lightenProvingKey({ bytes, sections, variables, inputs }: ProvingKey): 
   };
   const spare = SECTIONS.reduce((left, name) => left + sections[name].length - light[name].length, 0);
   if (spare < 0) throw new NotCopyable("has no room for a light proving key");
-  // Provers skip the last section, so it takes the spare bytes.
+  // Pad the last section to the original key's size, because provers never read that section.
   const parts = SECTIONS.flatMap((name, i) => [
     words(i + 1, light[name].length + (name === "ceremony" ? spare : 0), 0),
     light[name],

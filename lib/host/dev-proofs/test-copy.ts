@@ -1,4 +1,7 @@
-/** Makes, recognises and keeps test copies: executables whose light keys give dev proofs. */
+/**
+ * Creates, recognises and caches test copies. A test copy is a node's executable whose Groth16 keys were replaced, so
+ * that it makes fast but forgeable proofs.
+ */
 
 import { createReadStream, openSync, statSync } from "node:fs";
 import { readdir, readFile, realpath, rename, rm, stat, writeFile } from "node:fs/promises";
@@ -16,36 +19,39 @@ import { COPY_MARK, lightenKeys } from "./light-keys.ts";
 
 export const COPY_NAME = "logos-blockchain-node-test-copy";
 const FOLDER = "test-copies";
-/** A copy's name has this many digits of each checksum. */
+/** A test copy's file name contains this many digits of the original's checksum, and as many of its own. */
 const DIGITS = 16;
-/** The names of copies in the cache, and of those that still wait for their check. */
+/** Matches the file names of test copies in the cache, including new ones that haven't been verified yet. */
 const CACHED = new RegExp(`^${COPY_NAME}-[\\da-f]{${DIGITS}}([\\da-f]{${DIGITS}}|\\.[\\da-f-]{36})$`);
 const OWNER_ONLY = 0o700;
 const CHUNK_BYTES = 2 ** 20;
-/** Node reads no larger file at once. */
+/** The largest file that Node can read in one call. */
 const MOST_BYTES = 2 ** 31 - 1;
 
 const recognised = new Map<string, Promise<boolean>>();
 
-/** Returns true if a program is a test copy, or a script that names one by its whole path or as a file beside itself. */
+/**
+ * Returns true if a program is a test copy of a node, or a script that refers to one by an absolute path or by a path
+ * relative to the script.
+ */
 export async function runsTestCopy(program: string): Promise<boolean> {
   if (interpreterLine(program) === undefined) return await isTestCopy(program);
   const code = (await readFile(program, "utf8")).replaceAll(/^\s*#.*/gm, "");
   const folder = dirname(await realpath(program));
-  // What follows `$(dirname "$0")` or `$here` looks like a whole path too.
+  // A path after `$(dirname "$0")` or `$here` looks absolute, so also try each path relative to the script's folder.
   const paths = [...new Set(code.match(/\/[\w./+@-]+/g))].flatMap((path) => [path, join(folder, path)]);
   for (const path of paths) if (attempt(() => statSync(path))?.isFile() && (await isTestCopy(path))) return true;
   return false;
 }
 
-/** Reads the file again only if that has changed. */
+/** Returns true if a file is a test copy of a node. The result is cached until the file changes. */
 async function isTestCopy(path: string): Promise<boolean> {
   const { dev, ino, size, ctimeMs } = await stat(path);
   return await getOrMake(recognised, `${dev}:${ino}:${size}:${ctimeMs}`, () => hasMark(path));
 }
 
 async function hasMark(path: string): Promise<boolean> {
-  // A program may be executable, but not readable.
+  // Ignore read errors, because a program may be executable without being readable.
   if (!(await linuxProgram(path).catch(() => null))) return false;
   let tail: Buffer = Buffer.alloc(0);
   for await (const chunk of createReadStream(path, { highWaterMark: CHUNK_BYTES }) as AsyncIterable<Buffer>) {
@@ -93,7 +99,7 @@ export async function cachedTestCopy(
   }
   const digest = await programDigest(original);
   const start = join(folder, `${COPY_NAME}-${digest.slice(0, DIGITS)}`);
-  // A name ends with the copy's own checksum. The faults of a damaged copy would look like bugs of the node.
+  // A cached copy's name ends with its own checksum, which detects damage. A damaged copy would look like a buggy node.
   const nameFor = async (copy: string) => start + (await programDigest(copy)).slice(0, DIGITS);
   const isWhole = async (copy: string) =>
     ((await stat(copy)).mode & 0o777) === OWNER_ONLY && (await nameFor(copy)) === copy;

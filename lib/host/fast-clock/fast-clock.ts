@@ -10,17 +10,20 @@ import { checkProcess, checkProgram, programsUnder } from "./followers.ts";
 import { type Keeper, type NativeParts, type Pace, startKeeper } from "./keeper.ts";
 import { RealWaits } from "./real-waits.ts";
 
-/** The polling interval for real timers, in real ms. No event reports that such a timer has ended. */
+/** How often to check whether a wait in real time is over, in real ms. No event reports that such a timer has ended. */
 const REAL_WAIT_POLL_MS = 5;
-/** A new process is checked after each of these pauses, in ms. A wrapper may start the real program later. */
+/**
+ * The pauses, in ms, before each check that a new process uses the fast clock. There are several checks, because a
+ * wrapper may start the real program later.
+ */
 const CHECK_PAUSES_MS = [50, 1_000];
 /** After the first checks, a process is polled at multiples of this time, so that all processes share one wake-up. */
 const LOOK_MS = 5_000;
-/** The number of checks for each program. A check can miss that a program lacks the clock while it is awake. */
+/** How many times to check that a program uses the fast clock. A check is conclusive only while the program sleeps. */
 const CHECKS = 2;
 
 interface Sleeper {
-  /** Null once the sleep was interrupted. */
+  /** Ends the sleep; null once the sleep was interrupted. */
   wake: (() => void) | null;
   interrupted(): void;
 }
@@ -43,7 +46,10 @@ export class FastClock implements Clock, AsyncDisposable {
   readonly #failed = new AbortController();
   readonly #stopped = new AbortController();
   #phase: "before the first process" | "fast" | "cleaning up" = "before the first process";
-  /** How far this clock is ahead of the system clock. Set once the keeper has ended, so that the run can clean up. */
+  /**
+   * How far this clock is ahead of the system clock. Set once the timekeeping process has exited, so that the run can
+   * still clean up.
+   */
   #leadMs: number | null = null;
   #sent: { readonly pace: Pace; readonly deadline: number | null } = { pace: "real time", deadline: null };
   #holds = 0;
@@ -73,7 +79,7 @@ export class FastClock implements Clock, AsyncDisposable {
     });
   }
 
-  /** Aborts with an error if the keeper ends, or if a process doesn't follow the clock. */
+  /** Aborts with an error if the timekeeping process exits, or if a process doesn't use this clock. */
   get failed(): AbortSignal {
     return this.#failed.signal;
   }
@@ -107,7 +113,8 @@ export class FastClock implements Clock, AsyncDisposable {
    */
   variablesFor(env: Readonly<Record<string, string>>, isService = false): Record<string, string> {
     const { variables } = this.#keeper;
-    // A preloaded sanitizer must stay first. A sanitizer that the program links can't be first, so turn off its check.
+    // Append our library to LD_PRELOAD, because a preloaded sanitizer must stay first. A sanitizer that is linked into
+    // the program then can't be first, so turn off its check of the order.
     const LD_PRELOAD = `${env["LD_PRELOAD"] ?? ""} ${variables.LD_PRELOAD}`.trim();
     const ASAN_OPTIONS = `verify_asan_link_order=0 ${env["ASAN_OPTIONS"] ?? ""}`.trim();
     return { ...env, ...variables, LD_PRELOAD, ASAN_OPTIONS, ...(isService && { NOMOS_RUN_CLOCK_EXACT: "1" }) };
@@ -123,7 +130,7 @@ export class FastClock implements Clock, AsyncDisposable {
     this.#check(name, pid, over.signal).catch((thrown: unknown) => this.#failed.abort(thrown));
   }
 
-  /** Returns a guardian whose processes follow this clock. The guardian itself keeps real time. */
+  /** Wraps a run's guardian so that the processes it starts use this clock. The guardian itself keeps real time. */
   guarded(guardian: Guardian, services: readonly string[]): Guardian {
     return {
       ...guardian,
@@ -137,11 +144,11 @@ export class FastClock implements Clock, AsyncDisposable {
     };
   }
 
-  /** Keeps the pace of real time until the result is disposed, except during {@link skip}. */
+  /** Runs the clock at real speed until the result is disposed, except during {@link skip}. */
   async holdRealPace(): Promise<Disposable> {
     this.#holds++;
-    // Wait until the keeper has the real pace, which the second wake-up confirms. A child that starts at that pace
-    // doesn't keep time from jumping.
+    // Sleep twice to be sure that the clock now runs at real speed. A child process that starts at real speed doesn't
+    // prevent later jumps in time.
     await this.sleep(1);
     await this.sleep(1);
     return {
@@ -167,7 +174,7 @@ export class FastClock implements Clock, AsyncDisposable {
     return this.realWaits.ignore(work);
   }
 
-  /** Switches the clock to the pace of real time for good, whatever the processes do. */
+  /** Switches the clock to real speed permanently, whatever the processes do. */
   keepRealPace(): void {
     this.#phase = "cleaning up";
     this.#changed();
@@ -199,7 +206,7 @@ export class FastClock implements Clock, AsyncDisposable {
     this.#changed();
   }
 
-  /** Schedules one update of the keeper for all changes of this event loop turn, before this process sleeps again. */
+  /** Sends all changes of this event loop turn to the timekeeping process in one update, before this process sleeps. */
   #changed(): void {
     if (this.#hasChanged) return;
     this.#hasChanged = true;

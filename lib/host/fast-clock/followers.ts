@@ -10,10 +10,13 @@ import { descendantsOf } from "../processes/process-table.ts";
 import { isGoProgram, linuxProgram } from "../programs/elf.ts";
 
 const IN_GO = "is written in Go";
-/** The loader of glibc looks like a static program, but it preloads libraries for the program that it starts. */
+/** Matches glibc's dynamic loader. It looks like a static program, but preloads libraries for the program it starts. */
 const LOADER = /^ld-linux.*\.so/;
 
-/** The clients of container engines are written in Go, so this also finds a wrapper that starts a container. */
+/**
+ * Returns why a program can't use the fast clock, or null. The Docker CLI is written in Go, so this also catches a
+ * wrapper script that starts a container.
+ */
 async function obstacleIn(path: string): Promise<string | null> {
   try {
     const program = await linuxProgram(path);
@@ -22,7 +25,7 @@ async function obstacleIn(path: string): Promise<string | null> {
     if (program.dynamic) return null;
     return LOADER.test(basename(await realpath(path).catch(() => path))) ? null : "is linked statically";
   } catch (thrown) {
-    // A process may have ended, and a missing program is reported when it is started.
+    // Ignore system errors: the process may have exited, and a missing program is reported when it is started.
     if (systemCode(thrown) === undefined) throw thrown;
     return null;
   }
@@ -46,7 +49,8 @@ export async function checkProcess(name: string, root: number): Promise<void> {
   for (const pid of [root, ...(hasChildren ? descendantsOf(root).map((child) => child.pid) : [])]) {
     const read = (file: string) => readSystemFile(`/proc/${pid}/${file}`) ?? "";
     const lacksClock = () => read("maps") !== "" && !read("maps").includes("memfd:nomos-run-clock");
-    // A process that is awake may still be loading its libraries.
+    // Conclude that a process lacks the clock library only while it sleeps. Otherwise it may still be loading
+    // libraries.
     const sleeps = () => read("stat").includes(") S ");
     const isOutside = lacksClock() && sleeps() && lacksClock() && sleeps();
     const program = read("comm").trim();

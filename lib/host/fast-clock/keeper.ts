@@ -10,13 +10,13 @@ import { temporaryFolder } from "../files/temporary-folder.ts";
 import { systemClock } from "../machine/system-clock.ts";
 import { builtFile } from "../runtime/self.ts";
 
-/** The keeper identifies each command and pace by its index in these lists. */
+/** The timekeeping process (keeper.c) identifies each command and clock speed by its index in these lists. */
 const COMMANDS = ["deadline", "pace", "process", "tcp", "udp"] as const;
 const PACES = ["real time", "no jumps", "jumps"] as const;
 export type Pace = (typeof PACES)[number];
 
 const START_MS = 30_000;
-/** A later deadline would overflow the keeper's nanoseconds. This is about a century. */
+/** The latest deadline, about a century. A later one would overflow the timekeeping process's nanosecond counter. */
 const MAX_DEADLINE_MS = 3e12;
 
 /** The compiled files of `assets/clock`. */
@@ -25,11 +25,11 @@ export interface NativeParts {
   readonly preload: Uint8Array;
 }
 
-/** Times are in ms since the keeper's start. */
+/** The process that keeps the time of a fast clock. All times are in ms since its start. */
 export interface Keeper {
-  /** The variables that put a new process on the clock. */
+  /** The environment variables that make a new process use the fast clock. */
   readonly variables: { readonly LD_PRELOAD: string; readonly NOMOS_RUN_CLOCK_FILE: string };
-  /** Resolves with the reason when the keeper has ended. */
+  /** Resolves with the reason when the timekeeping process has exited. */
   readonly ended: Promise<string>;
   now(): number;
   /** Replaces the time at which the listener of `onDue` is called. */
@@ -40,7 +40,7 @@ export interface Keeper {
   setPace(pace: Pace): void;
   /** Makes the clock wait for a process and its children. The process must have been started with `variables`. */
   watch(pid: number): void;
-  /** Lets time jump while processes use this port of the runner. */
+  /** Declares a port that the runner serves, so that the clock may still jump while processes use that port. */
   addServer(protocol: "tcp" | "udp", port: number): void;
   stop(): Promise<void>;
 }
@@ -53,7 +53,10 @@ function builtParts(): NativeParts {
   return { keeper, preload };
 }
 
-/** The files are deleted at once. Other processes reach the library through the keeper's open file. */
+/**
+ * Starts the timekeeping process from temporary files, which are deleted at once. Other processes load the clock
+ * library through that process's open file descriptor.
+ */
 function launch(parts: NativeParts, wallOffset: bigint): ChildProcessWithoutNullStreams {
   using folder = temporaryFolder("nomos-run-clock-");
   const [program, library] = [join(folder.path, "nomos-run-clock"), join(folder.path, "preload.so")];
@@ -61,7 +64,7 @@ function launch(parts: NativeParts, wallOffset: bigint): ChildProcessWithoutNull
   writeFileSync(library, parts.preload);
   const file = openSync(library, "r");
   try {
-    // The keeper has its own session, so it doesn't get the terminal's Ctrl-C and keeps the time while the nodes stop.
+    // The timekeeping process gets its own session, so that Ctrl-C doesn't reach it and time goes on while nodes stop.
     const child = spawn(program, [`${wallOffset}`], { env: {}, detached: true, stdio: ["pipe", "pipe", "pipe", file] });
     return child as ChildProcessWithoutNullStreams;
   } finally {
@@ -70,7 +73,7 @@ function launch(parts: NativeParts, wallOffset: bigint): ChildProcessWithoutNull
 }
 
 /**
- * Starts a keeper at the pace of real time, and waits for its self-test. It ends with this process at the latest.
+ * Starts the timekeeping process at real speed, and waits for its self-test. It exits with this process at the latest.
  * @param wallAtStart the time of day that its clock shows now, in ms since 1970
  * @throws CodedError NR-CLOCK-UNSUPPORTED
  */
@@ -121,7 +124,7 @@ function connect(child: ChildProcessWithoutNullStreams, ended: Promise<string>, 
     variables,
     ended,
     now() {
-      // The bytes may change while the kernel copies them, so a second read must confirm a jump in time.
+      // A read can be torn if the time changes meanwhile, so confirm any jump of 1 ms or more with a second read.
       const time = read();
       last = Math.max(last, time - last < 1 ? time : Math.min(time, read()));
       return last;

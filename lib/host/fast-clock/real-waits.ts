@@ -18,17 +18,23 @@ interface Timer {
 /** Returns true for the loopback addresses of nodes and services. Any other server may listen on 127.0.0.x. */
 const isOfRun = (address = "") => /^(::ffff:)?127\.(?!0\.0\.)/.test(address);
 
-/** An HTTP agent has a listener of its own for each event, and only closes idle connections. */
+/**
+ * Returns true if a request waits for the socket's timeout. The HTTP agent's own listener doesn't count: the agent adds
+ * one for each event, and only closes idle connections.
+ */
 const awaitsTimeout = (socket: Socket) =>
   Boolean(socket.timeout) && socket.listenerCount("timeout") > socket.listenerCount("free");
 
-/** The callbacks of other timers than a scenario's. The HTTP client sets one for each request, and a stack is slow to get. */
+/**
+ * Caches the timer callbacks that don't come from a scenario. The HTTP client sets a timer for each request, and
+ * finding the caller from the stack is slow.
+ */
 const housekeeping = new WeakSet<object>();
 
 /** Returns true if a scenario's file creates the current timer. Node and packages mostly set housekeeping timers. */
 function isTimerOfScenario({ _onTimeout: callback = {} }: Timer): boolean {
   if (housekeeping.has(callback)) return false;
-  // The first two calls are this function and the hook. The executable's own files have no paths.
+  // Skip the first two frames, which are this function and the async hook. Files inside the executable have no paths.
   const files = getCallSites().map(({ scriptName }) => scriptName);
   const caller = files.slice(2).find((file) => !/^node:(internal\/(async_hooks|timers)|timers)/.test(file)) ?? "";
   const isOfScenario = /^(file:|\/)/.test(caller) && !caller.includes("/node_modules/");
@@ -39,8 +45,9 @@ function isTimerOfScenario({ _onTimeout: callback = {} }: Timer): boolean {
 const realTimeout = AbortSignal.timeout.bind(AbortSignal);
 
 /**
- * Notices when a run waits for something that keeps real time: a timer, a worker, or a server outside the run.
- * Such a wait looks like sleep, so a fast clock would jump to its deadline at once. The keeper itself notices commands.
+ * Notices when a run waits for something that keeps real time: a timer, a worker, or a server outside the run. Such a
+ * wait looks like sleep, so a fast clock would jump to its deadline at once. Child processes are tracked by the
+ * timekeeping process instead.
  */
 export class RealWaits implements Disposable {
   static readonly #open = new Set<RealWaits>();
@@ -49,12 +56,15 @@ export class RealWaits implements Disposable {
   readonly #onChange: () => void;
   readonly #onServer: Keeper["addServer"];
   readonly #hook: ReturnType<typeof createHook>;
-  /** Each function returns true while its wait lasts. */
+  /** The current waits in real time, each as a function that returns true while the wait lasts. */
   #waits: (() => boolean)[] = [];
   readonly #sockets = new Set<Socket>();
   #watchesCommands = false;
 
-  /** Replaces `AbortSignal.timeout`. Nothing shows if its signal is still awaited, so it follows the run's clock. */
+  /**
+   * Replaces `AbortSignal.timeout` with a timer on the run's clock. It can't be tracked as a wait in real time, because
+   * there is no way to tell whether anyone still waits for the signal.
+   */
   static #timeout(this: void, ms: number): AbortSignal {
     const run = [...RealWaits.#open].find((waits) => waits.#isWatched.getStore());
     if (!run || !Number.isInteger(ms) || ms < 0) return realTimeout(ms);
@@ -73,7 +83,7 @@ export class RealWaits implements Disposable {
     this.#onServer = onServer;
     const init = (_id: number, type: string, _trigger: number, timer: Timer) => {
       if (type !== "Timeout" && type !== "WORKER") return;
-      // A scenario's timeout is often unref'd, so that it doesn't keep the process alive.
+      // Count a scenario's timer as a wait even if it is unref'd, as timeouts often are.
       const isLimit = type === "Timeout" && this.#isWatched.getStore() === true && isTimerOfScenario(timer);
       this.#add(() => !timer._destroyed && (isLimit || timer.hasRef() === true));
     };
@@ -82,12 +92,15 @@ export class RealWaits implements Disposable {
     for (const [name, listener] of this.#channels) subscribe(name, listener);
   }
 
-  /** Counts each later command as a real wait until its output closes. The keeper can't find a command's orphans. */
+  /**
+   * From now on, counts each shell command as a wait in real time until its output closes. The timekeeping process
+   * can't find the orphaned children of a command.
+   */
   watchCommands(): void {
     this.#watchesCommands = true;
   }
 
-  /** Watches everything that `work` starts, now or later. */
+  /** Runs `work`, and tracks every timer, worker and socket that it starts, now or later. */
   watch<T>(work: () => T): T {
     return this.#isWatched.run(true, work);
   }

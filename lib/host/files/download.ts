@@ -96,7 +96,7 @@ class Part {
   }
 }
 
-/** A server's final answer that it won't send the file. */
+/** The error for a download that the server has refused permanently, so that a retry is pointless. */
 export class RefusedDownload extends CodedError {
   readonly status: number;
 
@@ -205,7 +205,7 @@ async function checkResponse(
       hint: "If you trust the network, use the unencrypted URL directly.",
     });
   }
-  // GitHub also limits rates with 403.
+  // Also retry a 403 that has Retry-After, because GitHub uses that status for rate limits.
   if (RETRYABLE_STATUSES.has(status) || (status === 403 && response.headers.has("retry-after"))) {
     throw new RetryableError(`the server answered ${status}`, retryAfterMs(response));
   }

@@ -21,7 +21,7 @@ export function removeOwnFile(path: string, proof: Proof): void {
   if (isOwnFile(path, proof)) attempt(() => rmSync(path));
 }
 
-/** Returns the path if a new file may be written there. @throws CodedError NR-HOST-WRITE */
+/** Returns the path if it is free or holds a file that nomos-run wrote, so that no file of the user is overwritten. */
 export function replaceable(path: string, proof: Proof): string {
   if (isTaken(path) && !isOwnFile(path, proof)) throw foreignError(path);
   return path;

@@ -104,7 +104,7 @@ function firstMisread(content: Uint8Array): { readonly line: number; readonly by
   for (const { index } of text.matchAll(/\ufffd/g)) {
     const before = text.slice(0, index);
     const found = Buffer.from(content).subarray(Buffer.byteLength(before));
-    // The file itself may contain the replacement character.
+    // Skip a replacement character that the file really contains, because it isn't a decoding error.
     if (found.subarray(0, 3).toString("hex") === "efbfbd") continue;
     return { line: before.split(LINE_BREAK).length, byte: found.toString("hex", 0, 1).toUpperCase() };
   }

@@ -36,7 +36,7 @@ export async function extractZip(path: string, folder: string, admit: (size: num
     throw systemCode(cause) ? cause : new Error("it is cut off, or its list of files is damaged", { cause });
   });
   for await (const entry of zip.eachEntry()) {
-    // Some tools on Windows write backslashes.
+    // Convert backslashes, which some Windows tools write as path separators.
     const name = entry.fileNameRaw.toString("utf8").replaceAll("\\", "/");
     if (name.endsWith("/") || entry.externalFileAttributes >>> 28 === LINK_MODE) continue;
     if (yauzl.validateFileName(name) !== null) throw new Error(`${name} leads out of the folder`);
@@ -44,7 +44,7 @@ export async function extractZip(path: string, folder: string, admit: (size: num
     admit(entry.uncompressedSize);
     const target = join(folder, name);
     mkdirSync(dirname(target), { recursive: true });
-    // yauzl checks the size of a file, but not its checksum.
+    // Verify the CRC here, because yauzl checks only the size of a file.
     let checksum = 0;
     async function* summed(chunks: AsyncIterable<Buffer>) {
       for await (const chunk of chunks) {

@@ -27,7 +27,10 @@ export interface GuardedProcess extends SpawnedProcess, ProcessIdentity {
   readonly exited: Promise<GuardedExit>;
 }
 
-/** The runner's connection to its guardian. When the runner exits, for any reason, the guardian cleans up the run. */
+/**
+ * The runner's connection to its guardian, the background process that cleans up the run when the runner exits for any
+ * reason.
+ */
 export interface Guardian extends Spawner, ProcessIdentity {
   spawn(spec: SpawnSpec, listener?: SpawnListener): Promise<GuardedProcess>;
   /**
@@ -178,7 +181,7 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
         const message = await ask({ type: "stop" });
         if (message.type === "done") report = message.report;
       } catch (error) {
-        // A paused or hanging guardian would outlive this process.
+        // Kill the guardian, because a paused or hanging one would outlive this process.
         for (const keeper of processesOf(runId).filter(isKeeper)) signalProcess(keeper, "SIGKILL");
         child.kill("SIGKILL");
         failure = error;
@@ -188,7 +191,7 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
         () => child.kill("SIGKILL"),
       );
       await gone.promise;
-      // With the guardian gone, no new process can be started for this run.
+      // Kill the remaining processes only now: once the guardian is gone, nothing can start new ones for this run.
       const sweep = await sweepProcesses({ runId, clock });
       const left = sweep.left.map(named);
       if (failure !== undefined && left.length === 0) throw failure;

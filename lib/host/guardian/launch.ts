@@ -14,7 +14,7 @@ export interface GuardianOptions {
   readonly logFile: string;
   /** The guardian's working directory. */
   readonly cwd: string;
-  /** True if the runner stays in the background for a network that is up. */
+  /** True if the runner stays in the background to keep a network running, as after `nomos-run up`. */
   readonly isHeld?: boolean;
   /** Returns the command that starts this program; only tests set it. */
   readonly self?: (args: readonly string[]) => SelfCommand;

@@ -12,7 +12,7 @@ import type { ToolPlace } from "./llvm-tools.ts";
 /** The sources of the older build: a folder, or a commit or tag in the repository of the newer one. */
 export type OldSources = { readonly checkout: string } | { readonly revision: string };
 
-/** Neighbouring lines that are new or changed. */
+/** A range of consecutive lines that are new or changed. */
 export interface ChangedPart {
   /** The file's path, relative to the common root of all sources. */
   readonly file: string;

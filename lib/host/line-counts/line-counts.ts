@@ -29,11 +29,11 @@ interface Exported {
 
 /** The line coverage of all runs of a command. Problems go into its report, and never end the command. */
 export class LineCounts {
-  /** The counts that `store` has written, in the order of their files. */
+  /** The line coverage that `store` has written, one entry for each file. */
   stored: readonly Lcov[] = [];
   readonly #totals = new Map<string, Total>();
   readonly #earlier = new Map<string, Lcov | null>();
-  /** The digest of each program that has lost counts. */
+  /** The digest of each program for which some coverage data was lost. */
   readonly #lost = new Map<string, Promise<string | null>>();
   readonly #problems = new Set<string>();
   readonly #onProblem: (text: string) => void;
@@ -50,7 +50,10 @@ export class LineCounts {
     return this.#totals.size === 0 && this.#problems.size === 0;
   }
 
-  /** Adds the profiles in a run's `counts` folder. Returns a coverage signal for each counter that the run raised. */
+  /**
+   * Adds the coverage profiles in a run's `counts` folder. Returns an id for each counter that the run incremented,
+   * which the search uses as feedback.
+   */
   add(folder: string): readonly string[] {
     return countedIn(folder).flatMap((counted) => {
       const { program } = counted;
@@ -80,17 +83,23 @@ export class LineCounts {
     return { ...report, problems: [...this.#problems, ...report.problems] };
   }
 
-  /** Returns a file's counts from before this command first wrote it, so that a second `store` counts nothing twice. */
+  /**
+   * Returns the coverage that a file had before this command first wrote it, so that a second `store` doesn't count
+   * anything twice.
+   */
   #before(path: string): Lcov | null {
     if (!this.#earlier.has(path)) this.#earlier.set(path, lcovIn(path));
     return this.#earlier.get(path) ?? null;
   }
 
-  /** Returns the signal prefix of each function that a build has changed. That build must have run once. */
+  /**
+   * Returns the prefix of the coverage ids of each function that differs from the old sources. The new build must have
+   * run once.
+   */
   async changedFunctions(build: string, old: OldSources, place: ToolPlace): Promise<readonly string[]> {
     for (const [program, total] of this.#totals) {
       const exported = (await total.build) === build && (await linesOf(program, total, [], place).catch(asProblem));
-      // The search works without these signals. If the LLVM tools fail, `store` reports that.
+      // Ignore a failure of the LLVM tools: the search works without this information, and `store` reports the problem.
       if (!exported || "problem" in exported) continue;
       const root = sourceRoot(exported.lcov);
       const lines = new Map<string, number[]>();

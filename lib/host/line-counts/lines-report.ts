@@ -39,7 +39,7 @@ export function lcovPath(stem: string, position: number): string {
   return `${stem}${position === 0 ? "" : `-${position + 1}`}.lcov`;
 }
 
-/** Writes a file for each build. A failure is only reported, because it changes no verdict. */
+/** Writes an lcov file for each build. A failure is reported but not thrown, because it doesn't affect any verdict. */
 export function storeLines(builds: readonly Lcov[], stem: string): LinesReport {
   const stored = builds.map((lcov, position) => {
     const file = lcovPath(stem, position);

@@ -14,7 +14,7 @@ export class Profile {
   /** The counters of each function. The key is the function's name and hash, on separate lines. */
   readonly #functions = new Map<string, readonly Counter[]>();
 
-  /** Adds the profile of a run. Returns a signal for each counter that the run has raised. */
+  /** Adds the coverage profile of a run. Returns an id for each counter that the run incremented. */
   add(text: Buffer): readonly string[] {
     const raised: string[] = [];
     for (const record of recordsIn(text)) {
@@ -44,7 +44,9 @@ export class Profile {
   }
 }
 
-/** Returns the prefix of a function's coverage signals. It is a hash, because Rust's mangled names are very long. */
+/**
+ * Returns the prefix of the ids of a function's coverage counters. It is a hash, because Rust's mangled names are long.
+ */
 export function signalStart(name: string): string {
   return `code ${createHash("sha256").update(name).digest("base64url").slice(0, 8)} `;
 }

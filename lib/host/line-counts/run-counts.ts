@@ -65,7 +65,8 @@ export class RunCounts {
   }
 
   /**
-   * Merges the nodes' large raw profiles, and deletes them. A failure is only recorded, because it changes no verdict.
+   * Merges the nodes' large raw profiles, and deletes them. A failure is recorded but not thrown, because it doesn't
+   * affect the verdict.
    */
   async collect(place: ToolPlace): Promise<void> {
     if (this.#programs.length === 0) return;

@@ -17,7 +17,7 @@ export function thisMachine(): Machine {
   const cpus = Math.min(availableParallelism(), measureProcessors()()?.quotaCpus ?? Number.POSITIVE_INFINITY);
   return {
     cpus,
-    // Systems other than Linux count their file cache as used, so hardly any memory would seem free.
+    // Outside Linux, assume that half of the memory is free, because those systems count their file cache as used.
     freeBytes: () => (process.platform === "linux" ? process.availableMemory?.() || freemem() : totalmem() / 2),
     measure() {
       const since = systemClock.now();

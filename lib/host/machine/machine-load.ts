@@ -100,7 +100,7 @@ export function waitedMs(id: number | "self"): number | null {
 
 /** Measures how long programs wait for a processor. */
 export class ProcessorWaits {
-  /** The waiting time of each thread at the last call. */
+  /** The CPU wait time of each thread at the last call. */
   #known = new Map<number, number>();
 
   /**
@@ -119,7 +119,7 @@ export class ProcessorWaits {
     };
     const measured = programs.map((pids) => pids.flatMap(threadsOf).flatMap(sinceLast)).filter((all) => all.length > 0);
     if (measured.length === 0) return null;
-    // Use the thread that waited longest, because some threads are always idle, such as a real node's main thread.
+    // Use the thread that waited longest for a CPU, because some threads are always idle, such as a node's main thread.
     return sumBy(measured, (threads) => Math.max(0, ...threads)) / measured.length;
   }
 }

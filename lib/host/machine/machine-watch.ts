@@ -155,7 +155,8 @@ async function follow(
     for (const [i, [node]] of sample.entries()) memory.measure(node, processes[i] ?? []);
     const meanMs = waits.meanMs(processes);
     if (meanMs === null) continue;
-    // The kernel counts a CPU wait when it ends, so part of it may belong to the previous second.
+    // Cap the value at 100 %: the kernel counts a CPU wait when it ends, so part of it may belong to the previous
+    // second.
     const percent = Math.round(100 * Math.min(1, meanMs / ms));
     waited.ms += meanMs;
     waited.of += ms;
@@ -181,7 +182,7 @@ export function readClocks(): Clocks {
     const clocks = {
       now,
       wall: wallNow(),
-      // On other systems `uptime` depends on the wall clock.
+      // Use `uptime` only on Linux, because on other systems it depends on the wall clock.
       up: process.platform === "linux" ? uptime() * 1_000 : now,
       busy: (user + system) / 1_000 + (waitedMs("self") ?? 0),
     };
@@ -189,7 +190,7 @@ export function readClocks(): Clocks {
   }
 }
 
-/** Returns the processes of each node. A container on another machine has none here. */
+/** Returns the pids of each node. The list is empty for a container on another machine. */
 function processesOf(nodes: readonly NodeProcess[]): readonly (readonly number[])[] {
   const inContainers = processesOfContainers(nodes.filter(({ kind }) => kind === "container").map(({ id }) => id));
   return nodes.map(({ kind, id }) => (kind === "container" ? (inContainers.get(id) ?? []) : [Number(id)]));
@@ -223,7 +224,7 @@ function killFirst({ kind, id }: NodeProcess): void {
   try {
     writeFileSync(`/proc/${id}/oom_score_adj`, "1000");
   } catch {
-    // The node has exited or belongs to another user.
+    // Ignore the error: the node has exited or belongs to another user.
   }
 }
 

@@ -9,7 +9,7 @@ const now = () => process.uptime() * 1_000;
 /** The machine's monotonic clock. Its origin is the start of this process. */
 export const systemClock = machineClock(true);
 
-/** The same clock, but its sleeps don't keep the process alive. */
+/** Like `systemClock`, but its sleeps don't keep the process alive. */
 export const backgroundClock = machineClock(false);
 
 function machineClock(keepsAlive: boolean): Clock {

@@ -20,7 +20,7 @@ const SERVER = 4;
 const REPLY_FROM_MS = 100;
 const REPLY_UNTIL_MS = 400;
 
-/** A node gives up a request after this time, in ms. An older timestamp comes from another clock. */
+/** A node abandons an NTP request after this time, in ms. So a request with an older timestamp used another clock. */
 const REQUEST_TIMEOUT_MS = 5_000;
 
 const SYSTEM_TIME = { clock: systemClock, wallNow };
@@ -80,14 +80,15 @@ export function serveTime(socket: Socket, offsetMs: () => number, time = SYSTEM_
     }
   };
   socket.on("message", (request, from) => {
-    // Two servers that answered each other's replies would never stop.
+    // Answer only client requests. Two servers that answered each other's replies would never stop.
     if (request.length >= MESSAGE_BYTES && ((request[0] ?? 0) & 7) === CLIENT) void reply(request, from);
   });
 }
 
 /**
- * Returns when a request would have arrived without a delay. A real node timestamps its request, and then waits for a
- * free thread to send it. It adds half of the round trip to the reply, so a delay would make it lead before its slot.
+ * Returns the time at which an NTP request would have arrived if the node had sent it at once. A real node timestamps
+ * its request, and then waits for a free thread to send it. It adds half of the round trip to the reply, so that wait
+ * would set its clock ahead and make it propose blocks before their slots.
  */
 function withoutDelay(request: Buffer, arrived: number): number {
   const noted = 1_000 * (request.readUInt32BE(40) - SECONDS_TO_1970 + request.readUInt32BE(44) / 2 ** 32);
@@ -103,7 +104,8 @@ function answerTo(request: Buffer, received: number, sent: number): Buffer {
   answer.write("LOCL", 12, "latin1");
   request.copy(answer, 24, 40, 48); // Echo the client's timestamp, which it uses to match the reply.
   for (const at of [16, 32, 40]) {
-    // Round up: a node whose clock is behind proposes late, and takes the others' blocks for future ones.
+    // Round up, because a node whose clock is behind proposes late, and thinks that other nodes' blocks are from the
+    // future.
     const ms = (at === 40 ? sent : received) + 1;
     answer.writeUInt32BE((Math.floor(ms / 1_000) + SECONDS_TO_1970) % 2 ** 32, at);
     answer.writeUInt32BE(Math.floor(((ms % 1_000) / 1_000) * 2 ** 32), at + 4);

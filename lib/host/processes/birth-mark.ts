@@ -1,9 +1,10 @@
 import { composeRunId, readRunId, SUFFIX_COUNT } from "../run-folder/run-id.ts";
 
 /**
- * Marks a process and its descendants as part of a run, using the soft and hard limits on file locks. Linux keeps these
- * limits but has not enforced them since 2.4.25, so no program has a reason to change them. They survive a cleared
- * environment, a new title, session or parent, and closed files, and every user may read them.
+ * Marks a process and its descendants as part of a run, by encoding the run's id in the soft and hard limits on file
+ * locks (RLIMIT_LOCKS). Linux keeps these limits but has not enforced them since 2.4.25, so no program has a reason to
+ * change them. They survive a cleared environment, a new title, session or parent, and closed files, and every user may
+ * read them.
  */
 export interface BirthMark {
   /** Encodes the random suffix of the run id. */
@@ -17,7 +18,7 @@ const SOFT_BOTTOM = 1n << 61n;
 /** The end of the year 9999, the latest time that an id can hold. */
 const LAST_MS = 253_402_300_799_999;
 
-/** Returns the mark of a run; null if this program didn't create the run's id. */
+/** Returns the resource limits that encode a run's id; null if this program didn't create that id. */
 export function birthMark(runId: string): BirthMark | null {
   const parts = readRunId(runId);
   return parts && { soft: SOFT_BOTTOM + BigInt(parts.suffix), hard: HARD_TOP - BigInt(parts.wallMs) };

@@ -12,7 +12,7 @@ const GRACE_MS = 3_000;
 /** How long a command itself may clean up after a signal that the user has sent. */
 const CLEAN_UP_MS = 10_000;
 const POLL_MS = 20;
-/** A scan of all processes costs far more than a poll. */
+/** Scan the process table only once in this many polls, because a scan costs far more than a poll. */
 const POLLS_PER_SCAN = 5;
 
 /** The process groups of all running commands. */
@@ -55,9 +55,9 @@ export class CommandGroups {
   /** Sends the signal that interrupted this program, if any, then SIGTERM, then SIGKILL, until the groups are gone. */
   async close(): Promise<void> {
     this.#signal.removeEventListener("abort", this.#closing);
-    // If the leader's pid is in use again, the group ended and this is another one.
+    // Skip a finished command's group if its leader's pid is in use again, because that is then an unrelated group.
     const groups = [...this.#running, ...[...this.#left].filter((pid) => processTable.look(pid) === null)];
-    // A repeated signal would break off a command's own clean-up.
+    // Signal the groups only once, because a second signal would interrupt a command's own clean-up.
     const own = (this.#ending ??= this.#end(groups));
     endings.add(own);
     await own.finally(() => endings.delete(own));
@@ -90,9 +90,9 @@ export class CommandGroups {
       await clock.sleep(POLL_MS);
       left = left.filter((pid) => signalGroup(pid, 0));
       if (left.length === 0 || polls % POLLS_PER_SCAN !== 0) continue;
-      // An orphan stays a zombie until the first process reaps it, which in a container may be never.
+      // Ignore groups with only zombies. In a container, PID 1 may never reap them.
       const live = liveGroups();
-      // One scan can miss a member that is being created.
+      // A group counts as gone only after two scans, because one scan can miss a process that is being created.
       left = left.filter((pid) => live.has(pid) || wasLive.has(pid));
       wasLive = live;
     }
@@ -108,7 +108,7 @@ export function signalCommands(name: NodeJS.Signals): boolean {
 /** Sends a signal to a command and all its descendants. Returns false if the pid isn't that of a command. */
 export function signalCommand(pid: number, name: NodeJS.Signals): boolean {
   if (!ownGroups.has(pid)) return false;
-  // Programs such as timeout(1) leave the group.
+  // Also signal descendants outside the process group, because programs such as timeout(1) leave it.
   const strays = descendantsOf(pid).filter(({ group }) => group !== pid);
   signalGroup(pid, name);
   for (const stray of strays) attempt(() => process.kill(stray.pid, name), ["ESRCH", "EPERM"]);

@@ -21,7 +21,7 @@ export interface MarkedProcess extends ProcessState, RunMarks {
 export interface ProcessTable {
   /** Returns the process with this pid, or null. */
   look(pid: number): ProcessState | null;
-  /** Returns every process with the marks of a run, except this process. */
+  /** Returns every process that is marked as part of a run, except this process. */
   marked(): MarkedProcess[];
 }
 
@@ -78,7 +78,7 @@ export function filesInUse(): string[] {
     const files = ["exe", ...descriptors.map((descriptor) => `fd/${descriptor}`)];
     return files.flatMap((file) => readProc(pid, file, (link) => readlinkSync(link)) ?? []);
   });
-  // Another file may have taken the name since.
+  // Strip the suffix "(deleted)", because another file may have been created at the same path since.
   return links.map((link) => link.replace(/ \(deleted\)$/, ""));
 }
 
@@ -146,8 +146,8 @@ interface PsRow {
 }
 
 /**
- * Returns the marks of a process. macOS hides the environment of its own programs, such as `/bin/sh`, so a process
- * without marks takes those of its parent, or else those of its group's leader.
+ * Returns the environment variables that mark a process as part of a run. macOS hides the environment of its own
+ * programs, such as `/bin/sh`, so a process without them inherits those of its parent, or else of its group's leader.
  */
 function marksOf(row: PsRow, rows: ReadonlyMap<number, PsRow>, seen = new Set<PsRow>()): RunMarks | null {
   const own = readMarks(row.words);
@@ -158,7 +158,8 @@ function marksOf(row: PsRow, rows: ReadonlyMap<number, PsRow>, seen = new Set<Ps
     const from = rows.get(source);
     const marks = from && marksOf(from, rows, seen);
     if (!marks) continue;
-    // A guardian starts each node in a new group. Its other children, and those of this process, are tools like `ps`.
+    // The guardian starts each node in a new process group. So its other children, and those of this process, are just
+    // tools such as `ps` and not part of the run.
     if (pid !== row.group && (isKeeper(marks) || source === process.pid)) return null;
     if (marks.role !== "deputy") return marks.role === "guardian" ? { ...marks, role: "node" } : marks;
   }
@@ -173,7 +174,7 @@ function psRows(args: string[]): PsRow[] {
   try {
     text = execFileSync("ps", args, {
       encoding: "utf8",
-      // Processes of one run may have different time zones, but must agree on start times.
+      // Use a fixed time zone, because the processes of one run may have different ones but must agree on start times.
       env: { PATH: "/bin:/usr/bin", LC_ALL: "C", TZ: "UTC0" },
       maxBuffer: 1 << 28,
     });

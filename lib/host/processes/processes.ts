@@ -7,7 +7,9 @@ import type { ProcessIdentity } from "./run-marks.ts";
 const POLL_INTERVAL_MS = 20;
 /** Interval between full scans of the process table during that wait. Each scan takes milliseconds of CPU time. */
 const SEARCH_INTERVAL_MS = 200;
-/** The most extra grace time for a guardian's clean-up commands. `hide-secrets` has to read all logs and state. */
+/**
+ * The maximum extra time for a guardian's clean-up commands. The command `hide-secrets` must read all logs and state.
+ */
 const CLEAN_UP_MS = 30_000;
 /** The time that a guardian has to exit after its last command. */
 const EXIT_MS = 1_000;
@@ -34,8 +36,8 @@ export function signalProcess(identity: ProcessIdentity, signal: NodeJS.Signals,
 }
 
 /**
- * Returns every live process of a run, except this process. Deputies come first: a deputy must be killed before its
- * guardian, or it starts a new guardian.
+ * Returns every live process of a run, except this process. The guardian's standby process (its deputy) comes first: it
+ * must be killed before the guardian, or it would start a new one.
  */
 export function processesOf(runId: string, table: ProcessTable = processTable): MarkedProcess[] {
   const found = table.marked().filter((process) => process.runId === runId);
@@ -63,7 +65,7 @@ export interface SweepOptions {
   readonly table?: ProcessTable;
 }
 
-/** The shutdowns of commands that are in progress. These commands have already got their SIGTERM. */
+/** The pending shutdowns of shell commands. These commands have already received SIGTERM. */
 export const endings = new Set<Promise<void>>();
 
 /**
@@ -123,7 +125,8 @@ const idOf = ({ pid, startTicks }: ProcessIdentity) => `${pid}@${startTicks}`;
 /** Returns the pids of a guardian's clean-up commands and their children. The guardian waits for them. */
 function cleaningUp(found: readonly MarkedProcess[], wasAsked: (process: MarkedProcess) => boolean): Set<number> {
   const newChildren = ({ pid }: MarkedProcess) => found.filter((child) => child.parent === pid && !wasAsked(child));
-  // A command has no marks of its own between fork and exec, but a guardian starts nothing else after its SIGTERM.
+  // A clean-up command can't be identified by its environment between fork and exec. But after its SIGTERM, a guardian
+  // starts only clean-up commands, so all its new children count.
   const commandsOf = (guardian: MarkedProcess) =>
     newChildren(guardian).filter(({ role, node }) => wasAsked(guardian) || (role === "runner" && node === undefined));
   const started = new Set(found.filter(({ role }) => role === "guardian").flatMap(commandsOf));

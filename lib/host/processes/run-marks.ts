@@ -3,7 +3,7 @@ export type RunRole =
   /** A process that the runner started for itself, such as a tool or a task's command. */
   | "runner"
   | "guardian"
-  /** Starts a replacement if the guardian is killed. */
+  /** A standby process that starts a new guardian if the guardian is killed. */
   | "deputy"
   | "node";
 
@@ -25,7 +25,7 @@ export interface RunMarks {
   readonly node?: string;
   /** The process that controls the run. Once it has ended, the run is a leftover. */
   readonly runner?: ProcessIdentity;
-  /** Set on the guardian if the runner stays in the background for a network that is up. */
+  /** Set on the guardian process if the runner stays in the background to keep a network running. */
   readonly isHeld?: true;
 }
 
@@ -34,7 +34,10 @@ const ROLE = "NOMOS_RUN_ROLE";
 const NODE = "NOMOS_RUN_NODE";
 const RUNNER = "NOMOS_RUN_RUNNER";
 const HELD = "NOMOS_RUN_HELD";
-/** The variable that holds a deputy's run id. A deputy doesn't count as one of the run's processes. */
+/**
+ * The variable with the run id of a deputy, the guardian's standby process. A deputy isn't listed among the run's
+ * processes.
+ */
 const DEPUTY_OF = "NOMOS_RUN_DEPUTY_OF";
 
 /** Returns the environment variables that mark a process. */
@@ -49,7 +52,7 @@ export function markVariables(marks: RunMarks): Record<string, string> {
   };
 }
 
-/** Returns true if a process guards the run's nodes and so must outlive them. */
+/** Returns true for the guardian and its standby process, which clean up the nodes and so must outlive them. */
 export function isKeeper({ role }: Pick<RunMarks, "role">): boolean {
   return role === "guardian" || role === "deputy";
 }

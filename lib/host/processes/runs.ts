@@ -58,8 +58,8 @@ export async function cleanRun(options: { runId: string; clock: Clock; graceMs?:
 }
 
 /**
- * Ends the runner that keeps a network up in the background. The guardian takes over the nodes, and the runner writes
- * its report.
+ * Stops the background runner of a network that was left running. The run's guardian takes over the nodes, and the
+ * runner writes its report.
  * @param graceMs time from SIGTERM to SIGKILL; by default enough to hand the pods of a cluster over
  * @returns false if the run has no such runner
  */

@@ -7,13 +7,13 @@ import { attempt } from "../files/attempt.ts";
 /** The exit status and the output of a program; null if it timed out. */
 export type ToolAnswer = {
   readonly code: number | null;
-  /** The signal that ended it, if that is known. */
+  /** The signal that ended the program, if that is known. */
   readonly signal?: string;
   readonly stdout: string;
   readonly stderr: string;
 } | null;
 
-/** Later output is dropped, so that a program that never stops printing can't fill the memory. */
+/** Output beyond this size is dropped, so that a program that never stops printing can't fill the memory. */
 const MOST_CHARACTERS = 1_000_000;
 /** How long to wait for more output after the exit. A wrapper's background child can keep the pipes open. */
 const LINGER_MS = 2_000;
@@ -28,7 +28,10 @@ export async function askTool(
     readonly timeoutMs: number;
     /** The working directory; by default that of this process. */
     readonly folder?: string;
-    /** True if the folder was made for this call. It is then removed if this process ends meanwhile. */
+    /**
+     * True if the working directory was created for this call. It is then removed if this process exits during the
+     * call.
+     */
     readonly isScratch?: boolean;
     readonly mostCharacters?: number;
     /** Aborting this signal kills the program, as the timeout does. */

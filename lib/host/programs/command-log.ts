@@ -20,9 +20,9 @@ interface Ending {
 interface Command {
   readonly text: string;
   readonly lastLines: string[];
-  /** The unfinished line of each stream. */
+  /** The unfinished last line of each output stream. */
   readonly rests: Map<string, string>;
-  /** The last command that failed while this one ran. */
+  /** The last other command that failed while this command was running, such as an earlier stage of its pipe. */
   failedBeside?: Failed;
 }
 
@@ -48,7 +48,7 @@ export class CommandLog {
       const lines = entry.data.toString().split(/[\r\n]/);
       lines[0] = `${command.rests.get(entry.kind) ?? ""}${lines[0]}`;
       const rest = lines.pop() ?? "";
-      // An endless line would fill the memory.
+      // Emit an overlong unfinished line now, because output without line breaks would otherwise fill the memory.
       if (rest.length > LONGEST_LINE) lines.push(rest);
       command.rests.set(entry.kind, rest.length > LONGEST_LINE ? "" : rest);
       for (const line of lines) this.#emit(command, line);
@@ -59,7 +59,7 @@ export class CommandLog {
     if (entry.exitCode === 0) return;
     const failed = { ...command, exitCode: entry.exitCode, signal: entry.signal, duration: entry.duration };
     this.#failed.push(failed);
-    // A loop that probes a server may fail without end.
+    // Keep only the latest failures, because a loop that probes a server may fail any number of times.
     this.#failed.splice(0, this.#failed.length - SHOWN_LINES);
     if (failed.signal === null) for (const other of this.#running.values()) other.failedBeside = failed;
   }
@@ -102,7 +102,7 @@ export function commandError(thrown: unknown, command: string): CodedError | nul
 }
 
 function failureError(command: string, { exitCode, signal }: Ending, quoted: readonly string[], result: unknown) {
-  // The message of zx's result reads the whole output.
+  // Don't attach zx's result as the cause if the output is large, because its message reads the whole output.
   const cause = OutputStore.endOfLarge(result) === null ? result : undefined;
   const how = typeof signal === "string" ? `was killed by ${signal}` : `exited with code ${String(exitCode)}`;
   const shown = quoted.length === 0 ? " and printed nothing" : `:${quotedText(quoted)}`;

@@ -6,7 +6,7 @@ import { findTool } from "./find-tool.ts";
 
 /** The kernel reads at most this many bytes of a script's `#!` line. */
 const LINE_BYTES = 256;
-/** `env` looks here if it has no PATH. */
+/** The folders that the `env` program searches if PATH isn't set. */
 const DEFAULT_PATH = "/bin:/usr/bin";
 
 /** Returns what follows `#!` in a file's first line; undefined if the file is no script. */

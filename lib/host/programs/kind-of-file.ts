@@ -18,7 +18,7 @@ export function kindOfFile(path: string): string | undefined {
   const file = attempt(() => statSync(path));
   const key = [path, file?.ino, file?.size, file?.ctimeMs].join(" ");
   const kind = answers.get(key) ?? askForKind(path);
-  // A program that was too slow gets another chance.
+  // Don't cache an unknown result, so that a program that answered too slowly is asked again next time.
   if (kind !== undefined) answers.set(key, kind);
   return kind;
 }
@@ -28,7 +28,7 @@ function askForKind(path: string): string | undefined {
   // The types don't list `detached` for spawnSync, but it works as for spawn.
   const options = { env, encoding: "utf8", timeout: VERSION_MS, killSignal: "SIGKILL", detached: true } as const;
   const { pid, error, stdout, stderr } = spawnSync(path, ["--version"], options);
-  // Only the wrapper was killed, and not what it has started.
+  // On a timeout, `spawnSync` kills only the direct child, so also kill its process group.
   if (error && pid > 0) attempt(() => process.kill(-pid, "SIGKILL"), ["ESRCH"]);
   const words = `${stdout}\n${stderr}`.split("\n").map((line) => plainLine(line).split(" ")[0] ?? "");
   return words.map(kindByName).find((kind) => kind !== undefined);

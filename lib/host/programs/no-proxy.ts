@@ -8,7 +8,7 @@ export function proxyExceptions(
 ): Record<string, string> {
   if (hosts.length === 0 || !Object.keys(env).some((name) => /^(https?|all)_proxy$/i.test(name) && env[name]))
     return {};
-  // A star exempts every host, but only if it stands alone.
+  // Leave `*` unchanged: it exempts every host from the proxy, but only if it is the whole value.
   const extended = (list = "") =>
     list === "*" ? list : [...new Set([...list.split(","), ...hosts])].filter(Boolean).join(",");
   const { no_proxy: lower, NO_PROXY: upper } = env;

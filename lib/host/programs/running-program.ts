@@ -22,7 +22,7 @@ export async function programDigest(path: string): Promise<string> {
   });
 }
 
-/** Returns what tells a program on this machine from another one. */
+/** Returns the values that identify a local program: its SHA-256, and also its path if it is a script. */
 export async function programIdentity(path: string): Promise<{ sha256: string; scriptPath?: string }> {
   const sha256 = await programDigest(path);
   return interpreterLine(path) === undefined ? { sha256 } : { sha256, scriptPath: path };

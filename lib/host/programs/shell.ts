@@ -13,7 +13,7 @@ import { commandWords, quoteWord } from "./command-words.ts";
 import { findShell } from "./find-tool.ts";
 import { OutputStore } from "./output-store.ts";
 
-/** This is also zx's default. */
+/** The prefix of every bash command. It is the same as zx's default. */
 const BASH_PREFIX = "set -euo pipefail;";
 
 /** A shell whose commands can all be terminated together. */
@@ -44,8 +44,8 @@ export interface ShellOptions {
   /** Called with each command as it starts, and with every line of its output. */
   readonly onLine?: OnLine;
   /**
-   * True if `close` also kills what finished commands left in their groups. The default is true where the run's cleanup
-   * can't find those programs: macOS hides the markers of its own ones.
+   * True if `close` also kills the background processes that finished commands left in their process groups. It is true
+   * by default on macOS, which hides the environment of system programs, so that the run's clean-up can't find them.
    */
   readonly killsLeftovers?: boolean;
 }
@@ -68,7 +68,7 @@ export function openShell(given: ShellOptions): OpenShell {
     // Give each command its own store instead of the shared one in zx's settings. `this` is zx's state of the command.
     this.store = new OutputStore(given.scratch ?? tmpdir());
     const child = spawn(...invocation(command, { ...marked(rest), detached: true }));
-    // A command may end without reading its input.
+    // Ignore write errors, because a command may exit without reading its input.
     child.stdin?.on("error", () => undefined);
     groups.add(child, aborted);
     return child;
@@ -91,7 +91,7 @@ export function openShell(given: ShellOptions): OpenShell {
     nothrow: false,
     sync: false,
     log(entry: LogEntry) {
-      // Otherwise the shell's folder would override zx's `cd`.
+      // Follow zx's `cd`, which this shell's own working directory would otherwise override.
       if (entry.kind === "cd") $.cwd = resolve(entry.dir);
       log.take(entry);
     },
@@ -115,7 +115,7 @@ export function openShell(given: ShellOptions): OpenShell {
         try {
           return await lender.run(settings, work);
         } finally {
-          // zx's `cd` moves the whole process.
+          // Restore the working directory, because zx's `cd` changes it for the whole process.
           if (attempt(() => process.cwd()) !== before) process.chdir(before);
         }
       }),
@@ -149,7 +149,7 @@ function replaceDefaults(): void {
     }
     Object.assign(defaults, { [name]: forward });
   }
-  // A task may call `process.exit`, and has no guardian.
+  // Kill all commands on exit, because a task may call `process.exit` and no guardian process cleans up after tasks.
   process.on("exit", () => signalCommands("SIGKILL"));
   zxKill = defaults.kill;
   defaults.kill = async (pid, name = "SIGTERM") => {

@@ -10,7 +10,7 @@ export const RELAY: Helper = {
 
 /** The API of the relay's process. */
 export interface RelayCalls {
-  /** Returns the system's error code, such as `EMFILE`, if a socket can't be opened. */
+  /** Opens the relay's sockets. Returns the system's error code, such as `EMFILE`, if one can't be opened. */
   open(body: RelaySpec): { readonly nodes: readonly RelayedNode[] } | { readonly refused: string };
   set(body: RelayFaults): null;
   counts(body: { readonly node: string }): readonly FilteredPeer[];

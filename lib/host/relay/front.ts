@@ -5,16 +5,16 @@ import type { Address } from "../../model/backend/binding.ts";
 const IDLE_MS = 120_000;
 
 export interface FrontOptions {
-  /** The socket whose address all nodes know. */
+  /** The proxy's listening socket, whose address all nodes know. */
   readonly socket: Socket;
-  /** The address at which the node behind it listens. */
+  /** The address at which the node behind the proxy listens. */
   readonly target: Address;
   now(): number;
   /** Opens a socket. The socket queues outgoing packets until it is bound. */
   open(): Socket;
   /** Returns the node that sends from an address; null if it is none of the run's nodes. */
   senderAt(address: Address): string | null;
-  /** Passes a packet over the link between the sender and the node behind the front, unless a fault loses it. */
+  /** Passes a packet over the link between the sender and the node behind the proxy, unless a fault drops it. */
   carry(sender: string | null, way: "in" | "out", packet: Uint8Array, deliver: (packet: Uint8Array) => void): void;
 }
 
@@ -26,7 +26,7 @@ interface Flow {
 
 /**
  * A UDP proxy for a port that every node dials at the same address, such as the Blend address in the ledger. That
- * address doesn't identify the link, so the front looks up each sender and gives it a socket of its own.
+ * address doesn't identify the link, so the proxy looks up each sender and gives it a socket of its own.
  */
 export class Front {
   readonly #options: FrontOptions;

@@ -4,21 +4,21 @@ import type { Address } from "../../model/backend/binding.ts";
 import type { Line } from "./line.ts";
 import { Side } from "./side.ts";
 
-/** A sender has to wait once this many bytes are on their way, as with the window of TCP. */
+/** A sender has to wait once this many bytes are in flight, as with TCP's window. */
 const WINDOW_BYTES = 2 ** 22;
-/** An empty payload that represents the packets which open and close a connection. They have to cross the link too. */
+/** An empty payload that stands for TCP's SYN and FIN packets, so that link faults affect them too. */
 const NO_DATA = new Uint8Array();
 
 export interface GateOptions {
-  /** The address at which the program behind the gate listens. */
+  /** The address at which the program behind the proxy listens. */
   readonly target: Address;
-  /** Returns true while a fault affects any link of that program. */
+  /** Returns true while a fault affects any link of the program behind the proxy. */
   isFaulty(): boolean;
   /** Returns both directions of the link to the caller at this address; null if the caller isn't part of the run. */
   linesTo(caller: Address): { readonly in: Line; readonly out: Line } | null;
 }
 
-/** A proxy for a TCP port of a node or service. It passes each connection over the link of its caller. */
+/** A proxy for a TCP port of a node or service. It applies the faults of the caller's link to each connection. */
 export class Gate {
   readonly #options: GateOptions;
   readonly #server: Server;
@@ -34,7 +34,7 @@ export class Gate {
   /** @throws a system error */
   async listen({ host, port }: Address): Promise<void> {
     await once(this.#server.listen(port, host), "listening");
-    // A connection that can't be accepted fails for its caller alone.
+    // Ignore accept errors, which affect only the one caller and must not stop the proxy.
     this.#server.on("error", () => undefined);
   }
 
@@ -52,7 +52,7 @@ export class Gate {
     const { target, isFaulty, linesTo } = this.#options;
     const from = { host: caller.remoteAddress ?? "", port: caller.remotePort ?? 0 };
     const near = this.#keep(caller);
-    // Finding the caller takes milliseconds, so only connections that meet a fault pay for it.
+    // Identifying the caller takes milliseconds, so do it only for connections that a fault may affect.
     let lines: ReturnType<typeof linesTo> | undefined;
     const line = (way: "in" | "out") => {
       if (lines === undefined && isFaulty()) lines = linesTo(from);
@@ -63,7 +63,7 @@ export class Gate {
     caller.once("close", () => this.#finders.delete(find));
     await (await line("in")?.send(NO_DATA))?.arrived;
     if (!this.#server.listening) return;
-    // The system would choose the usual loopback address by itself.
+    // Connect from the caller's own loopback address. For 127.0.0.1 that is unnecessary, because it is the default.
     const own = /^127\.(?!0\.0\.1$)/.test(from.host) && { localAddress: from.host };
     const far = this.#keep(connect({ ...target, ...own, allowHalfOpen: true, noDelay: true }));
     await Promise.all([pump(near, far, () => line("in")), pump(far, near, () => line("out"))]);

@@ -24,7 +24,7 @@ interface Waiting {
   readonly deliver: (packet: Uint8Array) => void;
   readonly arrivedAt: number;
   readonly dueAt: number;
-  /** The counters of the link condition that was in force when the packet arrived. */
+  /** The counters of the link fault that was active when the packet arrived. */
   readonly counts: Counts;
 }
 
@@ -46,7 +46,7 @@ export class Line {
     this.#deliver = deliver;
   }
 
-  /** Replaces the condition. The counts start again if it is a different one. */
+  /** Replaces the link's fault. The packet counters are reset if the new fault is different. */
   set(condition: LinkCondition | undefined): void {
     if (JSON.stringify(condition) === JSON.stringify(this.#condition)) return;
     this.#condition = condition;
@@ -60,8 +60,8 @@ export class Line {
   }
 
   /**
-   * Sends a piece of a TCP stream, which loses nothing: a loss or a cut only holds it up. Resolves when the link can take
-   * the next piece.
+   * Sends a piece of a TCP stream. Packet loss or a partition only delays the piece, as retransmission would. Resolves
+   * when the link can take the next piece.
    */
   async send(piece: Uint8Array): Promise<{ readonly arrived: Promise<void> }> {
     const clock = this.#clock;
@@ -99,7 +99,7 @@ export class Line {
     if (this.#waiting.push({ packet, deliver, arrivedAt, dueAt, counts }) === 1) void this.#drain();
   }
 
-  /** Returns what the condition has done to packets so far. */
+  /** Returns how many packets the link's fault has affected so far. */
   counts(): readonly FilteredPeer[] {
     if (!this.#condition) return [];
     const { to: peer, loss, delayMs, jitterMs, bandwidthKbit: kbit } = this.#condition;

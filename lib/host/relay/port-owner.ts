@@ -6,7 +6,7 @@ import { processesOf } from "../processes/processes.ts";
 
 /** These errors occur if a process has exited or belongs to another user, or if the system has no /proc. */
 const UNREADABLE = ["ENOENT", "ESRCH", "EACCES", "EPERM"];
-/** The inode of a connection that its process has closed. */
+/** The inode that /proc/net shows for a connection that its process has closed. */
 const CLOSED = "0";
 
 /** How long a scan of /proc is cached, in ms. A scan takes milliseconds, and connections come in bursts. */
@@ -15,7 +15,7 @@ const FRESH_MS = 500;
 /** The node that owns a socket; null if another process owns it, and undefined if the socket is closed. */
 export type Owner = string | null | undefined;
 
-/** Finds the nodes of a run by their sockets. */
+/** Finds the node of a run that owns a socket. */
 export class PortOwners {
   readonly #runId: string;
   #reading: { readonly at: number; readonly owners: ReadonlyMap<string, string | null> } | undefined;

@@ -19,14 +19,14 @@ export interface RelayedNode {
 /** The sockets of a relay. */
 export interface RelaySpec {
   readonly seed: string;
-  /** Lets the relay find out which node of this run sends to a front or a gate. */
+  /** Lets the relay find out which node of this run is sending to a shared UDP or TCP proxy port. */
   readonly runId?: string;
   readonly nodes: readonly RelayedNode[];
   /** Set if other relays serve some of the neighbours: the address of this relay, and of each neighbour's. */
   readonly tunnel?: { readonly own: Address; readonly others: Readonly<Record<string, Address>> };
 }
 
-/** The faults in force. */
+/** The faults that are currently active. */
 export interface RelayFaults {
   readonly links: readonly LinkCondition[];
   /** Added to each node's time, in ms. */

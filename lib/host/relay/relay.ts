@@ -15,12 +15,13 @@ import { NO_RELAY_FAULTS, type RelayedNode, type RelayFaults, type RelaySpec } f
 
 /** Room for a burst of packets while this process waits for a processor. The system may allow less. */
 const BUFFER_BYTES = 2 ** 21;
-/** In a tunnel, each packet starts with the name of the link and this byte. */
+/** In a tunnel between two relays, each packet starts with the name of its link, terminated by this byte. */
 const END_OF_NAME = 0;
 
 /**
- * The name for a caller that closed its socket before it was identified. It is cut off whenever any caller is, so that
- * no packet gets through a cut. Its packets count for no link, because their real link may be healthy.
+ * The name for a caller that closed its socket before it could be identified. Its traffic is blocked whenever any
+ * caller's is, so that no packet gets through a partition. Its packets aren't counted, because their real link may be
+ * healthy.
  */
 const UNKNOWN = "";
 
@@ -28,7 +29,7 @@ const UNKNOWN = "";
 interface End {
   readonly node: RelayedNode;
   readonly socket: Socket;
-  /** Carries what the node sends to the neighbour. */
+  /** The direction of the link from the node to its neighbour. */
   readonly line: Line;
 }
 
@@ -37,15 +38,15 @@ const linkName = (from: string, to: string) => `${from}>${to}`;
 /**
  * Forwards UDP packets between nodes, and serves them the time. The relay has one socket for each node and neighbour. A
  * packet that A sends to its socket for B leaves from B's socket for A, so each node sees its peer at one address.
- * Services and custom nodes reach each other through gates instead.
+ * Services and custom nodes reach each other through TCP proxies (`Gate`) instead.
  */
 export class Relay {
   readonly #sockets: Socket[] = [];
   readonly #ends = new Map<string, End>();
   readonly #fronts: (Front | Gate)[] = [];
-  /** The links between nodes that aren't neighbours. Only fronts and gates use them. */
+  /** The links between nodes that aren't neighbours. Only the proxies for shared UDP and TCP ports use them. */
   readonly #otherLines = new Map<string, Line>();
-  /** The lines from unknown callers, by the name of the callee. */
+  /** The links from callers that couldn't be identified, by the name of the receiving node. */
   readonly #unknownLines = new Map<string, Line>();
   #tunnel: Socket | undefined;
   #owners: PortOwners | undefined;
@@ -208,7 +209,9 @@ function lossySocket(): Socket {
   return createSocket({ type: "udp4", recvBufferSize: BUFFER_BYTES }).on("error", () => undefined);
 }
 
-/** A node sends from its own port, from its own host, or from a port that the system has chosen for its process. */
+/**
+ * Returns the node that sent a packet. It is identified by its host, else by its port, else by the socket's process.
+ */
 function senderAt({ nodes }: RelaySpec, { host, port }: Address, owners: PortOwners | undefined): Owner {
   const there = nodes.filter(({ source }) => source.host === host);
   const node = there.length === 1 ? there[0] : there.find(({ front }) => front?.target.port === port);

@@ -3,8 +3,8 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { systemCode } from "../../core/errors.ts";
 
 /**
- * One of the two sockets of a connection through a gate. Like the kernel, this class lets the reader get the data that
- * arrived before a reset. Node's socket stream drops that data at the first error.
+ * One of the two sockets of a connection through a TCP proxy. Like the kernel, this class lets the reader get the data
+ * that arrived before a reset. Node's socket stream drops that data at the first error.
  */
 export class Side {
   readonly #socket: Socket;

@@ -33,7 +33,7 @@ function foldersIn(top: string): readonly string[] {
 /** Finds the runs at or below a folder, such as an unpacked artefact of a CI job. */
 export function runsBelow(folder: string): readonly string[] {
   const runs = foldersIn(folder).filter(isRunFolder);
-  // Archivers that follow links turn `latest` into a second copy of a run.
+  // Skip a folder named `latest` beside other runs: archivers that follow symlinks turn that link into a copy of a run.
   const isCopy = (run: string) =>
     basename(run) === "latest" && runs.some((other) => other.startsWith(join(run, "../runs/")));
   return runs.filter((run) => !isCopy(run)).sort();
@@ -50,9 +50,9 @@ export async function unpackedArchive(path: string, store: string): Promise<stri
   const draft = newFolderIn(store);
   try {
     await unpackFiles(path, draft);
-    // A CI service zips whatever a job uploads, even an archive.
+    // Also unpack nested archives, because CI services zip whatever a job uploads, even if it is an archive already.
     if (runsBelow(draft).length === 0) for (const inner of archivesBelow(draft)) await unpackFiles(inner, `${inner}.d`);
-    // Another command may have unpacked the same archive meanwhile.
+    // Tolerate an existing folder, because another command may have unpacked the same archive meanwhile.
     attempt(() => renameSync(draft, folder), ["ENOTEMPTY", "EEXIST"]);
     return folder;
   } finally {

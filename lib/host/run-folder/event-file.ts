@@ -85,7 +85,10 @@ function readEvents(file: number, path: string, reader: EventReader): RecordedSt
   return stream;
 }
 
-/** Names the changes that copying a text file can make. The checksum would only show that something has changed. */
+/**
+ * Reports changes that copying a text file can cause, such as an added byte-order mark. The checksum would only show
+ * that something has changed.
+ */
 function refuseConverted(file: number, at: string): void {
   const buffer = Buffer.alloc(TAIL_BYTES);
   const head = buffer.toString("latin1", 0, readSync(file, buffer, 0, buffer.length, 0));

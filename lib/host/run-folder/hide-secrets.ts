@@ -17,9 +17,9 @@ import { PLACEHOLDER, Secrets } from "../../core/secrets.ts";
 import { withRegular } from "./regular-file.ts";
 
 const CHUNK_BYTES = 1 << 16;
-/** These files are written without secrets, and digests protect them against changes. */
+/** The files that are never redacted. They are written without secrets, and a change would break their digests. */
 const SEALED = ["events.ndjson", "plan.lock.json", "run.json", "report.html", "sources"];
-/** A snapshot has the digests of its archives, so it couldn't be restored after a change. */
+/** Snapshot archives aren't redacted, because a change would break their digests and prevent restoring them. */
 const SAVED_STATE = /^snapshots\/.*\.tgz$/;
 
 /**
@@ -62,7 +62,10 @@ export function hideSecretsIn(runFolder: string, secrets: Secrets): readonly str
   return warnings;
 }
 
-/** The command `hide-secrets FOLDER`. A guardian runs it after it has removed the nodes of a killed or kept run. */
+/**
+ * The command `hide-secrets FOLDER`. The guardian process runs it after removing the nodes of a run that was killed or
+ * left running.
+ */
 export function runHideSecrets(
   [folder]: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
@@ -121,11 +124,13 @@ function maskFinder({ forms }: Secrets): (file: number) => Generator<{ at: numbe
   };
 }
 
-/** Control characters other than the white space and the terminal's codes that logs have. */
+/** Matches control characters, except the white space and terminal escape codes that occur in logs. */
 const CONTROL = /(?![\b\t\n\f\r])\p{Cc}/u;
 const ESCAPE = "\u001b";
 
-/** Returns true for plain text in UTF-8. Any other file may have lengths and offsets, so its size must stay. */
+/**
+ * Returns true for plain text in UTF-8. Other files may contain lengths and offsets, so redacting must keep their size.
+ */
 function isText(file: number): boolean {
   const decoder = new StringDecoder("utf8");
   // The decoder puts U+FFFD in the place of bytes that aren't UTF-8.

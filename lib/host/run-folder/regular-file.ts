@@ -53,7 +53,7 @@ export function ifRegular<T>(path: string, use: (file: number) => T): T | null {
   }
 }
 
-/** Reads a JSON document. Returns null if there is none, or if it has another form. */
+/** Reads a JSON file. Returns null if the file is missing or doesn't match the schema. */
 export function documentIn<T>(path: string, schema: v.GenericSchema<unknown, T>): T | null {
   return parsed(
     schema,

@@ -33,7 +33,7 @@ export function readRunId(id: string): RunIdParts | null {
   if (end === undefined) return null;
   const wallMs = Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}.${ms}Z`);
   const suffix = Array.from(end).reduce((sum, letter) => sum * ALPHABET.length + ALPHABET.indexOf(letter), 0);
-  // An invalid time or letter doesn't survive the round trip.
+  // Validate the id by composing it again, which gives a different text if it has an invalid time or letter.
   return wallMs > 0 && suffix >= 0 && composeRunId({ wallMs, suffix }) === id ? { wallMs, suffix } : null;
 }
 

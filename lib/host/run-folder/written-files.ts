@@ -38,7 +38,10 @@ export async function recordFiles(folder: string): Promise<void> {
   attempt(() => writeFileSync(join(folder, FILE_LIST), JSON.stringify(Object.fromEntries(digests)), { flag: "wx" }));
 }
 
-/** Returns the files with their digests. Returns null for a run that was killed, was kept, or is too old to have a list. */
+/**
+ * Returns the files with their digests. Returns null for a run that was killed, left running, or recorded by a version
+ * without such lists.
+ */
 export function recordedFiles(folder: string): ReadonlyMap<string, string | null> | null {
   const list = documentIn(join(folder, FILE_LIST), FileList);
   return list && new Map(Array.isArray(list) ? list.map((path) => [path, null]) : Object.entries(list));

@@ -1,4 +1,7 @@
-/** Hands the errors that a run catches to `--debug`. The run's own records have no stacks, which name local paths. */
+/**
+ * The listeners that receive the errors which a run catches, for `--debug`. The run's own records omit stack traces,
+ * because those contain local paths.
+ */
 
 const watchers = new Set<(thrown: unknown) => void>();
 
@@ -6,7 +9,7 @@ export function announceError(thrown: unknown): void {
   for (const watcher of watchers) watcher(thrown);
 }
 
-/** Returns a function that ends the watch. */
+/** Calls `watcher` with each error that a run catches. Returns a function that unsubscribes it. */
 export function watchErrors(watcher: (thrown: unknown) => void): () => void {
   watchers.add(watcher);
   return () => void watchers.delete(watcher);

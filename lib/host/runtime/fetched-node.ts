@@ -48,7 +48,7 @@ export async function fetchedNode({ pinned, caches, env, note }: FetchOptions): 
   let lab: string | undefined;
   try {
     lab = mkdtempSync(join(folder, ".fetch-"));
-    // The file appears only when it is whole and works, so commands that start at the same time need no lock.
+    // Move the file into place only once it is complete and works, so that concurrent commands need no lock.
     renameSync(await fetchInto(lab, pinned, env), path);
     return path;
   } catch (thrown) {
@@ -62,7 +62,7 @@ export async function fetchedNode({ pinned, caches, env, note }: FetchOptions): 
 
 async function fetchInto(lab: string, { name, version, integrity }: PinnedNode, env: FetchOptions["env"]) {
   const wanted = `${name}@${version}`;
-  // npm runs in the user's folder, whose .npmrc may name the registry.
+  // Run npm in the user's working directory, because its .npmrc may name the registry.
   const args = ["pack", wanted, "--pack-destination", lab, "--prefer-offline", "--loglevel=error"];
   const packed = spawnSync("npm", args, { env, encoding: "utf8", timeout: FETCH_MS });
   const [archive] = readdirSync(lab).map((each) => join(lab, each));

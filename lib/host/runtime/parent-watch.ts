@@ -8,9 +8,12 @@ const look = setInterval(() => {
   setTimeout(() => process.kill(process.pid, "SIGKILL"), graceMs);
 }, 1000);`;
 
-/** Kills this process some time after its parent has gone. A thread does that, because an endless loop stops all timers. */
+/**
+ * Kills this process some time after its parent has exited. This uses a thread, because an endless loop would block
+ * timers.
+ */
 export function dieAfterParent(graceMs: number): void {
   const thread = new Worker(WATCH, { eval: true, execArgv: [], workerData: { parent: process.ppid, graceMs } });
-  // Without this thread, the process still exits when its input closes, unless it is stuck.
+  // Ignore a failure of the thread. The process still exits when its input closes, unless it is stuck.
   thread.on("error", () => undefined).unref();
 }

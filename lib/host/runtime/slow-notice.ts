@@ -11,7 +11,9 @@ require("node:worker_threads").parentPort.on("message", (notice) => {
   if (notice) ticks = setInterval(() => --left === 0 && require("node:fs").writeSync(2, notice.text), 1000);
 });`;
 
-/** A thread costs about 25 ms of CPU time, so watches that follow each other within this time share one. */
+/**
+ * Starting a thread costs about 25 ms of CPU time, so an idle thread stays for this long in case it is needed again.
+ */
 const LINGER_MS = 100;
 
 let thread: Worker | undefined;

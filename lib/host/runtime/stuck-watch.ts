@@ -2,7 +2,8 @@ import { Worker } from "node:worker_threads";
 import { checkOpenFiles } from "../machine/open-files.ts";
 
 /**
- * How many seconds the main thread may block: before it notices a signal, and afterwards, as for a large report.
+ * How many seconds the main thread may block after a signal: before the handler has run (`unheard`), and after it
+ * (`heard`), for example while it writes a large report.
  */
 const PATIENCE = { unheard: 5, heard: 30 };
 

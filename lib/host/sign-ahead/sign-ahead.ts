@@ -7,7 +7,7 @@ import type { SignAhead, SignedAhead, SigningRow } from "../../model/sign-ahead.
 import { keepYoungGenerationSmall } from "../runtime/lean-heap.ts";
 import { embeddedFile, insideExecutable } from "../runtime/self.ts";
 
-/** Number of transfers per row to sign before they are requested. */
+/** The number of transfers that are signed in advance for each wallet. */
 const AHEAD = 2;
 
 /**
@@ -15,7 +15,8 @@ const AHEAD = 2;
  * transfers) is signed at most `ahead` transfers in advance.
  */
 export function startSigningAhead(rows: readonly SigningRow[], ahead = AHEAD): SignAhead {
-  // Signed transfers survive many garbage collections, and copying megabytes of them would delay sending by 20 ms.
+  // Keep V8's young generation small. Signed transfers survive many garbage collections, and copying megabytes of them
+  // would delay sending by 20 ms.
   keepYoungGenerationSmall();
   return new SigningThread(rows, ahead);
 }
@@ -30,7 +31,10 @@ interface Waiting {
 
 class SigningThread implements SignAhead {
   readonly #queues: Waiting[][];
-  /** For each row, the index of the next transfer to be requested; at the end, a counter that wakes the worker. */
+  /**
+   * For each wallet, the index of the next transfer to be requested. The last element is a counter that wakes the
+   * worker.
+   */
   readonly #wanted: Int32Array;
   readonly #wakeAfter: number;
   readonly #worker: Worker;
@@ -123,9 +127,9 @@ function startWorker(workerData: SigningJob): Worker {
 /** The input of the signing thread. */
 export interface SigningJob {
   readonly rows: readonly SigningRow[];
-  /** Number of transfers per row to sign before they are requested. */
+  /** The number of transfers that are signed in advance for each wallet. */
   readonly ahead: number;
-  /** For each row, the index of the next transfer to be requested. The last element changes to wake the worker. */
+  /** For each wallet, the index of the next transfer to be requested. The last element changes to wake the worker. */
   readonly wanted: Int32Array;
 }
 
@@ -134,9 +138,9 @@ const ID_LENGTH = 64;
 
 /** Signed transfers from the worker, packed into a few arrays so that the message is cheap to pass. */
 export interface SigningBatch {
-  /** The row of each transfer. */
+  /** For each transfer, the index of the wallet's chain of transfers that it belongs to. */
   readonly rows: Int32Array;
-  /** The index of each transfer in its row. */
+  /** The position of each transfer in its wallet's chain of transfers. */
   readonly indexes: Int32Array;
   /** The ids of each transaction and of the note that it creates, concatenated. */
   readonly ids: string;

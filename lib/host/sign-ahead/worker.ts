@@ -40,7 +40,9 @@ class Row {
   }
 }
 
-/** Signs ahead for each row in turn, and sleeps while all rows are far enough ahead. Runs until the thread exits. */
+/**
+ * Signs transfers in advance for each wallet in turn, and sleeps while all have enough. Runs until the thread exits.
+ */
 function signAhead(port: MessagePort, { rows, ahead, wanted }: SigningJob): never {
   const states = rows.map((row) => new Row(row));
   const wakes = wanted.length - 1;
@@ -82,7 +84,7 @@ function batchOf(made: readonly SignedTransfer[]): SigningBatch {
 // The build loads this module once on the main thread, where there is no parent port.
 if (parentPort) {
   const port = parentPort;
-  // Sending transfers matters more than signing in advance. Only Linux sets priorities per thread.
+  // Lower this thread's priority, because sending transfers matters more than signing ahead. Only Linux supports that.
   if (process.platform === "linux") setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
   void fastBlake2b.then(() => signAhead(port, workerData as SigningJob));
 }

@@ -37,7 +37,9 @@ export function readSnapshot(given: string): StoredSnapshot {
 }
 
 const digests = new Map<string, string>();
-/** Some file systems give all changes within this time the same timestamp. */
+/**
+ * The coarsest resolution of file timestamps. Some file systems give all changes within this time the same timestamp.
+ */
 const TIMESTAMP_MS = 2_000;
 
 /** A search makes hundreds of plans from one snapshot, so an unchanged archive is read only once. */
@@ -57,7 +59,7 @@ export function snapshotFilesIn(folder: string): readonly string[] {
   return [...intact.map(({ node }) => archiveOf(node)), MANIFEST];
 }
 
-/** The manifests of all formats have these fields. */
+/** The fields that a snapshot's manifest has in every version of the format. */
 const AnyManifest = v.object({
   nodeKind: v.string(),
   chain: v.object({ genesis: v.string() }),

@@ -16,9 +16,9 @@ import { type ApiRequest, type ApiResponse, retryAfterMs, sendHttp1 } from "./re
 
 /** The first request has a short timeout, so that an unreachable cluster is reported quickly. */
 const FIRST_ANSWER_MS = 3_000;
-/** A server that has accepted the connection is only slow or busy, and gets this long. */
+/** The timeout for an API server that has accepted the connection. It is longer, because that server is only slow. */
 const SLOW_ANSWER_MS = 20_000;
-/** A gateway answers with these statuses for a server that it can't reach. */
+/** The HTTP statuses that a gateway returns if it can't reach the server behind it. */
 const GATEWAY_STATUSES = [502, 503, 504];
 /** Slightly longer than the API server's own request timeout of one minute. */
 const ANSWER_MS = 65_000;
@@ -31,7 +31,7 @@ const RETRY_MS = 250;
 const PERSISTENT = /failed calling webhook|failed to allocate a serviceIP|failed to create typed patch/;
 const TO_POD = /\/pods\/[^/]+\//;
 const FEW_TRIES = 4;
-/** Shorter outages are ignored: they are usually idle connections that the server closed. */
+/** Outages of the API server that are shorter than this are ignored: they are usually just closed idle connections. */
 const MIN_OUTAGE_MS = 1_000;
 /** The API server counts as down if a request for its version takes this long. */
 const SILENT_MS = 2_000;
@@ -57,9 +57,14 @@ export class KubeApi {
   aheadMs = 0;
   readonly #env: Variables;
   readonly #listener: ApiListener;
-  /** A run streams from every pod, and a connection for each would take 200 kB. */
+  /**
+   * Log streams share HTTP/2 connections. A run streams from every pod, and a connection for each would take 200 kB.
+   */
   readonly #streamPool = new Http2Pool();
-  /** These requests stay off the streams' connections: TCP sends no keep-alive probes while data is unacknowledged. */
+  /**
+   * Duplex requests use separate connections from the log streams. TCP sends no keep-alive probes while data is
+   * unacknowledged, so they would keep a stream from noticing a dead connection.
+   */
   readonly #duplexPool = new Http2Pool();
   #login: { readonly options: Promise<RequestOptions>; expiresAt: number } | null = null;
   #loginFailsSince: number | null = null;
@@ -69,7 +74,7 @@ export class KubeApi {
 
   private constructor(env: Variables, clock: Clock, listener: ApiListener) {
     this.context = loadContext(env);
-    // The user may switch the current context during a run.
+    // Remember the kubeconfig context, because the user may switch to another one during a run.
     this.#env = { ...env, NOMOS_RUN_CONTEXT: this.context.name };
     this.clock = clock;
     this.#listener = listener;
@@ -87,14 +92,14 @@ export class KubeApi {
 
   /**
    * Sends an idempotent request and returns its JSON. Retries while the API server is restarting or overloaded.
-   * @param what completes "can't ..."
+   * @param what the action, for an error message that begins with "can't"
    * @throws CodedError NR-K8S-*
    */
   async call<T>(what: string, request: ApiRequest): Promise<T> {
     return (await this.callUnless<T>([], what, request)) as T;
   }
 
-  /** Like {@link call}, but returns null for these statuses. */
+  /** Like {@link call}, but returns null instead of throwing if the response has one of the given statuses. */
   async callUnless<T>(statuses: readonly number[], what: string, request: ApiRequest): Promise<T | null> {
     const deadline = this.clock.now() + API_BACK_MS;
     for (let tries = 1; ; tries++) {
@@ -200,7 +205,7 @@ export class KubeApi {
       const options = await this.#options();
       this.#listener.request?.(`GET ${request.path}`);
       const sent = this.#streamPool.send(this.context.server, options, withHeaders(request, options));
-      // The second attempt below handles every kind of failure.
+      // Ignore errors of the HTTP/2 attempt, because the fallback below handles every kind of failure.
       const response = await sent.catch(() => null);
       if (response?.status === 200) return response.body;
       response?.body.destroy();
@@ -243,7 +248,7 @@ export class KubeApi {
       const response = await (request.duplex
         ? this.#sendDuplex(options, full)
         : sendHttp1(this.context.server, options, full));
-      // The API server's proxy uses the same statuses for a pod that it can't reach.
+      // These statuses don't prove that the API server is down: its proxy also returns them for an unreachable pod.
       if (GATEWAY_STATUSES.includes(response.status) && !TO_POD.test(path)) this.#downSince ??= this.clock.now();
       if (this.#downSince !== null) this.#reportOutage(this.#downSince);
       if (!this.#isTransient(response.status)) this.#downSince = null;
@@ -282,7 +287,7 @@ export class KubeApi {
     return options;
   }
 
-  /** Retries a login that has worked before. All requests wait for it, so a long wait counts as an outage. */
+  /** Retries a login that has worked before. All requests wait for the login, so a long wait counts as an outage. */
   async #renewLogin(): Promise<RequestOptions> {
     const { clock } = this;
     const began = clock.now();

@@ -16,7 +16,7 @@ export interface ClusterRun {
   readonly place: RunPlace;
   /** The name of another machine that is still renewing the run's Lease, or null. */
   readonly heldBy: string | null;
-  /** True while the run has a Job, which needs no client and removes the run by itself. */
+  /** True while the run executes as a Job in the cluster. Such a Job needs no client, and cleans up by itself. */
   readonly hasJob: boolean;
   readonly pods: readonly { readonly name: string; readonly pod: string }[];
   remove(): Promise<Removed>;
@@ -45,7 +45,7 @@ export async function clusterRuns(env: Variables, clock: Clock): Promise<readonl
   }));
   for (const { metadata = {} } of namespaces) {
     if (claims.some(({ namespace }) => namespace === metadata.name)) continue;
-    // A new namespace is about to get its Lease.
+    // A namespace that was just created has no Lease yet, so it doesn't count as abandoned.
     const holder = isFresh(metadata.creationTimestamp) ? metadata.annotations?.[FROM_LABEL] : undefined;
     claims.push({ metadata, namespace: metadata.name, holder });
   }

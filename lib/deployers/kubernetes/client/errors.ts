@@ -75,7 +75,10 @@ export function knownRefusal(what: string, message: string): CodedError | null {
   return cause ? new CodedError(cause[1], `can't ${what}: ${message}`, { hint: cause[2] }) : null;
 }
 
-/** @param what completes "can't ..." */
+/**
+ * Converts an error response of the API server into a coded error.
+ * @param what the action, for a message that begins with "can't"
+ */
 export function answerError(what: string, { name }: KubeContext, { status, text }: ApiAnswer): CodedError {
   if (status === 401) return loginError(name, "the cluster rejects the credentials, which may have expired");
   const message = statusMessage(text) ?? `status ${status}, ${JSON.stringify(text.slice(0, 200))}`;
@@ -102,7 +105,7 @@ export function connectionError({ name, server }: KubeContext, cause: unknown): 
   return new CodedError("NR-K8S-UNREACHABLE", message, { hint, cause });
 }
 
-/** @param what completes "can't ..." */
+/** @param what the action that failed, for a message that begins with "can't" */
 export function silentPodError(what: string, cause: unknown): CodedError {
   return new CodedError("NR-K8S-POD", `can't ${what}: the cluster answers, but the pod doesn't`, {
     hint: "The pod may get too little CPU time. Raise the nodes' limits and requests.",

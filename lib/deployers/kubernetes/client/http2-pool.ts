@@ -13,7 +13,10 @@ const CONNECT_MS = 10_000;
 const KEEP_ALIVE_MS = 10_000;
 /** With the default window of 64 kB, a distant server would send only that much in each round trip. */
 const WINDOW_BYTES = 4 * 2 ** 20;
-/** Bodies that wait to be sent count towards this limit, in MB. Above Node's default of 10, responses would fail. */
+/**
+ * The memory limit of an HTTP/2 session, in MB. Queued request bodies count towards it, so responses would fail with
+ * Node's default of 10.
+ */
 const SESSION_MEMORY = 4_096;
 
 interface Connection {
@@ -47,11 +50,11 @@ export class Http2Pool {
     stream.once("close", () => this.#release(connection));
     try {
       const response = await responseOf(stream);
-      // A connection keeps its client certificate, even after the user has got a new one.
+      // Stop using the connection after a refusal or a 401. It keeps its old client certificate even after a new login.
       if (response === null || response.status === 401) this.#retire(connection);
       return response;
     } catch (thrown) {
-      // The request may have timed out because the connection is dead.
+      // Stop using the connection, because the request may have timed out on a dead one.
       this.#retire(connection);
       throw thrown;
     }
@@ -68,7 +71,9 @@ export class Http2Pool {
     this.#restIfIdle(connection);
   }
 
-  /** Closes an idle connection if it is retired. Any other stays open, but doesn't keep the process alive. */
+  /**
+   * Closes an idle connection if it takes no new requests. Otherwise it stays open, but doesn't keep the process alive.
+   */
   #restIfIdle(connection: Connection): void {
     const rest = (session: ClientHttp2Session) => {
       if (connection.streams > 0) return;
@@ -141,5 +146,5 @@ function responseOf(stream: ClientHttp2Stream): Promise<ApiResponse | null> {
 /** Returns a body that fails if it is incomplete. Node ends a stream without an error when its connection breaks. */
 function bodyOf(stream: ClientHttp2Stream): Readable {
   const body = new PassThrough({ flush: (done) => done(stream.rstCode ? new Error("the response broke off") : null) });
-  return pipeline(stream, body, () => undefined); // The body's reader gets the error.
+  return pipeline(stream, body, () => undefined); // Ignore the error here, because whoever reads the body receives it.
 }

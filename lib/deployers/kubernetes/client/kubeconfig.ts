@@ -107,7 +107,7 @@ function readKubeconfig(path: string): KubeconfigFile {
     return { folder: dirname(path), document: yaml.parse(readText(path), { logLevel: "error", merge: true }) ?? {} };
   } catch (thrown) {
     if (thrown instanceof CodedError) throw thrown;
-    // The parser's message quotes the line, which may hold a key.
+    // Don't pass on the parser's message: it quotes the line, which may contain a private key.
     const why =
       thrown instanceof yaml.YAMLError ? `line ${thrown.linePos?.[0].line} is not valid YAML` : systemCode(thrown);
     const message = `the kubeconfig ${path} can't be read: ${why ?? "it is not valid YAML"}`;

@@ -18,7 +18,7 @@ export async function logIn({ name, config }: KubeContext, clock: Clock): Promis
     const plugin = config.getCurrentUser()?.exec?.command as string | undefined;
     if (plugin === undefined) throw loginError(name, errorText(thrown));
     if (systemCode(thrown) === "ENOENT") throw loginError(name, `its plugin ${plugin} is not installed`);
-    // The parser's message quotes the output, which may be a token.
+    // Don't pass on the parser's message: it quotes the login plugin's output, which may be a token.
     const isMalformed = thrown instanceof SyntaxError || thrown instanceof TypeError;
     const problem = isMalformed ? "printed no credentials" : `failed: ${errorText(thrown).trim()}`;
     throw loginError(name, `its plugin ${plugin} ${problem}`);

@@ -33,7 +33,8 @@ export async function sendHttp1(server: string, options: RequestOptions, request
     const send = server.startsWith("http:") ? plainRequest : secureRequest;
     const sent = send(server + path, { ...options, method, headers }, resolve).on("error", reject);
     if (onHandshake) sent.once("socket", (socket) => sent.reusedSocket || socket.once("secureConnect", onHandshake));
-    // Node's `signal` option would close the connection even after another request has reused it.
+    // Abort by hand, because Node's `signal` option would close the connection even after another request has reused
+    // it.
     const abort = () => sent.destroy(new Error("the request was cancelled"));
     signal?.addEventListener("abort", abort);
     sent.once("close", () => signal?.removeEventListener("abort", abort));

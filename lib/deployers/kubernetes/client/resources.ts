@@ -21,7 +21,10 @@ const KINDS = {
 } as const;
 export type ObjectKind = keyof typeof KINDS;
 
-/** Distinguishes a run's network from its runner's Job and a search's workers, so that the runner removes only the network. */
+/**
+ * This label distinguishes the objects of the network from the Jobs of the runner and of a search's workers, so that
+ * the runner removes only the network.
+ */
 export const PART_LABEL = "nomos-run.part";
 export type RunPart = "network" | "runner" | "worker";
 /** Label with the name of a pod's StatefulSet or Job. */

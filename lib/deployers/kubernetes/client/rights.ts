@@ -21,7 +21,10 @@ const MANAGE = ["create", "patch", "list", "deletecollection"];
 
 const rule = (group: string, resources: string[], verbs: string[]): Rule => ({ apiGroups: [group], resources, verbs });
 
-/** Only some runs need these rules: to reach pods behind a firewall, change an image, or fit a Job to its namespace. */
+/**
+ * The RBAC rules that only some runs need: to reach pods behind a firewall, to change a pod's image, or to read a
+ * namespace's resource limits.
+ */
 export const OPTIONAL_RULES: readonly Rule[] = [
   rule("", ["pods/portforward"], ["get", "create"]),
   rule("", ["pods"], ["patch"]),
@@ -51,8 +54,8 @@ export function rulesFor({ ownsNamespace, startsJob }: RightsMode): readonly Rul
 }
 
 /**
- * Returns the place where a run has enough rights: the wanted one, or the context's namespace for a user who may not
- * create namespaces.
+ * Returns the namespace in which the user has enough permissions for a run. That is the requested namespace, or the
+ * context's namespace if the user may not create namespaces.
  * @throws CodedError NR-K8S-RIGHTS, NR-K8S-CREDENTIALS
  */
 export async function permittedPlace<Place extends RightsMode & { readonly namespace: string }>(
@@ -66,7 +69,7 @@ export async function permittedPlace<Place extends RightsMode & { readonly names
     if (!wanted.ownsNamespace || systemCode(thrown) !== "NR-K8S-RIGHTS") throw thrown;
     const { namespace } = api.context;
     return await check({ ...wanted, namespace, ownsNamespace: false }).catch((second: unknown) => {
-      // Report the error about the namespace only if the user has chosen that namespace.
+      // If the fallback namespace is just `default`, the user didn't choose it, so report the original error.
       throw namespace === "default" ? thrown : second;
     });
   }
@@ -74,7 +77,7 @@ export async function permittedPlace<Place extends RightsMode & { readonly names
 
 /**
  * Checks all permissions up front, so that a run never creates anything that it can't remove.
- * @returns the optional rules that the user has too
+ * @returns those of the optional permissions that the user also has
  * @throws CodedError NR-K8S-RIGHTS, NR-K8S-CREDENTIALS
  */
 async function checkRights(api: KubeApi, namespace: string, mode: RightsMode): Promise<readonly Rule[]> {

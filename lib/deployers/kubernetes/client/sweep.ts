@@ -34,7 +34,7 @@ export interface ObjectName {
 
 type ListedObject = ObjectName & { readonly isTerminating: boolean };
 
-/** Selects all objects of a run, or only those of one part. */
+/** Returns the label selector for all objects of a run, or only for one part, such as its network. */
 type Scope = RunPlace & { readonly part?: RunPart };
 
 /** Returns the id of an object in the inventory. */
@@ -105,7 +105,11 @@ export async function sweepCluster(api: KubeApi, scope: Scope): Promise<Removed>
   };
 }
 
-/** Runs `nomos-run sweep-cluster RECORD`, which the guardian starts when the runner is gone. @returns the exit code */
+/**
+ * Runs `nomos-run sweep-cluster RECORD`, which removes a run's objects from its cluster. The guardian process starts
+ * this command if the runner has died.
+ * @returns the exit code
+ */
 export async function runClusterSweep(
   [written = ""]: readonly string[],
   env: Variables,

@@ -46,7 +46,7 @@ export async function watchObjects<T extends Watched>(
     }
     const limit = { clock: api.clock, what, timeoutMs: (WATCH_SECONDS + 10) * 1_000, signal };
     await withDeadline(limit, follow).catch(() => {
-      // List again, which either recovers or reports the cause.
+      // After a failed watch, list the objects again. That either recovers or reports the cause.
       version = undefined;
     });
     await pause(api.clock, RETRY_MS, signal);

@@ -22,18 +22,18 @@ export interface RunnerJob {
   readonly args: readonly string[];
   readonly files: readonly RenderedFile[];
   readonly env: Readonly<Record<string, string>>;
-  /** The working folder, inside the pod's home. */
+  /** The Job's working folder, inside the pod's home folder. */
   readonly folder?: string;
-  /** The Job interrupts the runner after this time, unless the settings name another. */
+  /** The Job interrupts the runner after this time, unless the Kubernetes settings give another deadline. */
   readonly deadlineMs: number;
-  /** Set for a search, whose runner hands its trials to this many workers. */
+  /** The number of worker pods that run the trials of a search. Absent for an ordinary run. */
   readonly workers?: number;
   /** Called before the runner starts, once the Job can remove the run by itself. */
   onTakeOver(): Promise<void>;
 }
 
 /**
- * Starts this program as a Job in the tenancy's namespace. From then on, the Job needs no client.
+ * Starts this program as a Job in the run's namespace. The Job then continues even if this process disconnects.
  * @throws CodedError NR-K8S-*
  */
 export async function startRunnerJob(tenancy: Tenancy, job: RunnerJob): Promise<RunningJob> {
@@ -53,7 +53,7 @@ export async function startRunnerJob(tenancy: Tenancy, job: RunnerJob): Promise<
   await pod.create([secretOf(release, shape, { token }), ...runnerObjects(tenancy, shape, terms, resources)]);
   await tieLeaseToJob(tenancy);
   await pod.answers();
-  // The runner's pod is placed first, so that the workers can't use up a quota that it needs.
+  // Schedule the runner's pod first, so that the workers can't use up the quota that the runner needs.
   const workers = job.workers === undefined ? [] : workerObjects(tenancy, job.workers, resources);
   for (const object of workers) await tenancy.apply(object);
   await job.onTakeOver();
@@ -64,10 +64,10 @@ export async function startRunnerJob(tenancy: Tenancy, job: RunnerJob): Promise<
     job: memberName(release, WORKER),
     count,
     timeoutMs: settings.timeoutMs,
-    // Networks that are up side by side can't share the name of a release.
+    // Don't pass the release name on to the workers, because networks that run at the same time can't share it.
     env: Object.fromEntries(Object.entries(ofRuns).filter(([name]) => name !== "K8S_RUNNER_RELEASE")),
   });
-  // A search's runner gets only the user's variables, because it copies them into the commands of its findings.
+  // The runner of a search gets only the user's variables, because it prints them in the commands that reproduce bugs.
   const env =
     job.workers === undefined
       ? { ...ofRuns, [JOB_RUN_ID]: runId }
@@ -81,7 +81,8 @@ export async function startRunnerJob(tenancy: Tenancy, job: RunnerJob): Promise<
 async function tieLeaseToJob({ api, place, leaseName }: Tenancy): Promise<void> {
   const jobs = await listMetadata(api, "Job", place.namespace, runnerSelector(place));
   const metadata = { ownerReferences: jobs.map((job) => ownerReference("Job", job)) };
-  // Some clusters restrict changes of owners. There, only the Job's pod removes an abandoned run.
+  // Tolerate a 403, because some clusters forbid changing an object's owners. The Job's pod then still removes an
+  // abandoned run.
   await api.callUnless(
     [403],
     "tie the run to its Job",

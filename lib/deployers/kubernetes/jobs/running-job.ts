@@ -14,11 +14,11 @@ import { SupervisorClient } from "../supervisor-client.ts";
 
 /** The folder for runs in the Job's pod. */
 export const JOB_OUT = "out";
-/** The client keeps its own files with these names, for its guardian and its connection. */
+/** The files in the run folder that belong to the local client. The Job's files of these names don't overwrite them. */
 const CLIENT_FILES = ["guardian.log", "kubernetes.json", "kubernetes.log"];
 const CHECK_MS = 1_000;
 const WARN_MS = 5_000;
-/** A client gives up after this time without a connection. The Job goes on. */
+/** The client gives up after this time without a connection to the cluster. The Job keeps running. */
 const PATIENCE_MS = 15 * 60_000;
 
 interface JobListener {
@@ -48,7 +48,7 @@ export class RunningJob {
     return pod && token ? new RunningJob(api, place, pod, atob(token)) : null;
   }
 
-  /** Returns true if the runner is that of a search. @throws CodedError NR-K8S-* */
+  /** Returns true if the Job runs a search instead of a single scenario. */
   async hasWorkers(): Promise<boolean> {
     return (await listMetadata(this.api, "Job", this.place.namespace, workerSelector(this.place))).length > 0;
   }
@@ -78,7 +78,7 @@ export class RunningJob {
     await this.#supervisor.call("signal", { start: 1, signal: "SIGTERM" }, signal);
   }
 
-  /** Copies the run folder. The report comes last, so a folder that has it is complete. */
+  /** Copies the run folder from the Job's pod. The report is copied last, so a folder with a report is complete. */
   async fetchFolder(folder: string, signal: AbortSignal): Promise<void> {
     await this.files.copyRun(this.#folder, folder, signal, CLIENT_FILES);
   }

@@ -59,7 +59,7 @@ export class WorkerPod {
     return this.isUsable && this.#ended === null;
   }
 
-  /** The time since the supervisor's last sign of life. */
+  /** The time since the last message from the pod's supervisor process. */
   get silentMs(): number {
     return this.#api.clock.now() - this.#heardAt;
   }

@@ -11,7 +11,9 @@ import { obstacleOf } from "../obstacles.ts";
 import { WorkerPod } from "./worker-pod.ts";
 
 const LOOK_MS = 2_000;
-/** A pod that the cluster lists, but that is silent for this long, counts as lost. Its machine may be gone. */
+/**
+ * A pod that sends nothing for this long counts as lost even if the cluster still lists it: its machine may be down.
+ */
 const SILENT_MS = 60_000;
 /** After many failed pods, a Job waits up to this long before it makes the next one. */
 const BACKOFF_MS = 6 * 60_000;
@@ -19,7 +21,7 @@ const BACKOFF_MS = 6 * 60_000;
 /** The facts that the runner of a search needs about its workers. */
 export interface WorkerTerms {
   readonly place: RunPlace;
-  /** The name of their Job, and the number of pods that it keeps running. */
+  /** The name of the workers' Job, and the number of pods that the Job keeps running. */
   readonly job: string;
   readonly count: number;
   /** How long a pod may take to start. */
@@ -54,7 +56,9 @@ export class WorkerPods {
     return [...this.#pods.values()].find((pod) => pod.isFree);
   }
 
-  /** Removes the pods, so that they don't wait with the runner for a client. */
+  /**
+   * Removes the worker pods, so that they don't keep running while the runner waits for a client to fetch its results.
+   */
   async dismiss(): Promise<void> {
     this.#over.abort();
     for (const pod of this.#pods.values()) pod.lose("the search has ended");
@@ -113,15 +117,17 @@ export class WorkerPods {
     }
   }
 
-  /** Deletes a lost pod by force. Otherwise it and the network that it owns would stay until its machine returns. */
+  /**
+   * Force-deletes a lost pod. Otherwise the pod and the test network that it owns would stay until its machine returns.
+   */
   async #remove(name: string): Promise<void> {
     const query = new URLSearchParams({ fieldSelector: `metadata.name=${name}`, gracePeriodSeconds: "0" });
     const path = `${objectPath("Pod", this.#terms.place.namespace)}?${query}`;
-    // The next poll tries again.
+    // Ignore the error, because the next poll tries again.
     await this.#api.call("remove a lost worker", { method: "DELETE", path, headers: ONLY_METADATA }).catch(() => null);
   }
 
-  /** Says why the Job lacks pods. */
+  /** Explains why the Job has fewer running pods than it should. */
   async #obstacle(listed: readonly V1Pod[] | null): Promise<string> {
     if (!listed) return "the cluster's API server doesn't answer";
     const { job } = this.#terms;

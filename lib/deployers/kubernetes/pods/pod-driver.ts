@@ -26,13 +26,16 @@ export interface PodDriverOptions {
   readonly binding: Binding;
   /** Paths of the node's state in its folder. */
   readonly state: readonly string[];
-  /** Returns the image and the instructions for starting the node under these conditions. */
+  /** Returns the node's image, and the instructions for starting the node with the given faults already active. */
   launch(
     conditions: NodeConditions | undefined,
     settings: StartSettings,
     by: StartMark["by"],
   ): Promise<{ image: PodImage; launch(): Launch }>;
-  /** @throws CodedError NR-K8S-CLOCK. A new pod may be on a new machine. */
+  /**
+   * Checks the clock of the pod's machine again, because a new pod may be on another machine.
+   * @throws CodedError NR-K8S-CLOCK
+   */
   checkClock(): Promise<void>;
   /** Returns the peers that a NetworkPolicy must cut off from the node. */
   cutPeers(links: readonly LinkCondition[]): readonly string[];
@@ -130,7 +133,7 @@ export class PodDriver implements NodeDriver {
     await this.#inPod(() => putState(pod, state, folder));
   }
 
-  /** Only a pod can reach the node's volume, so a node that has lost its pod gets one for this work. */
+  /** Runs `work` on the node's volume. Only a pod can reach the volume, so this creates one if the node has none. */
   async #inPod(work: () => Promise<void>): Promise<void> {
     const { pod } = this.#options;
     await this.#removal;
@@ -167,7 +170,9 @@ export class PodDriver implements NodeDriver {
     this.#cut = cut;
   }
 
-  /** A pod can't read the counters of its filter, so it tries to reach each peer that should be cut off. */
+  /**
+   * A pod can't read the drop counters of a NetworkPolicy, so verify a partition by trying to reach each blocked peer.
+   */
   async filtered(): Promise<readonly FilteredPeer[] | null> {
     const { pod, binding } = this.#options;
     if (!this.#isRunning) return null;
@@ -220,7 +225,7 @@ async function fetchState(
   }
 }
 
-/** Replaces the state in the pod of a stopped node. Its next start brings the other files again. */
+/** Replaces the saved state of a stopped node in its pod. The node's next start writes its other files again. */
 async function putState(pod: SupervisedPod, state: readonly string[], folder: string): Promise<void> {
   await pod.call("wipe", null);
   for (const path of await stateFiles(folder, state)) {

@@ -21,12 +21,12 @@ export class PodFiles {
     this.#clock = clock;
   }
 
-  /** Lists the files below a path, or "" if it is a file itself. */
+  /** Lists the files below a path in the pod. If the path is itself a file, the list has one empty string. */
   async list(path: string, signal: AbortSignal): Promise<readonly string[]> {
     return await this.#supervisor.call("list", { path }, signal);
   }
 
-  /** Copies a run folder. The report comes last, so a folder that has it is complete. */
+  /** Copies a run folder from the pod. The report is copied last, so a folder with a report is complete. */
   async copyRun(from: string, to: string, signal: AbortSignal, leftOut: readonly string[] = []): Promise<void> {
     const copy = (path: string) => this.copy(`${from}/${path}`, insideFolder(to, path), signal);
     const paths = await this.list(from, signal);

@@ -16,7 +16,7 @@ const TIME_PORT = 18_084;
 /** The relay's port for a node's first neighbour. The other neighbours get the following ports. */
 const FIRST_END_PORT = 20_000;
 
-/** The relays of a run in a cluster. Each pod's supervisor has one for its node. */
+/** The relays (fault-injecting proxies) of a run in a cluster. Each pod's supervisor runs one for its node. */
 export class PodRelays implements Relays {
   readonly links: boolean;
   readonly clocks: boolean;
@@ -31,12 +31,12 @@ export class PodRelays implements Relays {
     this.clocks = clocks;
   }
 
-  /** Adds the addresses of a node's relay to its own. */
+  /** Returns a node's addresses, together with the addresses of its relay. */
   bind(node: PlannedNode, bound: BoundNode): BoundNode {
     return behindRelay(bound, this.#relayed(node), this);
   }
 
-  /** Adds the relay and the current faults to a node's launch, because a new pod doesn't know the faults. */
+  /** Adds the relay and the active faults to a node's start instructions, because a new pod doesn't know the faults. */
   addTo(launch: Launch, node: PlannedNode, binding: Binding): Launch {
     const others = node.neighbours.map((peer) => [peer, { host: boundNode(binding, peer).host, port: TUNNEL_PORT }]);
     const tunnel = { own: { host: "0.0.0.0", port: TUNNEL_PORT }, others: Object.fromEntries(others) };

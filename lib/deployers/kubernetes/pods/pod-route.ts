@@ -19,7 +19,7 @@ export interface PodAddress {
 
 const routes = new WeakMap<KubeApi, PodRoute>();
 
-/** Returns the route that all users of this connection share. */
+/** Returns the route to the pods that all callers of this API connection share. */
 export function podRoute(api: KubeApi): PodRoute {
   const route = routes.get(api) ?? new PodRoute(api);
   routes.set(api, route);
@@ -31,7 +31,7 @@ class PodRoute {
   readonly #api: KubeApi;
   readonly #forwarded = new AbortController();
   readonly #agents = new Map<string, PortForwardAgent>();
-  /** The errors from the last comparison of the two routes, if both failed. */
+  /** The errors from the last time that both the proxy and a port-forward were tried, if both failed. */
   #errors: { readonly proxy: string; readonly forward: string } | null = null;
   #nextComparison = 0;
 
@@ -75,7 +75,7 @@ class PodRoute {
     );
   }
 
-  /** Switches to port-forwards if only they reach this pod. Does nothing during or just after another comparison. */
+  /** Switches to port-forwards if they reach this pod and the proxy doesn't. Does nothing if that was just tested. */
   async compare(address: PodAddress): Promise<void> {
     const { clock } = this.#api;
     if (this.isForwarded || clock.now() < this.#nextComparison) return;
@@ -91,7 +91,7 @@ class PodRoute {
   }
 
   /**
-   * Returns the error for an unreachable pod if both routes failed in the last comparison; otherwise null.
+   * Returns the error for a pod that neither the proxy nor a port-forward reached when last tried; otherwise null.
    * @param isListening true if the supervisor is known to listen, so that a refused connection counts too
    */
   blockage(name: string, isListening: boolean): CodedError | null {

@@ -19,7 +19,7 @@ export interface PodImage {
   readonly hint: string;
   /** The labels of the machines that can run the image, if they are known. */
   readonly machines?: Readonly<Record<string, string>> | undefined;
-  /** The image's contents, if they come from this machine. */
+  /** The image's contents, if the image is built from this machine's files. */
   readonly local?: LocalImage;
   /** True if the registry is known to have the image. */
   readonly isPublished?: boolean;

@@ -11,7 +11,7 @@ export function adaptTemplate(template: V1PodTemplateSpec, image: PodImage, sett
     { spec: { nodeSelector: { ...ownImage.machines, ...image.machines, ...nodeSelector } } },
     userIds === "cluster" ? { spec: { securityContext: OPEN_IDS } } : {},
     podTemplate,
-    // The run finds and removes its pods by these labels.
+    // Restore our labels, which the run needs to find and remove its pods.
     { metadata: { labels: template.metadata?.labels } },
   ];
   return patches.reduce<unknown>((pod, patch) => patched(pod, patch), template) as V1PodTemplateSpec;

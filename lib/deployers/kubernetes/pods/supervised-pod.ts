@@ -38,7 +38,7 @@ interface Instance {
 /** Tracks the pod of a node or helper through the cluster's watch and the pod's supervisor. */
 export class SupervisedPod {
   shape: PodShape;
-  /** The name of its StatefulSet or Job. */
+  /** The name of the pod's StatefulSet or Job. */
   readonly name: string;
   /** The machine of the current or last pod. */
   machine = "";
@@ -67,7 +67,7 @@ export class SupervisedPod {
     return this.supervisor?.problem === null;
   }
 
-  /** True while the program runs, as far as the runner knows. The supervisor must answer then. */
+  /** True while the pod's program is running, as far as the runner knows. A silent supervisor then means an outage. */
   get runsProgram(): boolean {
     const state = this.#instance?.state;
     return this.#isWanted && this.#isUp && state?.exit === null && state.start > 0;
@@ -89,7 +89,9 @@ export class SupervisedPod {
     return containerOf(this.#instance?.status)?.imageID;
   }
 
-  /** The running image according to the cluster, and whether it is the wanted one. Null if the image never changes. */
+  /**
+   * The running image according to the cluster, and whether it is the requested one. Null if the image never changes.
+   */
   get runningImage(): { readonly seen: string; readonly isRendered: boolean } | null {
     const { image, images } = this.shape;
     if (!images) return null;
@@ -187,7 +189,9 @@ export class SupervisedPod {
     await this.#until("to be ready", () => (this.#instance?.state?.start ?? 0) > 0);
   }
 
-  /** Resolves when the program of this start has exited, whether on its own or together with its container or pod. */
+  /**
+   * Resolves when the process of the given start has exited, whether on its own or together with its container or pod.
+   */
   async exitOf(start: number): Promise<ProgramExit> {
     const instance = must(this.#instance, `the pod of ${this.name}`);
     const restarts = containerOf(instance.status)?.restartCount ?? 0;
@@ -337,7 +341,7 @@ export async function startHelper(
   await pod.answers();
   const remove = async () => {
     if (signal.aborted) return;
-    // Wait until the pod is gone, so that it no longer counts towards a quota.
+    // Wait until the pod is gone, so that it no longer counts towards the namespace's quota.
     await pod.scale(0);
     for (const kind of ["StatefulSet", "Secret", "NetworkPolicy"] as const) {
       await deleteLabelled(api, kind, place.namespace, `${RUN_LABEL}=${place.runId},${POD_LABEL}=${pod.name}`);

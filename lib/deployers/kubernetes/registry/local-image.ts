@@ -21,7 +21,7 @@ export type ImageVariant = { readonly architecture: string; readonly inputs: str
 
 /** An image that this machine can provide without a Docker Engine. */
 export interface LocalImage {
-  /** The name with a tag, which follows from the contents. */
+  /** The image's name, with a tag that is derived from its contents. */
   readonly name: string;
   readonly variants: readonly ImageVariant[];
 }

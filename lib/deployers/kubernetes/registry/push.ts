@@ -16,7 +16,7 @@ import type { Repository } from "./repository.ts";
 const OCI = "application/vnd.oci.image";
 const MANIFEST = `${OCI}.manifest.v1+json`;
 const INDEX = `${OCI}.index.v1+json`;
-/** An image that Docker has pushed has one of Docker's types. */
+/** The accepted manifest types. They include Docker's own, which images pushed by Docker have. */
 const ACCEPTED = [
   MANIFEST,
   INDEX,
@@ -63,7 +63,7 @@ async function blobsOf(variant: ImageVariant, scratch: string) {
 
 async function gzipped(path: string): Promise<Buffer<ArrayBuffer>> {
   if ((await buffer(createReadStream(path, { end: 1 }))).toString("hex") === GZIP_MAGIC) return await readFile(path);
-  // Higher levels take much longer, and save little on an executable.
+  // Higher compression levels take much longer, and save little on an executable.
   return await pipeline(createReadStream(path), createGzip({ level: 1 }), buffer);
 }
 

@@ -4,7 +4,7 @@ import { jsonOrNull } from "../../../host/files/attempt.ts";
 import { DOCKER_HUB, encodedLogin, type RegistryLogin, TOKEN_USER } from "./credentials.ts";
 
 const ANSWER_MS = 15_000;
-/** An upload may be as slow as this. */
+/** The slowest upload speed that the timeout allows for. */
 const LEAST_BYTES_PER_MS = 20;
 const TRIES = 3;
 const RETRY_MS = 1_000;
@@ -33,7 +33,7 @@ interface Answer {
 /** A client for one repository, by the distribution specification of the Open Container Initiative. */
 export class Repository {
   readonly host: string;
-  /** True if the registry has refused to say whether it has something. */
+  /** True if the registry has denied a request that asks whether a manifest or blob exists. */
   wasDenied = false;
   readonly #name: string;
   readonly #access: RegistryAccess;
@@ -79,7 +79,7 @@ export class Repository {
     return false;
   }
 
-  /** An upload may go to another server, which must not get the login. */
+  /** Don't send the login if the upload goes to another server than the registry. */
   #isOwn(target: string): boolean {
     return new URL(target, this.#base).origin === this.#base.origin;
   }
@@ -126,7 +126,8 @@ export class Repository {
     if (!realm || !["https:", this.#base.protocol].includes(realm.protocol)) {
       throw new CodedError("NR-HOST-REGISTRY", `the registry ${this.host} names no HTTPS server to log in to`);
     }
-    // Quay makes a repository when it gives out a token for pushing.
+    // Ask for push access whenever there is a login, because Quay creates a repository when it issues a token for
+    // pushing.
     const actions = login ? "pull,push" : wanted;
     const query = { service: field("service"), scope: `repository:${this.#name}:${actions}` };
     for (const [name, value] of Object.entries(query)) realm.searchParams.set(name, value);

@@ -9,7 +9,7 @@ import type { SupervisorContext } from "./supervised-program.ts";
 /** The files in the Secrets of an exported network. Each is compressed, and cut into pieces that end in .0, .1 and so on. */
 export const EXPORTED = { shared: "shared", own: "own" } as const;
 
-/** In an exported network, this stands for the address that accepts all connections. It differs between IPv4 and IPv6. */
+/** A placeholder in an exported network's files for the wildcard address, which differs between IPv4 and IPv6. */
 export const LISTEN_PLACEHOLDER = "240.255.0.0";
 
 /** Reads the boot instructions of an exported node; null if the folder has none. */

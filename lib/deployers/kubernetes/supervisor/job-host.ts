@@ -19,10 +19,12 @@ export const WIND_DOWN_MS = 5 * 60_000;
 const REMOVE_MS = 2_000;
 /** A Job replaces only a pod that has failed, so a worker always exits as if SIGTERM had ended it. */
 const WORKER_EXIT = 143;
-/** The argument that replaces `JobTerms` in the pod of a search's worker. */
+/** The argument that a search's worker pod gets instead of a `JobTerms` document. */
 export const AS_WORKER = "worker";
 
-/** The place of a Job's run, and the limits of the Job's three phases. */
+/**
+ * The namespace and id of the run in a Job, and the time limits for starting it, running it and fetching its results.
+ */
 export interface JobTerms extends Pick<RunPlace, "runId" | "namespace" | "ownsNamespace"> {
   /** Time for the client to start the runner. */
   readonly startMs: number;
@@ -62,7 +64,8 @@ export async function runJobHost(
   const removed = removeRun(terms, context.env).catch((thrown: unknown) =>
     context.output.write(`${errorText(thrown)}\n`),
   );
-  // Usually a client is removing the run already, and the pod may have lost its rights.
+  // A failure is tolerated here, because a client is usually removing the run already and may have revoked the pod's
+  // permissions.
   await (terminate.aborted ? Promise.race([removed, systemClock.sleep(REMOVE_MS)]) : removed);
   return 0;
 }
@@ -79,7 +82,8 @@ async function attend(program: SupervisedProgram, terms: JobTerms, terminate: Ab
     program.signal("SIGTERM");
     await within(WIND_DOWN_MS, () => !program.isRunning);
   }
-  // The runner ends with a pod that is removed. Its client must learn that from the cluster, not as an exit.
+  // If the pod is being deleted, don't report an exit of the runner. The client must learn of the deletion from the
+  // cluster.
   if (terminate.aborted) return;
   program.signal("SIGKILL");
   await pause(systemClock, terms.keepMs, terminate);

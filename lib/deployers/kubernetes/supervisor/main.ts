@@ -15,7 +15,9 @@ import { SupervisedProgram, type SupervisorContext } from "./supervised-program.
 const STARTED_MARK = "/tmp/.nomos-run-started";
 /** Time for the last output to reach the runner. */
 const FLUSH_MS = 100;
-/** A runner gives up on an unreachable cluster much sooner than this. */
+/**
+ * A supervisor kills its program after this long without a runner. A live runner gives up on the cluster much sooner.
+ */
 const ABANDON_MS = 15 * 60_000;
 
 /**
@@ -65,7 +67,7 @@ export async function runSupervisor(
     .catch(() => null);
   if (exit) return exit.code ?? 1;
 
-  // The kubelet kills both processes at the end of the pod's grace period.
+  // No SIGKILL is needed here, because the kubelet kills both processes at the end of the pod's grace period.
   program.signal("SIGTERM");
   program.signal("SIGCONT");
   await program.changes.until(() => !program.isRunning);

@@ -12,7 +12,7 @@ const agent = new Agent({ keepAlive: true });
 export class NodeWatch {
   readonly #program: SupervisedProgram;
   readonly #polled = new Set<string>();
-  /** The answer to each request, and the number of the latest poll that gave it. */
+  /** The latest response to each request, and the number of the poll that received it. */
   readonly #latest = new Map<string, { readonly answer: WatchedAnswer; readonly poll: number }>();
   #polls = 0;
 
@@ -25,7 +25,7 @@ export class NodeWatch {
     return [...this.#latest.values()].map(({ answer }) => answer);
   }
 
-  /** Returns a fresh answer, and keeps asking until the program exits. */
+  /** Sends a request now and returns the response. Then repeats the request until the program exits. */
   watch(request: WatchedRequest): Promise<WatchedAnswer> {
     const id = `${this.#program.state.start} ${request.port}${request.path}`;
     if (!this.#polled.has(id)) void this.#repeat(id, request);
@@ -65,9 +65,10 @@ function ask(request: WatchedRequest, signal: AbortSignal): Promise<WatchedAnswe
     const sent = get({ host: "127.0.0.1", port, path, agent }, (response) => {
       readAll(response).then((text) => resolve({ status: response.statusCode ?? 0, text }), fail);
     });
-    // The program may have closed an idle connection just now.
+    // Retry if a reused connection fails, because the program may just have closed it as idle.
     sent.on("error", (error) => (sent.reusedSocket && !signal.aborted ? resolve(ask(request, signal)) : fail(error)));
-    // Node's `signal` option would close the connection even after another request has reused it.
+    // Abort by hand, because Node's `signal` option would close the connection even after another request has reused
+    // it.
     const abort = () => sent.destroy(signal.reason);
     signal.addEventListener("abort", abort);
     sent.once("close", () => signal.removeEventListener("abort", abort));

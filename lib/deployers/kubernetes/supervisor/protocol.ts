@@ -30,7 +30,7 @@ export interface Launch {
   readonly files: readonly { readonly path: string; readonly content: string; readonly encoding: "utf8" | "base64" }[];
   /** The working folder, inside the supervisor's. By default it is that folder itself. */
   readonly folder?: string;
-  /** Set if the standard input stays open for the call `input`. */
+  /** Set if the program's standard input stays open, so that the `input` call can write to it. */
   readonly takesInput?: true;
   /** The relay that must be open before the program starts, and the faults in force. */
   readonly relay?: { readonly spec: RelaySpec; readonly faults: RelayFaults };
@@ -43,7 +43,8 @@ export interface Boot {
   readonly port: number;
   /**
    * The supervisors to wait for. Pods may come up minutes apart, and a node that runs alone for that long finalises its
-   * own chain. So the first node waits until all others are `there`, and they wait until it has `started`.
+   * own chain. So the first node waits until all other supervisors are up (`there`), and the other nodes wait until the
+   * first has `started`.
    */
   readonly after: { readonly hosts: readonly string[]; readonly are: "there" | "started" };
   /** In an exported network, maps each placeholder address to a node name. */
@@ -54,14 +55,14 @@ export interface ProgramExit {
   readonly code: number | null;
   readonly signal: string | null;
   readonly outOfMemory: boolean;
-  /** Set if the supervisor killed the program because no runner followed it any more. */
+  /** Set if the supervisor killed the program because no runner was reading its output any more. */
   readonly isAbandoned?: true;
 }
 
 export interface ProgramState {
   /** The number of the latest start; 0 before the first. */
   readonly start: number;
-  /** How the program of that start exited; null while it is running. */
+  /** How the program's latest process exited; null while it is running. */
   readonly exit: ProgramExit | null;
 }
 
@@ -79,11 +80,11 @@ export interface WatchedRequest {
   readonly timeoutMs: number;
 }
 
-/** The latest outcome of a watched request. */
+/** The latest result of a request that the supervisor polls. */
 export interface WatchedAnswer {
-  /** Identifies the request and the program's start. */
+  /** Identifies the request, and the start of the program that answered it. */
   readonly id: string;
-  /** A later outcome has a higher number. */
+  /** A sequence number, which is higher for a later result. */
   readonly serial: number;
   readonly outcome: NodeResponse | { readonly error: string; readonly isTimeout: boolean };
 }
@@ -101,7 +102,7 @@ export interface Update {
   readonly base64: string;
   readonly place: OutputPlace;
   readonly state: ProgramState;
-  /** The answers that have changed since the last line. The first line has all. */
+  /** The polled responses that have changed since the previous update. The first update contains all of them. */
   readonly answers: readonly WatchedAnswer[];
   readonly machine: MachineReading;
   /** The supervisor's build. Older builds send neither this, `answers` nor `machine`. */
@@ -111,17 +112,17 @@ export interface Update {
 /** A supervisor's API. Each call is an idempotent POST with a JSON body to `/NAME`, or to `/NAME?staged`. */
 interface SupervisorCalls {
   start(body: { start: number; launch: Launch }): null;
-  /** Returns false if that start has ended. */
+  /** Sends a signal to the program. Returns false if the process of that start has already exited. */
   signal(body: { start: number; signal: ProcessSignal }): boolean;
   /** Returns the state of the program's process; null if it isn't running. */
   look(body: null): { paused: boolean; identity: string; usage: ProcessUsage | null } | null;
-  /** Asks the program now, and from then on sends each new answer with the updates. */
+  /** Sends a request to the program now, then keeps polling it and includes each changed response in the updates. */
   watch(body: WatchedRequest): WatchedAnswer;
   /** Returns the machine's time, in ms since 1970. */
   time(body: null): number;
-  /** Stores a piece of the gzipped body of the next staged call. */
+  /** Stores one piece of a large gzipped request body. The next call to `/NAME?staged` uses the stored pieces. */
   stage(body: { index: number; base64: string }): null;
-  /** Appends text to the standard input, once for each `serial`. Returns false if that start has ended. */
+  /** Writes text to the program's standard input, once for each `serial`. Returns false if that process has exited. */
   input(body: { start: number; serial: number; text: string }): boolean;
   /** Returns true if this port of the pod accepts TCP connections. */
   listens(body: { port: number }): boolean;
@@ -131,7 +132,7 @@ interface SupervisorCalls {
   wipe(body: null): null;
   /** Removes a file or a folder, if it exists. */
   remove(body: { path: string }): null;
-  /** Lists the files below a path, or "" if it is a file itself. `/file?path=` returns one of them. */
+  /** Lists the files below a path, or one empty string if the path is itself a file. `/file?path=` downloads a file. */
   list(body: { path: string }): readonly string[];
   /** Writes a piece of a file, and creates the file if it is missing. */
   write(body: { path: string; offset: number; base64: string }): null;

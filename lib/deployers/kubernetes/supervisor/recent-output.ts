@@ -19,7 +19,7 @@ export class RecentOutput {
     }
   }
 
-  /** Returns the output from an offset on. A note replaces any part that has been overwritten. */
+  /** Returns the output from an offset on. A notice replaces any part that the ring buffer has overwritten. */
   from(offset: number): Buffer {
     const size = this.#ring.length;
     const first = Math.max(offset, this.end - size);

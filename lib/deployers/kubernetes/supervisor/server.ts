@@ -34,7 +34,7 @@ interface Served {
   readonly token: Buffer | null;
   /** The port that shows whether the program is ready. */
   readonly port: number | undefined;
-  /** The program is killed if nobody follows it for this long. By default it runs on. */
+  /** The program is killed if no runner reads its output for this long. By default it keeps running. */
   readonly abandonAfterMs?: number | undefined;
 }
 
@@ -99,7 +99,7 @@ function handlersOf(program: SupervisedProgram, folder: string, watch: NodeWatch
     listens: ({ port }) => accepts(port),
     has: ({ paths }) => paths.some((path) => existsSync(join(folder, path))),
     wipe() {
-      // `lost+found` belongs to the volume's file system.
+      // Skip `lost+found`, which belongs to the volume's file system.
       const names = readdirSync(folder).filter((name) => name !== "lost+found");
       for (const name of names) rmSync(join(folder, name), { recursive: true });
       return null;
@@ -119,7 +119,7 @@ function handlersOf(program: SupervisedProgram, folder: string, watch: NodeWatch
     write({ path, offset, base64 }) {
       const file = join(folder, path);
       mkdirSync(dirname(file), { recursive: true });
-      // A repeated request replaces what the first one wrote.
+      // Write at the given offset, so that a retried request overwrites its own data instead of appending it twice.
       if (existsSync(file)) truncateSync(file, offset);
       appendFileSync(file, base64, "base64");
       return null;

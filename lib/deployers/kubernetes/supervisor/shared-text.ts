@@ -6,7 +6,7 @@
 /** A text in parts. Each is either new text, or the start and end of a range in the shared text. */
 export type Difference = readonly (string | readonly [start: number, end: number])[];
 
-/** A piece ends after a comma, or after a line break that JSON has escaped. */
+/** Splits a text into pieces for comparison. A piece ends after a comma, or after a JSON-escaped line break. */
 const PIECE_END = /(?<=,|\\n)/;
 
 /** Returns a function that encodes a text as its difference from `shared`. */

@@ -25,7 +25,7 @@ export class SupervisedProgram {
   /** Reports new output and new states. */
   readonly changes = new Changes();
   state: ProgramState = { start: 0, exit: null };
-  /** The relay has no sockets until a launch asks for them. */
+  /** The fault-injecting proxy for the node's traffic. It opens no sockets until a start of the node needs them. */
   readonly relay = new Relay();
   #relayOpened: Promise<unknown> | undefined;
   readonly #context: SupervisorContext;
@@ -42,7 +42,7 @@ export class SupervisedProgram {
     return this.state.start > 0 && this.state.exit === null;
   }
 
-  /** Opens the relay that a launch needs, unless an earlier one has. Call it before `start`. */
+  /** Opens the relay that a start of the node needs, unless it is already open. Call this before `start`. */
   async prepare({ relay }: Launch): Promise<void> {
     if (!relay) return;
     await (this.#relayOpened ??= this.relay.open(relay.spec));
@@ -69,7 +69,7 @@ export class SupervisedProgram {
       stdio: [takesInput ? "pipe" : "ignore", "pipe", "pipe"],
     });
     this.#pid = child.pid;
-    // A program may close its input, or exit before it has read all of it.
+    // Ignore write errors: a program may close its input, or exit before it has read all of it.
     this.#stdin = child.stdin?.on("error", () => undefined) ?? null;
     this.#enter({ start, exit: null });
     const pipes = [child.stdout, child.stderr].filter((pipe) => pipe !== null);

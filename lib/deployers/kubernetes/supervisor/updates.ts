@@ -14,7 +14,7 @@ const GATHER_MS = 20;
 
 /** Streams what a supervisor sees to the runners that follow it. */
 export class Updates {
-  /** The program is killed this long after its last follower has left. Without a value it runs on. */
+  /** The program is killed this long after the last runner has disconnected. Without a value it keeps running. */
   abandonAfterMs: number | undefined;
   readonly #id = randomUUID();
   readonly #program: SupervisedProgram;

@@ -11,7 +11,7 @@ import { ifThere } from "../engine/errors.ts";
 import { IMAGE_HOME } from "../images/root-files.ts";
 import { folderEntry, parentFolders, type TarEntry, tarOf } from "../images/tar-stream.ts";
 
-/** The state of a node in a container that isn't running. */
+/** The stored data of a node whose container isn't running. */
 export interface ContainerState {
   readonly engine: Engine;
   readonly name: string;
@@ -40,7 +40,7 @@ export async function putState({ engine, name, state, uid }: ContainerState, fol
   const files = await stateFiles(folder, state);
   const home = IMAGE_HOME.slice(1);
   async function* entries(): AsyncGenerator<TarEntry> {
-    // The engine would create missing folders with root as their owner.
+    // Add an entry for each folder, or Docker would create the missing ones with root as their owner.
     for (const path of new Set(["", ...files.flatMap(parentFolders)])) {
       yield folderEntry(`${posix.join(home, path)}/`, 0o755, uid);
     }

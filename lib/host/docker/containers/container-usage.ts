@@ -12,7 +12,7 @@ export function usageOf({ cpu_stats: cpu, memory_stats: memory }: ContainerStati
   // Control groups v1 and v2 use different names.
   const own = held?.["total_rss"] ?? held?.["anon"];
   const used = cpu?.cpu_usage?.total_usage;
-  // A running container has always used some memory and processor time.
+  // Zero usage means that the container has exited, because a running one has always used some memory and CPU time.
   if (!own || !used) return null;
   const mapped = held?.["total_mapped_file"] ?? held?.["file_mapped"] ?? 0;
   return { cpuSeconds: used / 1e9, residentBytes: own + mapped, privateBytes: own };

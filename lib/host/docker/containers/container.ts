@@ -32,7 +32,7 @@ const LATE_MS = 1_000;
  * @throws CodedError NR-DOCKER-*
  */
 async function ranOutOfMemory(engine: Engine, name: string): Promise<boolean> {
-  // The engine answers this only after it has handled the exit, which can take seconds.
+  // Docker answers this request only after it has handled the container's exit, which can take seconds.
   const container = await inspectContainer(engine, name);
   if (!container) return false;
   if (container.State.OOMKilled) return true;
@@ -171,7 +171,7 @@ export class NodeContainer {
 
   /** Unpacks what `readHome` returned. @throws CodedError NR-DOCKER-* */
   async writeHome(tar: Buffer): Promise<void> {
-    // The folder may come from an image with another user.
+    // Change the files' owner, because the archive may come from an image that runs as another user.
     setOwner(tar, this.#spec.user.uid);
     const write = () => this.#container.putArchive(tar, { path: posix.dirname(IMAGE_HOME) });
     await this.#engine.does(`copy the node's folder into ${this.name}`, write);
@@ -213,7 +213,7 @@ export class NodeContainer {
     this.#wasKilled = false;
     const log = new NodeLog(this.#spec.logFile, this.#spec.onLogCut);
     const unwritable = once(log, "error").then(([error]) => Promise.reject(error));
-    unwritable.catch(() => undefined); // `exited` reports the error.
+    unwritable.catch(() => undefined); // Ignore the rejection here, because the `exited` promise reports the error.
     const output = await this.#engine.does(`read the output of ${this.name}`, () =>
       this.#container.attach({ stream: true, stdout: true, stderr: true }),
     );
@@ -268,7 +268,7 @@ export class NodeContainer {
     const checks = this.#spec.state.map((path) =>
       this.#engine.does(`check the state in ${this.name}`, async () => {
         const answer = await ifThere(this.#container.infoArchive({ path: posix.join(IMAGE_HOME, path) }));
-        answer?.resume(); // An unread answer would keep its connection busy.
+        answer?.resume(); // Drain the response, which would otherwise keep its connection busy.
         return answer !== null;
       }),
     );
@@ -301,7 +301,7 @@ export class NodeContainer {
         }
       }
     } catch {
-      // `exited` reports these errors.
+      // Ignore these errors, because the `exited` promise reports them.
     }
     void this.#input?.then((input) => input.destroy()).catch(() => undefined); // `write` has reported the error.
     this.#input = undefined;
@@ -322,7 +322,7 @@ function openInput({ modem }: Docker, name: string): Promise<Duplex> {
   return new Promise((resolve, reject) => {
     modem.dial({ ...request, hijack: true, isStream: true, statusCodes: {} }, (error, input) => {
       if (error) return reject(error);
-      // The container's exit says why the connection broke.
+      // Ignore socket errors, because the container's exit explains why the connection broke.
       resolve((input as Duplex).on("error", () => undefined).resume());
     });
   });

@@ -10,7 +10,9 @@ import { IMAGE_USER } from "../images/root-files.ts";
 import { outputOf } from "../logs/output.ts";
 import { UNPRIVILEGED } from "./container-settings.ts";
 
-/** The programs finish in milliseconds, but a busy engine may be slow to start them. */
+/**
+ * The timeout of a one-off container. Its program finishes in milliseconds, but a busy engine may be slow to start it.
+ */
 const RUN_MS = 30_000;
 
 /**
@@ -29,7 +31,7 @@ export async function runOnce(
   const { name, Image, HostConfig } = settings;
   const container = engine.docker.getContainer(name);
   const what = `${name} in the network of ${HostConfig?.NetworkMode}`;
-  // The engine's default log driver may not support reading.
+  // Choose the json-file log driver, because the engine's default driver may not support reading logs.
   const defaults = { ...UNPRIVILEGED, LogConfig: { Type: "json-file", Config: {} } };
   try {
     return await withDeadline({ ...options, what: `running ${what}`, timeoutMs: RUN_MS }, async () => {

@@ -35,7 +35,9 @@ export function engineAgent(address: EngineAddress): EngineAgent {
 
 class EngineAgent extends Agent {
   readonly #open: () => Duplex | Promise<Duplex>;
-  /** Explains why connections are slow, if they are. Known only after the first request. */
+  /**
+   * Returns a note that explains slow connections to the engine, if they are slow. Known only after the first request.
+   */
   readonly remark: () => string | undefined;
 
   constructor(open: () => Duplex | Promise<Duplex>, remark: () => string | undefined = () => undefined) {

@@ -53,7 +53,7 @@ export async function ifThere<T>(request: Promise<T>, statuses: readonly number[
  */
 export function engineError(what: string, address: EngineAddress, thrown: unknown): CodedError {
   if (thrown instanceof CodedError) return thrown;
-  // These are bugs in this program, not errors of the engine.
+  // Rethrow these errors unchanged, because they are bugs in this program and not errors of the Docker Engine.
   if (thrown instanceof TypeError || thrown instanceof ReferenceError) throw thrown;
   const status = statusOf(thrown);
   if (status === undefined) return unreachable(address, thrown);
@@ -68,7 +68,7 @@ export function engineError(what: string, address: EngineAddress, thrown: unknow
 function engineText(thrown: unknown): string {
   const { json, reason } = thrown as { json?: { message?: unknown } | null; reason?: unknown };
   if (typeof json?.message === "string") return json.message;
-  // For a request whose answer is a stream, the library puts the text into its own message.
+  // For a streaming request, the library embeds the engine's error text in its own message, so extract it.
   const [, embedded] = /^\(HTTP code \d+\) [^-]* - (.+?)\s*$/s.exec(errorText(thrown)) ?? [];
   if (embedded !== undefined) return embedded;
   return typeof reason === "string" ? reason : errorText(thrown);

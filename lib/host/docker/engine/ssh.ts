@@ -188,7 +188,7 @@ function dialThrough(url: string, loggedIn: () => void): Duplex {
   const over = new AbortController();
   const endLogin = () => over.abort("it has logged in, or ended");
   systemClock.sleep(LOGIN_MS, over.signal).then(loggedIn, loggedIn);
-  // The connection ends only after ssh has, so the error can quote ssh's message.
+  // End the connection only after ssh has exited, so that the error can quote ssh's message.
   const [incoming, outgoing] = [new PassThrough(), new PassThrough()];
   child.stdout.once("data", endLogin).pipe(incoming, { end: false });
   outgoing.pipe(child.stdin.on("error", () => undefined));

@@ -15,7 +15,7 @@ export function homeArchive(files: readonly RenderedFile[], uid: number): Readab
 
 const BLOCK = 512;
 
-/** Gives every entry of an archive to a user, in place. */
+/** Changes the owner of every entry in a tar archive, in place. */
 export function setOwner(tar: Buffer, uid: number): void {
   for (let at = 0; at + BLOCK <= tar.length; ) {
     const header = new Header(tar, at);

@@ -89,7 +89,7 @@ async function* filesOf(path: string, names: ReadonlySet<string>): AsyncGenerato
     onReadEntry: (entry) => {
       const name = entryName(entry.path);
       if (over.signal.aborted || !entry.type.endsWith("File") || !wanted.delete(name)) return;
-      // Reads no faster than the engine accepts the bytes.
+      // Stream the file with backpressure, so that it is read no faster than the engine accepts it.
       const bytes = entry.pipe(new PassThrough());
       bytes.once("close", () => entry.resume()); // The engine may stop before the end.
       archive.emit("file", { path: name, mode: 0o644, owner: 0, size: entry.size, bytes } satisfies TarEntry);

@@ -63,7 +63,7 @@ async function contentsOf(file: string): Promise<Contents> {
       else files.add(name);
       if (entry.size === 0 || entry.size > MAX_DOCUMENT_BYTES) return;
       const text = entry.concat().then(String);
-      text.catch(() => undefined); // `list` rejects with the same error.
+      text.catch(() => undefined); // Ignore the error here, because `list` rejects with the same one.
       texts.set(name, text);
     },
   });

@@ -101,7 +101,7 @@ async function fileDigest(file: string): Promise<string> {
   const key = [file, dev, ino, size, mtimeNs, ctimeNs].join(" ");
   const digest = known.get(key) ?? checkedDigest(file, undefined);
   known.set(key, digest);
-  digest.catch(() => known.delete(key)); // The caller gets the error; the next call tries again.
+  digest.catch(() => known.delete(key)); // Don't cache a failure, so that the next call tries again.
   return await digest;
 }
 

@@ -58,7 +58,7 @@ export async function runKeptLogs(
 
 async function keep(engine: Engine, { id, logged }: KeptLog, log: NodeLog, over: AbortSignal): Promise<void> {
   const found = await findPlace(engine, id, logged, await tailOf(log.path));
-  log.on("error", () => undefined); // `finished` below reports it.
+  log.on("error", () => undefined); // Ignore the error event, because `finished` below reports the same error.
   if (found === null) log.write(`${LOST}\n`);
   let place = found ?? BEGINNING;
   const take = async (signal?: AbortSignal) => {

@@ -14,7 +14,7 @@ export interface Kernel {
   readonly bandwidth: boolean;
   /** The variant of iptables that works. */
   readonly program: string;
-  /** Linux capabilities that the program needs. */
+  /** The Linux capabilities that this variant of iptables needs. */
   readonly capabilities: readonly string[];
   /** True if the kernel supports the NFQUEUE target. */
   readonly hasQueue: boolean;
@@ -73,7 +73,7 @@ const ANY: ShapedPeer = { to: "127.0.0.2", cut: false, delayMs: 0, jitterMs: 0 }
 /** A sample fault for checking that the kernel can limit bandwidth. */
 export const NARROW_LINK: Traffic = { ...NO_FAULTS, outgoing: [{ ...ANY, bandwidthKbit: 1_000 }] };
 
-/** Each trial uses the same kind of rules as real faults, so a success means that those work too. */
+/** Each test uses the same kind of rules as real faults, so a success means that real faults work too. */
 const TRIALS: readonly (readonly [name: string, how: "filter" | "shape", what: string])[] = [
   ["cut", "filter", tableOf({ ...NO_FAULTS, incoming: [{ from: ANY.to, loss: 1 }] }, false)],
   ["queue", "filter", tableOf({ ...NO_FAULTS, outgoing: [{ ...ANY, cut: true }] }, true)],

@@ -34,7 +34,7 @@ export class Filters {
   readonly #options: FiltersOptions;
   /** The faults applied to each container; null if unknown because the last attempt failed. */
   readonly #applied = new Map<string, Applied | null>();
-  /** Container starts whose rules are in the inventory. */
+  /** The starts of containers whose filter rules are already listed in the run's inventory of resources. */
   readonly #recorded = new Set<string>();
   /** The last change to each container; changes run one at a time. */
   readonly #turns = new Map<string, Promise<boolean>>();
@@ -53,7 +53,7 @@ export class Filters {
    */
   apply(container: string, traffic: Traffic): Promise<boolean> {
     const work = () => this.#apply(container, traffic);
-    // The caller of the previous change gets its error.
+    // Continue even if the previous change failed. Its own caller receives that error.
     const turn = (this.#turns.get(container) ?? Promise.resolve(true)).then(work, work);
     this.#turns.set(container, turn);
     return turn;
@@ -77,7 +77,7 @@ export class Filters {
     }
   }
 
-  /** Returns false if the container ended or restarted in the meantime. */
+  /** Applies the faults to a container. Returns false if the container exited or restarted in the meantime. */
   async #tryApply(target: Target, traffic: Traffic): Promise<boolean> {
     const { container, identity, mac } = target;
     const last = this.#applied.get(container);

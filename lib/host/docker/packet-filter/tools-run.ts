@@ -29,7 +29,7 @@ export async function runTools(engine: Engine, { runId, image, clock }: ToolsOpt
     name: `${projectOf(runId)}_tools_${crypto.randomUUID().slice(0, 8)}`,
     Image: image,
     Entrypoint: ["/bin/sh"],
-    // Only root keeps the capabilities that a container gets.
+    // Run as root, because other users lose the capabilities that are added to a container.
     User: "0:0",
     Cmd: ["-c", work.script, "sh", ...work.args],
     Labels: runLabels(runId),

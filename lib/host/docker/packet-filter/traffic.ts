@@ -29,9 +29,9 @@ export interface ShapedPeer {
 }
 
 /**
- * Returns the part of the network's conditions that one node has to apply: loss to incoming packets, delay and
- * bandwidth to outgoing ones. A loss of 1 is applied at both ends, so nothing gets through while one of them restarts
- * and has no rules yet.
+ * Returns the link faults that one node's packet filter must apply: loss to incoming packets, delay and bandwidth to
+ * outgoing ones. A loss of 1 is applied at both ends, so nothing gets through while one of them restarts and has no
+ * rules yet.
  * @param addressOf returns a node's address in the peers' network
  */
 export function trafficOf(
