@@ -59,7 +59,7 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
     ],
 
     warn(_options, plan, forecast, nodeKind) {
-      // The duration of steps is unknown, so there is no forecast for them.
+      // Don't warn for a scenario with steps: its duration is unknown, so the chance of a conflict can't be predicted.
       if (hasSteps(plan) || forecast.naturalConflict <= NATURAL_CONFLICT_LIMIT) return [];
       const { k, tieBreak } = plan.consensus;
       const enough = sufficientSecurityParam({ ...healthyNetwork(plan, nodeKind), slots: forecast.windowSlots });
@@ -105,7 +105,7 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
         const cause = reverter === undefined ? ownSplit(evidence, blocks, divergence, span) : null;
         return { divergence, span, reverter, cause };
       });
-    // A split that the user has caused must not hide another one.
+    // Prefer a conflict with no known cause, so that a fork which the scenario caused on purpose doesn't hide it.
     const conflict = conflicts.find(({ cause }) => cause === null) ?? conflicts[0];
     if (conflict) {
       const { divergence, span, reverter, cause } = conflict;
@@ -125,7 +125,8 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
       return {
         outcome: "failed",
         summary: `${text}; in a healthy network this happens with probability ${natural.toExponential(1)}`,
-        // Healthy nodes can fork permanently if blocks are late for long enough, but they never revert a final block.
+        // A slow machine can excuse a conflict, because late blocks can fork healthy nodes. It never excuses reverting
+        // a final block.
         violations: [
           reverter === undefined
             ? violation("final-blocks-conflict", text, lateIn(span))
@@ -139,7 +140,8 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
     const { topology, consensus } = evidence.plan;
     if (nodes.size < Math.min(2, topology.nodes.length)) {
       const why = `final blocks were seen on ${nodes.size} of ${counted(topology.nodes.length, "node")}, so there is nothing to compare; finality takes ${consensus.k} blocks`;
-      // Steps decide how long a run lasts, and they wait for finality if it matters to them.
+      // With steps, having nothing to compare doesn't make the run inconclusive: steps wait for finality if they need
+      // it.
       return hasSteps(evidence.plan) ? notJudged(why, figures) : { ...undecided(why), figures };
     }
     const reach = reachText(chains, nodes);
@@ -164,7 +166,7 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
   },
 };
 
-/** Returns the first divergence of these chains, and then those among the nodes of each of its sides. */
+/** Returns the first height at which these chains diverge, and then, recursively, the divergences within each side. */
 function divergencesIn(chains: FinalityEvidence["chains"]): readonly Divergence[] {
   const first = findDivergence(chains);
   if (!first) return [];

@@ -17,7 +17,8 @@ export const chainRules = standingCheck<typeof schema>({
   kind: "chain-rules",
   rule: "each node keeps the rules of consensus, and its routes agree with its chain",
   options: schema,
-  // Most violations don't depend on timing. Those that do record when the delay began.
+  // Most of this check's violations don't depend on timing. The others record when their delay began, so that a busy
+  // machine can excuse them.
   dependsOnPace: false,
 
   planning: {

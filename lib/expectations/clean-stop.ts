@@ -28,7 +28,8 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
   options: schema,
   comes: "always",
   needsChain: true,
-  // A wrong exit doesn't depend on timing. The other violations record when the node became overdue.
+  // A bad exit status doesn't depend on timing. A slow stop records when it became overdue, so that a busy machine can
+  // excuse it.
   dependsOnPace: false,
 
   planning: {
@@ -45,7 +46,8 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
   judge(evidence, { withinMs }) {
     const { events } = evidence;
     const answered = new Set(events.flatMap((one) => (one.type === "node.answered" ? `${one.node} ${one.start}` : [])));
-    // A node that is still starting may not yet handle the signal.
+    // Judge only the stops of nodes that had answered, because a node that is still starting may not yet handle the
+    // signal.
     const stops = events
       .filter((event) => event.type === "node.stopped")
       .filter(({ node, start }) => answered.has(`${node} ${start}`));
@@ -53,7 +55,7 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
     const judgedAt = events.find((event) => event.type === "stage.started" && event.stage === "judge")?.seq ?? Infinity;
     const atEnd = stops.filter(({ seq }) => seq > judgedAt).length;
     const slowestMs = largest(stops.map(({ ms }) => ms));
-    // A proof is under way at only some of the stops, so it can't explain a build that never stops.
+    // A slow proof can delay some stops, but it can't explain a build that had to be killed at every stop.
     const neverStops = stops.length > 1 && stops.every(({ outcome }) => outcome === "killed");
     const mayBeProving = costlyProof(events) !== undefined && !neverStops;
     const violations = stops.flatMap((stop) => findingOf(stop, stop.seq > judgedAt, withinMs, mayBeProving) ?? []);

@@ -189,7 +189,8 @@ function refusal(
   const text =
     `${buildText(taker)} doesn't accept the blocks of ${buildText(maker)}: it missed ${streak.length} in a row, at most ${maxMissed} allowed; ` +
     `first ${who} missed block ${block.block.slice(0, 8)} of ${leader} ${atTime(block.t)}`;
-  // A busy machine can split the chain for good, but hardly before the programs have exchanged a single block.
+  // A busy machine can cause a permanent fork. But it is hardly the cause if the builds never accepted a single block
+  // of each other.
   const span = { from: block.t, to: streak.at(-1)?.block.t ?? block.t };
   return { t: block.t, nodes, text, isCertain: accepted === 0 && unexplainedMs(events, span) > BUSY_MS };
 }
@@ -227,7 +228,7 @@ async function recordComplaints(ctx: RunContext): Promise<void> {
   }
 }
 
-/** A node that can't start exits within this time of the cause. Its other services go on logging meanwhile. */
+/** A node that can't start exits within this time of logging the cause. Its other services go on logging meanwhile. */
 const EXITING_MS = 250;
 const QUOTED_CHARACTERS = 400;
 

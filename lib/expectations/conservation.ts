@@ -58,7 +58,8 @@ function judge({ events }: Evidence): Judgement {
   if (!funding || balances.length === 0)
     return undecided("no balance was read: the run ended first, or no validator answered");
   const funded = funding.wallets;
-  // The final readings begin with the funding event, so mempool sizes that were polled during the drive don't count.
+  // Use only the mempool sizes from the final readings, which begin with the funding event, and not those polled
+  // earlier.
   const sizes = events.filter((event) => event.type === "node.mempool").filter(({ seq }) => seq > funding.seq);
   const mempools = [...new Map(sizes.map((size) => [size.node, size])).values()];
   const ledgerAt = recordedLedgers(events, funded);
@@ -73,7 +74,7 @@ function judge({ events }: Evidence): Judgement {
   const start = funded.reduce((sum, one) => sum + BigInt(one.value), 0n);
   const ledgers = [...new Set(readings.map(({ ledger }) => ledger))];
   const violations = [...new Set(ledgers.flatMap((ledger) => ledger.violations))];
-  // A named wallet has an entry for each of its notes.
+  // Remove duplicates, because a named wallet has one entry for each of its notes.
   const owners = [...new Map(funded.map((one) => [one.wallet, one])).values()];
   const wrong = readings.flatMap((reading) => wrongBalances(reading, owners));
   const invalid =

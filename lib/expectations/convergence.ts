@@ -145,7 +145,10 @@ export const convergence: BuiltInExpectation<typeof schema> = {
   },
 };
 
-/** With first-seen ties, healthy nodes stay on different branches until one of them is longer. */
+/**
+ * Returns true if nodes keep the block that they saw first in a tie. Healthy nodes then stay on different branches
+ * until one is longer.
+ */
 function keepsTies({ consensus }: Plan): boolean {
   return consensus.tieBreak === "first-seen";
 }

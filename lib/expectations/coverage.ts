@@ -60,7 +60,7 @@ export const coverage: BuiltInExpectation<typeof schema> = {
   judge: inWindow(({ events, plan }, window, { maxSkippedPercent, maxOutageMs }) => {
     const unfinished = foldUnfinishedUpgrades(events);
     const isOwed = ({ fault }: FaultLife) => unfinished.some((change) => change.fault === fault);
-    // Steps end the drive when they like, and stop whichever nodes they like.
+    // With steps, a fault that never started doesn't count as skipped, because steps may end the run at any time.
     const faults = foldFaults(events).filter((life) => life.state !== "planned" || !hasSteps(plan) || isOwed(life));
     const skipped = faults.filter(({ state }) => state === "skipped" || state === "planned");
     const skippedPercent = faults.length === 0 ? 0 : (100 * skipped.length) / faults.length;
@@ -195,7 +195,8 @@ function foldOutages(evidence: Pick<Evidence, "events" | "plan">, window: Window
   const disruptions: Disruption[] = [
     ...timeline.of("links").map(cutLinks),
     ...faultTimes(evidence).map((fault) => ({ ...fault, isPlanned: true as const })),
-    // A caller may take the hub of a star down for a while, but not leave it down.
+    // A control call may take the hub of a star down for a while. That is excused only if the hub comes back before the
+    // faults end.
     ...calledFaults(evidence)
       .filter((fault) => holdsProcess(fault) && fault.toSeq < healSeq)
       .map(({ from, to }) => ({ from, to, isCalled: true as const })),
@@ -228,7 +229,7 @@ function foldOutages(evidence: Pick<Evidence, "events" | "plan">, window: Window
 /** A period in which a node was down, links were cut, or a planned fault was active. */
 type Disruption = Obstacle & {
   readonly isPlanned?: true;
-  /** Set for the stop or pause of a control call. It explains nodes that are down, but no cut links. */
+  /** Set if a control call stopped or paused a node. That excuses nodes that are down, but not cut links. */
   readonly isCalled?: true;
   readonly stopsAll?: boolean;
 };

@@ -200,7 +200,10 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   };
 }
 
-/** A blob waits while no executor runs, which says nothing about the generator. Its wait counts as latency. */
+/**
+ * Returns a test for whether an executor was running when a blob was due. If none was, the late send isn't the load
+ * generator's fault, and the wait counts as latency.
+ */
 function hadExecutor({ events, plan }: Evidence, { closedSeq }: Window): (blob: BlobLife) => boolean {
   const executors = plan.topology.nodes.filter(({ role }) => role === "executor");
   const timeline = new Timeline({ events, plan }, closedSeq);

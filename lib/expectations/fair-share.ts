@@ -97,7 +97,7 @@ function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Jud
     const own = blocks.filter(({ block }) => made.get(block)?.leaders.includes(name));
     return { name, blocks: own.length, ...must(ranges[i], `the limits of ${name}`) };
   });
-  // A block without a known leader may be any node's.
+  // Count the blocks with an unknown leader in a node's favour when testing its minimum, because they may be its own.
   const unfair = led.filter((one) => one.blocks + anonymous < one.minimum || one.blocks > one.maximum);
   const isOpen = ({ blocks: own, minimum, maximum }: Led) => own < minimum || own + anonymous > maximum;
   if (anonymous === blocks.length || (unfair.length === 0 && led.some(isOpen))) {

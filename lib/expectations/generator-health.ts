@@ -17,7 +17,8 @@ export function unhealthyGenerators(
 ): readonly string[] {
   return [...Map.groupBy(starts, ({ workload }) => workload)].flatMap(([workload, own]) => {
     const reasons = own.map(({ missed }) => missed).filter((why) => why !== null);
-    // A send that waited for a wallet was still made, and its wait counts as latency.
+    // Don't blame the generator for a send that waited for a free wallet. That wait counts as the transaction's
+    // latency.
     const delays = own
       .filter(({ wasBlocked }) => !wasBlocked)
       .map(({ intended, startedAt }) => (startedAt ?? intended) - intended);

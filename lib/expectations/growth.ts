@@ -46,7 +46,10 @@ const COUNTS = [
   { name: "open files", field: "openFiles", kind: "files-keep-growing" },
   { name: "threads", field: "threads", kind: "threads-keep-growing" },
 ] as const;
-/** A database keeps each of its tables open, and adds one now and then. A leak gains more than this with each block. */
+/**
+ * More new files or threads per block than this is a leak. Some growth is normal, because a database keeps each new
+ * table open.
+ */
 const MAX_COUNT_PER_BLOCK = 0.05;
 /** Pools of connections and threads can grow by this many. */
 const COUNT_SLACK = 32;

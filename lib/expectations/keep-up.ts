@@ -44,7 +44,10 @@ const SUSPECT_GAP = 1e-3;
 /** Findings name all nodes, but the summary only this many. */
 const MOST_NAMED = 5;
 
-/** The finding for a lag beyond its limit. Unlike a standstill, it remains a finding if the chain grows again. */
+/**
+ * The name of the failure in which a node lags too far behind. Unlike a standstill, it stands even if the chain grows
+ * again.
+ */
 export const NODE_BEHIND = "node behind";
 
 const OFF = switchedOffBy("keep-up");
@@ -59,7 +62,7 @@ export const keepUp: BuiltInExpectation<typeof schema> = {
   options: schema,
   comes: "always",
   needsChain: false,
-  // An overloaded machine excuses a lag only while the overload lasts, so `judge` decides that itself.
+  // `judge` itself decides what an overloaded machine excuses, because it excuses a lag only while the overload lasts.
   dependsOnPace: false,
   traits: ["limitsLag", "seesSymptoms"],
 
@@ -131,7 +134,8 @@ function judgeChains(evidence: Evidence, window: Window, options: Options): Judg
     const violations = [violation("chain-stalled", still, lateIn({ from: found.grewAt, to: window.closedAt }))];
     return new Excuses(events).weigh({ ...result("failed", `${still}; ${OFF}`), findings, violations }, true);
   }
-  // A node on a branch of its own may have too little stake to make a block in time.
+  // A late recovery makes the run inconclusive, unless a node has forked: it may have too little stake to make a block
+  // in time.
   if (healOf(events) === "late" && found.forked.length === 0) {
     return result("inconclusive", "not every node was seen to follow the chain after the drive", OFF);
   }
@@ -167,12 +171,12 @@ function hasStalled(evidence: Evidence, window: Window, { grewAt, excusedUntil, 
 /** Returns the probability that a healthy chain makes no block from this time to the end of the window. */
 function chanceOfNoBlock({ events, plan, occupancy }: Evidence, window: Window, from: number): number {
   const slots = slotsOf({ fromSlot: slotAt(window, from) + 2, toSlot: window.toSlot });
-  // The plan doesn't know the lottery of attached nodes.
+  // If the run didn't start the nodes, their block rate is unknown, so any gap is plausible.
   if (slots.length === 0 || !events.some((event) => event.type === "node.started" && event.by === "run")) return 1;
   const { nodes } = plan.topology;
   const alive = foldStakeAlive({ events, plan }, window);
   const total = stakeOf(nodes);
-  // Even with f = 1, a slot looks empty if its block is late.
+  // Give each slot a minimum chance of looking empty: even with f = 1, its block can be late.
   return slots.reduce((chance, slot) => chance * Math.max(LATE_SLOTS, 1 - occupancy(alive.stakes(slot), total)), 1);
 }
 

@@ -36,7 +36,8 @@ export const leadership = standingCheck<typeof schema>({
   kind: "leadership",
   rule: "every node with stake makes blocks",
   options: schema,
-  // A starved node can get a rival block before it enters the slot, and then skips its turn.
+  // A busy machine can fail this check: a slow node may get another block for a slot before it starts its own, and then
+  // skips it.
   dependsOnPace: true,
   traits: ["seesSymptoms"],
 
@@ -121,7 +122,7 @@ function whyNoBlocks({ plan: { topology } }: Evidence, without: readonly string[
   return reasons.join("; ");
 }
 
-/** A shorter gap, in ms, may seem permanent only because the run ended during it. */
+/** A gap must last this long, in ms, to count as permanent. A shorter one may be open only because the run ended. */
 const FOR_GOOD_MS = 30_000;
 
 function gapViolation(gap: LeadingGap, events: readonly RunEvent[], window: Window): Violation {
@@ -149,7 +150,7 @@ function gapViolation(gap: LeadingGap, events: readonly RunEvent[], window: Wind
   return {
     kind: "stopped-leading",
     node,
-    // A node that lacks CPU time skips slots, but it doesn't stop leading permanently.
+    // A busy machine can excuse a temporary gap, because a slow node skips slots. It can't excuse a permanent one.
     ...(isForGood ? { atMs } : { lateSinceMs: atMs, atMs: slotStart(window, toSlot) }),
     text: `${node} made no block ${since[after]}${until}, while it followed the chain and others won ${counted(slots, "slot")} (by chance: ${chance(gap.chance)})`,
     fields: { after, slots, recovered: !isOpen },
@@ -165,7 +166,7 @@ function shortfallViolation(shortfall: Shortfall, window: Window): Violation {
   return {
     kind: "leads-too-rarely",
     node,
-    // A node that lacks CPU time skips slots that it has won.
+    // Let a busy machine excuse this, because a node that lacks CPU time skips slots that it has won.
     lateSinceMs: slotStart(window, fromSlot),
     atMs: slotStart(window, toSlot),
     text: `${node} made a block in only ${led} of the ${slots} won slots in which it followed the chain, but its stake should win about ${expected} (by chance: ${chance(shortfall.chance)})`,
@@ -173,7 +174,9 @@ function shortfallViolation(shortfall: Shortfall, window: Window): Violation {
   };
 }
 
-/** A node reports that it is online a moment after it is, and is asked only now and then. */
+/**
+ * The run learns that a node is online at most this late, because the node reports it with a delay and is only polled.
+ */
 const ONLINE_WITHIN_MS = 10_000;
 
 /** Finds nodes that made a block although they said afterwards that they were still bootstrapping. */

@@ -67,8 +67,8 @@ export const liveness: BuiltInExpectation<typeof schema> = {
 
   observing: {
     /**
-     * Faults, steps and fatal requests take stake offline, which can leave the window slightly too short to judge. The
-     * run then adds a few slots.
+     * Extends the run by a few slots if it is slightly too short to judge. That can happen when faults, steps or
+     * requests that crash a node take stake offline.
      */
     suspects: suspectsIn((evidence, window, promise) => {
       const isPlanned = (one: RunEvent) =>
@@ -108,7 +108,8 @@ export const liveness: BuiltInExpectation<typeof schema> = {
         ({ name, slots }) =>
           `${name} was down, unresponsive or cut off in ${slots} of ${judgement.figures.slots} slots`,
       );
-    // No blocks are expected in such slots, so a pass says nothing about them.
+    // Mention the slots in which no node with stake was up. No blocks are expected then, so a pass says nothing about
+    // them.
     const empty = slotsOf(window).filter((slot) => alive.stakes(slot).length === 0).length;
     const without = empty === 0 ? "" : `; in ${counted(empty, "slot")} no node could make a block`;
     const findings = listed([...judgement.findings, ...down]);

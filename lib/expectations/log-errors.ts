@@ -59,7 +59,7 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
     const read = events.find((event) => event.type === "log.read");
     if (!read) return notJudged("the run read no logs");
     const unread = (read.unread ?? []).map(unreadWarning);
-    // The lines that weren't read may report a panic.
+    // Unread log lines make a pass inconclusive, because they may report a panic.
     const doubt = unread[0]?.text;
     if (read.lines === 0) return doubt ? undecided(doubt) : notJudged("the nodes' logs are empty");
     const active = faultsAt(events);
@@ -100,7 +100,7 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
     return {
       ...judgement,
       ...(outcome === "passed" && doubt !== undefined && conclude(false, doubt, judgement.summary)),
-      // Beside a failure, usual errors would look like its cause.
+      // List the usual errors only after a pass. Next to a failure, they would look like its cause.
       findings: outcome === "passed" ? listed(groups.map((group) => groupText(group, active))) : findings,
       ...(warnings && { warnings: fewWarnings(warnings) }),
     };
@@ -146,10 +146,10 @@ function wasAllowed(node: string, at: number | undefined, events: readonly RunEv
   return events.some((end) => {
     if (end.type !== "node.ended" || end.node !== node || !end.allowed) return false;
     const disk = events.findLast((one) => one.type === "node.disk" && one.node === node && one.seq < end.seq);
-    // A full disk explains nothing that happened before it.
+    // A full disk excuses only the panics between the time it filled up and the node's exit.
     if (disk?.type === "node.disk" && disk.condition === "full")
       return at !== undefined && disk.t <= at && at <= end.t + 1;
-    // Newer runs list the panics in the event of an allowed exit, and skip them when they read the log.
+    // If the exit's event lists its panics, as in newer runs, they were already skipped when the log was read.
     if (end.panics) return false;
     const began = events.find((one) => one.type === "node.started" && one.node === node && one.start === end.start);
     return at === undefined || (at >= (began?.t ?? 0) - CLOCK_SLACK_MS && at <= end.t + CLOCK_SLACK_MS);

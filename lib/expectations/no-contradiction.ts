@@ -101,7 +101,8 @@ function signedBlocks(events: readonly RunEvent[]): readonly SeenEvent[] {
 }
 
 function equivocationsAmong(signed: readonly SeenEvent[], events: readonly RunEvent[]): readonly Equivocation[] {
-  // Real nodes don't store the slot of their last block, so a restart makes them forget it.
+  // For real nodes, take restarts into account: they don't store the slot of their last block, so they may sign it
+  // again.
   const ends = events.some(({ type }) => type === "build.found" || type === "block.proposed")
     ? events.filter((event) => event.type === "node.ended")
     : [];
@@ -125,12 +126,13 @@ function inGoodFaith(
   wipes: readonly Wipe[],
   offsets: readonly EventOf<"node.clock">[],
 ): boolean {
-  // A node that is restored and back within the slot has forgotten its first block too, whatever its clock shows.
+  // A node that is restored from a snapshot within the same slot also forgets its first block, even with a correct
+  // clock.
   const isRestored = ({ node, from, isRestore }: Wipe) =>
     isRestore && node === first.leader && from <= last.t && first.t <= from + SEEN_WITHIN_MS;
   if (wipes.some(isRestored)) return true;
   const own = offsets.filter(({ node, t }) => node === first.leader && t <= last.t);
-  // Other nodes don't accept a block from the future until its slot begins.
+  // Allow for the leader's clock being ahead, because other nodes don't accept its block until the slot begins.
   const ahead = own.reduce((most, { offsetMs }) => Math.max(most, offsetMs), 0);
   const forgot = wipes.some(
     ({ node, from, to }) => node === first.leader && from <= last.t && first.t <= to + ahead + SEEN_WITHIN_MS,

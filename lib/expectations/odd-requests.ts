@@ -46,12 +46,13 @@ function judge(evidence: Evidence): Judgement {
   if (!planned || all.length === 0) return undecided("no odd request was sent");
   const timeline = new Timeline(evidence);
   const ends = events.filter((event) => event.type === "node.ended");
-  // No fault excuses a node that accepts a malformed request.
+  // Skip requests that a fault may have disturbed, unless the node accepted a malformed one, which no fault explains.
   const judged = all.filter(
     (one) => isWronglyAccepted(one) || !mayFailRequests(timeline, { from: one.sentAt, to: one.t }, one.node),
   );
   if (judged.length === 0) return undecided(`all ${counted(all.length, "odd request")} met a node under a fault`);
-  // An exit lists its panics only if a known fatal request caused it. That request is the node's last before the exit.
+  // Find the requests that were allowed to crash a node. Only such an exit lists its panics, and its cause is the
+  // node's last request.
   const allowed = new Map(
     ends
       .filter(({ panics }) => panics)
@@ -83,7 +84,10 @@ function judge(evidence: Evidence): Judgement {
 
 const EXIT = "exit-on-request";
 
-/** @param isAllowed true if the run allowed the exit for this request, so that no other check reports it */
+/**
+ * Returns the violation that a node's handling of an unusual request shows, if any.
+ * @param isAllowed true if the run allowed the exit for this request, so that no other check reports it
+ */
 function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined, isAllowed: boolean): Violation | null {
   const { node, route, field, oddity, status, said, sentAt, t, request } = asked;
   const what = `${route} (${field === "" ? oddity : `${field}: ${oddity}`})`;
@@ -101,7 +105,7 @@ function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined, isAllow
   if (end && (isAllowed || status === null || (status >= 500 && !asked.isUpAfter))) {
     return finding(EXIT, `ended on ${what}: ${end.why}`, { fields: { ...fields, said: end.why } });
   }
-  // The process is still alive, so no check of exits reports this.
+  // Report a node that hangs here, because its process is still alive and so no check of exits notices it.
   if (!asked.isUpAfter && (status === null || status === 408)) {
     return finding("silent-after-request", `answered neither ${what} nor a plain request after it`, {
       lateSinceMs: sentAt,

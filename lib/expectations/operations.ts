@@ -84,15 +84,17 @@ function judge(evidence: Evidence, window: Window): Judgement {
   ].filter((group) => group.some((life) => life.isIncluded || isAccepted(life)));
   const missing = groups.filter((group) => !group.some(({ isIncluded }) => isIncluded));
   const probes = events.filter((event) => event.type === "operation.probed");
-  // A probe tests only one build, so it proves nothing in a run with several programs.
+  // A probe transaction shows that a format is valid for only one build, so ignore probes in a run with several
+  // programs.
   const isFormKnown = probes.length > 0 && (evidence.plan.programs?.length ?? 1) === 1;
-  // A real node's mempool doesn't know the chain, so missing blocks can't make it refuse a transaction.
+  // Only the embedded node may refuse a transaction because it lacks blocks. A real node's mempool doesn't look at the
+  // chain.
   const knowsChain = nodeKindHas(evidence.plan.nodeKind, "isEmbedded");
   const isExcused = ({ answer, node, t }: EventOf<"operation.offered">) =>
     knowsChain && answer !== "failed"
       ? timeline.explains("stale-state", { from: t, to: t }, node)
       : mayFailRequests(timeline, { from: t, to: t }, node);
-  // `valid-left-out` already names a transaction that never got in.
+  // Leave out transactions that never got into the chain, because the violation `valid-left-out` already reports them.
   const resends = unexplainedResends(evidence, window).filter(
     ({ fields }) => !missing.flat().some(({ made, stuck }) => stuck && made.tx === fields["tx"]),
   );

@@ -148,7 +148,7 @@ function recorded({ samples, warnings, stale }: PrometheusAnswer): Omit<EventDat
   if (series.size > MAX_SERIES)
     return { values: {}, error: `it returned ${series.size} series; the limit is ${MAX_SERIES}` };
   const values = [...series].flatMap(([name, own]): [string, number][] => {
-    // JSON has no infinity.
+    // Clamp the values to finite numbers, because JSON can't represent infinity.
     const numbers = own.map(({ value }) => Math.max(-Number.MAX_VALUE, Math.min(Number.MAX_VALUE, value)));
     const [lowest, highest] = [worstValue(numbers, ">") ?? 0, worstValue(numbers, "<") ?? 0];
     if (numbers.length === 1) return [[name, lowest]];
@@ -188,7 +188,8 @@ function check(
   if (broken.length > 0) return { outcome: "failed", worst, texts: broken };
 
   const error = answers.findLast((answer) => answer.error !== null)?.error ?? "its last query got no answer";
-  // A missing store can make a value too low or too high, so an incomplete answer proves no failure either.
+  // An incomplete answer gives only a suspicion, not a failure, because missing data can make a value too low or too
+  // high.
   const [suspected] = violations(
     checked,
     answers.filter((answer) => answer.error === null || Object.keys(answer.values).length > 0),
@@ -212,7 +213,7 @@ function check(
 function violations({ op, limit, forMs }: Rule, answers: readonly Answer[]): string[] {
   const broken = new Map<string, string>();
   let beyondSince = new Map<string, number>();
-  // An answer that was left out as a whole says nothing about whether a series came back within its limit.
+  // Skip answers that had only stale samples, because they don't show whether a series came back within its limit.
   for (const { t, values } of answers.filter((one) => !one.stale || Object.keys(one.values).length > 0)) {
     const beyond = Object.entries(values).filter(([, value]) => !keepsTo(value, op, limit));
     beyondSince = new Map(beyond.map(([series]) => [series, beyondSince.get(series) ?? t]));

@@ -188,7 +188,8 @@ function findingOf(
   const peersBack = ofPeers.map((one) => one?.t ?? 0);
   const inChainSince = (t: number) =>
     fates.filter(({ slot, loss }) => !loss && t < slotStart(window, slot) && slotStart(window, slot) < atMs);
-  // A node that falls behind asks for a tip and downloads its blocks, so only a prompt view proves that gossip worked.
+  // Only a tip that arrived promptly proves that gossip worked, because a lagging node also gets blocks by downloading
+  // them.
   const prompt = events
     .filter((event) => event.type === "chain.view")
     .filter(({ t, slot }) => t <= slotStart(window, slot) + gossipMs);
@@ -209,7 +210,10 @@ function findingOf(
   return { kind: "unheard", text: unheardText(unheard), node, atMs, fields };
 }
 
-/** Describes a dead link by its sender's last restart before the median missed block. An earlier miss may be chance. */
+/**
+ * Returns the violation for a link that delivers no blocks. It names the sender's last restart before the median missed
+ * block, because the first misses may be chance.
+ */
 function linkViolation(link: DeadLink, { events }: Evidence): Violation {
   const { from, to, missed } = link;
   const atMs = missed[Math.floor(missed.length / 2)]?.sent.t ?? 0;
@@ -248,6 +252,7 @@ function keptText(kept: number, made: number, anonymous: number): string {
   const rest =
     anonymous === 0 ? "" : `; ${counted(anonymous, "block")} of unknown leaders went unchecked (${NO_LEADER})`;
   if (kept === made) return `all ${counted(made, "block")} reached the chain${rest}`;
-  // Leaders of the same slot compete, so a healthy chain may keep only half of all blocks.
+  // Call the other blocks rivals, not losses: leaders of one slot compete, so a healthy chain may keep only half of all
+  // blocks.
   return `every leader was heard: ${counted(kept, "block")} in the chain, and ${counted(made - kept, "rival")} for the same heights${rest}`;
 }

@@ -32,7 +32,8 @@ export const testPeer: BuiltInExpectation<typeof noOptions> = {
     hasKnownFaults: true,
     figures: () => ["offers", "tested", "untested"],
     kindsOfViolation: kindsBy("case"),
-    // If the build's log hides which rule applied, another trial won't help. Any other gap leaves a trial undecided.
+    // The trial still counts as judged if cases stayed untested only because the build's log doesn't say which rule it
+    // applied.
     testedLess: ({ figures, warnings = [] }) =>
       Number(figures["tested"]) > 0 && warnings.length > 0 && warnings.every(({ fields }) => fields["isFromLog"]),
   },
@@ -91,7 +92,10 @@ function unconcluded(events: readonly RunEvent[]): string[] {
   });
 }
 
-/** Counts skipped rules as untested if a node's log names no flaw: the node may check the leader's proof first. */
+/**
+ * Marks a node's cases as untested, instead of as a skipped rule, if its log never names a flaw. Such a node may simply
+ * check the leader's proof first.
+ */
 function withoutHidden(all: readonly Tried[]): readonly Tried[] {
   const telling = new Set(
     all.flatMap(({ node, isFromLog, outcome }) => (isFromLog && outcome === "passed" ? node : [])),
@@ -104,9 +108,10 @@ function withoutHidden(all: readonly Tried[]): readonly Tried[] {
 }
 
 function violationOf({ node, case: name, by, outcome, said, block, n, since, t }: Tried): Violation {
-  // A stored run may have a case that this version lacks.
+  // The name may be unknown, because a stored run can have a test case that this version lacks.
   const kind = Object.hasOwn(CASE_KINDS, name) ? CASE_KINDS[name as PeerCase] : undefined;
-  // A case without a block is about a download, and its words say so.
+  // Name the way of delivery only for a case with a block. The text of any other case already says that it is a
+  // download.
   const way = block ? ` by ${by}` : "";
   return {
     kind: outcome,
@@ -131,7 +136,10 @@ function takenLater(events: readonly RunEvent[], all: readonly Tried[]): Violati
   });
 }
 
-/** Finds other blocks that no node made. Only a header can prove that, because a log may lack a line for many reasons. */
+/**
+ * Finds blocks that neither a node nor the test peer's cases made. Only a header proves that, because logs can be
+ * incomplete.
+ */
 function foreignBlocks({ events, plan }: Evidence, all: readonly Tried[]): Violation[] {
   const made = foldLeaders(events);
   const namesEveryLeader = nodeKindHas(plan.nodeKind, "isEmbedded") && !plan.topology.sharedStake && made.size > 0;

@@ -205,7 +205,7 @@ function check(limit: ThresholdLimit, context: Context): Checked {
   if (subject.kind === "figure") return checkMetric(limit, subject, context);
   const isOwn = subject.kind === "sample";
   const checked = isOwn ? checkSamples(limit, subject, context) : checkNodes(limit, subject, context);
-  // The samples that were never recorded may have broken the limit.
+  // Don't pass if the recording stopped early, because the missing samples may have broken the limit.
   const recorder = subject.kind === "usage" ? context.evidence.plan.expectations.find(measuresNodes) : undefined;
   const observer = isOwn ? subject.component : (recorder?.name ?? "thresholds");
   return unlessStopped(checked, observer, context);
@@ -265,7 +265,7 @@ function checkValue(
   const values = samples.map((one) => one.value);
   const { outcome, few } = judgePercentile(values, percent, value, percentileLimit(limit, context));
   const text = `it was ${valueText(limit, value)}${few && ` ${few}`}`;
-  // The diagnosis already counts the causes of such a latency, and names the worst sample.
+  // Don't list the worst samples of a latency limit here, because the diagnosis already names them with their causes.
   const isCounted = outcome === "failed" && limit.op.startsWith("<") && topicOf(limit.subject) !== undefined;
   if (outcome === "passed" || samples.length === 0 || isCounted) return { outcome, text, value };
   const beyond = samples.filter((one) => !keepsTo(one.value, limit.op, limitOf(limit)));

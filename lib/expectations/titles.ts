@@ -27,7 +27,7 @@ const MOST_QUOTED = 70;
 /** A short word that ends with digits, such as `sha256`, is no id. The parts of a UUID follow a dash. */
 const WORD = /^[a-z]+\d{1,3}$/i;
 
-/** Quotes the start of a message. Fingerprints have `N` for its numbers and ids, and the templates of logs have `#`. */
+/** Quotes the start of a message for a bug's name, with placeholders for its numbers and ids. */
 function quotedName(message: unknown): string {
   return `"${wholeWords(ownFingerprint(String(message)), MOST_QUOTED)}"`;
 }
@@ -53,10 +53,10 @@ function withCause(message: string): string {
   return cause ? `${first}: ${cause}` : message;
 }
 
-/** Returns the message with which a node has refused a request. It is undefined if the answer has none of its own. */
+/** Returns the error message in a node's HTTP response; undefined if it has only a generic one or none. */
 function messageIn({ status, said }: Fields): string | undefined {
   if (typeof status !== "number" || status < 400 || typeof said !== "string") return undefined;
-  // A quoted body may be cut off, so it needn't be valid JSON.
+  // Use a regular expression, because the recorded body may be truncated and so not valid JSON.
   const message = (/"message":\s*"((?:[^"\\]|\\.)*)/.exec(said)?.[1] ?? said).trim();
   return message === "" || /^internal server error$/i.test(message) ? undefined : message.replace(/0x[\da-f]+/gi, "N");
 }
@@ -77,12 +77,18 @@ export function panicTitle({ location, message }: Fields, when = ""): string {
   return `a node panics${when}${place}: ${quoted(message)}`;
 }
 
-/** The violations of older runs may lack the right value. */
+/**
+ * Says how a value differs from the expected one. Returns `wrong` if a run of an older version didn't record that
+ * value.
+ */
 function offBy(said: unknown, due: unknown): "too high" | "too low" | "wrong" {
   return Number(said) > Number(due) ? "too high" : Number(said) < Number(due) ? "too low" : "wrong";
 }
 
-/** Gives all violations of a kind the same `way`, for a check whose findings aren't named after their kinds. */
+/**
+ * Gives a kind of violation a fixed title and a `way`, so that it counts as a separate bug from the check's other
+ * kinds.
+ */
 const apart = (way: string, title: string) => (): Named => ({ title, way });
 
 const CONSENSUS = {
@@ -339,12 +345,12 @@ const OF_CHECKS: Readonly<
 > = {
   "no-contradiction"(finding, events) {
     if (finding === "equivocations") return "a leader signs two blocks for one slot";
-    // The first contradiction ends the run, and later ones tend to follow from it.
+    // Name the failure after the first contradiction, because later ones tend to follow from it.
     const first = events.find((event) => event.type === "node.contradiction");
     return first && { title: CONTRADICTIONS[first.about], way: first.about };
   },
   "no-unexpected-exit"(finding, events) {
-    // A fingerprint of 100 characters was cut, perhaps within a word.
+    // Keep only whole words, because `finding` may have been cut off at 100 characters.
     if (finding !== "silence") return `a node ends by itself (${wholeWords(finding, 99)})`;
     const hasEnded = events.some((event) => event.type === "service.ended" && !event.expected);
     return hasEnded ? "a service ends by itself" : "a running node stops answering";

@@ -32,7 +32,8 @@ export function* abandonedTransactionsReturn(facts: Facts): Iterable<Violation> 
       // The log gives only the number of removed transactions, so any of the abandoned ones may be among them.
       const removed = sumBy(since, ({ evicted = Infinity }) => evicted);
       if (abandoned.length <= removed) continue;
-      // Another change of branch may have removed the transactions from the mempool again, and only just returned them.
+      // Skip this case if the node switched branches again just before its block, because the transactions may not have
+      // been back in its mempool yet.
       const settled = life.views.findLast(({ t }) => t <= next.at - RETURN_MS) ?? after;
       if (onlyBelow(facts, settled.tip, made.block).length > 0) continue;
       facts.tally();

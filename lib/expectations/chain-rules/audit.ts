@@ -27,7 +27,10 @@ export class Auditor {
   answers = 0;
   readonly #ctx: Pick<RunContext, "events" | "feed" | "nodeKind" | "plan">;
   readonly #random: Random;
-  /** False if the run didn't start the nodes. They may serve other people too, so each block is fetched only once. */
+  /**
+   * True if blocks may be fetched twice. False for nodes that the run didn't start, because they may serve other people
+   * too.
+   */
   readonly #rereads: boolean;
   readonly #recorded = new Set<string>();
   readonly #used = new Set<HeaderId>();
@@ -70,7 +73,8 @@ export class Auditor {
     }
     if (sample[0]) found.push(...(await this.#finalBySlot(node, info, chain, sample[0], call)));
     await this.#market(node, info, chain, call);
-    // The answers describe one chain only if the node hasn't moved in between.
+    // Record the mismatches only if the node's tip and final block didn't change meanwhile. Otherwise the answers may
+    // describe different chains.
     const later = found.length > 0 && (await this.ask(node, signal, () => client.info(call)));
     if (later && later.tip === info.tip && later.lib === info.lib) {
       for (const mismatch of found) {
@@ -186,11 +190,14 @@ export class Auditor {
     const now = await this.ask(node, call.signal, () => node.client.currentSlot?.(call));
     if (now === undefined) return [];
     this.answers++;
-    // A time server may set the clock back over the start of a slot.
+    // Allow one slot of difference, because a time server may set the node's clock back across the start of a slot.
     return slot > now + 1 ? [{ about: "own-clock", block: tip, said: `slot ${now}`, seen: `slot ${slot}` }] : [];
   }
 
-  /** @param branches the tips that the node knew before it reported `tip` */
+  /**
+   * Reports a node whose tip is worse than another branch that it knew.
+   * @param branches the tips that the node knew before it reported `tip`
+   */
   #betterBranch(branches: readonly HeaderId[], tip: SeenBlock): Mismatch[] {
     const { feed, plan } = this.#ctx;
     const winsTie = (id: HeaderId) => plan.consensus.tieBreak === "smaller-id" && id < tip.id;
@@ -228,7 +235,7 @@ export class Auditor {
         this.#used.add(id);
         if (!this.#told.has(id)) await this.#changedEvents(node, block, call);
       }
-      // A node keeps no state below its last final block.
+      // Don't ask for the prices at a block below the last final one, because the node no longer has that state.
       if (!isLive || !this.#isNew(node, id)) continue;
       const prices = await this.ask(node, call.signal, () => market.prices(id, call));
       if (prices) events.emit("block.priced", { node: node.planned.name, block: id, ...prices });
@@ -270,7 +277,10 @@ function difference(listed: readonly HeaderId[], due: readonly HeaderId[]): Pick
   return at < 0 ? null : { said: `${shown(listed)} in place ${at + 1}`, seen: shown(due) };
 }
 
-/** The feed has read the same block, so an answer that can't be read, or that has another id, is the node's fault. */
+/**
+ * Returns the error for an unreadable or wrong block, and rethrows any other. Such an answer is the node's fault,
+ * because the run has already read the same block successfully.
+ */
 function invalidAnswer(thrown: unknown): CodedError {
   if (thrown instanceof CodedError && thrown.code === "NR-NODE-ANSWER") return thrown;
   throw thrown;

@@ -1,6 +1,7 @@
 /**
- * Rules for the activity proofs that keep Blend providers active. A provider sends its proof for an epoch early in the
- * next one. Healthy providers miss some proofs, so an epoch is judged only if losing the lottery is the sole excuse.
+ * Rules for the activity proofs that keep the providers of the Blend mix network active. A provider sends its proof for
+ * an epoch early in the next one. Healthy providers miss some proofs by losing a lottery, so an epoch is judged only if
+ * nothing else, such as a fault, can explain a missing proof.
  */
 
 import { binomialAtMost } from "../../core/statistics/binomial.ts";
@@ -48,7 +49,8 @@ export function* providersSeemActive(facts: Facts): Iterable<Violation> {
 }
 
 function isProven(facts: Facts, { node, epochs, chance }: Misses): boolean {
-  // A restart excuses the node: it may have lost its declaration's id with its disk, or its peers may not hear it.
+  // Don't fail a node that has restarted: it may have lost its declaration's id with its disk, or its peers may not
+  // hear it.
   const hasRestarted = facts.lives.some((life) => life.node === node && life.start > 1);
   return epochs.length >= FAILS.one && chance <= facts.falseAlarm / facts.plan.topology.nodes.length && !hasRestarted;
 }
@@ -79,7 +81,7 @@ function hasProved({ nonce, withdrawn }: EventOf<"blend.seen">["providers"][numb
 function missesOf(facts: Facts): readonly Misses[] {
   const samples = facts.all("blend.seen");
   const last = samples.at(-1);
-  // A patch of Blend's settings may change the lottery.
+  // Skip this rule if the scenario patches Blend's settings, because that may change the odds of earning a proof.
   const isPatched = JSON.stringify(facts.plan.chain?.deploymentPatch ?? {}).includes('"blend"');
   if (!last || !facts.protocol.isPlanned || isPatched) return [];
   const epochs = epochsOf(facts);
@@ -138,7 +140,7 @@ function knewPrice(facts: Facts, node: string, due: number): boolean {
       .flatMap(({ block, storage }) => (ofTip(facts.blocks.get(block)?.slot ?? 0) === epoch ? storage : []));
   const [before, after] = [pricesIn(due - 1), pricesIn(due)];
   if (before.length > 0 && after.length > 0) return Math.max(...after) <= Math.min(...before);
-  // Only transactions raise the price.
+  // Without recorded prices, assume that the price didn't rise if the previous epoch had no transactions.
   return ![...facts.blocks.values()].some(({ slot, txs }) => ofTip(slot) === due - 1 && txs.length > 0);
 }
 

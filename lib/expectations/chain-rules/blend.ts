@@ -59,7 +59,7 @@ async function look(ctx: RunContext, { client, planned, start }: RunningNode, er
     const role = await client.blendRole(call);
     events.emit("blend.seen", { node: planned.name, start, slot, ...role, providers });
   } catch (thrown) {
-    // Faults make nodes unreachable, and Blend answers only once a node is online.
+    // Ignore failed requests: faults make nodes unreachable, and Blend answers only once a node is online.
     if (!(thrown instanceof CodedError) && !signal.aborted) throw thrown;
     const answer = serverErrorOf(thrown);
     const key = `${planned.name} ${start} ${answer?.route}`;
@@ -118,8 +118,8 @@ export function* membersMatchLedger(facts: Facts): Iterable<Violation> {
 }
 
 /**
- * Returns a lower bound on the providers' activity when Blend chose its members. The providers of the genesis count as
- * active in epoch 2, but a proof in epoch 1 lowers that to 1.
+ * Returns a lower bound on each provider's last active epoch at the time when Blend chose its members. The providers of
+ * the genesis count as active in epoch 2, but a proof in epoch 1 lowers that to 1.
  */
 function atLeast(facts: Facts, earlier: Sample | undefined, now: Sample): readonly Standing[] {
   if (earlier && epochsOf(facts).ofTip(earlier.slot) >= DELAY_EPOCHS) return earlier.providers;
@@ -128,7 +128,10 @@ function atLeast(facts: Facts, earlier: Sample | undefined, now: Sample): readon
   return known.map((one) => ({ ...one, active: 1 }));
 }
 
-/** Blend chose its members from a ledger state between two samples, so the result has a lower and an upper bound. */
+/**
+ * Returns the providers that are surely, and those that are perhaps, members of Blend in an epoch. The exact set is
+ * unknown, because Blend chose it from a ledger state between two samples.
+ */
 function membersIn(epoch: number, earlier: readonly Standing[], now: readonly Standing[], blend: BlendSettings) {
   const active = (all: readonly Standing[]) =>
     all
@@ -148,7 +151,7 @@ export function* coresHavePeers(facts: Facts): Iterable<Violation> {
     .filter(({ t, isCore }) => isCore && t - epochs.start(epochs.at(t)) >= GRACES.warmUp.ms);
   for (const [epoch, samples] of Map.groupBy(settled, ({ t }) => epochs.at(t))) {
     const cores = Map.groupBy(samples, ({ node }) => node);
-    // A node that failed to dial in the epoch before may still be waiting to try again.
+    // Consider faults in the previous epoch too, because a node that failed to dial then may still be waiting to retry.
     const span = { from: epochs.start(epoch - 1), to: Math.min(last.t, epochs.start(epoch + 1)) };
     if (cores.size < 2 || facts.timeline.explains("lost-message", span)) continue;
     facts.tally(cores.size);
@@ -167,7 +170,8 @@ export function* requestsTakeEffect(facts: Facts): Iterable<Violation> {
   for (const dropped of facts.all("blend.dropped")) {
     const { request, since, blocks, isNonceTaken, t } = dropped;
     if (facts.timeline.explains("lost-message", { from: since - GRACES.providerRequest.ms, to: t })) continue;
-    // The request may only be waiting behind full blocks.
+    // Don't report the request if mempools had a backlog, because its transaction may just be waiting for a block with
+    // room.
     if (metBacklog(facts, { from: since, to: t })) continue;
     const why = isNonceTaken ? "; meanwhile, a proof of its activity took the next nonce" : "";
     const did = `took a request to ${request}, but ${counted(blocks, "block")} later its ledger doesn't show that${why}`;

@@ -14,7 +14,10 @@ import { STREAMED_WITHIN_MS } from "./routes.ts";
 
 type Line = EventOf<"blocks.streamed">;
 
-/** A node keeps 16 blocks for a slow client, and drops older ones. This margin allows for clocks that are ahead. */
+/**
+ * A client counts as slow if it is this many blocks behind. A node buffers 16 blocks for a client, and drops older
+ * ones. The difference is a margin for clocks that are ahead.
+ */
 const BACKLOG = 12;
 /** A stream may be this far behind its node, and further for each transaction that the node must encode, in ms. */
 const SILENCE_MS = { least: 10_000, perTransaction: 200 } as const;
@@ -35,7 +38,7 @@ export function digestOf(txs: readonly TxHash[]): string {
 /** The stream has each block that its node applies, on any branch: once, after its parent, and with the node's tip. */
 export function* newBlocksAreStreamed(facts: Facts): Iterable<Violation> {
   const streams = streamsOf(facts);
-  // A node that really moves to a worse chain is right to stream that tip.
+  // Blame the stream for a tip that gets worse only if no node really moved to a worse chain.
   const choosesWell = streams.length > 0 && [...chainsImprove({ ...facts, tally: () => undefined })].length === 0;
   for (const stream of streams) {
     facts.tally(stream.lines.length);
@@ -71,7 +74,7 @@ function streamsOf(facts: Facts): readonly Stream[] {
   return streams;
 }
 
-/** Returns the time until which this start of a node had to serve the run. `clean-stop` judges a slow stop. */
+/** Returns the time until which a node's process had to answer requests. That ends when it is asked to stop. */
 function endOf({ all, events }: Facts, { node, start, ended }: Life): number {
   const stop = all("node.stopped").find((one) => one.node === node && one.start === start);
   const askedAt = stop ? stop.t - stop.ms : Infinity;
@@ -79,9 +82,9 @@ function endOf({ all, events }: Facts, { node, start, ended }: Life): number {
 }
 
 /**
- * Returns the blocks up to this one that a stream must have delivered, newest first. A node applies a block after its
- * parent. So it has applied a block while the stream was open, if that block descends from one that `isGiven`. The node
- * may have had any other block earlier.
+ * Returns the blocks up to `id` that a stream must have delivered, newest first. A node applies each block after its
+ * parent. So if a block descends from one for which `isGiven` is true, the node applied it while the stream was open.
+ * The node may have received any other block before the stream opened.
  */
 function owedUpTo({ blocks }: Facts, id: HeaderId, isGiven: (id: HeaderId) => boolean) {
   const owed = [];
@@ -124,8 +127,8 @@ function* missingBlocks(facts: Facts, stream: Stream): Iterable<Violation> {
 }
 
 /**
- * Returns true if the node may have dropped blocks before this line, because the client was too slow. A full backlog
- * follows then, so the slots of the next lines must have begun already.
+ * Returns true if the node may have dropped blocks from its stream before this line, because the client was too slow.
+ * The next lines then come from the node's full buffer, so their slots must have begun already.
  */
 function mayHaveLagged(facts: Facts, { life, lines, closed }: Stream, at: number): boolean {
   const next = lines.slice(at, at + BACKLOG);
@@ -162,7 +165,8 @@ function* wrongLines(facts: Facts, { life, lines }: Stream, choosesWell: boolean
     if (block && block.parent !== line.parent)
       yield wrong("parent", short(line.parent), `the block has ${short(block.parent)}`);
     if (block && block.slot !== line.slot) yield wrong("slot", line.slot, `the block has ${block.slot}`);
-    // The feed leaves out the transactions that it can't read.
+    // Compare the transactions only if the runner's copy has at least as many, because it omits those that it can't
+    // decode.
     if (block && block.txs.length >= line.txs && digestOf(block.txs) !== line.digest) {
       const due = block.txs.length === line.txs ? "others, or another order" : block.txs.length;
       yield wrong("transactions", counted(line.txs, "item"), `the block has ${due}`);
@@ -170,7 +174,8 @@ function* wrongLines(facts: Facts, { life, lines }: Stream, choosesWell: boolean
     if (tip && tip.slot !== line.tipSlot) yield wrong("tip's slot", line.tipSlot, `that tip has ${tip.slot}`);
     if (lib && lib.slot !== line.libSlot) yield wrong("final block's slot", line.libSlot, `that block has ${lib.slot}`);
     if (line.tip === line.parent) yield wrong("tip", short(line.tip), "the block extends that tip");
-    // A node that bootstraps has other rules, and its lines may arrive after it has gone online.
+    // Skip blocks from the node's bootstrap phase, which has other finality rules. Their lines may arrive after it went
+    // online.
     if (!life.online || slotStart(slots, line.slot) < life.online.t + STREAMED_WITHIN_MS) continue;
     const final = finals.get(line.tip) ?? line.lib;
     if (final !== line.lib && line.tip !== line.parent)

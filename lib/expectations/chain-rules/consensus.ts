@@ -26,7 +26,10 @@ export function* finalBlocksStay(facts: Facts): Iterable<Violation> {
   }
 }
 
-/** @param ended the start that `before` belongs to, if the node has restarted since */
+/**
+ * Checks one change of a node's last final block.
+ * @param ended if the node restarted between the two views, the process that `before` belongs to
+ */
 function* finalMove(facts: Facts, before: View, after: View, ended?: Life): Iterable<Violation> {
   const overRestart = ended !== undefined;
   const [from, to] = [before.libHeight, after.libHeight];
@@ -57,7 +60,8 @@ export function* finalBlocksAreDeep(facts: Facts): Iterable<Violation> {
         continue;
       }
       const depth = height - libHeight;
-      // A node that has lost blocks keeps its last final block. Another rule reports the loss.
+      // Check the depth only when the final block moves. A node that has lost blocks keeps its final block, and another
+      // rule reports that loss.
       const hasMoved = lib !== (life.views[i - 1] ?? view).lib;
       if (hasMoved) facts.tally();
       const isEarly = hasMoved && libHeight > 0 && depth < k;
@@ -165,7 +169,10 @@ export function keepsPlan({ protocol }: Facts, life: Life): boolean {
   return protocol.isPlanned && !life.isAltered;
 }
 
-/** An operator may have replaced the state of an attached node while it didn't answer. */
+/**
+ * Yields the pairs of a node's consecutive views, except across a silence of an attached node. Its operator may have
+ * replaced its state meanwhile.
+ */
 function* steadyMoves(facts: Facts, life: Life): Iterable<readonly [View, View]> {
   const silences = facts.isAttached ? facts.all("node.reachable").filter(({ node }) => node === life.node) : [];
   for (const [before, after] of moves(life)) {
@@ -180,7 +187,7 @@ function uncleAbove(facts: Facts, tip: string, height: number): { readonly lostA
   return hasUncle ? { lostAtUncle: true } : {};
 }
 
-/** Returns the last view before this start that the node had time to write to its disk. */
+/** Returns the last chain state that the node reported before this restart, and had time to write to its disk. */
 function storedView({ protocol: { storesWithinMs } }: Facts, { previous, isAltered }: Life): View | undefined {
   return previous && !isAltered && storesWithinMs !== undefined ? lastStored(previous, storesWithinMs) : undefined;
 }

@@ -11,14 +11,14 @@ import type { Violation } from "../../model/verdict.ts";
 
 export type View = EventOf<"chain.view">;
 
-/** One start of a node, from its first answer on. */
+/** One lifetime of a node's process, from its first answer until it ends. */
 export interface Life {
   readonly node: string;
   readonly start: number;
   readonly views: View[];
   /** The node's last earlier start that showed a chain. Set only if this start must continue from that state. */
   readonly previous: Life | undefined;
-  /** The pauses of its node, also those of other starts. */
+  /** All periods in which the node was paused, including those in its earlier and later processes. */
   readonly pauses: readonly Span[];
   online?: EventOf<"node.online">;
   ended?: EventOf<"node.ended">;
@@ -89,7 +89,8 @@ export function foldLives(events: readonly RunEvent[]): readonly Life[] {
     if (event.type === "node.disk") volatileFrom.set(node, event.condition === "volatile" ? event.t : undefined);
     if (event.type === "node.ended" && life && !life.ended) life.volatileFrom = volatileFrom.get(node);
     if (event.type === "node.started") {
-      // A pod that the cluster has replaced may have a new disk. `compatibility` judges a change of program.
+      // Don't expect the node to keep its chain if the cluster replaced its pod, which may have a new disk, or if it
+      // now runs another program. The check `compatibility` judges that case.
       const program = event.program?.name;
       if (event.by === "foreign" || getOrMake(programs, node, () => program) !== program) renewed.add(node);
       programs.set(node, program);
@@ -120,7 +121,7 @@ export function isOnlineAt({ online }: Life, view: View): boolean {
   return online !== undefined && online.seq < view.seq;
 }
 
-/** Returns true if this view is from the answer that first showed the node online. The two events are consecutive. */
+/** Returns true if this view of the chain comes from the same response that first showed the node as online. */
 export function cameWithOnline({ online }: Life, view: View): boolean {
   return online?.seq === view.seq - 1;
 }

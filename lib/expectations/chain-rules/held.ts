@@ -1,6 +1,6 @@
 /**
- * A wallet sends a lost transaction again, which would hide a leader that drops it once. The rule in this file sees the
- * first loss.
+ * Checks that a leader includes the transactions that it has accepted. Wallets resend a lost transaction, which would
+ * hide from other checks that a leader dropped it the first time.
  */
 import type { SeenEvent } from "../../model/evidence/folds/chain.ts";
 import { foldProposals } from "../../model/evidence/folds/leaders.ts";
@@ -14,7 +14,7 @@ import { ancestorAt, breach, type Facts, short } from "./facts.ts";
 const SLACK_MS = 100;
 /** A node sets its clock by a time server, so a late answer can make the node begin a slot this early, in ms. */
 const EARLY_MS = 500;
-/** A leader may still be making its block this long after the run has seen a rival, in ms. */
+/** A leader may still be making its block this long after the run has seen a competing block, in ms. */
 const TIE_MS = 3_000;
 
 /**
@@ -33,14 +33,16 @@ export function* leadersTakeWhatTheyHold(facts: Facts): Iterable<Violation> {
   const blocksWith = (tx: string) => places.get(tx)?.map(({ block }) => block) ?? [];
   for (const { tx, after, role, twinOf, what, n, t: madeAt } of all("operation.made")) {
     const [offer] = offers.get(tx) ?? [];
-    // The valid counterpart of an invalid transaction can have the same id, which the node has already removed once.
+    // Skip the valid counterpart of an invalid transaction: it can have the same id, which the node has already removed
+    // once.
     if (role !== "valid" || twinOf || after === undefined || offer?.answer !== "accepted") continue;
     const { node } = offer;
     const next = proposals.get(node)?.find(({ at }) => at >= madeAt - SLACK_MS);
     const made = next && blocks.get(next.block);
     if (!next || !made || !hadRoom(facts, made)) continue;
     const atMs = next.at;
-    // The node may have had the transaction in an earlier block, which lost a tie at once and which only a log shows.
+    // Without a log of the node's proposals, it may have put the transaction into an earlier block that lost a tie
+    // unseen.
     const mayHaveRival = ({ slot, t }: SeenEvent) => slot < made.slot && t >= madeAt - TIE_MS;
     if (!next.isLogged && [...blocks.values()].some(mayHaveRival)) continue;
     // A leader reads its mempool after its slot has begun, and before it logs its block.
@@ -53,7 +55,8 @@ export function* leadersTakeWhatTheyHold(facts: Facts): Iterable<Violation> {
     if (made.txs.includes(tx)) continue;
     const did = `accepted the valid transaction ${tx} (${what}) ${atTime(offer.t)}, but left it out of its next block ${short(made.block)}`;
     const found = breach("held-transaction-left-out", { node, t: atMs }, did, { block: made.block, tx, action: n });
-    // On a starved machine, a node's clock can be off by more.
+    // Let an overloaded machine excuse this violation, because a node's clock can then be off by more than is allowed
+    // for.
     yield { ...found, lateSinceMs: offer.t };
   }
 }

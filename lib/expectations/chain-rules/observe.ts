@@ -90,8 +90,8 @@ async function follow({ clock, cluster, feed, signal }: RunContext, name: string
   while (!signal.aborted) {
     const node = cluster.node(name);
     if (node.state === "running") {
-      // Skip a node that is watched from inside its pod: a stream through the cluster's API server would undo that
-      // saving.
+      // Skip a node that is watched from inside its pod. That avoids traffic through the cluster's API server, which a
+      // stream would bring back.
       if (node.client.transport.changed) return;
       if (feed.views().some((view) => view.node === name && view.start === node.start)) {
         if ((await read(node)) === "left") return;
@@ -128,7 +128,8 @@ async function readFinals({ events, feed, signal: over }: RunContext, { auditor,
         events.emit("finals.streamed", { ...startOf(node), ...line });
       }
     } catch {
-      // A stream breaks with its node or its connection, and `finals.closed` records that.
+      // Ignore the error: a stream breaks when its node or its connection does, and the event `finals.closed` records
+      // that.
     } finally {
       closing.abort();
     }
@@ -168,7 +169,8 @@ async function readNewBlocks({ events, feed, signal: over }: RunContext, { audit
     try {
       for await (const { txs, ...line } of lines) {
         events.emit("blocks.streamed", { ...startOf(node), ...line, txs: txs.length, digest: digestOf(txs) });
-        // A block may reach the feed only later, so the lines are counted against the length of the chain.
+        // Give up on a stream with far more lines than the chain has blocks. Single lines can't be checked yet, because
+        // the runner may learn of their blocks only later.
         if (++count > MOST_ODD_LINES + MOST_BRANCHES * feed.head().height)
           return giveUp(`it has over ${MOST_ODD_LINES} repeated or unknown blocks`);
         if ((transactions += txs.length) > MOST_STREAMED_TRANSACTIONS) return "runner";
@@ -236,7 +238,7 @@ function readLog({ cluster, events, recorded }: RunContext, { epochs, readLine }
       if (line?.type === "estimate") estimates.set(Object.values(line.estimate).join(), line.estimate);
     }
   } catch (thrown) {
-    // The feed warns of a log that can't be read.
+    // Ignore a log that can't be read, because the block feed already warns about it.
     if (thrown instanceof CodedError || systemCode(thrown) !== undefined) return;
     throw thrown;
   }

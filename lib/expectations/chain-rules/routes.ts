@@ -44,10 +44,11 @@ export function* routesAgree(facts: Facts): Iterable<Violation> {
   for (const found of facts.all("chain.mismatch")) {
     const { about, part, block, said, seen } = found;
     const life = lifeOf(facts, found);
-    // The plan says which branch is better, and a clock that is set back falls behind the tip.
+    // Skip two mismatches that may be harmless: another choice of branch if the node has other consensus settings than
+    // the plan, and a tip ahead of the node's clock if that clock may have been set back.
     if (about === "better-branch" && !(life && keepsPlan(facts, life))) continue;
     if (about === "own-clock" && (facts.isAttached || facts.all("machine.clock").length > 0)) continue;
-    // A node that is stopping may have closed its database already.
+    // Ignore missing blocks of a node that is stopping, because it may have closed its database already.
     if ((about === "missing-block" || about === "final-blocks") && wasEnding(life, found)) continue;
     const { kind, did } = MISMATCHES[about];
     yield breach(kind, found, `${did(found)} (${atTime(found.t)})`, { block, said, seen, ...(part && { part }) });
@@ -69,7 +70,8 @@ export function* noServerErrors(facts: Facts): Iterable<Violation> {
 
 /** A node keeps its stream of final blocks open for as long as it runs. */
 export function* streamsStayOpen(facts: Facts): Iterable<Violation> {
-  // The network path to attached nodes can break a stream too.
+  // Skip this rule for nodes that the run didn't start, because the network between them and the runner can break a
+  // stream.
   if (facts.isAttached) return;
   for (const closed of facts.all("finals.closed")) {
     if (wasEnding(lifeOf(facts, closed), closed)) continue;
@@ -98,7 +100,7 @@ export function* streamsAreWhole(facts: Facts): Iterable<Violation> {
     facts.tally(stream.lines.length);
     const mismatches = [...wrongHeights(facts, stream)];
     yield* mismatches;
-    // A wrong height would also look like a gap, a repeat or another branch.
+    // Stop after a wrong height, because the other rules would report it again as a gap, a repeat or another branch.
     if (mismatches.length > 0) continue;
     yield* wrongLines(facts, stream);
     yield* gaps(facts, stream);
@@ -163,7 +165,8 @@ function* wrongLines(facts: Facts, { life, lines }: Stream): Iterable<Violation>
         : height;
     if (finalHeight < height && !facts.isAttached) {
       const did = `streamed height ${height} as final ${atTime(t)}, but its last final block was still at height ${finalHeight} later`;
-      // Older runs don't record when they queried the node, so on a busy machine its answer can look later than it was.
+      // Let a busy machine excuse this. Older runs don't record when they queried the node, so its answer can look
+      // later than it was.
       yield { ...breach("final-stream-early", lastBelow ?? line, did, { block, height }), lateSinceMs: t };
     }
   }
@@ -178,7 +181,7 @@ function* gaps(facts: Facts, { life, lines, opened, closedAt }: Stream): Iterabl
     if (line.height > reached + 1) yield gap(life, line, reached + 1, line.height - 1);
     reached = Math.max(reached, line.height);
   }
-  // A gateway in front of an attached node may hold lines back.
+  // Don't require timely lines from a node that the run didn't start, because a gateway in front of it may buffer them.
   if (facts.isAttached) return;
   const to = Math.min(closedAt ?? facts.events.at(-1)?.t ?? 0, life.ended?.t ?? Number.POSITIVE_INFINITY);
   const due = life.views.filter(({ t }) => runningMs(life, { from: t, to }) >= STREAMED_WITHIN_MS);

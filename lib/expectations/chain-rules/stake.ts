@@ -43,14 +43,15 @@ export function* estimatesFollowBlocks(facts: Facts): Iterable<Violation> {
     const epoch = Math.floor((parent?.slot ?? 0) / epochs.slots);
     const passed = Math.floor(slot / epochs.slots) - epoch;
     if (!parent || passed <= 0) continue;
-    // The node that reported the block has applied it. Its log lines about rival blocks of that slot needn't match.
+    // Use the log of the node that reported the block, because it has surely applied it. One matching line is enough,
+    // because its other lines for that slot may be about competing blocks.
     const lines = logs.get(node)?.filter((line) => line.slot === slot && line.fromEpoch === epoch) ?? [];
     const filled = filledSlots(facts, uncles, parent, epoch * epochs.slots, epochs);
     const [line] = lines;
     if (!line || filled === null) continue;
     facts.tally();
     const dueAfter = (before: number) => nextEstimate(before, filled, passed, facts.plan.consensus.f, epochs);
-    // Nodes round each step down, and numbers of 64 bits lose digits here.
+    // Allow a small error, because nodes round down in each step, and JavaScript numbers lose digits of 64-bit values.
     if (lines.some(({ before, after }) => Math.abs(after - dueAfter(before)) <= 2 * passed + before * 1e-9)) continue;
     const due = Math.round(dueAfter(line.before));
     const did = `estimated a total stake of ${line.after} for block ${short(block)} in epoch ${epoch + passed}, but ${line.before} before it and ${counted(filled, "filled slot")} of ${epochs.countedSlots} give ${due}`;
@@ -78,9 +79,12 @@ function filledSlots(
   return filled.size;
 }
 
-/** @param passed the number of epochs that have ended. All but the first were empty */
+/**
+ * Returns the estimate of the total stake that a node should compute next.
+ * @param passed the number of epochs that have ended. All but the first were empty
+ */
 function nextEstimate(before: number, filled: number, passed: number, f: number, epochs: Epochs): number {
-  // Nodes compute with three decimals.
+  // Truncate both parameters to three decimals, as the nodes do.
   const [rate = 0, chance = 0] = [epochs.learningRate, f].map((value) => Math.trunc(value * 1_000) / 1_000);
   const corrected = before * (1 - rate * (1 - filled / (epochs.countedSlots * chance)));
   return Math.max(1, corrected * Math.max(0, 1 - rate) ** (passed - 1));

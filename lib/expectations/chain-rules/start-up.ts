@@ -15,7 +15,7 @@ const RECORDED_WITHIN_MS = 2_000;
 /** A node that starts with an empty disk, or reports that it bootstraps, must bootstrap for the plan's whole period. */
 export function* bootstrapsLast({ all, lives, plan, tally }: Facts): Iterable<Violation> {
   const periodMs = bootstrapMs(plan);
-  // A step or a patch may give a node another period.
+  // Skip this rule if steps or named programs may give a node another bootstrap period than the plan's.
   if (periodMs === 0 || hasSteps(plan) || plan.programs) return;
   for (const { node, start, online } of lives) {
     const starts = all("node.started").filter((one) => one.node === node);
@@ -37,7 +37,7 @@ export function* bootstrapsLast({ all, lives, plan, tally }: Facts): Iterable<Vi
 /** A node with an initial download doesn't go online while none of its peers can answer. */
 export function* downloadsComeFirst(facts: Facts): Iterable<Violation> {
   const { all, blocks, events, lives, plan, slots, tally, timeline } = facts;
-  // A step or a patch may give a node other peers.
+  // Skip this rule if steps or named programs may give a node other peers than the plan's.
   if (!plan.chain?.settings?.initialDownload || hasSteps(plan) || plan.programs) return;
   const links = timeline.of("links");
   for (const { node, start, seq, t } of all("node.started")) {
@@ -49,7 +49,8 @@ export function* downloadsComeFirst(facts: Facts): Iterable<Violation> {
     const healedAt = joined(cuts).find(({ to }) => to >= t)?.to ?? Infinity;
     const life = lives.find((one) => one.node === node && one.start === start);
     const until = Math.min(healedAt - RECORDED_WITHIN_MS, life?.ended?.t ?? Infinity);
-    // The run may see a block of the last start only after this one has begun.
+    // Check the block's slot too, because the run may first see a block of the node's previous process after the
+    // restart.
     const isOfThisStart = ({ block, at, isLogged }: Proposal) =>
       at > t && (isLogged || slotStart(slots, blocks.get(block)?.slot ?? 0) > t);
     const led = foldProposals(events).get(node)?.find(isOfThisStart);

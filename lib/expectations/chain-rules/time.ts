@@ -18,7 +18,10 @@ import { breach, type Facts, isOnlineAt, type Life, moves, short } from "./facts
 
 /** The clock of a container or a pod may be another machine's, and differ from the runner's by this much. */
 const OTHER_CLOCK_MS = 2_000;
-/** Even on one machine, the runner reads the time of day only once, and a time server corrects the nodes. */
+/**
+ * The tolerated clock difference on one machine: the runner reads the time of day only once, while a time server keeps
+ * correcting the nodes.
+ */
 const SAME_CLOCK_MS = 250;
 /**
  * A node adds half of the round trip to the time server's answer. So if a starved machine delays its request, its clock
@@ -47,7 +50,9 @@ export function* tipsAreNotAhead(facts: Facts): Iterable<Violation> {
   }
 }
 
-/** Lets an overloaded machine explain a finding, if a delayed time request could have put the clock this far ahead. */
+/**
+ * Marks a violation as excusable by an overloaded machine, if a delayed time request can put a clock this far ahead.
+ */
 function orDelayedRequest(finding: Violation, t: number, aheadMs: number): Violation {
   if (aheadMs > DELAYED_REQUEST.aheadMs) return finding;
   return { ...finding, lateSinceMs: t - DELAYED_REQUEST.forMs, lateByMs: 2 * aheadMs };
@@ -72,7 +77,7 @@ export function* leadersBuildOnTheirTips(facts: Facts): Iterable<Violation> {
     const [node, ...others] = made.get(block)?.leaders ?? [];
     if (node === undefined || others.length > 0 || shifted.has(node)) continue;
     const before = slotStart(slots, slot) - errorMs;
-    // A later start may have lost blocks, which another rule reports.
+    // Compare only within one process of the node, because a restart may lose blocks. Another rule reports that.
     const life = lives.get(node)?.findLast(({ online }) => online && online.t < before);
     if (!life || !keepsPlan(facts, life) || (life.ended?.t ?? t) < t) continue;
     const view = viewAt(life.views, before);
@@ -96,7 +101,7 @@ function clocksOf({ all, plan, timeline }: Facts): (node: string) => (t: number)
   return (node) => {
     const own = [{ t: Number.NEGATIVE_INFINITY, offsetMs: 0 }, ...(changes.get(node) ?? [])];
     const absences = timeline.absencesOf(node).filter(({ cause }) => cause !== "clock");
-    // A node that is away learns of a change only when it is back.
+    // A node that is down or unreachable learns of a clock change only when it is back.
     const learnt = (t: number) =>
       absences.reduce((at, { from, to }) => (from <= at && at < to ? to + NOTICE_MS : at), t);
     const spans = own.map(({ t, offsetMs }, i) => ({
@@ -124,10 +129,11 @@ export function* chainMoves(facts: Facts): Iterable<Violation> {
     .flatMap((life) => [...growthsOf(facts, life)])
     .filter((t) => openedAt < t && t < closedAt)
     .sort((a, b) => a - b);
-  // Without steps, `keep-up` prolongs a run that ends in a standstill, and judges it.
+  // Judge the gap at the end of the run only with steps. Otherwise the check `keep-up` extends the run and judges that
+  // gap.
   const times = [openedAt, ...growths, ...(hasSteps(plan) ? [closedAt] : [])];
   facts.tally(times.length - 1);
-  // A standstill can begin in any slot, so the slots share the chance of a false alarm.
+  // Divide the false-alarm probability among all slots, because a long gap between blocks can begin in any of them.
   const limit = facts.falseAlarm / Math.max(1, (closedAt - openedAt) / slots.slotMs);
   let chanceOfNone: ((slot: number) => number) | undefined;
   for (const [i, to] of times.entries()) {

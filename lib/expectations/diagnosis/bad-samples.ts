@@ -55,14 +55,14 @@ export function samplesUnder({ over, node }: MetricLimit, metric: MetricHistory)
 /** Returns the samples that broke a limit, each with what was going on at its time. */
 export function badSamples(broken: BrokenMetric, history: History): readonly Victim[] {
   const { metric, limit, isTooHigh } = broken;
-  // No single sample makes a total too low. And a limit on the last value allows earlier samples beyond it.
+  // No single sample is to blame if a total is too low, or if the limit applies only to the last value.
   if (limit.over === "last" || (limitsTotal(limit) && !isTooHigh)) return [];
   const op = limit.op === "==" ? (isTooHigh ? "<=" : ">=") : limit.op;
   const isBad = (value: number) => (limitsTotal(limit) ? value > 0 : !keepsTo(value, op, limit.limit));
   const everyone = history.nodes.map(({ name }) => name);
   return [...Map.groupBy(samplesUnder(limit, metric), ({ node }) => node)].flatMap(([node, samples]) => {
     const nodes = node !== null && everyone.includes(node) ? [node] : everyone;
-    // A duration is recorded at its end.
+    // A duration is recorded when it ends, so its period begins that much earlier.
     const seen = samples.map(({ t, value }) => ({
       from: metric.isTime && limit.over !== "count" ? t - Math.max(0, value) : t,
       to: t,
@@ -80,7 +80,10 @@ export function badSamples(broken: BrokenMetric, history: History): readonly Vic
   });
 }
 
-/** Only the scenario's author knows what a metric depends on, so a fault on other nodes counts too. */
+/**
+ * Returns the likely cause of a bad sample. A fault on other nodes counts too, because only the scenario's author knows
+ * what the metric depends on.
+ */
 function causeOf(span: Span, nodes: readonly string[], suspects: History["faults"], history: History): Blame {
   const isAtItsTime = ({ inForce }: FaultHistory) => inForce !== null && touch(inForce, span);
   const fault = faultBehind(span, nodes, { faults: suspects }, 0) ?? suspects.find(isAtItsTime);

@@ -24,9 +24,9 @@ export function instant(t: number): Span {
 }
 
 /**
- * Returns the most severe fault that was in force in a span, and hit one of these nodes or their path to the others.
- * @param lateMs how late a message must have been to do the damage. A shorter delay is innocent. By default, the message
- * was lost, which no delay explains
+ * Returns the most severe fault that was active during a span, and hit one of these nodes or their path to the others.
+ * @param lateMs how late a message must have been to do the damage; faults that add less delay are ignored. By default,
+ *   the message was lost, which no delay explains
  */
 export function faultBehind(
   span: Span,
@@ -40,7 +40,8 @@ export function faultBehind(
     if (!inForce || inForce.from > span.to || inForce.to < span.from) continue;
     if (harm.severity < HARMLESS || (harm.delayMs !== null && harm.delayMs < lateMs)) continue;
     const isActive = span.from <= harm.until;
-    // A fault that never healed stays in force until the end, but the paths through its nodes are free again.
+    // Once a fault is undone but its targets haven't recovered, it harms only them, and not the nodes whose paths it
+    // blocked.
     const hit = isActive || fault.state === "healed" ? harm.nodes : fault.targets;
     if (!nodes.some((node) => hit.includes(node))) continue;
     const weight = harm.severity * (isActive ? 1 : AFTERMATH);
@@ -53,9 +54,10 @@ export function faultBehind(
 export function faultBehindLag({ name, lag }: NodeHistory, known: Known): FaultHistory | undefined {
   if (!lag) return undefined;
   const lasts = ({ inForce }: FaultHistory) => inForce && lag.to <= inForce.to + STALLED_SLOTS * known.slotMs;
-  // The block that the node lacks was made shortly before the others were seen to have it.
+  // Look for a fault shortly before the lag began, because the missing block was made before the others were seen to
+  // have it.
   const onset = { from: lag.from - known.slotMs / 2, to: lag.from };
-  // Fetching a block takes up to three messages.
+  // A third of the lag is enough delay to explain it, because fetching a block takes up to three messages.
   return faultBehind(onset, [name], { faults: known.faults.filter(lasts) }, (lag.to - lag.from) / 3);
 }
 
@@ -83,7 +85,7 @@ export function troubleOf(span: Span, names: readonly string[], known: Known, la
   const early = nodes.find(({ absences }) => absences.some((one) => one.from === 0 && meets(one)));
   if (early) return blame("not-joined", span.from, early.name);
   const away = nodes.find(({ absences }) => absences.some(meets));
-  // A node that had stalled already would have done no better without the fault.
+  // Blame a node that had already stalled, and not the fault: the node would have done no better without it.
   const stalled = nodes.find((node) => meets(stallOf(node, known)));
   if (stalled) return blame(stalled === away ? "away" : "behind", span.from, stalled.name);
   const fault = faultBehind(span, names, known, lateMs);
@@ -109,10 +111,11 @@ export function blameForLoss({ slot, leader, seenBy, isShared }: BlockHistory, k
   const fork = known.nodes.find(({ name }) => name === node)?.fork;
   const isHarmed = ({ inForce, harm }: FaultHistory) =>
     inForce !== null && inForce.from <= from && from <= harm.until && harm.nodes.includes(node);
-  // The leader may have missed the block before its own, or the next leader may have missed this one.
+  // Look one slot each way: the leader may have missed the previous block, or the next leader may have missed this one.
   const span = { from: from - known.slotMs, to: from + known.slotMs };
   const trouble = troubleOf(instant(from), [node], known, known.slotMs) ?? troubleOf(span, [node], known, known.slotMs);
-  // A fault that never healed stays in force, but it isn't what keeps the node on its branch.
+  // Blame the node's fork, not the fault, if the fault was already undone and only counts as active for lack of
+  // recovery.
   if (trouble?.fault && fork && fork.t <= from && !known.faults.some(isHarmed)) return blame("forked", from, node);
   if (trouble) return trouble;
   if (known.nodes.length === 1) {
@@ -123,7 +126,7 @@ export function blameForLoss({ slot, leader, seenBy, isShared }: BlockHistory, k
     return ended ? blameFault(ended, instant(from)) : blame("unknown", from);
   }
   if (!isShared) return blame("unheard", from, node);
-  // Other nodes had the block, so the leader of the branch that won must have missed it.
+  // Other nodes had the block, so the leader of the winning branch must have missed it. Look for a fault on any node.
   const everyone = known.nodes.map(({ name }) => name);
   const fault = faultBehind(span, everyone, known, known.slotMs);
   return fault ? blameFault(fault, span) : blame("fork", from);

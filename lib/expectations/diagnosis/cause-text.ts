@@ -48,7 +48,7 @@ export function causeText(
   one: Pick<Blame, "cause" | "node" | "fault">,
   history: Pick<History, "faults" | "nodes">,
 ): string {
-  // A lone node has nobody to pass transactions on to.
+  // In a network of one node, don't mention forwarding, because there is no peer to pass transactions on to.
   if (one.cause === "dropped" && history.nodes.length === 1) return `because ${one.node} dropped them`;
   if (one.cause !== "fault") return CAUSES[one.cause](one.node ?? "a node");
   const [fault] = faultsOf(one, history);
@@ -56,7 +56,7 @@ export function causeText(
   return `${effectText(fault)} (${fault.kind}, ${fault.name})`;
 }
 
-/** The effects that are a moment or a process, and not a state that lasts. */
+/** The effects of faults that are described without a duration, because they are events rather than lasting states. */
 const TIMELESS: readonly Harm["effect"][] = ["wiped", "joining", "role"];
 
 /** Describes what a fault did: `while validator-0 was down`. @param lasted its duration, if the text is to name it */

@@ -78,7 +78,7 @@ export function tallyText(tally: Tally, history: History): readonly string[] {
       ? ` ${causeText(first, history)}`
       : `: ${[...each, ...(rest > 0 ? [`${rest} for other reasons`] : [])].join(", ")}`;
   const counts = headline(sum(culprits), tally, history) + causes;
-  // The judgement itself lists the worst samples.
+  // Give no example for metric samples, because the check's own result lists the worst ones.
   if (topic === "samples") return [counts];
   if (headline === lostBlocks) {
     const forked = history.nodes.filter(
@@ -86,7 +86,7 @@ export function tallyText(tally: Tally, history: History): readonly string[] {
     );
     return [...forked.slice(0, 1).map((node) => nodeFate(node, history)), counts];
   }
-  // For a slot without a canonical block, the lookup lists any lost blocks first and the gap last.
+  // Take the last result: for a slot without a canonical block, the lookup lists lost blocks first and the gap last.
   const example = lookUp(tally.extreme ?? first.subject, history).at(-1)?.fate;
   return example === undefined ? [counts] : [counts, example];
 }

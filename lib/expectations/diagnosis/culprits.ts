@@ -20,26 +20,26 @@ export interface Culprit {
   /** The times at which it first and last did harm, in ms on the run's clock. */
   readonly firstAt: number;
   readonly lastAt: number;
-  /** Its worst victim, which `why` can look up: `transactions 78`, `validator-1`, `slot 31`. */
+  /** The worst-affected item, by a name that the command `why` accepts: `transactions 78`, `validator-1`, `slot 31`. */
   readonly subject: string;
 }
 
-/** Everything of one topic that went wrong, counted by cause. */
+/** All problems of one kind, such as slow transactions, counted by cause. */
 export interface Tally {
   readonly topic: Topic | "samples";
   /** The metric and its limit, if the topic is `samples`. */
   readonly broken?: BrokenMetric;
   /** The metric and its limit; null if the topic has none. */
   readonly margin: Margin | null;
-  /** A latency, lag or gap counts as a victim above this value; null if the limit is on something else. */
+  /** A latency, lag or gap is counted as a problem above this value; null if the limit is on something else. */
   readonly above: number | null;
   /** The value that a healthy network reaches, in ms, if even that value misses the limit; otherwise null. */
   readonly healthyMs: number | null;
   /** The worst comes first. */
   readonly culprits: readonly Culprit[];
   /**
-   * The victim that determines the metric, such as the slowest one for a maximum. It is the example to show, whatever
-   * its cause.
+   * The item that determines the metric, such as the slowest transaction for a maximum. It is shown as the example,
+   * whatever its cause.
    */
   readonly extreme?: string | undefined;
 }
@@ -100,7 +100,7 @@ export function marginsIn(judged: Judged): readonly Margin[] {
 }
 
 /**
- * Counts, by cause, the victims that made a judgement fail or nearly fail.
+ * Counts, by cause, the transactions, blocks or other items that made a check fail or nearly fail.
  * @param history called only if there is something to count
  */
 export function talliesOf(judged: Judged, history: () => History): readonly Tally[] {
@@ -125,9 +125,9 @@ function sampleTallies(judged: Judged, history: History): readonly Tally[] {
   });
 }
 
-/** The topics whose victims have a size, such as a latency, that an upper limit applies to. */
+/** The kinds of problem in which each item has a size, such as a latency, that an upper limit applies to. */
 const SIZED: ReadonlySet<Topic> = new Set(["slow-transactions", "slow-blobs", "gaps", "lag"]);
-/** If a metric only came close to its limit, values above this share of the metric count as victims. */
+/** If a metric only came close to its limit, the items above this share of the metric's value are reported. */
 const NEARLY = 0.99;
 
 function tally(topic: Topic, margin: Margin | null, history: History): Tally {
@@ -140,7 +140,7 @@ function tally(topic: Topic, margin: Margin | null, history: History): Tally {
   const isMaximum = limited !== null && topic !== "gaps" && atMetric.every(({ size }) => size < limited.value + 1);
   const extreme = isMaximum ? atMetric[0]?.subject : undefined;
   if (!isHopeless) return { topic, margin, above, healthyMs: null, culprits: culpritsAmong(victims), extreme };
-  // Even a healthy network would miss the limit, so blame faults and nodes only for victims that are clearly slow.
+  // Even a healthy network would miss the limit, so blame faults and nodes only for items that are clearly slow.
   const slow = slowAbove(null, history);
   const isNamed = ({ cause, size }: Victim) => size > slow && !BLAMELESS.has(cause);
   const ofLimit = victims.map((one): Victim => ({ ...one, cause: "limit", node: null, fault: null }));
@@ -148,12 +148,14 @@ function tally(topic: Topic, margin: Margin | null, history: History): Tally {
   return { topic, margin, above, healthyMs, culprits };
 }
 
-/** Every run has bad luck, so a fault or node comes first unless chance did this many times its damage. */
+/** Every run has bad luck, so chance is listed before a fault or node only if it did this many times as much damage. */
 const LUCK = 3;
 
 /** Behaviour that a healthy node also shows now and then. */
 const CIRCUMSTANTIAL: ReadonlySet<Cause> = new Set(["dropped", "unheard", "slow"]);
-/** Circumstantial evidence blames a node only if the node has at least this share of the worst cause's victims. */
+/**
+ * Indirect evidence blames a node only if the node affected at least this share as many items as the worst cause did.
+ */
 const TELLING = 0.1;
 
 /** Removes the blame from nodes against which there is almost no evidence. */
@@ -172,14 +174,14 @@ function acquitted(victims: readonly Victim[]): readonly Victim[] {
   );
 }
 
-/** Groups victims by their cause, the worst cause first. */
+/** Groups the affected items by their cause, the worst cause first. */
 function culpritsAmong(victims: readonly Victim[]): readonly Culprit[] {
   const weightOf = (own: readonly Victim[]) => own.length / (own.every(({ cause }) => BLAMELESS.has(cause)) ? LUCK : 1);
   return [...Map.groupBy(acquitted(victims), keyOf).values()]
     .map((own) => ({ own, worst: own.reduce((a, b) => (b.size > a.size ? b : a)) }))
     .sort((a, b) => weightOf(b.own) - weightOf(a.own) || b.worst.size - a.worst.size)
     .map(({ own, worst }) => {
-      // One node can do harm in several ways.
+      // One node can do harm in several ways, so report its most frequent one.
       const [commonest] = [...Map.groupBy(own, ({ cause }) => cause)].sort(([, a], [, b]) => b.length - a.length);
       return {
         cause: commonest?.[0] ?? worst.cause,

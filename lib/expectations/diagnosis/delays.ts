@@ -109,7 +109,7 @@ export function blobDelays(blob: BlobHistory, history: History): readonly Delay[
 export function whyUndispersed({ sentAt, intended, askedOf }: BlobHistory, until: number, history: History): Blame {
   const span = { from: sentAt ?? intended, to: until };
   const everyone = history.nodes.map(({ name }) => name);
-  // A dispersal takes a round trip.
+  // Half of the wait is enough delay to explain it, because dispersing a blob takes a round trip.
   const lateMs = (span.to - span.from) / 2;
   return (
     whyUnanswered(span, askedOf, history, lateMs) ??
@@ -189,7 +189,8 @@ function whyLeftOut(
   const madeAt = history.chainStart + next.slot * history.slotMs;
   if (next.transactions >= history.blockCapacity) return blame("full-blocks", madeAt);
   const leader = next.leader === null ? [] : [next.leader];
-  // A delay can make a transaction or blob miss one block, but not several.
+  // Each further missed block adds a slot to the delay that a fault needs, so that a short delay isn't blamed for
+  // several.
   const lateMs = madeAt - t + (without.length - 1) * history.slotMs;
   const trouble =
     troubleOf(forwarding(t, history), [node], history, lateMs) ??
@@ -220,7 +221,10 @@ function refusalBy(block: BlockHistory, history: History): TxHistory["refusals"]
 
 const indexes = new WeakMap<History, ReturnType<typeof newIndex>>();
 
-/** A run can have a million slow transactions, so none of them may search all blocks or all refusals. */
+/**
+ * Returns a cached index of the blocks and refusals. Searching them for each of a million slow transactions is too
+ * slow.
+ */
 function indexOf(history: History) {
   const index = indexes.get(history) ?? newIndex(history);
   indexes.set(history, index);

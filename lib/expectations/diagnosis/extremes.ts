@@ -5,7 +5,7 @@ import { type History, latencyOf, type Scheduled } from "./history.ts";
 import { isLost, isLostBlob, valid } from "./victims.ts";
 import { during, shortId } from "./words.ts";
 
-/** Returns the item with the highest score above 0, as a list. */
+/** Returns a list with only the highest-scoring item, or an empty list if no score is above 0. */
 function worst<Item>(items: readonly Item[], score: (item: Item) => number): readonly Item[] {
   let highest = 0;
   let found: readonly Item[] = [];

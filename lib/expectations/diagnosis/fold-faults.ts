@@ -82,7 +82,10 @@ function plannedHistories(events: readonly RunEvent[], plan: Plan, end: number):
 
 type Link = EventOf<"links.set">["conditions"][number];
 
-/** Measures how much of each effect a link has gained. This separates faults, whose links the events list together. */
+/**
+ * For each effect, measures how much worse a link has become. This isolates one fault's part, because the events list
+ * only the combined conditions of all active faults.
+ */
 const GAINS: Readonly<Partial<Record<Harm["effect"], (link: Link, before: Link | undefined) => number>>> = {
   cut: ({ loss }) => Math.floor(loss),
   loss: ({ loss }, before) => (before?.loss === 1 ? 0 : 1 - (1 - loss) / (1 - (before?.loss ?? 0))),
@@ -136,7 +139,7 @@ function harmOf(
     return { ...harm, severity: Math.min(1, delayMs / plan.consensus.slotMs) / 2, delayMs };
   }
   if (effect === "bandwidth") return { ...harm, severity: amount < AMPLE_KBIT ? 1 / 2 : 0 };
-  // A message is lost only if every link of its node loses it.
+  // A message is lost only if all links of its node lose it, so the loss rate is raised to the number of links.
   const routes = nodes.filter(({ name }) => cutOff.includes(name)).map(({ neighbours }) => neighbours.length);
   return { ...harm, severity: amount ** Math.min(...routes) };
 }

@@ -32,7 +32,7 @@ const PLAUSIBLE = 0.001;
 /** A gap is attributed to missing stake if the missing stake made the gap at least this many times as likely. */
 const DECISIVE = 2;
 
-/** A gap, and what the rules need to know about it. */
+/** A gap between blocks, with the facts that are needed to find its cause. */
 interface Case {
   readonly gap: Slots;
   readonly known: Known;
@@ -49,7 +49,10 @@ interface Case {
   readonly lacksStake: boolean;
   /** For each slot, the nodes that were making a proof when it began. Empty unless that made the gap much more likely. */
   readonly proving: readonly (readonly string[])[];
-  /** The number of slots that pass before a block's proof is ready. No leader of those can build on that block. */
+  /**
+   * The number of slots that pass before a block's proof is ready. The leaders of those slots can't build on that
+   * block.
+   */
   readonly unready: number;
 }
 
@@ -84,7 +87,8 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
       const stall = stalls.get(name);
       if (stall && overlap(stall, instant(start))) return [[name, "had stopped following the chain"]];
       if (leadingGaps?.some((one) => covers(one, start))) return [[name, "made no blocks"]];
-      // Liveness also leaves out the slots around an absence, although the node could lead in them.
+      // Don't call a node cut off just around an absence: the check `liveness` leaves out those slots, but the node
+      // could lead.
       return alive.counts(slot, name) || absences.some((one) => overlap(one, around)) ? [] : [[name, "was cut off"]];
     });
     return new Map(away);
@@ -127,7 +131,9 @@ function byLottery(found: Case): Explained {
   return byMissingStake(found) ?? byProver(found) ?? afterLateBlock(found, byLength(found));
 }
 
-/** If the block before a gap still lacked its proof in some slots, blames the prover for those instead of chance. */
+/**
+ * Blames the prover instead of chance for the first slots of a gap, if the previous block's proof wasn't ready in them.
+ */
 function afterLateBlock({ unready, starts }: Case, explained: Explained): Explained {
   if (unready === 0 || explained.cause !== "chance") return explained;
   const blames = starts.map((t, i) => blame(i < unready ? "prover" : "chance", t));

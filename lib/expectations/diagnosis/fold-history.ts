@@ -22,7 +22,8 @@ import type { BlockHistory, FailedStep, History, NodeHistory } from "./history.t
 
 /** Builds a run's history from its events. The run may still be in progress, or may have ended at any stage. */
 export function foldHistory(recorded: Recorded): History {
-  // Most events of a large run are about transactions, and only one fold needs those.
+  // Filter out the transaction events for speed: they are most of a large run, and only the transactions' history needs
+  // them.
   const events = recorded.events.filter(({ type }) => !type.startsWith("tx."));
   const window = windowSoFar(recorded);
   const { chainStart, slotMs, closedAt, closedSeq } = window;

@@ -33,7 +33,7 @@ export function foldNodes(
       starts: own.filter(({ type }) => type === "node.started").length,
       ...(programs.length > 0 && { programs }),
       steps: own.flatMap((event) => stepOf(event).map((text) => ({ t: event.t, text }))),
-      // JSON has no infinity.
+      // Clamp each absence to finite times, because JSON can't represent infinity.
       absences: timeline.absencesOf(name).map(({ cause, from, to }) => ({
         cause,
         from: Math.max(0, from),
@@ -50,7 +50,9 @@ export function foldNodes(
   });
 }
 
-/** Ties leave a healthy node on a shorter branch of its own now and then. */
+/**
+ * A node counts as forked only from this many blocks on its own branch. Ties put healthy nodes on shorter branches too.
+ */
 const FORK_BLOCKS = 4;
 
 /** Returns where a node's last view forks from the canonical chain, unless an ordinary tie explains the fork. */

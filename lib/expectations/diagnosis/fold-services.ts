@@ -30,7 +30,7 @@ function absencesOf(events: readonly ServiceEvent[], end: number): readonly Abse
   for (const event of events) {
     if (event.type === "service.started") continue;
     const isResumed = event.type === "service.paused" && !event.paused;
-    // A pause also ends when the service is stopped, which is recorded first.
+    // Ignore a resume if the service isn't paused. Stopping a paused service records the stop first, and then a resume.
     if (isResumed && open?.cause !== "paused") continue;
     if (open) absences.push({ ...open, to: event.t });
     open = isResumed || event.type === "service.ready" ? null : { cause: CAUSES[event.type], from: event.t };

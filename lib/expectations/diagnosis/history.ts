@@ -217,7 +217,10 @@ type NodeCause =
   | "contradicted"
   | "missed-step";
 
-/** The cause of a problem. `slots` is the usual wait for the next slot, and `limit` a limit that can't be kept. */
+/**
+ * The cause of a problem. `slots` is the normal wait for the next slot, and `limit` is a limit too tight for a healthy
+ * network.
+ */
 export type Cause =
   | "fault"
   | NodeCause

@@ -25,7 +25,7 @@ export function mainCauseText(tally: Tally, history: History, { topology }: Plan
   const waiter = WAITERS[tally.topic];
   const victims = waiter ? `${counted(first.count, waiter)} waited` : harm;
   const rest = sumBy(others, ({ count }) => count);
-  // The sentence would mislead if it hid that most of the harm had other causes.
+  // Mention the other causes if they did at least as much harm, because the sentence would mislead otherwise.
   const more = rest >= first.count ? `; ${rest} more had other causes` : "";
   const [fault] = faultsOf(first, history);
   if (!fault) return `${victims} ${causeText(first, history)}${more}`;

@@ -34,12 +34,12 @@ export interface Victim extends Blame {
   readonly size: number;
 }
 
-/** Causes that every healthy network has, or that name nobody. */
+/** The causes that blame no node or fault, because every healthy network has them or they are unknown. */
 export const BLAMELESS: ReadonlySet<Cause> = new Set(["chance", "slots", "fork", "unknown"]);
 
 /**
- * Finds the victims of each topic.
- * @param above latencies, lags and gaps count if they are above this; null if the expectation has no such limit
+ * For each kind of problem, finds the affected items and their causes.
+ * @param above latencies, lags and gaps count if they are above this; null if the check has no such limit
  */
 export const VICTIMS: Readonly<Record<Topic, (history: History, above: number | null) => readonly Victim[]>> = {
   "slow-transactions": (history, above) => slow(valid(history), txDelays, history, above),
@@ -136,7 +136,8 @@ function whyLost(blob: BlobHistory, history: History): Blame {
   const { sentAt, intended, dispersedAt, read } = blob;
   if (dispersedAt === null) return whyUndispersed(blob, (sentAt ?? intended) + history.slotMs, history);
   if (!read || read.ok) return mainCause(blobDelays(blob, history)) ?? blame("unknown", dispersedAt);
-  // Shares are on disk, so only a wipe loses them. Other faults can keep a holder from getting or serving its share.
+  // Only a wipe loses shares, because they are on disk. Other faults can keep a node from receiving or serving its
+  // share.
   const kept = { from: dispersedAt, to: read.t };
   const wipes = history.faults.filter(
     ({ harm, targets }) => harm.effect === "wiped" && targets.some((node) => read.lacking.includes(node)),
@@ -168,7 +169,10 @@ function lostBlocks(history: History): readonly Victim[] {
     .map((block) => ({ ...blameForLoss(block, history), subject: shortId(block.id), size: 0 }));
 }
 
-/** A fault can't heal while a node has stalled. If the fault didn't cause the stall, it isn't blamed. */
+/**
+ * Returns the faults from which the network never recovered. Skips a fault if an unrelated stalled node prevented the
+ * recovery.
+ */
 function unhealed(history: History): readonly Victim[] {
   const stalls = history.nodes.flatMap((node) => stallOf(node, history) ?? []);
   return history.faults.flatMap((fault) => {

@@ -9,7 +9,7 @@ export interface Logged {
   readonly text: string;
 }
 
-/** A node whose warnings are wanted. */
+/** A node whose trouble the logged warnings may explain. */
 export interface Suspect {
   readonly node: string;
   /** Other words by which logs name it, such as its address. */

@@ -102,12 +102,15 @@ const LISTED_SETS = 8;
 export function judgeSamples({ events, plan }: Evidence, blobs: readonly BlobLife[], excused: ShareExcuse) {
   const needed = plan.da?.needed ?? 1;
   const sent = Map.groupBy(blobs, ({ dispersed }) => dispersed?.blob);
-  // Equal data has the same id, so small blobs can be sent several times.
+  // Find the latest dispersal of this blob. Small blobs can be sent several times, because equal data has the same id.
   const lifeOf = ({ blob, t }: Sample) =>
     sent.get(blob)?.findLast(({ dispersed }, i) => i === 0 || (dispersed && dispersed.t <= t));
   const samples = events.filter((event) => event.type === "blob.sampled").filter(({ blob }) => sent.has(blob));
   const isIntact = (sample: Sample) => sample.ok && sample.data === lifeOf(sample)?.dispersed?.data;
-  /** Counts the subnetworks in which at least one holder was reachable and has no excuse for lacking its share. */
+  /**
+   * Counts the subnetworks that should have returned a share: a holder was reachable, and no fault explains a missing
+   * share.
+   */
   const sharesInReach = (sample: Sample) => {
     const { holders, t } = sample;
     const life = lifeOf(sample);
@@ -180,7 +183,7 @@ export function excusesOf({ events, plan }: Evidence, window: Window): ShareExcu
   return ({ startedAt, dispersed }, holder, t) => {
     if (startedAt === null || !dispersed) return true;
     const graceFrom = startedAt - GRACES.connect.ms;
-    // Being unresponsive during startup only excuses shares that were sent right afterwards.
+    // A node that was unresponsive during startup may lack only the shares that were sent right afterwards.
     const settledAt = window.openedAt + GRACES.dial.ms;
     const from = startedAt < settledAt ? graceFrom : Math.max(graceFrom, settledAt);
     const to = dispersed.t + window.slotMs;

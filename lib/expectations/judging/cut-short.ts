@@ -4,9 +4,9 @@ import type { Judgement, Violation } from "../../model/verdict.ts";
 import { notJudged, undecided } from "./judgements.ts";
 
 /**
- * Withdraws a judgement that needed the rest of a run that ended early. A pass is kept. So is a failure that doesn't
- * depend on timing, or that broke its time limit before the run ended.
- * @param stillFails false if other options have taken away the failure that ended the run
+ * Cancels a check's result if the run ended early and the check needed the rest of it. A pass is kept. So is a failure
+ * that doesn't depend on timing, or that exceeded its time limit before the run ended.
+ * @param stillFails false if, judged with other options, the failure that ended the run is no longer a failure
  */
 export function cutShort(judgement: Judgement, cut: EventOf<"window.cut">, stillFails: boolean): Judgement {
   const { outcome, violations = [], figures } = judgement;

@@ -41,13 +41,13 @@ export function calledFaults(evidence: Pick<Evidence, "events" | "plan">): reado
 function calledTimes(evidence: Evidence): readonly FaultTime[] {
   const faults = calledFaults(evidence);
   const stops = faults.filter(endsProcess);
-  // Each call stops one node, so an outage of all begins with the last of several calls.
+  // Each control call stops only one node, so an outage of all nodes begins with the last of several calls.
   const outages = stops.flatMap(({ from, fromSeq }) => {
     const down = stops.filter((one) => one.fromSeq <= fromSeq && fromSeq < one.toSeq);
     if (new Set(down.flatMap(({ targets }) => targets)).size < evidence.plan.topology.nodes.length) return [];
     return { from, to: Math.min(...down.map(({ to }) => to)), stopsAll: true };
   });
-  // The network must go on without a node that a call has stopped for good.
+  // A node that a call has stopped permanently excuses nothing afterwards, because the network must go on without it.
   return [...faults.map(({ from, to }) => ({ from, to: to < Infinity ? to : from, stopsAll: false })), ...outages];
 }
 
@@ -77,7 +77,7 @@ export function outsideOutages<Send extends Start>(
   const { plan } = evidence;
   const faults = [...faultTimes(evidence), ...calledTimes(evidence)];
   const outages = faults.filter(({ stopsAll }) => stopsAll);
-  // A send may still be under way a slot after it was due.
+  // Count a send that was due up to a slot before the outage too, because it may still have been under way.
   const isInOutage = ({ intended }: Send) =>
     outages.some(({ from, to }) => from - plan.consensus.slotMs <= intended && intended <= to);
   const judged = sends.filter((send) => !isInOutage(send) || wasTaken(send));

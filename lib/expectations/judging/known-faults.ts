@@ -25,7 +25,10 @@ export class KnownFaults {
     return [...this.#occurred.values()];
   }
 
-  /** Returns the known bug that a finding shows, and counts it unless it is retired. Undefined if the finding is new. */
+  /**
+   * Returns the known bug that a violation matches, or undefined. Counts the match, unless the plan treats that bug as
+   * fixed.
+   */
   take(finding: Violation): KnownFault | undefined {
     const fault = this.#evidence.knownFaults?.find(
       (one) =>

@@ -5,12 +5,18 @@ import type { Judgement, Violation } from "../../model/verdict.ts";
 import { nameViolation } from "../titles.ts";
 import { MAX_FINDINGS } from "./judgements.ts";
 
-/** Says that something was late during a period. @param lateByMs the time that was missing, if it is known */
+/**
+ * Returns the fields that mark a violation as a delay during a period. @param lateByMs by how much it was late, if
+ * known
+ */
 export function lateIn({ from, to }: Span, lateByMs?: number): Lateness {
   return { lateSinceMs: from, atMs: Math.max(from, to), ...(lateByMs !== undefined && { lateByMs }) };
 }
 
-/** Returns a finding about something late. Without a period, a busy machine can't excuse the finding. */
+/**
+ * Creates a violation. If `late` gives the period of a delay, a busy machine during that period can excuse the
+ * violation.
+ */
 export function violation(kind: string, text: string, late: Lateness = {}, node?: string): Violation {
   return { kind, text, ...(node !== undefined && { node }), ...late, fields: {} };
 }
@@ -44,7 +50,10 @@ interface Counted {
   readonly allowed: number;
 }
 
-/** Returns the violation for too many late cases, with the times of the case that decides the machine's blame. */
+/**
+ * Returns the violation for too many late cases. It gets the times of the one case that decides whether a busy machine
+ * explains the excess.
+ */
 export function tooMany(excuses: Excuses, { kind, text, cases, allowed }: Counted): Violation {
   return violation(kind, text, excuses.decisive(cases, allowed));
 }

@@ -13,7 +13,7 @@ const CALL_TIMEOUT_MS = 5_000;
 const READERS = 8;
 /** Time limit in slots for mempools to become empty, and for the feed to see a tip. */
 const PATIENCE_SLOTS = 10;
-/** Mempools get the mean time of this many blocks if that is longer. */
+/** Mempools get the mean time of this many blocks to become empty, if that is longer than `PATIENCE_SLOTS`. */
 const PATIENCE_BLOCKS = 8;
 
 /**
@@ -56,12 +56,12 @@ function fundedWallets({ genesis, accounts }: ChainLedger): EventData<"wallets.f
 async function emptied(ctx: RunContext, ledger: ChainLedger, node: RunningNode): Promise<number | null> {
   const { clock, feed, nodeKind, plan, signal } = ctx;
   const { height } = feed.head();
-  // Only a block empties the mempool.
+  // Wait for several blocks, and not just several slots, because only a block takes transactions out of the mempool.
   const until =
     clock.now() + Math.max(PATIENCE_SLOTS * plan.consensus.slotMs, PATIENCE_BLOCKS * blockIntervalMs(plan, nodeKind));
   if (!ledger.readerOf(node).pending) return null;
   const hasLed = () => {
-    // The newest block may not have reached the mempool yet.
+    // Start at the head's parent, because the mempool may not have processed the newest block yet.
     for (let block = feed.block(feed.head().parent); block && block.height > height; block = feed.block(block.parent)) {
       if (feed.leaderOf(block.id) === node.planned.name) return true;
     }

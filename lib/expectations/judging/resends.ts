@@ -28,14 +28,14 @@ interface Wait extends Span {
  */
 export function missedBlocksFinder(evidence: Evidence, window: Window): (wait: Wait) => readonly SeenEvent[] {
   const { events, plan } = evidence;
-  // The run knows neither the settings of foreign nodes nor the other clients.
+  // Report nothing if the run didn't start the nodes, because it knows neither their settings nor their other clients.
   if (!events.some((event) => event.type === "node.started" && event.by === "run")) return () => [];
   const chain = foldChain(events, window.closedSeq);
   const timeline = new Timeline(evidence);
   const unconnected = foldUnconnected(events, plan.topology.nodes);
   const isEmbedded = nodeKindHas(plan.nodeKind, "isEmbedded");
   const graceMs = (isEmbedded ? GRACES.embeddedGossip : GRACES.realGossip).ms;
-  // A real node can stay mute for minutes after a restart, which other rules report.
+  // Ignore waits after a real node's restart: its peers may not hear it for minutes, which other rules report.
   const restarts = isEmbedded ? [] : timeline.of("stopped").filter(({ from }) => from > -Infinity);
   const forgetting = new Forgetting(events, chain, { evictsWhenLeading: !isEmbedded, reportsIncluded: isEmbedded });
   const leaders = new Set(foldProposals(events).keys());
@@ -56,7 +56,8 @@ export function missedBlocksFinder(evidence: Evidence, window: Window): (wait: W
   // A leader evicts transactions that don't apply to its block, and gossip never brings them back.
   const mayBeEvicted = ({ from, to }: Span) =>
     (!isEmbedded && leaders.size === 0) || [...leaders].some((node) => forgetting.mayHaveEvicted(node, from, to));
-  // The transaction may spend what only an abandoned block had made so far.
+  // The transaction may spend a note that so far existed only in an abandoned block, so that leaders couldn't include
+  // it.
   const mayLackInput = ({ from }: Span, { height }: SeenEvent) =>
     abandoned.some(
       (lost) =>
@@ -68,7 +69,7 @@ export function missedBlocksFinder(evidence: Evidence, window: Window): (wait: W
   return (wait) => {
     if (wasAbandoned(wait) || isFault(wait) || mayBeEvicted(wait)) return [];
     const passed = chain.canonical.filter(({ t }) => wait.from <= t && t <= wait.to);
-    // Under such a load, gossip queues and drops transactions.
+    // Ignore the wait if a block was large meanwhile, because gossip queues and drops transactions under such a load.
     if (passed.some(({ txs }) => txs.length >= ROOMY.txs)) return [];
     return passed.filter(
       (block) =>
@@ -85,7 +86,7 @@ function roomFinder({ events, plan }: Evidence, canonical: readonly SeenEvent[])
   const areAllSmall = plan.workloads.every(
     (one) => isWorkloadThat("pays")(one) || isWorkloadThat("injectsFaults")(one),
   );
-  // The nodes' settings may allow fewer transactions than usual.
+  // A block had room only if some other block has more transactions, because the nodes' limit may be lower than usual.
   const mostTxs = largest(canonical.map(({ txs }) => txs.length));
   return ({ block, txs }) =>
     txs.length === 0 || (txs.length < mostTxs && (areAllSmall || (bytes.get(block) ?? Infinity) < ROOMY.bytes));

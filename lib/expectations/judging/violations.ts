@@ -9,7 +9,7 @@ export interface Examined {
   /** Says what was examined, such as `86 blocks on 5 nodes were replayed`. It is the summary if no rule is broken. */
   readonly facts: string;
   readonly figures: Judgement["figures"];
-  /** The worst first. List every kind that a node shows, or a known bug would hide a new one behind it. */
+  /** The violations, worst first. Include every kind that a node shows, or a known bug could hide a new one. */
   readonly violations: readonly Violation[];
   readonly warnings?: readonly Violation[];
 }

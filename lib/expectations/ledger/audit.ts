@@ -44,9 +44,9 @@ const BLOCKS_PER_LOOK = 5;
 const NODES_PER_LOOK = 8;
 /** The model keeps the states of this many blocks beyond k. */
 const SPARE_STATES = 64;
-/** The sample sizes for a visit to a node during the run. */
+/** How many accounts, transactions and channels each periodic audit checks on a node. */
 const GLANCE = { accounts: 12, txs: 32, channels: 2 };
-/** The sample sizes for a visit to a node that is about to stop. */
+/** How many accounts, transactions and channels are checked on a node that is about to stop. */
 const FAREWELL = { accounts: 64, txs: 128, channels: 8 };
 /** The sample sizes of the final audit, for all nodes together. */
 const SURVEY = { accounts: 1_300, txs: 2_000, channels: 100 };
@@ -115,7 +115,7 @@ class Audit {
       if (!view || this.#closing.signal.aborted) return;
       const slot = Math.ceil((t - chainStart) / plan.consensus.slotMs);
       this.#fundings.add({ ...funding, t, slot, shownTip: view.tip });
-      // A step may have given the node other settings.
+      // Don't check the note reservations of a node whose settings a step has changed.
       if (ctx.recorded?.some((event) => event.type === "node.altered" && event.node === view.node)) return;
       const heights = {
         height: view.height,
@@ -139,7 +139,7 @@ class Audit {
     const { clock, feed, plan, recorded = [] } = this.#ctx;
     const every = Math.max(1, Math.min(BLOCKS_PER_LOOK, plan.consensus.k >> 1));
     let lastHeight = feed.head().height;
-    // The first start of a node is no fault.
+    // Skip the events so far, so that the nodes' first starts aren't mistaken for recoveries from faults.
     let lastSeq = recorded.at(-1)?.seq ?? 0;
     for (let turn = 0; !this.#foreign; ) {
       // Vary the pause, because audits that always came just after a block would see only empty mempools.
@@ -150,7 +150,8 @@ class Audit {
       const { height } = feed.head();
       if (recovered.size === 0 && Math.abs(height - lastHeight) < every) continue;
       lastHeight = height;
-      // A node that is far behind would make the model start again from the genesis.
+      // Skip nodes that are far behind, because the ledger model would have to replay the chain from the genesis for
+      // them.
       const nodes = this.#answering(height - this.#replay.depth / 2);
       // Visit each node within k blocks, so that it still has the ledger of the block at which it went wrong.
       const count = Math.min(NODES_PER_LOOK, Math.ceil((nodes.length * every) / plan.consensus.k));
@@ -177,7 +178,7 @@ class Audit {
     const accounts = Math.min(SURVEY.accounts, Math.ceil(NOTES_READ / this.#replay.genesis.notes.size));
     const until = clock.now() + LAST_LOOK_MS;
     const share = (total: number, index: number) => Math.floor((total + nodes.length - 1 - index) / nodes.length);
-    // Of the nodes that are down, only those that were never compared are worth a warning.
+    // Warn about a node that is down only if it was never compared with the model.
     for (const name of this.#visited.keys()) this.#unanswered.delete(name);
     for (const { planned } of cluster.running()) this.#unanswered.set(planned.name, "it doesn't answer");
     const sizes = (index: number) => ({
@@ -211,7 +212,8 @@ class Audit {
     for (const { planned, start } of nodes) {
       const node = planned.name;
       const answer = this.#erred.get(node);
-      // A node that starts may answer before its services do.
+      // Ignore server errors until the node is online, because a starting node may answer before its services are
+      // ready.
       const isOnline = recorded.some((one) => one.type === "node.online" && one.node === node && one.start === start);
       if (!answer || answer.route !== before.get(node)?.route || !isOnline) continue;
       const { route, status } = answer;
@@ -239,7 +241,8 @@ class Audit {
           await this.#examine(node, sizes(index), signal);
           this.#unanswered.delete(name);
         } catch (thrown) {
-          // Faults stop nodes in the middle of a visit, and other expectations judge a node that doesn't answer.
+          // Ignore a failed request: faults stop nodes in the middle of an audit, and other checks report a node that
+          // doesn't answer.
           const now = this.#ctx.cluster.node(name);
           const hasEnded = now.state !== "running" || now.start !== node.start;
           if (signal.aborted || !(thrown instanceof CodedError || hasEnded)) throw thrown;
@@ -262,7 +265,8 @@ class Audit {
     await clock.sleep(SECOND_VISIT_SLOTS * plan.consensus.slotMs, signal);
     const subjects = this.#subjectsOf(first);
     const second = await this.#doubtsOf(node, () => ({ subjects, accounts: this.#accountsAmong(subjects) }), signal);
-    // A service that is merely behind gives another wrong answer after the next block.
+    // A difference counts only if the wrong answer is the same both times. A service that merely lags changes its
+    // answer.
     const said = ({ fields }: Violation) => (this.#ledger.answersFromOneState ? "" : fields["said"]);
     const identity = ({ subject, finding }: Doubt) => `${finding.kind} ${subject} ${said(finding)}`;
     const before = new Set(first.map(identity));
@@ -294,10 +298,11 @@ class Audit {
     const info = await node.client.info(options);
     const finalHeight = feed.block(info.lib)?.height ?? info.height;
     const read = async (id: HeaderId) => {
-      // A block may become final while it is read.
+      // Treat blocks just above the final height as final too, because they may become final while they are read.
       const isLive = (feed.block(id)?.height ?? info.height) > (finalHeight === 0 ? 0 : finalHeight + 2);
       const block = await reader.block(id, isLive, options);
-      // A damaged copy would make the model accuse the nodes that have the right one.
+      // Use the block only if it has all known transactions. A damaged copy would make the model blame the correct
+      // nodes.
       const txs = new Set(block?.txs.map((tx) => tx.id));
       if (block && (feed.block(id)?.txs ?? []).every((tx) => txs.has(tx))) {
         this.#reservations.read(block);
@@ -317,7 +322,9 @@ class Audit {
     return { name, node, info, state, line, finalHeight, ledger, reader, options, feed, activity, timeline };
   }
 
-  /** Chooses what to ask. Most keys are those that changed since the node's last visit, and the rest are drawn. */
+  /**
+   * Chooses what to ask a node about. Most keys are those that changed since its last audit, and the rest are random.
+   */
   #sample({ name, line }: Visit, { accounts: count, ...sizes }: Sizes): Scope {
     const all = this.#ledger.accounts;
     const knowsOwn = !this.#activity.withForeignWallet.has(name);
@@ -349,7 +356,7 @@ class Audit {
     for (const { block, txs } of rivals) {
       if (!txs.some((tx) => this.#reservations.isUnread(tx))) continue;
       const decoded = await reader.block(block, false, options).catch((thrown: unknown) => {
-        // The node may never have had the block, or have pruned it.
+        // Ignore a failed request, because the node may never have had this abandoned block, or may have pruned it.
         if (thrown instanceof CodedError && !options.signal?.aborted) return null;
         throw thrown;
       });
@@ -362,7 +369,7 @@ class Audit {
       if (funded.node !== visit.name) continue;
       const state = funded.type === "chosen" ? this.#replay.known(funded.tip) : undefined;
       const result = funded.type === "chosen" ? state && unusableNote(visit, funded, state) : leftOut(visit, funded);
-      // The funding may refer to a newer tip than this visit has.
+      // Leave the payment for a later audit if it was funded at a newer tip than the one that this audit checks.
       const tip = this.#ctx.feed.block(funded.type === "chosen" ? funded.tip : funded.shownTip);
       if (result === "open" || (tip?.height ?? 0) > visit.state.block.height) continue;
       this.#fundings.delete(funded);
@@ -372,5 +379,8 @@ class Audit {
   }
 }
 
-/** The sample sizes of one visit. A hurried visit leaves no time for a second one, so only proven differences count. */
+/**
+ * The sample sizes for auditing one node. `isHurried` means there is no time to recheck, so only certain differences
+ * count.
+ */
 type Sizes = typeof GLANCE & { readonly isLate?: () => boolean; readonly isHurried?: boolean };

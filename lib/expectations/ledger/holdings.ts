@@ -5,7 +5,7 @@ import type { Violation } from "../../model/verdict.ts";
 import { type BlockPlace, balanceOf, blockText, type ModelState, notesOf } from "./state.ts";
 import { type Doubt, findingOn, type Visit } from "./visit.ts";
 
-/** The result of asking for one key. Null means that the node can't tell. */
+/** The result of comparing one key's notes on a node with the model. Null if the node gives no answer for that key. */
 type Compared = "equal" | "differs" | Doubt | null;
 
 /** Compares what a node says that a key owns with the model. It first asks as a user does, without naming a tip. */
@@ -81,7 +81,7 @@ function agrees({ balance, notes }: Holdings, state: ModelState, { key }: Accoun
  * node still has. Returns null if the node now agrees, or no longer has the tip.
  */
 export async function explainHoldings(visit: Visit, account: Account, others: number): Promise<Violation | null> {
-  // The final block itself may lose its ledger at any moment.
+  // Don't ask about the last final block itself, because the node may drop its ledger state at any moment.
   const { line, finalHeight } = visit;
   const askable = line.filter(({ block }, index) => index === 0 || finalHeight === 0 || block.height > finalHeight);
   let said = await holdingsAt(visit, account, visit.state);
@@ -120,7 +120,7 @@ export async function explainHoldings(visit: Visit, account: Account, others: nu
 interface Cause {
   readonly kind: string;
   readonly note: NoteId;
-  /** Completes "the node ...". */
+  /** Describes the difference, as the rest of a sentence that begins with the node's name. */
   readonly text: string;
   /** The block that the node got wrong, if the differing note reveals it. */
   readonly since?: BlockPlace;

@@ -9,7 +9,7 @@ import type { Doubt, Visit } from "./visit.ts";
 
 /** The number of parallel requests for balances to one node. */
 const READERS = 8;
-/** The search for the first wrong block follows this many of the wrong keys at a time. */
+/** The search for the first block with a wrong balance examines this many keys at a time. */
 const MOST_EXPLAINED = 8;
 /** A second visit rechecks at most this many unconfirmed differences from the first visit. */
 const MOST_DOUBTS = 200;
@@ -56,7 +56,8 @@ async function inspectAccounts(visit: Visit, scope: Scope, record: AuditRecord):
       const result = await compareHoldings(visit, account);
       if (result === null) continue;
       if (typeof result === "object") {
-        // A node that starts may answer before its wallet does.
+        // Ignore the difference until the node is online, because a starting node may answer before its wallet is
+        // ready.
         if (visit.info.mode === "Online") doubts.push(result);
         continue;
       }
@@ -78,7 +79,7 @@ async function inspectAccounts(visit: Visit, scope: Scope, record: AuditRecord):
   }
   const suspects = scope.accounts.filter((account) => wrong.has(account));
   const heightOf = ({ fields }: Violation) => Number(fields["height"]);
-  // The search goes on for as long as it finds only known bugs.
+  // Keep examining wrong balances until one is found that no known bug explains.
   while (suspects.length > 0 && !record.hasWrongWallet(visit.name)) {
     const some = suspects.splice(0, MOST_EXPLAINED);
     const explained = await Promise.all(some.map((account) => explainHoldings(visit, account, wrong.size - 1)));

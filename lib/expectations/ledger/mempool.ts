@@ -15,7 +15,7 @@ export async function readMempool(visit: Visit): Promise<{ listed: readonly TxHa
   const before = (await node.client.mempool(options)).pendingItems;
   const listed = await reader.pending(options);
   if (!listed || listed.length === before) return { listed: listed ?? [], doubts: [] };
-  // Transactions come and go between two requests, so the list may have any size between two counts.
+  // Ask for the count again. Transactions come and go, so the list's length may be anywhere between the two counts.
   const after = (await node.client.mempool(options)).pendingItems;
   if (listed.length >= Math.min(before, after) && listed.length <= Math.max(before, after))
     return { listed, doubts: [] };

@@ -11,7 +11,7 @@ const NODES_PER_KIND = 5;
 
 type Counts = Omit<EventData<"ledger.compared">, "nodes" | "unanswered" | "limits">;
 
-/** Records what the model finds. It records no block and no answer that is right, only their numbers. */
+/** Records the differences between the nodes and the ledger model. Blocks and correct answers are only counted. */
 export class AuditRecord {
   readonly counts: { -readonly [K in keyof Counts]: number } = {
     looks: 0,
@@ -62,7 +62,10 @@ export class AuditRecord {
     return this.#wrongWallets.has(node);
   }
 
-  /** Counts a block of a node's chain, and records the rules that each of its transactions breaks, up to a new finding. */
+  /**
+   * Counts a replayed block of a node's chain, and records the rules that its transactions break. For each transaction,
+   * it stops at the first violation that isn't a known bug.
+   */
   replayed(name: string, leader: string | null, { state, breaches, unknown }: Replayed): void {
     const { block, last } = state;
     this.counts.blocks++;

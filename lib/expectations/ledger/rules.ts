@@ -18,9 +18,9 @@ import {
 /** A rule that a block breaks. */
 export interface Breach {
   readonly kind: string;
-  /** Null if the block's own effects break it. */
+  /** The transaction that breaks the rule. Null if the block itself breaks it. */
   readonly tx: TxHash | null;
-  /** Completes "the transaction ...". */
+  /** Describes the violation, as the rest of a sentence that begins with "the transaction". */
   readonly does: string;
 }
 
@@ -44,7 +44,7 @@ export function replayBlock(parent: ModelState, block: DecodedBlock): Replayed {
 
 type Of<T extends Operation["type"]> = Operation & { readonly type: T };
 
-/** A state while a block changes it. */
+/** The mutable ledger state while a block is being applied to it. */
 class Draft {
   readonly #parent: ModelState;
   readonly #block: DecodedBlock;
@@ -135,7 +135,7 @@ class Draft {
       case "unknown":
         this.#unknownOperations.push(operation);
         this.#unknown = new Set([...this.#unknown, ...operation.touches]);
-        // The unknown operation may have unlocked a note.
+        // Forget all locks, because the unknown operation may have unlocked any note.
         if (operation.touches.includes("declarations")) this.#locked = this.#locked.clear();
     }
   }
@@ -184,7 +184,8 @@ class Draft {
   #release({ inputs }: Of<"release">): void {
     for (const id of inputs) {
       const note = this.#held.get(id);
-      // Another build may give a deposited note another id.
+      // Treat the withdrawal of an unknown note as an unknown operation, because another build may give deposited notes
+      // other ids.
       if (!note) return this.apply({ type: "unknown", name: "a withdrawal of this note", touches: ["notes"] });
       this.#held = this.#held.delete(id);
       this.#totals.deposited -= this.#create(note);
@@ -227,7 +228,7 @@ class Draft {
     this.#declarations = this.#declarations.set(id, { ...before, nonce, isWithdrawn, changedIn: this.#place });
   }
 
-  /** @param part the part of the ledger that the rule relies on */
+  /** Records a violation, unless it relies on a `part` of the ledger that an unknown operation may have changed. */
   #breach(part: LedgerPart | null, kind: string, does: string): void {
     if (part === null || !this.#unknown.has(part)) this.#breaches.push({ kind, tx: this.#tx?.tx ?? null, does });
   }

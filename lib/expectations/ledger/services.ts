@@ -12,7 +12,7 @@ export function chooseChannels({ state }: Visit, count: number): ChannelId[] {
     .map(([id]) => id);
 }
 
-/** Returns null if the node can't tell. */
+/** Compares a channel's latest message on a node with the model. Returns null if either of them doesn't know it. */
 export async function compareChannel(visit: Visit, channel: ChannelId): Promise<Doubt[] | null> {
   const model = visit.state.channels.get(channel);
   const said = model?.tip ? await visit.reader.channelTip?.(channel, visit.options) : null;
@@ -31,7 +31,7 @@ export async function compareDeclarations(visit: Visit): Promise<{ asked: number
   const doubts = [...ids].flatMap((id): Doubt[] => {
     const own = state.declarations.get(id);
     const its = listed.get(id);
-    // Nodes remove a withdrawn declaration some epochs later.
+    // A missing declaration is fine if it was withdrawn or can lapse, because nodes remove it some epochs later.
     if (!its && (own?.isWithdrawn || ledger.declarationsLapse)) return [];
     const said = standingOf(its && { ...its, nonce: own?.nonce === null ? null : its.nonce });
     const model = standingOf(own);

@@ -30,7 +30,7 @@ export async function lookForStuck(
   const { clock, events, nodeKind, plan, recorded = [] } = ctx;
   const rules = nodeKind.chain?.mempool;
   if (!rules || recorded.some(({ type }) => type === "mempool.rules")) return;
-  // A restart is the likeliest cause.
+  // Ask the most often restarted nodes first, because a restart is the likeliest cause of a stuck transaction.
   const asked = nodes.toSorted((a, b) => b.start - a.start).slice(0, MOST.nodes);
   const look = async () => (await Promise.all(asked.map((node) => stuckOn(ctx, ledger, node, nodes, signal)))).flat();
   const since = clock.now();
@@ -61,7 +61,7 @@ async function stuckOn(
   try {
     const listed = (peers.length > 0 && (await ledger.readerOf(node).pending?.(options))) || [];
     if (listed.length === 0) return [];
-    // A block takes its transactions out of the mempools, and then nobody passes them on.
+    // Skip transactions that are in some block: nodes remove those from their mempools, and no longer pass them on.
     const inBlocks = new Set(recorded.flatMap((event) => (event.type === "block.seen" ? event.txs : [])));
     const txs = listed.filter((tx) => !inBlocks.has(tx)).slice(0, MOST.txs);
     const found: Stuck[] = [];
@@ -72,7 +72,7 @@ async function stuckOn(
     }
     return found;
   } catch (thrown) {
-    // The last look has already reported a node that doesn't answer.
+    // Ignore a node that doesn't answer, because the final audit has already reported it.
     if (thrown instanceof CodedError && !signal.aborted) return [];
     throw thrown;
   }

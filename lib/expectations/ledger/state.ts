@@ -84,7 +84,7 @@ export interface ModelState {
   readonly declarations: ImmutableMap<string, ModelDeclaration>;
   /** The sums of all fees, deposits and rewards so far. The genesis counts as minted. */
   readonly totals: { readonly fees: bigint; readonly deposited: bigint; readonly minted: bigint };
-  /** The parts that an unknown operation may have changed. The model says nothing about them from there on. */
+  /** The parts of the ledger that an unknown operation may have changed. The model no longer checks them. */
   readonly unknown: ReadonlySet<LedgerPart>;
 }
 

@@ -80,7 +80,7 @@ function wrongStatus(visit: Visit, tx: TxHash, status: TxStatus | undefined): Do
 
 function isInChain({ feed, state }: Visit, tx: TxHash, id: HeaderId): boolean {
   let block = feed.block(state.block.id);
-  // The feed may not have the tip yet.
+  // If the runner hasn't read the node's tip yet, assume that the transaction is in its chain.
   if (!block) return true;
   while (block && block.id !== id) block = feed.block(block.parent);
   return block?.txs.includes(tx) ?? false;

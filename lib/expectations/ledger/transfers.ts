@@ -19,7 +19,7 @@ export function transfersOf({ id, effects, txs }: DecodedBlock): Transfers | nul
   const all = [...effects, ...txs.flatMap(({ operations }) => operations)];
   const rewards = all.flatMap((one) => (one.type === "mint" ? one.outputs.map(recordedNote) : []));
   const [unknown] = all.flatMap((one) => {
-    // The events have no notes inside channels.
+    // A withdrawal from a channel can't be replayed, because the events don't record the notes inside channels.
     if (one.type === "release") return ["a withdrawal from a channel"];
     return one.type === "unknown" && one.touches.includes("notes") ? [one.name] : [];
   });
@@ -29,7 +29,7 @@ export function transfersOf({ id, effects, txs }: DecodedBlock): Transfers | nul
     const inputs = moves.flatMap((move) => move.inputs);
     const outputs = moves.flatMap((move) => move.outputs);
     const deposits = operations.flatMap((one) => (one.type === "deposit" ? one.inputs : []));
-    // One transfer of a transaction may spend what another one has created.
+    // Leave out notes that one transfer of a transaction creates and another one spends.
     const passing = new Set(moves.length > 1 ? outputs.map((note) => note.id).filter((id) => inputs.includes(id)) : []);
     return {
       tx,

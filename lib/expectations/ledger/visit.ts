@@ -8,7 +8,7 @@ import type { Metric, Violation } from "../../model/verdict.ts";
 import type { RecentActivity } from "./recent-activity.ts";
 import type { BlockPlace, ModelState } from "./state.ts";
 
-/** One node at one tip, and the model's ledger at that tip. */
+/** The context for auditing one node: its current tip, and the model's ledger at that tip. */
 export interface Visit {
   readonly name: string;
   readonly node: RunningNode;

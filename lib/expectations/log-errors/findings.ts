@@ -54,7 +54,8 @@ export function frequentViolation(group: Group, unusual: readonly Group[], nodes
   const [[node, count] = ["", 0], [, next] = ["", 0]] = Object.entries(calmCounts).sort(([, a], [, b]) => b - a);
   // This needs three nodes, because one of two nodes may simply make most of the blocks.
   if (nodes < 3 || count < STANDS_OUT.count || count < STANDS_OUT.factor * next) return [];
-  // Another build may log the same error in other words, from the same module.
+  // Don't report it if other nodes often log an unknown error from the same module: another build may word this error
+  // differently.
   const reworded = unusual.filter((other) => other.module === module && !(node in other.counts));
   if (reworded.some(({ counts }) => count < STANDS_OUT.factor * largest(Object.values(counts)))) return [];
   const others = next === 0 ? "no other node did" : `no other node more than ${counted(next, "time")}`;

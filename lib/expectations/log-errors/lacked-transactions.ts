@@ -7,7 +7,10 @@ import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import type { Span } from "../../model/evidence/span.ts";
 import type { Evidence } from "../../model/expectation.ts";
 
-/** How many of a node's newest blocks are searched. A rival block has the same slot as one of them. */
+/**
+ * How many of a node's newest blocks are searched for a transaction. A competing block is from the same slot as one of
+ * them.
+ */
 const NEWEST_BLOCKS = 10;
 
 /**
@@ -21,7 +24,7 @@ export function ownTransactions(events: readonly RunEvent[], slotMs: number) {
     ({ node }) => node,
   );
   return (node: string, txPrefix: string, t: number): boolean => {
-    // The run sees a new tip a little later than the node does.
+    // Look half a slot ahead, because the run sees a new tip a little later than the node does.
     const view = viewAt(views.get(node) ?? [], t + slotMs / 2);
     const newest = view ? branchOf(blocks, view.tip).slice(-NEWEST_BLOCKS) : [];
     return newest.some(({ txs }) => txs.some((tx) => tx.startsWith(txPrefix)));

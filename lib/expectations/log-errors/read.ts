@@ -243,7 +243,8 @@ class Errors {
   #notePanic(panic: Panicked): void {
     const fits = this.#fits(() => panicViolation(panic, this.#active));
     const panics = getOrMake(this.#panics, `${panic.node} ${fits}`, () => new Map<string, Panicked>());
-    // A fingerprint has only the start of a message, but a chain of errors ends with its cause.
+    // Add the message's last words to the key: a fingerprint has only its start, but a chain of errors ends with the
+    // root cause.
     const end = panic.message.endsWith("...") ? "" : fingerprint(panic.message.split(" ").slice(-3).join(" "));
     const key = `${panic.location} ${fingerprint(panic.message)} ${end}`;
     const ofPlace = () => [...panics.values()].filter(({ location }) => location === panic.location).length;

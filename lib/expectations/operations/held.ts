@@ -11,7 +11,8 @@ export function lostOverRestarts({ events }: Evidence): Violation[] {
   return events
     .filter((event) => event.type === "operation.held")
     .flatMap(({ n, node, tx, isKept, forMs, t }) => {
-      // Only a log shows all blocks of a leader.
+      // Skip a node whose log doesn't list its blocks, because it may have put the transaction into a block that nobody
+      // saw.
       if (isKept || logsNoBlock(events, node)) return [];
       const from = t - forMs;
       const proposals = foldProposals(events).get(node) ?? [];

@@ -14,7 +14,9 @@ import type { Violation } from "../../model/verdict.ts";
 
 type Claim = EventOf<"operation.claimed">;
 
-/** One claim can fail at a change of epoch, or because the node's wallet is a moment behind its chain. */
+/**
+ * This many reward claims must fail before it is reported. One can fail at an epoch change, or because the wallet lags.
+ */
 const FAIR_CLAIMS = 3;
 
 export function lateEffects(evidence: Evidence, window: Window, timeline: Timeline): Violation[] {
@@ -68,7 +70,7 @@ function mayHaveUsedRewards({ events, plan }: Evidence, { n, node }: Claim): boo
   const sendsOthers = plan.workloads.some((one) => one.custom || isWorkloadThat("sendsOddRequests")(one));
   if (sendsOthers || hasSteps(plan) || plan.nodeFiles) return true;
   return events.some((event) => {
-    // A node may have made a claim whose answer never came.
+    // The node may have carried out a claim even though its answer never arrived.
     if (event.type === "action.ended")
       return (
         event.n !== n &&

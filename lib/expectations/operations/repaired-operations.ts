@@ -10,7 +10,10 @@ import type { Violation } from "../../model/verdict.ts";
 import { lateIn } from "../judging/lateness.ts";
 import { missedBlocksFinder } from "../judging/resends.ts";
 
-/** A healthy node sometimes fails an operation, but not this many of one kind without any success. */
+/**
+ * A node is reported after this many failed operations of one kind without any success. Healthy nodes fail one now and
+ * then.
+ */
 const FAIR_ATTEMPTS = 3;
 
 /** A transaction must be included within this many blocks that have room for it. */
@@ -32,9 +35,11 @@ export function unexplainedResends(evidence: Evidence, window: Window): Violatio
     .flatMap(({ tx, role, after, twinOf, what, n }): Violation[] => {
       const [first, ...others] = offers.get(tx) ?? [];
       const last = others.find(({ handedOver }) => handedOver) ?? others.at(-1);
-      // The valid counterpart of an invalid transaction can have the same id, which gossip has already seen.
+      // Skip the valid counterpart of an invalid transaction: it can have the same id, which gossip drops as already
+      // seen.
       if (role !== "valid" || twinOf || first?.answer !== "accepted" || !last) return [];
-      // A neighbour that lacks its input may refuse it, and gossip offers it only once.
+      // Skip a transaction whose input was too recent: a neighbour that lacks the input may refuse it, and gossip
+      // offers it only once.
       if (after === undefined || (includedAt.get(after) ?? Infinity) > first.t - window.slotMs) return [];
       const wait = { tx, from: first.t, to: last.t };
       const { length } = missedBlocks(wait);
@@ -66,7 +71,7 @@ export function neverDone(events: readonly RunEvent[], timeline: Timeline): Viol
   const ended = events
     .filter((event) => event.type === "action.ended")
     .filter(({ action, outcome, isCut }) => "kind" in action && outcome !== "not-started" && !isCut)
-    // A node has no reward at first, so `untestedClaims` judges claims.
+    // Leave reward claims to `untestedClaims`, because a node rightly refuses them until it has earned a reward.
     .filter(({ n }) => !events.some((event) => event.type === "operation.claimed" && event.n === n));
   return [...Map.groupBy(ended, ({ action }) => `${action["node"]} ${action["kind"]}`).values()].flatMap((attempts) => {
     const [node, operation] = [String(attempts[0]?.action["node"]), String(attempts[0]?.action["kind"])];

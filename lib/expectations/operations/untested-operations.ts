@@ -65,7 +65,8 @@ export function untestedClaims({ events, plan }: Evidence, window: Window): Viol
     const won = earlier.findLast(
       ({ block, slot }) => epochOf(slot) <= dueEpoch && leaders.get(block)?.leaders.includes(node),
     );
-    // A fault may have erased the node's record of that block.
+    // Don't expect a reward if a fault has hit the node since its block, because the node may have lost its record of
+    // it.
     return won !== undefined && !isTroubled(node, won.t, t);
   };
   const finding = (claim: (typeof claims)[number], why: string) => [
@@ -75,7 +76,7 @@ export function untestedClaims({ events, plan }: Evidence, window: Window): Viol
   if (unread) return finding(unread, String(unread.said));
   const calm = claims.filter(({ node, t }) => !isTroubled(node, t, t));
   const [first] = calm;
-  // Before its first reward, a node says that it has none.
+  // Report refusals in unknown words. A node that just has no reward yet says so in a known way.
   if (first && calm.length >= FAIR_CLAIMS && claims.every(({ answer }) => answer === "refused")) {
     return finding(first, `${first.node} refused it in unknown words: ${first.said}`);
   }

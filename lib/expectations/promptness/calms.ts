@@ -11,7 +11,7 @@ import type { Evidence } from "../../model/expectation.ts";
 export interface Calm extends Span {
   /** The nodes that are up, each with its neighbours that are up and not cut off. */
   readonly peers: ReadonlyMap<string, readonly string[]>;
-  /** Since this time, messages were lost only when a connection closed, so the nodes know when they must catch up. */
+  /** Since this time, messages were lost only through closed connections, which nodes notice and recover from. */
   readonly soundSince: number;
 }
 

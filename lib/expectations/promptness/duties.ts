@@ -26,7 +26,7 @@ const SEEN_MS = { least: 400, perNode: 4 };
 
 /** When a node gets a new tip or a new neighbour, its neighbours must soon have a chain that is at least as good. */
 export function* blocksPassedOn({ plan, events, window, calms }: Scene): Iterable<Kept> {
-  // A node holds a block back until it has sampled its blobs.
+  // Skip this rule if there are blobs, because a node doesn't forward a block until it has sampled that block's blobs.
   if (plan.workloads.some(isWorkloadThat("sendsBlobs"))) return;
   const withinMs = FETCH_MS + Math.max(SEEN_MS.least, SEEN_MS.perNode * plan.topology.nodes.length);
   const views = Map.groupBy(
@@ -38,7 +38,7 @@ export function* blocksPassedOn({ plan, events, window, calms }: Scene): Iterabl
   for (const { from, to, peers, soundSince } of calms) {
     for (const [node, neighbours] of peers) {
       const own = views.get(node) ?? [];
-      // A view is recorded a moment after the node's first answer, so an earlier one may be from before a wipe.
+      // Start with a view from slightly after the period's start, because an earlier one may date from before a wipe.
       const first = viewAt(own, from + SEEN_MS.least);
       for (const view of own.filter((one) => one === first || one.t > from + SEEN_MS.least)) {
         const since = Math.max(from, view.t);
@@ -68,7 +68,8 @@ export function* transactionsPassedOn({ plan, events, calms }: Scene): Iterable<
     const calm = calms.find(({ from, to }) => from + spreadMs(plan) <= t && t < to);
     if (!calm || acceptedAt < calm.soundSince) continue;
     const kind = acceptedAt < calm.from ? "transaction-not-sent-again" : "transaction-not-passed-on";
-    // A neighbour that is behind can't apply the transaction yet, and may refuse it if its mempool is half full.
+    // Skip resends after a burst: a lagging neighbour can't apply the transaction yet, and may refuse it if its mempool
+    // is half full.
     if (kind === "transaction-not-sent-again" && burst && burst.t < t) continue;
     for (const node of pending) {
       const peer = calm.peers.get(node)?.find((one) => unknown.includes(one));
@@ -116,11 +117,12 @@ export function* bootstrapsWithoutLeading({ events, window }: Scene): Iterable<V
 
 /** A node notices that a neighbour has come or gone. */
 export function* peersCounted({ events, calms }: Scene): Iterable<Violation> {
-  // A node counts the links of the test peer too, which come and go.
+  // Allow extra peers on the nodes that the test peer connected to, because its connections come and go.
   const joined = new Set(events.flatMap((event) => (event.type === "peer.joined" ? [event.node, event.source] : [])));
   for (const said of events.filter((event) => event.type === "peers.counted")) {
     const { node, peers, t } = said;
-    // A starting node connects to its peers a moment before the run gets its first answer.
+    // Ignore counts near a change of the network, because a starting node connects to its peers before the run notices
+    // it.
     const due = calms.find(({ from, to }) => from + FETCH_MS <= t && t + FETCH_MS <= to)?.peers.get(node)?.length;
     if (due === undefined || due === peers || (peers > due && joined.has(node))) continue;
     const did = `counted ${counted(peers, "peer")} ${atTime(t)}, but it could reach ${counted(due, "neighbour")}`;

@@ -11,11 +11,11 @@ import type { Plan } from "../../model/plan.ts";
 import type { RunContext } from "../../model/run-context.ts";
 
 const SLOTS_PER_COUNT = 4;
-/** A node that runs answers within 2 ms. */
+/** A short timeout is enough, because a running simulated node answers within 2 ms. */
 const TIMEOUT_MS = 20;
 /** The longest time that a simulated message takes, in ms. */
 const HOP_MS = 25;
-/** With more transactions in one slot, mempools may be full. */
+/** A slot with more new transactions than this isn't checked, because mempools may then be full. */
 const MOST_FRESH = 200;
 
 /** Returns the time in which a transaction crosses a new connection and then the whole network, in ms. */
@@ -35,7 +35,7 @@ export async function recordUneven(ctx: RunContext): Promise<void> {
     await pause(clock, Math.max(0, slotStart(slots, slot + 1) - TIMEOUT_MS - clock.now()), signal);
     const accepted = recorded.slice(read).filter(isFresh);
     read = recorded.length;
-    // The answer to a request from the slot before may have come in this one.
+    // Skip the start of the slot, because an answer recorded then may belong to a request from the previous slot.
     const from = slotStart(slots, slot) + TIMEOUT_MS;
     const due = accepted.filter(({ t }) => from <= t && t + spreadMs(plan) <= clock.now());
     if (due.length === 0 || accepted.length > MOST_FRESH) continue;
@@ -106,7 +106,7 @@ export async function recordBeatenRivals(ctx: RunContext): Promise<void> {
 async function askAll({ cluster, signal }: RunContext, ask: (node: RunningNode, call: CallOptions) => Promise<void>) {
   const asked = cluster.running().map((node) =>
     ask(node, { signal, timeoutMs: TIMEOUT_MS }).catch((thrown: unknown) => {
-      // Other expectations judge a node that doesn't answer.
+      // Ignore a node that doesn't answer, because other checks report it.
       if (!(thrown instanceof CodedError) && !signal.aborted) throw thrown;
     }),
   );

@@ -95,7 +95,8 @@ export function droppersOf(
       due.set(node, (due.get(node) ?? 0) + 1);
       const lost = again ? !again.duplicate && again.node !== node : life.block === null;
       if (!lost || block.txs.includes(life.tx ?? "") || !isUndisturbed(node, t, until)) continue;
-      // A node that was down or cut off couldn't have heard of the transaction, so it is no witness.
+      // If the second node was down or cut off, it couldn't have heard of the transaction, so its accepting it proves
+      // nothing.
       if (again && !isUndisturbed(again.node, t, until)) continue;
       // Another block included the transaction, so the node did forward it.
       if (life.orphanedIn.some((id) => (chain.blocks.get(id)?.t ?? until) < until)) continue;

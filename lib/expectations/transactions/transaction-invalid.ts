@@ -72,7 +72,7 @@ function wronglyAccepted(events: readonly RunEvent[], sent: readonly TxLife[], u
   const found: { readonly node: string; readonly finding: string }[] = [];
   for (const event of events) {
     if (event.seq > untilSeq) break;
-    // A restarted node may have lost its disk.
+    // Forget a node's last final block when it restarts, because it may have lost its disk.
     if (event.type === "node.started") libs.delete(event.node);
     if (event.type === "chain.view" && event.libHeight !== null) libs.set(event.node, event.libHeight);
     if (event.type !== "tx.submitted" && event.type !== "tx.accepted") continue;

@@ -68,7 +68,7 @@ export function examineLosses(
   const traced = foldTraces(events, chain);
   const tracing = { evidence, window, rules, traced, accepted, forgetting: new Forgetting(events, chain, rules) };
   const withCause = traced.length === 0 ? [] : [...forgotten(tracing, tolerated), ...unspread(tracing)];
-  // A node that forgets or withholds transactions causes resends too, and needs no second violation.
+  // Report unexplained resends only if no node forgot or withheld transactions, because that causes resends too.
   const losses = withCause.length > 0 ? withCause : unexplainedResends(tracing, tolerated);
   const blamed = new Set(losses.flatMap(({ txs }) => txs));
   const lossesAllowed = resent.filter(
@@ -88,13 +88,14 @@ export function examineLosses(
 /** Finds the nodes that accepted a transaction and later didn't know it, although they ran all the time. */
 function forgotten({ evidence, window, rules, traced, forgetting, accepted }: Tracing, tolerated: number): Loss[] {
   const timeline = new Timeline(evidence, window.closedSeq);
-  // An attached node can restart unseen while it is silent.
+  // Count a silence as a possible restart, because a node that the run didn't start can restart unnoticed.
   const mayHaveEnded = (node: string, from: number, to: number) =>
     timeline
       .absencesOf(node)
       .some((one) => (one.cause === "ended" || one.cause === "silent") && overlap(one, { from, to }));
   const cases = traced.flatMap((one) => {
-    // A later attempt conflicts with an earlier one, and such a node removes the loser at any time.
+    // Skip a transaction that a node built, if the node removes conflicting ones at any time: a retry conflicts with
+    // the first attempt.
     if (one.isMade && !rules.evictsWhenLeading) return [];
     const found = one.acceptances.flatMap(({ node, t }) => {
       const trace = one.traces.find(({ askedAt, unknown }) => askedAt > t && unknown.includes(node));

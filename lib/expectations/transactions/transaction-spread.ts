@@ -12,11 +12,17 @@ import { atTime, counted, seconds } from "../../model/evidence/text.ts";
 import { lateIn } from "../judging/lateness.ts";
 import type { Loss, Tracing } from "./transaction-tracing.ts";
 
-/** With a longer backlog, the network is overloaded, and gossip may queue. */
+/** Gossip isn't judged while more transactions than this are waiting, because an overloaded network may queue them. */
 const MOST_WAITING = 200;
-/** Shorter delays count only if they hit far more than this share of the slots, and at least `LEAST_SLOTS`. */
+/**
+ * Short gossip delays are reported only if they occur in far more than this share of the slots, and in at least
+ * `LEAST_SLOTS`.
+ */
 const USUAL_SHARE = 0.05;
-/** The same share for leaders that evict transactions which don't apply to their blocks, as that looks like a delay. */
+/**
+ * Replaces `USUAL_SHARE` if leaders evict transactions that don't apply to their blocks, because that looks like a
+ * delay.
+ */
 const USUAL_SHARE_WITH_EVICTION = 0.1;
 const LEAST_SLOTS = 5;
 export const SPREAD_FALSE_ALARM = 1e-9;
@@ -29,7 +35,7 @@ interface Stuck {
   readonly isDeaf: boolean;
   /** The other end of the link. */
   readonly peer: string;
-  /** False if the other end has led since, and so may have had the transaction and removed it. */
+  /** False if the receiving node has made a block since, so that it may have had the transaction and removed it. */
   readonly isCertain: boolean;
   readonly acceptedAt: number;
   /** The period in which it was stuck. */
@@ -54,7 +60,7 @@ export function unspread(tracing: Tracing): Loss[] {
     const own = accepted
       .flatMap(({ acceptances }) => acceptances)
       .filter((one) => (isDeaf || one.node === node) && restartBefore(node, one.t)?.t === restart?.t);
-    // Transactions of one slot are delayed together, so slots are counted.
+    // Count slots instead of transactions, because the transactions of one slot are delayed together.
     const slots = new Set(cases.map(({ acceptedAt }) => slotAt(window, acceptedAt))).size;
     const allSlots = Math.max(slots, new Set(own.map(({ t }) => slotAt(window, t))).size);
     const share = rules.evictsWhenLeading ? USUAL_SHARE_WITH_EVICTION : USUAL_SHARE;
@@ -107,14 +113,14 @@ function stuckFinder(
     const couldSend = (node: string, to: number) =>
       wasLinked(node, { from: first.t, to }, GRACES.connect.ms, window.openedAt) &&
       !pauses.some((one) => one.node === node && touch(one, { from: calmFrom, to }));
-    // A node that refuses clients, such as with a full mempool, refuses its neighbours too.
+    // Excuse a node that was refusing clients, for example with a full mempool, because it refuses its neighbours too.
     const couldTake = (node: string, to: number) =>
       wasLinked(node, { from: first.t, to }, rules.reconnectMs, window.openedAt) &&
       !refusals.get(node)?.some(({ t }) => Math.abs(t - to) <= rules.reconnectMs);
     const heldSince = new Map([[first.node, first.t]]);
     return traces.flatMap(({ t, askedAt, waiting, pending, unknown }): Stuck[] => {
       for (const node of pending) if (!heldSince.has(node)) heldSince.set(node, t);
-      // A block takes its transactions out of the mempools, and then nobody passes them on.
+      // Stop once the transaction is in a block: nodes then remove it from their mempools, and no longer pass it on.
       const isInBlock = blocks.some((block) => block.slot <= slotAt(window, t));
       if (isInBlock || waiting > MOST_WAITING) return [];
       const from = (node: string) => heldSince.get(node) ?? askedAt;

@@ -5,7 +5,7 @@ import type { Window } from "../../model/evidence/folds/window.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Violation } from "../../model/verdict.ts";
 
-/** The traces of a run, and what is needed to read them. */
+/** The recorded sightings of transactions in the nodes' mempools, with the context that is needed to interpret them. */
 export interface Tracing {
   readonly evidence: Evidence;
   readonly window: Window;
