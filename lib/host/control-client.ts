@@ -48,7 +48,7 @@ export async function callControl<Name extends CallName>(
     const asking = request(url + path.replace("{name}", encodeURIComponent(name)), { method, agent: false, signal });
     asking.end(body && JSON.stringify(body));
     const [response] = (await once(asking, "response")) as [IncomingMessage];
-    asking.on("error", () => undefined); // Reading the response reports the error.
+    asking.on("error", () => undefined); // Reading the response reports this error.
     sent = JSON.parse(await text(response));
   } catch (thrown) {
     signal?.throwIfAborted();

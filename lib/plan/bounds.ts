@@ -5,17 +5,20 @@ export const MAX_NODES = 65_000;
 export const MAX_WALLETS = 1_000_000;
 /** The most notes that all named wallets together can have in the genesis. */
 export const MAX_NAMED_NOTES = 20_000;
-/** Tokens that `wallets(n)` gives each wallet, as in the Rust framework. */
+/** The tokens that `wallets(n)` gives each wallet, as in the original Rust test framework. */
 export const DEFAULT_FUNDS_PER_WALLET = 100;
-/** Value of a node's leader note, as in the Rust framework. */
+/** The value of the note that gives a node its stake, as in the original Rust test framework. */
 export const DEFAULT_STAKE = 1_000;
 export const DEFAULT_RUN_MS = 60_000;
-/** The minimum length of a run in slots, as in the Rust framework. */
+/** The minimum length of a run in slots, as in the original Rust test framework. */
 export const MIN_RUN_SLOTS = 2;
 
 /** The maximum number of peer links, which is enough for a full mesh of 1,000 nodes. */
 export const MAX_LINKS = 500_000;
-/** The maximum number of judged slots (55 hours of 2 s slots), because limits are computed slot by slot. */
+/**
+ * The maximum number of slots that a run can check (55 hours of 2 s slots), because the checks' limits are computed
+ * slot by slot.
+ */
 export const MAX_WINDOW_SLOTS = 100_000;
 /** The minimum fraction of slots that must be expected to have a block. */
 export const MIN_OCCUPANCY = 0.001;

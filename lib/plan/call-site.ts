@@ -5,7 +5,10 @@ const FRAME = /^\s*at (?:.*? \()?(?:async )?(.+?):(\d+):(\d+)\)?$/gm;
 
 let given: { readonly site: string | undefined } | undefined;
 
-/** Makes synchronous calls on behalf of a line that no stack shows, such as one of a feature file. */
+/**
+ * Runs `work` so that the builder calls in it are attributed to a line that isn't on the stack, such as a line of a
+ * feature file.
+ */
 export function atSite<T>(site: string | undefined, calls: () => T): T {
   const outer = given;
   given = { site };

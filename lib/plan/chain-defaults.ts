@@ -5,13 +5,15 @@ import { builtInKind, type Kinds } from "./components.ts";
 import type { Sources } from "./sources.ts";
 import type { WrittenDocument } from "./written.ts";
 
-/** Gives expectations the defaults that follow from the plan's chain. What a scenario or a flag has set stays. */
+/**
+ * Sets those defaults of expectations that depend on the plan's chain. Options from the scenario or a flag are kept.
+ */
 export function withChainDefaults(
   plan: Plan,
   nodeKind: NodeKind,
   { document, registry, sources }: { document: WrittenDocument; registry: Kinds; sources: Sources },
 ): Plan {
-  // `--set` may have put anything into the plan, which the checks report later.
+  // Skip an invalid plan. `--set` may have put anything into it, which the plan's checks report later.
   if (!v.is(PlanSchema, plan)) return plan;
   const expectations = plan.expectations.map((component) => {
     const isSet = (option: string) =>

@@ -57,7 +57,7 @@ export function choose(inputs: Inputs): Choice & { readonly validationErrors: re
   if (settings.nodeKind !== undefined) sources.override("nodeKind", "--node-kind");
   const wantedKind =
     settings.nodeKind ?? customs.nodeKind?.name ?? kindOfPrograms(inputs) ?? kindOfProgram(inputs, deployerName);
-  // Stored plans refer to the embedded node by its former name, so that name remains its key in the registry.
+  // The embedded node's key in the registry is its former name, because stored plans refer to it by that name.
   const isEmbedded = wantedKind === "embedded" && !registry.nodeKinds.has(wantedKind);
   const nodeKind = lookUp("nodeKind", isEmbedded ? DEFAULT_NODE_KIND : wantedKind, registry.nodeKinds);
   if (deployer?.nodeKinds && nodeKind && !deployer.nodeKinds.includes(nodeKind.name)) {
@@ -107,9 +107,9 @@ export function kindByName(path: string): string | undefined {
 
 type NamedProgram = readonly [kind: string, variable: string | undefined, isImage: boolean];
 
-/** Returns the variables that name real nodes, in the order in which they count. */
+/** Returns the environment variables that name a real node's program or image, in order of precedence. */
 function namedPrograms({ from, values }: Environment): readonly NamedProgram[] {
-  // Older setups may have the name of an image of the embedded node in this variable.
+  // Older setups may have put an image of the embedded node into this variable. That doesn't imply real nodes.
   const isOwnImage = /(^|\/)nomos-run(-node)?([:@]|$)/.test(values.testnetImage ?? "");
   const all: readonly NamedProgram[] = [
     ["logos", from.nodeImage, true],
@@ -121,7 +121,7 @@ function namedPrograms({ from, values }: Environment): readonly NamedProgram[] {
   return all.filter(([, variable]) => variable !== undefined);
 }
 
-/** Warns that local processes are embedded nodes although a variable names an image of real ones. */
+/** Warns if a variable names an image of real nodes, but the run starts embedded nodes as local processes. */
 function unusedPrograms({ environment }: Inputs, backendName: string): ValidationError[] {
   const [, variable] = namedPrograms(environment)[0] ?? [];
   if (variable === undefined || !runsIn(backendName, "processes")) return [];
@@ -137,12 +137,18 @@ export function defaultConsensus({ chain }: NodeKind): Consensus {
   return chain?.consensus ?? DEFAULT_CONSENSUS;
 }
 
-/** The profile `fast` raises k as well: with such short slots and k 10, one machine stall could outlast finality. */
+/**
+ * The profile `fast` also raises the security parameter k. With such short slots and k = 10, one stall of the machine
+ * could last longer than a block needs to become final.
+ */
 export const FAST_CONSENSUS = { slotMs: 250, k: 40 } as const;
 
 export interface ResolvedConsensus {
   readonly consensus: Consensus;
-  /** Factor for the scenario's durations. On the embedded node, it keeps the number of slots the same. */
+  /**
+   * The factor by which the profile scales the scenario's durations. On the embedded node, the number of slots stays
+   * the same.
+   */
   readonly timeScale: number;
   /** Warnings about explicit settings that the profile replaced. */
   readonly warnings: readonly ValidationError[];

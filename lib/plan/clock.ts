@@ -1,11 +1,11 @@
-/** The clock of a plan, and the plans that need real time. */
+/** Decides which plans can use the fast clock, and how often their runs poll the nodes. */
 
 import { CodedError } from "../core/errors.ts";
 import type { ClockName, Plan } from "../model/plan.ts";
 import { runsIn } from "../model/traits.ts";
 import type { ValidationError } from "../model/validation-error.ts";
 
-/** The most time that calls of the control API can skip in one run, in ms. */
+/** The maximum total time that calls of the control API can fast-forward in one run, in ms. */
 export const MOST_SKIPPED_MS = 168 * 3_600_000;
 
 export function withClock(given: Plan, clock: ClockName | undefined): Plan {

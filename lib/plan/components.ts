@@ -95,7 +95,7 @@ function defaultExpectations(
   hasChain: boolean,
   kinds: Kinds,
 ): Map<string, PlannedComponent> {
-  // A custom workload can stop nodes, whatever capabilities it declares.
+  // Assume that any custom workload may stop nodes, whatever capabilities it declares.
   const others = workloads.filter((component) => !isSteps(component));
   const control = nodeControl || others.some(({ kind, custom }) => custom || kinds.workloads.get(kind)?.controlsNodes);
   const occasions = [

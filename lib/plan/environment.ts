@@ -7,7 +7,7 @@ import { RefusedPlan } from "./written.ts";
 
 interface Definition<Value = unknown> {
   readonly name: string;
-  /** The name in earlier versions. It still works, but only the reference shows it. */
+  /** The variable's name in earlier versions. It still works, but appears only in the reference documentation. */
   readonly formerName?: string;
   /** The description that `nomos-run env` prints. */
   readonly meaning: string;
@@ -161,7 +161,7 @@ const VARIABLES = {
     "a release such as 0.3.1",
     "release whose configuration format a logos-blockchain-node gets (default: the version it reports)",
   ),
-  // Anyone can forge dev proofs, so only an explicit true value turns them on.
+  // The cheap development proofs can be forged by anyone, so only an explicit true value turns them on.
   devProofs: {
     name: "POL_PROOF_DEV_MODE",
     meaning: "like --proofs dev, but a build that can't have dev proofs only gets a warning (default: off)",
@@ -295,7 +295,10 @@ export const NO_ENVIRONMENT: Environment = { values: {}, from: {} };
 /** An environment variable that affects planning or tasks. */
 export interface Variable extends Definition {
   readonly key: EnvironmentKey;
-  /** The variable's names, main one first. Since the node's 2026 renaming, `LOGOS_BLOCKCHAIN_X` means `NOMOS_X`. */
+  /**
+   * The variable's names, main one first. The node was renamed in 2026, so `LOGOS_BLOCKCHAIN_X` and `NOMOS_X` are
+   * aliases.
+   */
   readonly names: readonly string[];
 }
 
@@ -403,7 +406,10 @@ function whole(value: number): number | undefined {
   return Number.isSafeInteger(value) ? value : undefined;
 }
 
-/** Rounds away floating-point error (0.3 s is 300.00000000000006 ms). Returns undefined for real fractions. */
+/**
+ * Rounds away floating-point error (0.3 s is 300.00000000000006 ms). Returns undefined if the value really is
+ * fractional.
+ */
 function wholeMs(ms: number): number | undefined {
   const rounded = Math.round(ms);
   return rounded >= 1 && Math.abs(ms - rounded) < 1e-6 ? rounded : undefined;

@@ -1,6 +1,6 @@
 /**
- * Fits a plan to its nodes. A check that knows a change which keeps the meaning of the test attaches it to its
- * validation error. `resolve` makes such changes and checks again, until none is left.
+ * Adjusts a plan to what its nodes support. A validation error may carry a fix (a `Fit`) that keeps the meaning of the
+ * test. `resolve` applies such fixes and validates again, until none is left.
  */
 import { formatDuration } from "../core/duration.ts";
 import { hasOwnPace } from "../model/node/node-kind.ts";
@@ -11,7 +11,7 @@ import { knownExpectations } from "./components.ts";
 import type { Inputs } from "./inputs.ts";
 import { replaceField } from "./topology/sets.ts";
 
-/** Returns the change that lengthens the drive to `ms`, rounded up to whole seconds. */
+/** Returns the adjustment that extends the scenario's duration to `ms`, rounded up to whole seconds. */
 export function longerDrive(ms: number): Fit {
   return { path: "durationMs", fromRoot: true, to: Math.ceil(ms / 1_000) * 1_000 };
 }
@@ -21,7 +21,7 @@ export function durationToWrite(ms: number, timeScale: number): string {
   return formatDuration(timeScale === 1 ? ms : Math.ceil(ms / timeScale / 1_000) * 1_000);
 }
 
-/** Returns the fit that raises the security parameter, if the scenario left it to the nodes' kind. */
+/** Returns the adjustment that raises the security parameter k. It applies only if the scenario didn't set k itself. */
 export function deeperFinality(k: number): Fit {
   return { path: "consensus.k", fromRoot: true, to: k, onlyDefault: true };
 }
@@ -57,7 +57,8 @@ function fittable(
   const judgesThroughput = () =>
     knownExpectations(plan, registry).some(({ kind, options }) => kind.planning?.judgesThroughput?.(options));
   const isAllowed = ({ path, onlyDefault, onlyImplied, changesLoad }: Fit) => {
-    // An attached network's chain can't be changed, and it can be so slow that a longer run would take hours.
+    // On an existing network, never adjust consensus or duration. Its chain can't be changed, and may be so slow that a
+    // longer run would take hours.
     if (deployer.attaches && (path === "durationMs" || path.startsWith("consensus."))) return false;
     if (path === "durationMs") return settings.lengthens || (hasOwnPace(nodeKind) && !sources.overrideOf(path));
     if (onlyImplied) return !sources.isSet(path);
@@ -68,7 +69,7 @@ function fittable(
   return validationErrors.filter(({ fits }) => fits?.every(isAllowed));
 }
 
-/** Makes the changes of these validation errors, and records them in the plan. */
+/** Applies the fixes that these validation errors suggest, and records them in the plan. */
 export function withFits(plan: Plan, validationErrors: readonly ValidationError[]): Plan {
   let fitted = plan;
   for (const { message, fits = [] } of validationErrors)

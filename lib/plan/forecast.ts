@@ -8,11 +8,13 @@ import { hasLoad, hasSteps } from "../model/steps.ts";
 import type { Forecast } from "../model/workload.ts";
 import { knownExpectations } from "./components.ts";
 
-/** Besides k blocks for finality, the last message needs one to include it and a spare in case of a reorg. */
+/**
+ * The blocks that the last transaction needs besides the k for finality: one to include it, and a spare for a reorg.
+ */
 const INCLUSION_BLOCKS = 2;
 /** Safety margin in standard deviations: about one run in 500 needs longer. */
 const SETTLE_DEVIATIONS = 3;
-/** The judged window opens in the middle of a slot, so that partial slot doesn't count. */
+/** The checked period starts in the middle of a slot, so that partial slot doesn't count. */
 const SPLIT_SLOTS = 1;
 
 type Expectations = Pick<Registry, "expectations">;
@@ -62,31 +64,32 @@ function withoutChain(driveSlots: number): Forecast {
 }
 
 /**
- * Returns the length of the settle stage in slots, which is the time until the drive's last messages and blocks are
- * final. It is 0 if the plan has no workload and judges no final blocks.
+ * Returns the length of the settle stage in slots, which is the time until the workloads' last transactions and blocks
+ * are final. It is 0 if the plan has no workload and no check of final blocks.
  */
 export function settleSlotsOf(plan: Plan, p: number, { expectations }: Expectations): number {
-  // Steps wait for finality themselves if they need it.
+  // A scripted test without background traffic needs no settle time. Its steps wait for finality if they need it.
   if (hasSteps(plan) && !hasLoad(plan)) return 0;
   const awaitsFinality = plan.expectations.some(({ kind }) => expectations.get(kind)?.observing?.awaitsFinality);
   return awaitsFinality || plan.workloads.length > 0 ? settleSlots(plan.consensus.k, p) : 0;
 }
 
 /**
- * Returns the number of slots until the drive's last message is final, which takes k + 2 more blocks. It is negative
- * binomial with mean `(k + 2) / p` and deviation `sqrt((k + 2) (1 - p)) / p`; the result adds three deviations.
+ * Returns the number of slots until the workloads' last transaction is final, which takes k + 2 more blocks. It is
+ * negative binomial with mean `(k + 2) / p` and deviation `sqrt((k + 2) (1 - p)) / p`; the result adds three
+ * deviations.
  */
 export function settleSlots(k: number, p: number): number {
   const blocks = k + INCLUSION_BLOCKS;
   return Math.ceil((blocks + SETTLE_DEVIATIONS * Math.sqrt(blocks * (1 - p))) / p);
 }
 
-/** Returns the shortest drive that is long enough to judge liveness, in ms after profile scaling. */
+/** Returns the shortest duration of the scenario that is long enough to check liveness, in ms after profile scaling. */
 export function shortestRunMs(plan: Plan, forecast: Forecast): number {
   return runMs(forecast.shortestWindowSlots, plan, forecast);
 }
 
-/** Returns the drive duration, in ms, that gives a judged window of this many slots. */
+/** Returns the scenario duration, in ms, that lets the checks examine this many slots. */
 export function runMs(slots: number, plan: Plan, { driveSlots, windowSlots }: Forecast): number {
   return Math.max(0, slots - (windowSlots - driveSlots)) * plan.consensus.slotMs;
 }
@@ -96,9 +99,9 @@ export function blockIntervalMs(plan: Plan, nodeKind: NodeKind): number {
   return plan.consensus.slotMs / healthyNetwork(plan, nodeKind).occupancy;
 }
 
-/** In the mean time of this many blocks, the lottery makes fewer than two with a probability below one in a million. */
+/** In the average time for this many blocks, the chance of getting fewer than two is below one in a million. */
 const SURE_BLOCKS = 18;
-/** The slots that these blocks take on the embedded node's default chain. */
+/** The number of slots that `SURE_BLOCKS` blocks take on average on the embedded node's default chain. */
 export const USUAL_SLOTS = 20;
 
 /**

@@ -4,8 +4,8 @@ import { type Environment, isOn, readEnvironment } from "./environment.ts";
 import { ORIGINAL_VARIABLES, twinOf } from "./original-variables.ts";
 
 /**
- * The variables that the Rust framework's documentation tells its users to set. Others get no warning: names such as
- * VERSION and TAG are often set for other programs.
+ * The variables that get a warning if they have no effect: those that the original Rust framework's documentation tells
+ * users to set. Others, such as VERSION and TAG, are often set for other programs.
  */
 const ADVERTISED = ["RUST_LOG", "NOMOS_LOG_DIR", "NOMOS_TESTS_TRACING"];
 

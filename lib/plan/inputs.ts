@@ -32,7 +32,7 @@ export interface Settings {
   readonly profile?: string | undefined;
   /** `--clock`; `real` by default. */
   readonly clock?: ClockName | undefined;
-  /** `--proofs`. */
+  /** The value of `--proofs`, which chooses between real proofs and cheap development proofs. */
   readonly proofs?: Proofs | undefined;
   /** Overrides `POL_PROOF_DEV_MODE`. A search decides this once for all its runs. */
   readonly wantsDevProofs?: boolean | undefined;
@@ -60,9 +60,9 @@ export interface Settings {
   readonly snapshot?: string | undefined;
   /** `--duration`, in ms; not scaled by the profile. */
   readonly durationMs?: number | undefined;
-  /** Set if the drive may be lengthened for any kind of node, even if the user chose its length. */
+  /** Set if a duration that is too short may be extended for any kind of node, even if the user chose it. */
   readonly lengthens?: boolean;
-  /** `--strict`: refuse a plan instead of fitting it to its nodes. */
+  /** `--strict`: reject a plan that its nodes can't run, instead of adjusting it. */
   readonly strict?: boolean | undefined;
   /** True if `--fail-on-known-bugs` is given. */
   readonly failOnKnownFaults?: boolean | undefined;

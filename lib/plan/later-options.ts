@@ -23,7 +23,10 @@ export function withLaterOptions(plan: Plan, registry: Kinds): Plan {
   };
 }
 
-/** @param formerly values that differ from today's defaults, so old runs keep their verdicts */
+/**
+ * Adds missing options to a recorded plan.
+ * @param formerly values that differ from today's defaults, so old runs keep their verdicts
+ */
 function completed(
   component: PlannedComponent,
   schema: v.GenericSchema | undefined,

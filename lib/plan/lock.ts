@@ -28,7 +28,7 @@ export type LockEnvironment = v.InferOutput<typeof lockEnvironment>;
 
 const lockSchema = v.object({ plan: v.unknown(), digest: v.string(), environment: lockEnvironment });
 
-/** The content of `plan.lock.json`. The digest covers the plan's canonical JSON, but not the environment. */
+/** The content of `plan.lock.json`. The digest covers the plan's canonical JSON, but not the metadata about the run. */
 export interface PlanLock {
   readonly plan: Plan;
   readonly digest: string;
@@ -49,7 +49,7 @@ export function withoutSecretsIn<Resolved extends Pick<PlanLock, "plan" | "diges
 }
 
 /**
- * Reads a lock.
+ * Parses the content of a `plan.lock.json`.
  * @param value the parsed JSON
  * @param at the file, for messages
  * @throws CodedError NR-PLAN-LOCK-FOREIGN if this version can't read it, NR-PLAN-LOCK-ALTERED if the plan doesn't match

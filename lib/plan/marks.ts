@@ -37,7 +37,7 @@ export interface Mark {
 }
 
 export interface FailMark extends Mark {
-  /** The only expectations that may fail; absent if any may. */
+  /** The names of the checks that are expected to fail; absent if any check may fail. */
   readonly expectations?: readonly string[];
 }
 
@@ -51,20 +51,23 @@ export interface LineSpan {
 export interface Marks {
   /** Absent if the plan's name is the title. */
   readonly title?: string;
-  /** The name of the rule of a feature file that the test belongs to. */
+  /** The name of the Gherkin `Rule` that the test belongs to. */
   readonly rule?: string;
-  /** Each begins with `@`. */
+  /** The test's tags, each of which begins with `@`. */
   readonly tags: readonly string[];
   readonly needs: readonly (TestNeed | RunCondition)[];
   readonly skips: readonly Mark[];
   readonly fails: readonly FailMark[];
-  /** The calls that made the test, outermost first. The first in the test's own file gives it its line. */
+  /**
+   * The source lines of the calls that defined the test, outermost first. The first in the test's own file is reported
+   * as the test's line.
+   */
   readonly spans: readonly LineSpan[];
 }
 
 export const NO_MARKS: Marks = { tags: [], needs: [], skips: [], fails: [], spans: [] };
 
-/** The path under which a refused call of `tag`, `skip`, `fail`, `needs` or `title` is recorded. */
+/** The path in the plan under which an invalid call of `tag`, `skip`, `fail`, `needs` or `title` is reported. */
 export const MARKS_PATH = "marks";
 
 export function asTag(word: string): string {

@@ -23,7 +23,7 @@ function all(fate: Fate, advice: string, names: string): OriginalVariable[] {
 
 /** All variables of the Rust framework's programs and scripts, except those that this program reads. */
 export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
-  // logs and tracing
+  // Variables for logs and tracing.
   ...all("replaced", "The run folder always contains the logs of all nodes.", "NOMOS_TESTS_KEEP_LOGS NOMOS_LOG_DIR"),
   ...all(
     "replaced",
@@ -35,7 +35,7 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
     "The run folder always has the logs of all nodes, and events.ndjson has every event.",
     "NOMOS_TESTS_TRACING",
   ),
-  // the network
+  // Variables for the network.
   ...all(
     "dropped",
     "Timeouts are generous and only catch hangs, so they need no tuning.",
@@ -49,10 +49,10 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
   ),
   ...all("dropped", "No node read it; all nodes count slots by the machine's clock.", "NOMOS_TIME_BACKEND"),
   ...all("replaced", "Use NOMOS_DEMO_VALIDATORS and NOMOS_DEMO_EXECUTORS.", "NOMOS_DEMO_NODES"),
-  // real nodes
+  // Variables for real nodes.
   ...all("replaced", "Use NOMOS_KZGRS_PARAMS_PATH.", "NOMOS_KZG_CONTAINER_PATH"),
   ...all("replaced", "Images from the task build-image set the path themselves.", "NOMOS_KZG_IN_IMAGE_PARAMS_PATH"),
-  // containers
+  // Variables for containers.
   ...all(
     "dropped",
     "Nodes in containers need no name for their host.",
@@ -76,7 +76,7 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
     NO_CFGSYNC,
     "NOMOS_CFGSYNC_PORT CFG_FILE_PATH CFG_SERVER_ADDR CFG_HOST_IP CFG_HOST_KIND CFG_HOST_IDENTIFIER CFG_NETWORK_PORT CFG_DA_PORT CFG_BLEND_PORT CFG_API_PORT CFG_TESTING_HTTP_PORT",
   ),
-  // building
+  // Variables for builds.
   ...all("dropped", "There is no Cargo workspace.", "CARGO_WORKSPACE_DIR"),
   ...all("dropped", "Each node's configuration in the run folder contains the genesis.", "PRINT_GENESIS"),
   ...all("replaced", "An image is built only when its contents have changed.", "NOMOS_SKIP_IMAGE_BUILD"),
@@ -115,7 +115,7 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
 
 /** Returns the variable's name since the node was renamed in 2026; undefined if its name didn't change. */
 export function twinOf(name: string): string | undefined {
-  // The renamed binary is a different program with different configuration files, so this variable has no alias.
+  // NOMOS_NODE_BIN has no alias, because the renamed binary is a different program with different configuration files.
   if (name === "NOMOS_NODE_BIN") return undefined;
   return name.startsWith("NOMOS_") ? name.replace("NOMOS_", "LOGOS_BLOCKCHAIN_") : undefined;
 }

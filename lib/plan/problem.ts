@@ -10,7 +10,7 @@ export interface Problem {
   readonly at?: string;
   /** How to fix the problem. */
   readonly hint: string;
-  /** Lines of code that the hint offers. */
+  /** Lines of code that the user can paste to follow the hint. */
   readonly toPaste?: readonly string[];
 }
 
@@ -59,7 +59,7 @@ export class WrongParts {
 
   /** Returns true if none of these parts, their ancestors or their descendants has a known problem. */
   sound(...parts: readonly string[]): boolean {
-    // A patch changes only a node's own file, on which no other check relies.
+    // Ignore invalid configuration patches. A patch changes only a node's own file, which no other check relies on.
     const relied = [...this.#paths].filter((path) => !isWithin(path, "topology.configPatch"));
     return parts.every((part) => relied.every((wrong) => !isWithin(wrong, part) && !isWithin(part, wrong)));
   }

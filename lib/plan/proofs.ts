@@ -1,11 +1,11 @@
-/** The proofs that a plan asks for. */
+/** Decides whether a plan uses real proofs or cheap development proofs. */
 
 import type { FoundProgram } from "../model/node/node-program.ts";
 import type { Plan } from "../model/plan.ts";
 import { nodeKindHas, runsIn } from "../model/traits.ts";
 import type { Inputs } from "./inputs.ts";
 
-/** Returns true if the run starts nodes that can have either kind of proofs. */
+/** Returns true if the run starts nodes that support both real proofs and cheap development proofs. */
 export function choosesProofs({ nodeKind, customNodeKind, deployer }: Plan): boolean {
   return !customNodeKind && nodeKindHas(nodeKind, "hasDevProofs") && !runsIn(deployer, "a foreign network");
 }
@@ -15,7 +15,10 @@ export function withProofs(given: Plan, proofs: Plan["proofs"]): Plan {
   return proofs && choosesProofs(plan) ? { ...plan, proofs } : plan;
 }
 
-/** Sets the proofs of a plan. The environment variable and a search's choice have the lowest precedence. */
+/**
+ * Chooses between real and development proofs. The environment variable and a search's choice have the lowest
+ * precedence.
+ */
 export function withAskedProofs(plan: Plan, { document, settings, environment, sources }: Inputs): Plan {
   // The scenario overrides the flag, because the flag may come from the project file or be meant for a whole suite.
   const asked = document.proofs ?? settings.proofs;
@@ -27,8 +30,8 @@ export function withAskedProofs(plan: Plan, { document, settings, environment, s
 }
 
 /**
- * Returns a recorded plan with the kind of proofs that its run actually had. That differs from the plan's if no test
- * copy could be made, or if the user supplied one.
+ * Returns a recorded plan with the kind of proofs that its run actually used. That differs from the planned kind if the
+ * node's executable couldn't be patched for development proofs, or if the user supplied a patched one.
  */
 export function withProofsOfRun(plan: Plan, found: FoundProgram | undefined): Plan {
   const hadDev = found?.proofs === "dev";

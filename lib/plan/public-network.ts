@@ -1,4 +1,4 @@
-/** The values of a public network, which the option `publicNetwork` of `chainWith` makes the defaults. */
+/** The parameters of the public testnets. The option `publicNetwork` of `chainWith` makes them the defaults. */
 import { TESTNETS, testnetName } from "../model/node/chain-definition.ts";
 import type { NodeSettings } from "../model/node/node-settings.ts";
 import type { WrittenDocument } from "./written.ts";
@@ -14,11 +14,11 @@ const PUBLIC_SETTINGS: NodeSettings = {
   learningRate: 1,
 };
 
-/** Fills in the public network's values if the scenario asks for them. Its own values stay. */
+/** Fills in the public testnet's parameters if the scenario asks for them. Values that the scenario sets are kept. */
 export function withPublicValues(document: WrittenDocument): WrittenDocument {
   const { chain, consensus, topology } = document;
   if (!chain?.publicNetwork) return document;
-  // If steps start the nodes, the steps also choose the peers from which those nodes download.
+  // If steps start the nodes, leave the initial block download off, because the steps choose whom to download from.
   const downloads = chain.settings?.initialDownload ?? !topology.startedBySteps;
   const settings = { ...PUBLIC_SETTINGS, initialDownload: downloads, downloadGivesUp: downloads, ...chain.settings };
   const { k } = TESTNETS[testnetName(chain.publicNetwork)];

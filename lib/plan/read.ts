@@ -41,7 +41,10 @@ export function readDuration(call: string, value: unknown): Read<number> {
   return refusal(message, 'Write a duration such as "10s".', "NR-CORE-DURATION");
 }
 
-/** Reads a duration without a unit. It warns if the author may have meant seconds, which 2000 or 90000 hardly are. */
+/**
+ * Reads a duration that has no unit as milliseconds. Warns if the author may have meant seconds, which is unlikely for
+ * values such as 2000 or 90000.
+ */
 export function readMilliseconds(call: string, value: number): Read<number> {
   if (Math.abs(value) >= 10_000 || value % 1_000 === 0) return { value };
   const message = `${call}: ${value} has no unit, so it means ${value} milliseconds`;

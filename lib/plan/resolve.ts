@@ -46,7 +46,7 @@ export interface ResolvedPlan {
   readonly forecast: Forecast;
   /** Problems that don't prevent the run but may surprise its author. */
   readonly warnings: readonly Problem[];
-  /** The custom parts that come from the scenario file. */
+  /** The custom code from the scenario file, such as its own workloads and checks. */
   readonly customs: Customs;
   readonly marks?: Marks | undefined;
   readonly capabilities: readonly CapabilityRow[];
@@ -56,14 +56,17 @@ export interface ResolvedPlan {
   readonly sources: Sources;
   /** Set if neither the planner nor the run may adjust any setting. */
   readonly isStrict?: true;
-  /** The changes made to suit this machine. They are listed outside the plan, because a flag reproduces them. */
+  /**
+   * The adjustments made for this machine's speed. They are listed outside the plan, because a flag can reproduce them.
+   */
   readonly fittedToMachine?: readonly Fitted[];
   /** Set if this system can't measure the nodes' processes. */
   readonly isUnmeasured?: true;
 }
 
 /**
- * Turns a scenario into the plan that runs: applies the environment and flags, then fits it to its nodes and checks it.
+ * Turns a scenario into the plan that runs: applies the environment and flags, then adjusts it to what its nodes
+ * support and validates it.
  * @throws RefusedPlan with all problems, each with the line, flag or variable that caused it
  */
 export function resolve(written: WrittenPlan, settings: Settings, registry: Registry): ResolvedPlan {
@@ -82,9 +85,9 @@ export function refusedForAll(refused: RefusedPlan, settings: Settings, registry
   if (!refused.draft) return refused;
   const { written, wrong } = refused.draft;
   const { problems } = examine(written, settings, registry, new WrongParts(wrong));
-  // The scenario file's custom tasks aren't loaded yet, so they would be reported as unknown.
+  // Drop errors about unknown tasks, because the scenario file's custom tasks aren't loaded yet.
   const certain = problems.filter(({ code }) => code !== "NR-TASK-UNKNOWN");
-  // A profile changes the durations in a message, so a problem may be found again in other words.
+  // Match duplicates by code and location too: a profile scales durations, so the same problem may get another message.
   const isSame = (a: Problem, b: Problem) => a.code === b.code && a.at === b.at;
   const isEqual = (a: Problem, b: Problem) => isSame(a, b) && a.message === b.message;
   const reworded = refused.problems.filter((one) => !certain.some((other) => isEqual(one, other)));
@@ -159,7 +162,8 @@ function examine(
   );
   find(found.validationErrors.map((validationError) => withWrittenDurations(validationError, plan, writtenMs)));
   if (snapshot) find(checkSnapshot(snapshot, plan, wrong));
-  // A plan that `build()` refused may have no further problems, but its values are still unfit for a digest.
+  // Also stop if `build()` rejected parts of the plan, even without new problems, because invalid values can't be
+  // hashed.
   if (problems.length > 0 || !wrong.isEmpty || !found.sound) return { problems };
   const warnings = [...consensus.warnings, ...choice.warnings, ...found.warnings].map((one) => sources.locate(one));
   for (const [path, warning] of written.warnings ?? []) if (!sources.overrideOf(path)) warnings.push(warning);
@@ -198,7 +202,10 @@ function withWrittenDurations(
   };
 }
 
-/** Each round removes at least one validation error, so only fits that undo each other could need this many. */
+/**
+ * The limit on rounds of automatic adjustments. Each round fixes at least one error, so only adjustments that undo each
+ * other can reach it.
+ */
 const MOST_ROUNDS = 50;
 
 /** Checks a plan, and adjusts what its nodes can't handle. With `strict`, each adjustment is an error instead. */
@@ -235,7 +242,7 @@ function draftPlan(
   readonly writtenMs: ReadonlyMap<string, number>;
 } {
   const { document, customs, settings, environment, registry, sources } = inputs;
-  // Without a blockchain, no duration depends on slots.
+  // Don't scale durations for nodes without a blockchain, because none of their durations depends on slots.
   const timeScale = nodeKind.service ? 1 : chainScale;
   const { topology, wallets } = document;
   const observability = { ...document.observability };
@@ -245,7 +252,7 @@ function draftPlan(
   const components = new ComponentResolver(registry, timeScale);
   const workloads = components.workloads(document);
   const expectations = components.expectations(document, workloads, !nodeKind.service);
-  // The duration of steps is only a limit, which a profile has no reason to shorten.
+  // In a scripted test, the duration is only a timeout, so the profile doesn't shorten it.
   const isLimit = hasSteps(document);
   const asWritten = document.durationMs ?? (isLimit ? DEFAULT_STEPS_MS : DEFAULT_RUN_MS);
   if (!isLimit) components.writtenMs.set("durationMs", asWritten);

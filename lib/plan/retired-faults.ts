@@ -5,8 +5,8 @@ import type { Problem } from "./problem.ts";
 import { shown } from "./shown.ts";
 
 /**
- * Makes the named known bugs fail a plan's run. A bug of another node kind is ignored without an error, because a
- * project retires a bug for all its scenarios.
+ * Marks the named known bugs as fixed, so that they fail the run if they occur. A bug of another node kind is ignored
+ * without an error, because a project lists its fixed bugs once for all scenarios.
  */
 export function withRetiredFaults(
   plan: Plan,

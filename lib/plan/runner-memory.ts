@@ -23,9 +23,12 @@ const BYTES = {
   simulated: { transaction: 1_700, transactionAndNode: 520, messageByte: 2, blob: 17_000, blobByte: 10 },
 } as const;
 
-/** Smaller needs fit every machine, and aren't worth a line in a plan. */
+/** The plan mentions the runner's predicted memory use only above this size. Less fits on every machine. */
 export const NOTABLE_BYTES = 200 * MIB;
-/** Above this share of the limit, garbage collection begins to delay the run, and an error of the forecast matters. */
+/**
+ * The share of the memory limit above which a plan gets a warning. Garbage collection then begins to delay the run, and
+ * there is little room for an error in the prediction.
+ */
 const TIGHT = 0.75;
 
 /** Predicts the peak of the runner's heap in bytes. Doesn't count what custom code keeps or records. */
@@ -49,7 +52,7 @@ export interface MemoryLimit {
   readonly bytes: number;
   /** Names the limit in a message, such as `its heap is limited to`. */
   readonly subject: string;
-  /** How to raise it. */
+  /** Advice on how to raise the memory limit. */
   readonly remedy: string;
 }
 

@@ -51,7 +51,7 @@ export function withSnapshot(given: Inputs): {
   if (misfit) return { inputs: given, validationErrors: [{ code: FIT, path: "snapshot", ...misfit }] };
   const { seed, chain, consensus, wallets } = snapshot.manifest.network;
   const { named } = document.wallets;
-  // No fit changes a value that comes from outside the scenario.
+  // Mark the snapshot's consensus values as overrides, so that automatic adjustments never change them.
   const isFast = (settings.profile ?? given.environment.values.profile) === "fast";
   for (const key of CONSENSUS.filter((one) => !(one in document.consensus))) {
     sources.override(`consensus.${key}`, isFast ? "--profile" : BY);
@@ -90,7 +90,9 @@ function misfitOf(manifest: Manifest, { deployer, nodeKind }: Choice): Reason | 
   return whyNoSnapshots(nodeKind) ?? (manifest.nodeKind === nodeKind.name ? null : { message, hint });
 }
 
-/** Returns a node kind that accepts this snapshot's stakes, because they are fixed in its genesis. */
+/**
+ * Wraps a node kind so that it accepts this snapshot's stakes, which are fixed in the genesis and can't be adjusted.
+ */
 export function withSavedStakes(nodeKind: NodeKind, { manifest }: StoredSnapshot): NodeKind {
   const areSaved = ({ topology }: Plan) =>
     topology.nodes.every(({ stake }, i) => stake === manifest.network.nodes[i]?.stake);
@@ -147,13 +149,13 @@ function differences(saved: Manifest["network"], planned: Manifest["network"]): 
   return found;
 }
 
-/** Returns a text such as `validators(2), executors(1)`. */
+/** Describes the numbers of nodes for a message, as in `validators(2), executors(1)`. */
 function rolesText({ nodes }: Manifest["network"]): string {
   const byRole = Map.groupBy(nodes, ({ name }) => name.replace(/-\d+$/, ""));
   return [...byRole].map(([role, { length }]) => `${role}s(${length})`).join(", ");
 }
 
-/** Returns a text such as `8 with 800 tokens, alice (500, 20), bob ()`. */
+/** Describes the wallets for a message, as in `8 with 800 tokens, alice (500, 20), bob ()`. */
 function walletsText({ wallets: { count, totalFunds, named = [] } }: Manifest["network"]): string {
   const numbered = count > 0 ? [`${count} with ${totalFunds} tokens`] : [];
   const notesText = (notes: readonly number[]) =>
@@ -161,7 +163,10 @@ function walletsText({ wallets: { count, totalFunds, named = [] } }: Manifest["n
   return [...numbered, ...named.map(({ name, notes }) => `${name} (${notesText(notes)})`)].join(", ") || "none";
 }
 
-/** The embedded node reads the state of every earlier nomos-run. Other programs make no such promise. */
+/**
+ * Returns true if this program can read state that the given version saved. The embedded node reads that of every
+ * earlier version, and other programs only their own.
+ */
 function readsStateOf({ program, version }: FoundProgram, saved: string): boolean {
   return version === saved || (program === "nomos-run" && saved.localeCompare(version, "en", { numeric: true }) < 0);
 }
@@ -174,7 +179,7 @@ export function checkSnapshotVersion({ snapshot }: Plan, found: FoundProgram | u
   return [{ code: FIT, path: "snapshot", message, hint }];
 }
 
-/** Refuses a snapshot whose blocks the nodes would reject for their proofs. */
+/** Rejects a snapshot whose blocks have a kind of proof that these nodes wouldn't accept. */
 export function checkSnapshotProofs({ snapshot }: Plan, found: FoundProgram | undefined): ValidationError[] {
   if (!snapshot || !found || found.proofs === snapshot.proofs) return [];
   const message = `the snapshot has ${snapshot.proofs ?? "real"} proofs, but the nodes have ${found.proofs ?? "real"} proofs`;

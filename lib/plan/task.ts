@@ -114,7 +114,7 @@ export function task<const Option extends string = never, const Output extends s
     const hint = `${didYouMean(unknown, KEYS)}Options: ${KEYS.join(", ")}.`;
     throw new CodedError("NR-PLAN-OPTION", `${call} has no option ${JSON.stringify(unknown)}`, { hint, at });
   }
-  // Only the author's functions know the names of options and outputs.
+  // Drop the generic types here, because only the author's own functions use the names of options and outputs.
   const written = definition as unknown as TaskDefinition;
   const { needs = {}, inputs = [], values = {}, outputs = {}, steps = [], timeout = "30m" } = written;
   const timeoutMs = parseDuration(timeout);

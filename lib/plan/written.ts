@@ -41,7 +41,9 @@ export interface WrittenWorkload extends Omit<Workload, "resend">, CustomPart {
 
 /** A custom check. Its `options` are part of the plan, so `--set` can change them. */
 export interface CustomExpectation extends Expectation, CustomPart {
-  /** Set by `sometimes`. The check only asks that a state is reached, so `explore` needs one passing trial. */
+  /**
+   * Set by `sometimes`. The check only asks that a state is reached, so in a search it needs to pass in just one trial.
+   */
   readonly isState?: true;
 }
 
@@ -71,7 +73,7 @@ export interface WrittenComponent {
 
 type Range = readonly [least: number, most: number];
 
-/** The options of `exploreWith`. They are no part of a plan. */
+/** The options of `exploreWith`. They aren't part of the plan. */
 export interface SearchBounds {
   readonly nodes?: Range;
   readonly layouts?: readonly Layout[];
@@ -90,7 +92,7 @@ export interface WrittenDocument {
     readonly layout: Layout;
     readonly validators: number;
     readonly executors: number;
-    /** By position among all nodes, validators first. */
+    /** The stake of each node, by its index among all nodes, validators first. */
     readonly stakes: Readonly<Record<number, number>>;
     readonly configPatches: Readonly<Record<number, Json>>;
     /** Limits on the resources of each node. */
@@ -139,7 +141,7 @@ export interface WrittenPlan<Wallets extends object = object> {
   readonly warnings?: ReadonlyMap<string, Problem>;
   /** The scenario's own code, such as custom workloads and checks. */
   readonly customs: Customs;
-  /** Its title, tags and conditions as a test. */
+  /** The scenario's title and tags, and the conditions under which it is skipped or expected to fail. */
   readonly marks?: Marks;
   readonly [REFUSED]?: RefusedPlan;
 }
@@ -203,7 +205,10 @@ export function allRefused(refused: readonly RefusedPlan[]): RefusedPlan {
   return new RefusedPlan(what, [...problems.values()]);
 }
 
-/** The key of a plan's refusal. It is a global symbol, so that other copies of this module can read it. */
+/**
+ * The property key for the error of a plan that `build()` rejected. It is a global symbol, so that other copies of this
+ * module can read it.
+ */
 const REFUSED = Symbol.for("nomos-run.refused-plan");
 
 /** Returns a placeholder for a plan that `build()` refused. The error appears only if a user chooses this plan. */

@@ -1,4 +1,4 @@
-/** Identifies a check by its code, because its line changes with every edit above it. */
+/** Identifies a check by its source code instead of its line number, which changes with every edit above it. */
 
 import { digestOf } from "../core/canonical-json.ts";
 import { LINE_BREAK } from "../host/files/text-file.ts";
@@ -6,8 +6,8 @@ import type { Place } from "../plan/call-site.ts";
 import { loadedText } from "../scenario/loader/loaded-files.ts";
 
 /**
- * Matches the first line of a test or helper. Identical calls are numbered from there, so other tests don't affect
- * them.
+ * Matches the first line of a test or helper function. Identical checks are numbered from that line, so that changes to
+ * other tests don't affect their ids.
  */
 const OPENING = /^(export|const|function|async)\b|\bscenario\(|^\s*(Example|Scenario( Outline| Template)?):/;
 

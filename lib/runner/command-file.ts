@@ -7,7 +7,10 @@ import type { CommandFile } from "../workloads/steps/tools.ts";
 /** A result is cut off after this many characters. */
 const LONGEST_RESULT = 2_000;
 
-/** Opens the file of `byHand`, and creates it if it is absent. @throws CodedError NR-STEP-USE */
+/**
+ * Opens the file from which the step `byHand` reads a user's commands, and creates it if it is absent.
+ * @throws CodedError NR-STEP-USE
+ */
 export async function openCommands(name: string): Promise<CommandFile> {
   const path = resolve(name);
   const read = () =>
@@ -30,7 +33,7 @@ export async function openCommands(name: string): Promise<CommandFile> {
 /** Compiles a line so that stacks show its place in the file. */
 function compile(text: string, filename: string, line: number): (names: object) => Promise<unknown> {
   const { compileFunction } = process.getBuiltinModule("node:vm");
-  // A declaration becomes an assignment, so that later lines see the name.
+  // Turn a variable declaration into an assignment, so that later lines can use the variable.
   const code = text.replace(/^\s*(const|let|var)\b/, (word) => " ".repeat(word.length)).replace(/;\s*$/, "");
   const between = (open: string, close: string) =>
     compileFunction(`with (arguments[0]) return (async () => ${open}\n${code}\n${close})();`, [], {

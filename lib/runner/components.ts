@@ -20,10 +20,10 @@ export interface CustomComponents {
 export interface PlannedExpectation {
   readonly kind: string;
   readonly custom: boolean;
-  /** True if a slow or stalled machine can make it fail. */
+  /** True if a slow or stalled machine can make the expectation fail. */
   readonly dependsOnPace: boolean;
   readonly expectation: Expectation;
-  /** Only built-in expectations have these. */
+  /** A hook that inspects a node before a step stops it. Only built-in expectations have one. */
   readonly lookBeforeStop?: NonNullable<ExpectationKind["observing"]>["lookBeforeStop"];
   readonly readLogs?: (ctx: RunContext) => void;
 }

@@ -121,7 +121,7 @@ async function heal(run: Run, network: Network, early: EarlyEnd): Promise<void> 
 async function preflight(run: Run): Promise<PreparedNodes | null> {
   const { deployer, setup, stages } = run;
   return await stages.run("preflight", async (signal) => {
-    // The guardian comes first, because checking an image creates containers.
+    // Start the guardian process first, because checking an image creates containers that it must be able to clean up.
     if (!deployer.attaches && !deployer.simulate) await guard(run);
     return setup ? null : await prepareHere(run, signal);
   });
@@ -129,7 +129,8 @@ async function preflight(run: Run): Promise<PreparedNodes | null> {
 
 async function guard(run: Run): Promise<void> {
   const starting = run.startGuardian();
-  // An interrupted run doesn't wait for the guardian to start, but must still end it. The stage reports a failed start.
+  // Register the guardian's shutdown before awaiting its start, so that an interrupted run still ends it. A failed
+  // start is reported by the stage, not by the teardown.
   run.teardown.push("the guardian", () => starting.then(endGuardian, () => undefined));
   const guardian = await starting;
   void guardian.died.then((error) => run.broken.abort(error));
@@ -142,7 +143,8 @@ async function tasks(run: Run): Promise<PreparedNodes | null> {
   if (!setup) return null;
   return await stages.run("tasks", async (signal) => {
     const work = setup(recorder, signal);
-    // The run doesn't wait for an interrupted stage, but the tasks' commands must end before the guardian does.
+    // Make the teardown wait for the tasks. An interrupted stage isn't awaited, but its commands must end before the
+    // guardian process does.
     teardown.push("the tasks", async () => void (await Promise.allSettled([work])));
     await work;
     return await prepareHere(run, signal);

@@ -17,7 +17,7 @@ import { withRecordedControl } from "./recorded-control.ts";
 import type { Network, Run } from "./run.ts";
 import { prometheusAt } from "./telemetry/prometheus.ts";
 
-/** Custom code reads these values if the nodes make no chain. */
+/** Placeholder chain properties, which custom code sees if the nodes have no blockchain. */
 const NO_CHAIN: NodeChain = {
   predictableMessageIds: false,
   slotStepMs: 1,
@@ -26,7 +26,9 @@ const NO_CHAIN: NodeChain = {
   genesis: () => NO_GENESIS,
 };
 
-/** Returns `ctx.nodeKind`. Scenario files written before kinds had two parts use its flat members. */
+/**
+ * Returns `ctx.nodeKind`. It also has the members of `program` and `chain` at its top level, for older scenario files.
+ */
 function runningKind(
   kind: NodeKind,
   { connect, blobCode, chainLedger, identityOf }: NodeAccess & Pick<BoundNodes, "identityOf">,
@@ -86,12 +88,14 @@ export function contextFor(
     clock: {
       now: () => clock.now(),
       sleep(ms, sleepSignal) {
-        // This is an easy mistake, because everywhere else in a scenario file durations are strings.
+        // Reject a duration that isn't a number. That mistake is easy to make, because scenario files otherwise use
+        // strings.
         if (typeof ms !== "number" || Number.isNaN(ms)) {
           throw new TypeError(`ctx.clock.sleep(${shown(ms)}): pass a number of milliseconds`);
         }
         const sleep = () => clock.sleep(ms, sleepSignal);
-        // Otherwise a loop that catches the abort and waits again would block everything else.
+        // If the signal has already aborted, wait 1 ms before rejecting. Otherwise a loop that catches the abort and
+        // sleeps again would block everything else.
         return custom && sleepSignal?.aborted ? clock.sleep(1).then(sleep) : sleep();
       },
     },
@@ -113,7 +117,7 @@ export function contextFor(
   };
 }
 
-/** Ends the signing thread with the run, even if its workload was abandoned. */
+/** End the signing thread with the run, even if the workload that started it never stops. */
 function signingAhead({ signAhead, teardown }: Run): Pick<RunContext, "signAhead"> {
   if (!signAhead) return {};
   return {

@@ -84,7 +84,7 @@ export async function onSite<T>(
     solo: benchProcess(SOLO, alone, longAgo, place),
   };
   for (const { transport } of Object.values(nodes)) cleanup.defer(() => transport.close());
-  // The call that finds the process gone reports that.
+  // No exit handler is needed, because the next call to the process reports that it has gone.
   const peer = new PeerProcess({ spawner: place.guardian, folder, clock }, () => undefined);
   cleanup.defer(() => peer.remove());
   const joinPeer = ({ bound }: BenchProcess) => peer.join(logosPeer, bound, signal);

@@ -11,13 +11,13 @@ import { evidenceSoFar } from "./stages/watch-suspects.ts";
 import type { Window } from "./window.ts";
 
 const LOOK_MS = 1_000;
-/** The run goes on for this long after an alarm, so that the evidence also has what follows from the failure. */
+/** The run continues for this long after a check has signalled a failure, so that the consequences are recorded too. */
 const GRACE_MS = 15_000;
 const GRACE_SLOTS = 5;
-/** Before it reads the logs again, a run waits for its elapsed time divided by this number. */
+/** The pause before the logs are read again is the run's elapsed time divided by this number. */
 const LOOKS_AT_LOGS = 4;
 
-/** Ends the waits of a run whose failure is certain. */
+/** Ends a run early once it is certain to fail. */
 export interface EarlyEnd {
   /** Aborts when the failure is certain. */
   readonly signal: AbortSignal;
@@ -25,11 +25,11 @@ export interface EarlyEnd {
   stop(): void;
 }
 
-/** Watches the events for the expectations' alarms, and judges an expectation whose alarm went off. */
+/** Watches for events that suggest a failure of an expectation, and then evaluates that expectation at once. */
 export function watchForCertainFailure(run: Run, network: Network, window: Window): EarlyEnd {
   const certain = new AbortController();
   const stopped = new AbortController();
-  // The command after `up --` ends by itself, so that its test runner can print its results.
+  // Don't end early if an external command drives the network (`up -- COMMAND`), so that it can print its test results.
   if (run.isControlled) return { signal: certain.signal, stop: () => undefined };
   run.teardown.background("the watch for a certain failure", async (over) => {
     const ended = AbortSignal.any([over, run.signal, stopped.signal]);
@@ -51,7 +51,7 @@ export function watchForCertainFailure(run: Run, network: Network, window: Windo
   return { signal: certain.signal, stop: () => stopped.abort() };
 }
 
-/** Resolves with the name of the first expectation that has failed for good. */
+/** Resolves with the name of the first expectation that has failed and can no longer recover. */
 async function certainFailure(run: Run, network: Network, signal: AbortSignal): Promise<string> {
   const { clock, plan, recorder, registry } = run;
   const watched = knownExpectations(plan, registry).flatMap(({ kind, options }) =>
@@ -62,7 +62,7 @@ async function certainFailure(run: Run, network: Network, signal: AbortSignal): 
     const fresh = recorder.events.slice(read);
     read += fresh.length;
     const alarmed = watched.filter(({ rings }) => fresh.filter(rings).length > 0);
-    // A person who gives commands by hand wants to look at the broken network.
+    // Don't end the run while a user enters commands by hand, because that user wants to inspect the broken network.
     if (alarmed.length === 0 || network.commandFiles.size > 0) continue;
     // A run that only looks for one failure skips the grace period, because it needn't record the consequences.
     await clock.sleep((run.endsAt ? 0 : GRACE_MS) + GRACE_SLOTS * plan.consensus.slotMs, signal);
@@ -94,14 +94,14 @@ async function soughtFailure(
     const evidence = kind.observing?.readLogs ? withLogs(soFar, window, sought.expectation, signal) : soFar;
     const judgement = kind.judge({ ...evidence, knownFaults: knownFaultsFor(evidence, kind.kind) }, options);
     const { outcome } = new Excuses(evidence.events).weigh(judgement, kind.dependsOnPace);
-    // A violation that is only lateness may still resolve itself, so the whole run might pass.
+    // Ignore violations that only say that something is late. They may still resolve, and the full run might pass.
     const lasting = judgement.violations?.filter((one) => one.lateSinceMs === undefined && hasItsWay(one));
     const certain = lasting && kind.results?.hasKnownFaults ? { ...judgement, violations: lasting } : judgement;
     return (
       outcome === "failed" && kind.results?.kindsOfViolation?.(certain, evidence).includes(sought.finding) === true
     );
   };
-  // A broken rule stays broken, and a node that was behind for too long stays late even if it catches up.
+  // Only failures that can't be undone end the run early: a broken invariant, or a node that has lagged for too long.
   const isFinal = ({ kind }: NonNullable<typeof watched>) =>
     (kind.results?.hasKnownFaults === true || kind.traits?.includes("limitsLag") === true) && !kind.dependsOnPace;
   for (let looks = 0; looks < 2; ) {
@@ -113,7 +113,7 @@ async function soughtFailure(
   return sought.expectation;
 }
 
-/** Adds what an expectation reads from the logs so far. The run records that only once, at its end. */
+/** Adds the events that an expectation derives from the logs so far. The run itself records those only at its end. */
 function withLogs(evidence: Evidence, window: Window, name: string, signal: AbortSignal): Evidence {
   const all = [...evidence.events];
   const events: EventSink = {

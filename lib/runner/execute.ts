@@ -50,11 +50,12 @@ async function execute(options: RunOptions): Promise<RunReport> {
   const end = await conducted(run, report);
   machine?.stop();
   run.realTime?.resume();
-  // The user relies on a network that is up, so a later error in its runner doesn't remove the network.
+  // If the network was started for the user to work with, keep it running even after an error in its runner.
   const kept = await tearDown(run, isUp ? run.keep !== "never" : keeps(run, end.verdict), report);
   const audit = await inventory.audit();
   if (!kept) for (const leftover of leftovers(audit)) report(leftover);
-  // Uncaught errors from judging surface one event-loop turn later, and no stage is left to check these signals.
+  // Wait one event-loop turn, because uncaught errors from the checks surface that late and no stage is left to see
+  // them.
   await clock.sleep(0);
   for (const { aborted, reason } of [interrupt, recorder.failed]) {
     if (aborted && !reported.has(reason) && !hasCode(reason, "NR-CORE-INTERRUPTED")) report(reason);
@@ -97,7 +98,7 @@ function reportOf(
     why: end.why,
     decidedBy: deciding(end),
     startedAt: new Date(real.wallAtStart).toISOString(),
-    // Derived from the run's clock, because the wall clock may have been adjusted during the run.
+    // Compute the end time from the run's clock, because the wall clock may have been adjusted during the run.
     endedAt: new Date(real.wallAtStart + real.clock.now()).toISOString(),
     ...(plan.clock && { fastClockMs: Math.round(clock.now()) }),
     seed: plan.seed,

@@ -16,7 +16,7 @@ import type { EarlyProgram } from "./node-program.ts";
 import type { RunReport } from "./record/run-report.ts";
 import type { RunOptions } from "./run.ts";
 
-/** The programs that have passed the check. A search starts the same ones again and again. */
+/** The programs that are known to work with the fast clock. This is cached, because a search starts them many times. */
 const checked = new Set<string>();
 
 /**
@@ -25,7 +25,7 @@ const checked = new Set<string>();
  * @throws CodedError NR-CLOCK-UNSUPPORTED
  */
 export async function checkFastClock({ prepared, program }: EarlyProgram): Promise<void> {
-  // The run reports a program that can't be prepared.
+  // Ignore a program that can't be prepared, because the run itself reports that error.
   const { programs = [] } = (await prepared?.catch(() => undefined)) ?? {};
   const named = programs.flatMap(({ executable }) => (executable === "self" ? [] : executable.path));
   const paths = [...new Set([program?.program ?? "", ...named])].filter((path) => isAbsolute(path));
@@ -33,7 +33,7 @@ export async function checkFastClock({ prepared, program }: EarlyProgram): Promi
   await using clock = await FastClock.start(wallNow());
   for (const path of paths) {
     await checkProgram(path);
-    // Some programs can't load the library, such as those with another C library or a sanitizer's.
+    // Try the program, because some can't load the clock library, such as those with another C library or a sanitizer.
     const env = clock.variablesFor(withoutProfile(path));
     const answer = await askTool(path, ["--version"], { env, clock: systemClock, timeoutMs: ANSWER_MS });
     if (answer?.code !== 0) throw noFastClock(`${basename(path)} doesn't start with the clock's library`);
@@ -41,7 +41,10 @@ export async function checkFastClock({ prepared, program }: EarlyProgram): Promi
   checked.add(paths.join());
 }
 
-/** A snapshot from a fast clock can be dated in the future, and nodes refuse blocks from the future. */
+/**
+ * Returns the clock's initial time of day, which is never before the snapshot's last slot. A snapshot made on a fast
+ * clock can be dated in the future, and nodes reject blocks from the future.
+ */
 function startTime({ snapshot, consensus }: Plan, registry: Registry): number {
   const chain = snapshot && attempt(() => registry.readSnapshot?.(snapshot.path))?.manifest.chain;
   return Math.max(wallNow(), chain?.startMs ? chain.startMs + (chain.slot + 1) * consensus.slotMs : 0);
@@ -73,10 +76,11 @@ export async function inFastTime(
       },
       interrupt: AbortSignal.any([interrupt, clock.failed]),
       startGuardian: async () => clock.guarded(await options.startGuardian(), serviceNames(options.plan)),
-      // The run doesn't wait for the timers of its reporters, nor for those that watch the machine.
+      // The timers of reporters and of the machine monitor must not hold back the fast clock.
       listeners: [(event) => realWaits.ignore(() => listeners.forEach((listener) => listener(event)))],
       ...(watchMachine && { watchMachine: (given) => realWaits.ignore(() => watchMachine(given)) }),
-      // The signing worker has no timers, and the clock's keeper notices when it is computing.
+      // The signing thread needn't be tracked here: it has no timers, and the fast clock notices when it is using the
+      // CPU.
       ...(signAhead && { signAhead: (rows) => realWaits.ignore(() => signAhead(rows)) }),
     }),
   );

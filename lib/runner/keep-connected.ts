@@ -6,10 +6,13 @@ import type { EventSink } from "../model/events/events.ts";
 import type { BoundNodes } from "../model/node/node-program.ts";
 
 const LOOK_MS = 500;
-/** Requests slow a fast clock down, so with one, connected nodes are polled this often until a fault starts or ends. */
+/**
+ * The polling interval on a fast clock while all nodes are connected and no fault changes. Requests slow that clock
+ * down.
+ */
 const CALM_MS = 4_000;
 const CALL_TIMEOUT_MS = 2_000;
-/** A node gives up a handshake after 5 s. */
+/** The timeout for connecting two nodes. It is a little longer than the 5 s after which a node gives up a handshake. */
 const DIAL_TIMEOUT_MS = 6_000;
 
 /**
@@ -35,7 +38,7 @@ export async function keepConnected(
   let calmUntil = 0;
   let lastFaults = "";
   while (!signal.aborted) {
-    // The feed asks the nodes at such times too, so this process wakes only once for both.
+    // On a fast clock, poll at the same moments as the block feed, so that this process wakes only once for both.
     await pause(clock, isFast ? LOOK_MS - (clock.now() % LOOK_MS) : LOOK_MS, signal);
     const faults = JSON.stringify([
       cluster.running().map(({ planned, start }) => [planned.name, start]),
@@ -74,7 +77,10 @@ async function peersOf(nodes: readonly RunningNode[], signal: AbortSignal): Prom
   return new Map((await Promise.all(answers)).flat());
 }
 
-/** A node may be starting, paused or ending. The next look tries again, and other checks report a node that is stuck. */
+/**
+ * Ignore a node that doesn't answer, because it may be starting, paused or exiting. The next poll tries again, and
+ * other checks report a node that is stuck.
+ */
 async function orNothing<T>(call: Promise<T> | undefined, signal: AbortSignal): Promise<T | undefined> {
   try {
     return await call;

@@ -7,13 +7,13 @@ import { overriding } from "./own-listeners.ts";
 import type { Network, Run } from "./run.ts";
 
 /**
- * The longest time by which a last inspection delays a kill or a stop. Before a stop, the inspection may also wait some
- * slots for a second answer.
+ * The maximum time that a kill or stop is delayed so that checks can inspect the node first. Before a stop, the
+ * inspection may also wait some slots for a second answer.
  */
 const LOOK_MS = { kill: 1_000, stop: 5_000 } as const;
 const STOP_SLOTS = 2;
 
-/** Returns the cluster for steps. It lets the expectations look at a node before the node is stopped. */
+/** Wraps the cluster for a scripted test, so that the expectations can inspect a node before a step stops it. */
 export function withLastLooks({ clock, plan, recorder, signal: over }: Run, { cluster, lastLooks }: Network): Cluster {
   const looking = new Set<Promise<unknown>>();
   const look = async (name: string, stop: StopKind, signal: AbortSignal) => {
@@ -27,7 +27,7 @@ export function withLastLooks({ clock, plan, recorder, signal: over }: Run, { cl
         try {
           await withDeadline(limit, (inner) => lastLook.look(node, stop, inner));
         } catch (thrown) {
-          // Other expectations judge a node that doesn't answer.
+          // Don't warn about a timeout here, because other expectations report a node that doesn't answer.
           if (signal.aborted || hasCode(thrown, "NR-CORE-DEADLINE")) return;
           const text = `the look at ${name} before its ${stop} failed: ${errorText(thrown)}`;
           recorder.emit("warning", { text, gaveUp: true, observer: lastLook.observer });
@@ -38,7 +38,7 @@ export function withLastLooks({ clock, plan, recorder, signal: over }: Run, { cl
   const after = (stop: StopKind) => async (name: string, signal?: AbortSignal) => {
     const own = look(name, stop, signal ?? over).finally(() => looking.delete(own));
     looking.add(own);
-    // Nodes that steps stop together must still go down together.
+    // Wait for the inspections of all nodes, so that nodes which are stopped together still go down at the same time.
     while (looking.size > 0) await Promise.all(looking);
     await cluster.control[stop](name, signal);
   };

@@ -6,15 +6,18 @@ import type { ResolvedPlan } from "../plan/resolve.ts";
 import { checkPrepared } from "../plan/topology/check-program.ts";
 
 export interface EarlyProgram {
-  /** Rejects if the program can't run. The run reports that in its first stage. */
+  /**
+   * Resolves with the prepared node program. Rejects if the program can't run, which the run reports in its first
+   * stage.
+   */
   readonly prepared?: Promise<PreparedNodes> | undefined;
   readonly program?: FoundProgram | undefined;
 }
 
 /**
- * Finds the nodes' program before the run begins, so that its first line can name it. Leaves a program for later if it
- * is in an image, or if a task may still install it.
- * @throws RefusedPlan if the program objects to the plan
+ * Finds the nodes' program before the run begins, so that the run's first line of output can name it. Skips a program
+ * that is in an image, or that a task may still install.
+ * @throws RefusedPlan if the program rejects the plan
  */
 export async function prepareEarly(
   resolved: ResolvedPlan,

@@ -12,7 +12,7 @@ const OWN = insideExecutable() ? null : fileURLToPath(new URL("..", import.meta.
  * them.
  */
 export function ownError(thrown: unknown, intro = ""): { text: string; source?: Place; unplaced?: string } {
-  // A refused `import()` knows its line, which the stack doesn't show.
+  // For a rejected `import()`, take the source line from the error itself, because the stack doesn't show it.
   if (thrown instanceof CodedError && thrown.code === "NR-HOST-SCENARIO-IMPORT" && thrown.at !== undefined)
     return { text: `${intro}${thrown.message} (${thrown.at}). ${thrown.hint ?? ""}`.trimEnd() };
   const unplaced = intro + errorText(thrown);
@@ -59,7 +59,7 @@ export function scenarioError(thrown: unknown): CodedError | undefined {
 export function uncaughtError(thrown: unknown): CodedError {
   const frames = framesOf(thrown);
   const place = frames.find(isUsers);
-  // A call that nobody awaits fails with a coded error, whose stack may no longer show the caller.
+  // A coded error is the user's mistake even if its stack shows no user code, as happens when a call isn't awaited.
   const isBug = thrown instanceof CodedError ? thrown.code === "NR-CORE-INTERNAL" : frames.some(isOurs);
   if (place || !isBug) return blamed("uncaught error", thrown, place);
   return new CodedError("NR-CORE-INTERNAL", `uncaught error: ${errorText(thrown)}`, {

@@ -5,8 +5,8 @@ import { ownError } from "./own-error-text.ts";
 type Sources = Pick<RunContext, "cluster" | "feed">;
 
 /**
- * Returns the feed and the cluster for custom code. Both call their listeners while they watch a node, so a listener's
- * error would otherwise look like the node's.
+ * Wraps the block feed and the cluster for custom code, so that an error in a user's listener is blamed on that
+ * listener. It would otherwise look like a failure of the node that was being polled.
  */
 export function guardListeners(
   { cluster, feed }: Sources,
@@ -41,7 +41,10 @@ export function guardListeners(
   };
 }
 
-/** Returns a view of an object with other methods. Its own methods stay bound, since they use private fields. */
+/**
+ * Returns a view of an object in which some methods are replaced. The others stay bound to the object, since they use
+ * private fields.
+ */
 export function overriding<Target extends object>(target: Target, methods: Partial<Target>): Target {
   return new Proxy(target, {
     get(_, key) {

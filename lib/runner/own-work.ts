@@ -13,7 +13,7 @@ const TYPES = ["Timeout", "TCPWRAP", "TCPSERVERWRAP", "PIPEWRAP", "UDPWRAP", "PR
 /** Resources that have ended are forgotten after this many new ones. */
 const SWEEP_EVERY = 1_000;
 
-/** @param isOwnCode returns true if the present code is the user's */
+/** @param isOwnCode returns true if the code that is running now is the user's */
 export function watchOwnWork(isOwnCode: () => boolean): OwnWork {
   let resources: Resource[] = [];
   let made = 0;
@@ -28,7 +28,7 @@ export function watchOwnWork(isOwnCode: () => boolean): OwnWork {
   };
   const callbacks = { init, trackPromises: false };
   const hook = createHook(callbacks).enable();
-  // A runtime that calls no hooks, such as Deno, can't tell, so the user's code may always be waiting there.
+  // Test whether async hooks work. If they don't, as in Deno, assume that the user's code may always be waiting.
   clearTimeout(setTimeout(() => undefined, 0));
   const isBlind = made === 0;
   return {

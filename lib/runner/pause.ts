@@ -10,7 +10,8 @@ export async function pauseAfterFailure(run: Run, network: Network): Promise<voi
   const failed = onPause && failedStep(recorder.events);
   if (!failed?.ended?.failure) return;
   let onWait: (seen: string) => void = () => undefined;
-  // The commands are no part of the test, so they aren't judged. What they do to the nodes is still recorded.
+  // Commands that the user types during a pause aren't part of the test, so their step events aren't recorded. Their
+  // effects on the nodes still are.
   const events: EventSink = {
     emit(type, data) {
       if (type === "step.waiting") onWait((data as EventData<"step.waiting">).seen);

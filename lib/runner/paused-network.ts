@@ -1,7 +1,7 @@
 import type { Failure } from "../workloads/steps/failure.ts";
 import type { Source } from "../workloads/steps/tools.ts";
 
-/** A network whose steps have failed, and which stays as it is until the pause ends. */
+/** A network that is left as it is after a failed step, so that the user can inspect it. */
 export interface PausedNetwork {
   readonly failure: Failure;
   readonly source: Source | undefined;

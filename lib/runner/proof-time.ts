@@ -16,9 +16,9 @@ import { knownExpectations, knownWorkloads } from "../plan/components.ts";
 import { metric } from "../plan/shown.ts";
 import type { Network, Run } from "./run.ts";
 
-/** The quickest of these proofs counts, because whatever else the machine does can only slow one down. */
+/** How many proofs are timed. The fastest one counts, because other load on the machine can only slow a proof down. */
 const TRIALS = 4;
-/** Transactions keep this share of the cores, even if the proofs of blocks need all the rest. */
+/** The minimum share of the cores that is assumed to be free for transaction proofs, however much block proofs need. */
 const LEAST_CORES = 0.1;
 
 const proves = (component: PlannedComponent) =>
@@ -28,7 +28,7 @@ const proves = (component: PlannedComponent) =>
 export async function fitToProofs(run: Run, network: Network): Promise<void> {
   const { deployer, forecast, plan, recorder, registry, sources } = run;
   const loads = knownWorkloads(plan, registry).filter(({ component }) => proves(component));
-  // The nodes of a foreign network have other keys, and other machines.
+  // Skip this for an existing network, whose nodes have other keys and run on other machines.
   if (deployer.attaches || (loads.length === 0 && providersOf(plan).length === 0)) return;
   const ms = await timeProof(run, network);
   if (ms === null) return;
@@ -84,7 +84,7 @@ interface Demand {
   /** The proving work for blocks per ms, in units of one wallet proof. */
   readonly blocksPerMs: number;
   readonly nodes: number;
-  /** Undefined if the nodes run on other machines. */
+  /** The number of CPU cores that the nodes share; undefined if they run on other machines. */
   readonly cores: number | undefined;
   /** True if one proof keeps all cores busy. */
   readonly fillsCores?: boolean;

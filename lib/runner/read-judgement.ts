@@ -21,7 +21,7 @@ const FORMS: Readonly<Record<string, readonly [whole: string, entry?: string]>> 
  */
 export function readJudgement(returned: unknown): Judgement | { readonly mistake: string } {
   if (returned instanceof Promise) {
-    // Nobody awaits this promise, and an unhandled rejection would end the run.
+    // Ignore the promise's result. Nobody awaits it, and an unhandled rejection would end the run.
     returned.catch(() => undefined);
     return { mistake: "judge returned a promise, but it can't be async. Ask the nodes in observe or collect" };
   }

@@ -12,8 +12,8 @@ type Call = EventData<"control.called">;
 type Caller = Pick<Call, "by" | "inStep">;
 
 /**
- * Returns the cluster for code that acts on nodes without a planned fault. Each call of its `control` is recorded
- * before it acts, so that the run knows the cause of an outage from its first sign.
+ * Wraps the cluster for code that controls nodes directly instead of through a planned fault. Each control call is
+ * recorded before it acts, so that any outage that follows has a known cause.
  */
 export function withRecordedControl({ recorder }: Pick<Run, "recorder">, cluster: Cluster, caller: Caller): Cluster {
   const { control } = cluster;
@@ -23,7 +23,7 @@ export function withRecordedControl({ recorder }: Pick<Run, "recorder">, cluster
     signal: AbortSignal | undefined,
     act: () => Promise<void>,
   ) => {
-    // A wrong argument is refused before it can get into the events, which would then be unreadable.
+    // Validate the arguments first, because an invalid one would make the recorded events unreadable.
     if (about.call !== "setLinks" && about.call !== "release") cluster.node(about.target as string);
     const { issues: [issue] = [] } = v.safeParse(EVENT_SCHEMAS["control.called"], { ...caller, ...about });
     if (issue) throw new TypeError(`control.${about.call}: ${v.getDotPath(issue)}: ${issue.message}`);
@@ -32,7 +32,7 @@ export function withRecordedControl({ recorder }: Pick<Run, "recorder">, cluster
     try {
       await act();
     } catch (thrown) {
-      // An aborted call may still take effect.
+      // Don't record an aborted call as failed, because it may still take effect.
       if (!signal?.aborted) recorder.emit("control.failed", { call });
       throw thrown;
     }
@@ -74,7 +74,10 @@ export function withRecordedControl({ recorder }: Pick<Run, "recorder">, cluster
   return overriding(cluster, { control: own });
 }
 
-/** Nodes pass messages on, so a dropped link cuts a node off only if no other path is left. A service has no such path. */
+/**
+ * Returns the nodes and services that these link faults isolate. Nodes forward messages, so a node is isolated only if
+ * no other path is left. A service has only its direct links.
+ */
 function cutOffBy(conditions: readonly LinkCondition[], cluster: Cluster): string[] {
   const dropped = conditions.filter(({ loss }) => loss === 1);
   const nodes = cluster.nodes().map(({ planned }) => planned);

@@ -44,7 +44,7 @@ export interface RunOptions
   readonly customs: CustomComponents;
   readonly registry: Registry;
   readonly nodeKind: NodeKind;
-  /** The nodes, if their program was looked for before the run. */
+  /** The prepared node program, if it was looked up before the run began. */
   readonly prepared?: Promise<PreparedNodes> | undefined;
   readonly deployer: Deployer;
   /** The version of this build. */
@@ -95,7 +95,7 @@ export interface RunOptions
   readonly watchMachine?: (options: { events: EventSink; onBroken: (error: CodedError) => void }) => MachineWatch;
   /** Does real work while virtual time stands still. Only a simulation has it. */
   readonly outside?: <T>(work: () => Promise<T>) => Promise<T>;
-  /** Runs the user's code so that a wait for the real world is noticed. Only a simulation has it. */
+  /** Runs the user's code and detects if it waits for real I/O or timers. Set only in a simulation. */
   readonly tracked?: <T>(who: string, work: () => T) => T;
   /** Is called with the network after a failed step, before anything is healed or judged. The run waits for it. */
   readonly onPause?: ((paused: PausedNetwork) => Promise<void>) | undefined;
@@ -105,11 +105,11 @@ export interface RunOptions
   readonly counts?: RunCounts;
   /** The run ends as soon as it has shown this failure. */
   readonly endsAt?: SoughtFailure | undefined;
-  /** True if an interrupted run still fails for a rule that it has already seen broken. */
+  /** True if an interrupted run still fails when it has already recorded a violation. */
   readonly judgesCutOff?: boolean | undefined;
   /** An extra observer that watches the nodes like an expectation, but judges nothing. */
   readonly observer?: Omit<Expectation, "judge"> | undefined;
-  /** True if the network takes calls of the control API. */
+  /** True if the run serves the control API for its network. */
   readonly isControlled?: boolean | undefined;
   /** Replaces the stages before the teardown. By default they all run, up to the judgement. */
   readonly act?: ((run: Run) => Promise<Conducted>) | undefined;
@@ -161,7 +161,7 @@ export function beginRun(options: RunOptions): Omit<Run, "reportSoFar"> {
   const signal = AbortSignal.any([interrupt, recorder.failed, broken.signal]);
   let found: FoundProgram | undefined;
   const { program } = options.nodeKind;
-  // The stage that prepares the nodes depends on the backend and the tasks, so the result is recorded here.
+  // Record the node program here, because the stage that prepares it varies with the backend and the tasks.
   const prepare = async (request: PrepareRequest) => {
     const prepared = await (options.prepared ?? program.prepare(request));
     found = prepared.found;
@@ -191,7 +191,7 @@ export function beginRun(options: RunOptions): Omit<Run, "reportSoFar"> {
   };
 }
 
-/** A deployed network, with what a run needs to follow it. */
+/** A deployed network, together with the objects through which a run observes it. */
 export interface Network {
   readonly access: BoundNodes;
   /** The capabilities that the network was prepared for. */
@@ -201,9 +201,9 @@ export interface Network {
   readonly dead: ReadonlySet<string>;
   /** Nodes that steps have stopped, or have yet to start. */
   readonly leftDown: Set<string>;
-  /** The files from which steps have taken a person's commands. */
+  /** The files from which steps have read commands that a user entered by hand. */
   readonly commandFiles: Set<string>;
-  /** What the expectations do before a step stops a node. */
+  /** The inspections that expectations make of a node before a step stops it. */
   readonly lastLooks: LastLook[];
   /** The time of slot 0 on the run's clock. */
   readonly chainStart: number;
@@ -227,6 +227,6 @@ export interface LastLook {
 export interface SoughtFailure {
   readonly expectation: string;
   readonly finding: string;
-  /** Set if the rule can be broken in several ways. Only the way named here counts. */
+  /** Set if the check can be violated in several ways. Only a violation of the named kind counts. */
   readonly way?: string | undefined;
 }

@@ -115,7 +115,9 @@ export class StageRunner {
 const GENESIS_WALLETS_PER_SECOND = 10_000;
 /** Time to fetch one block from a node on another continent, in ms. */
 const FAR_BLOCK_MS = 400;
-/** A healthy chain makes no block in this many block intervals once in 160,000 times. */
+/**
+ * The longest expected gap between blocks, in mean block intervals. A healthy chain exceeds it once in 160,000 gaps.
+ */
 const LONGEST_GAP = 12;
 
 /**
@@ -125,15 +127,15 @@ const LONGEST_GAP = 12;
 export function stageDeadlines(plan: Plan, forecast: Forecast, nodeKind: NodeKind): Readonly<Record<Stage, number>> {
   const nodes = plan.topology.nodes.length;
   const slot = plan.consensus.slotMs;
-  // The whole genesis is written for each node, which then reads it.
+  // Allow time for a large genesis, which is written for each node and then read by it.
   const genesisMs = 1_000 * Math.floor((nodes * plan.wallets.count) / GENESIS_WALLETS_PER_SECOND);
-  // A cluster may have to pull images and add machines, for the nodes and for two rounds of helpers before them.
+  // Allow time for a cluster to pull images and add machines, for the nodes and for two earlier rounds of helper pods.
   const podsMs = plan.kubernetes ? plan.kubernetes.timeoutMs + nodes * 500 : 0;
-  // In other plans, a node restarts inside its pod, so a hung node needn't delay the verdict as long.
+  // Allow time for new pods only if the plan replaces them. Otherwise a node restarts inside its pod, which is quicker.
   const replacesPods = plan.kubernetes?.outages === "pod" || plan.programs !== undefined;
-  // An attached run first reads the k blocks that aren't final.
+  // Allow time for a run on an existing network to read the k blocks that aren't final yet.
   const recentMs = runsIn(plan.deployer, "a foreign network") ? plan.consensus.k * FAR_BLOCK_MS : 0;
-  // Each service may need an image that is built first.
+  // Allow time to build an image for each service.
   const imagesMs = 60_000 * (plan.services?.length ?? 0);
   const nextBlockMs = Math.max(60 * slot, 1_000 * Math.floor((LONGEST_GAP * forecast.blockIntervalMs) / 1_000));
   return {
@@ -148,7 +150,7 @@ export function stageDeadlines(plan: Plan, forecast: Forecast, nodeKind: NodeKin
     drive: plan.durationMs + 60_000,
     heal: (replacesPods ? podsMs : 0) + 60_000 + genesisDelayMs(plan) + nextBlockMs + slownessMs(plan, nodeKind),
     settle: 2 * forecast.settleSlots * slot + 60_000 + bootstrapMs(plan),
-    // The stage first stops the nodes.
+    // This includes the time to stop the nodes, which the judge stage does first.
     judge: 150_000,
     "tear down": 60_000 + nodes * 200 + 2 * podsMs,
   };

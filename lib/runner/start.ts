@@ -40,9 +40,9 @@ import { prometheusFetch } from "./telemetry/prometheus-login.ts";
 export interface Parts {
   readonly registry: Registry;
   readonly deployers: ReadonlyMap<string, Deployer>;
-  /** The variables that may have secrets, or limit the runner's memory. */
+  /** The environment variables, which may contain secrets or set the runner's memory limit. */
   readonly env: TaskPlace["env"];
-  /** Returns where tasks and the commands of custom code run. */
+  /** Returns the working directory and the environment for tasks and for the shell commands of custom code. */
   place(): TaskPlace;
   /** Shows a warning that comes too late for the event stream. Never rejects. */
   warn?(text: string): Promise<void>;
@@ -58,7 +58,7 @@ export interface RunRecord {
   /** The command line that repeats the run; absent if it was started through the library. */
   readonly command?: string | undefined;
   readonly events: readonly RunEvent[];
-  /** Null while a live page follows the run. */
+  /** The run's report; null while the run is in progress and shown on a live page. */
   readonly report: RunReport | Unfinished | null;
   /** Hides secrets in what the nodes have logged. */
   readonly hide?: Secrets["hide"] | undefined;
@@ -89,7 +89,7 @@ export interface StartOptions
     | "snapshotTo"
   > {
   readonly parts: Parts;
-  /** If omitted, a new id is generated. */
+  /** The run's id. If omitted, a new one is generated. */
   readonly runId?: string | undefined;
   readonly resolved: ResolvedPlan;
   readonly scenarioDigest: string | null;
@@ -98,9 +98,9 @@ export interface StartOptions
   /** The command line that repeats the run. */
   readonly command?: string | undefined;
   readonly sources?: KeptSources | undefined;
-  /** True to write the HTML report; by default only a run without `act` gets one. */
+  /** True to write the HTML report. By default it is written only if `act` doesn't replace the run's usual stages. */
   readonly page?: boolean | undefined;
-  /** True if the runner stays in the background for a network that is up, which then counts as kept. */
+  /** True if the runner stays in the background to keep the network running. `ps` then lists the run as kept. */
   readonly isHeld?: boolean;
   /** True if nobody reads the folder before the run has ended. */
   readonly isUnwatched?: boolean;
@@ -109,7 +109,8 @@ export interface StartOptions
   /** Absolute path of the folder that run folders are made in. */
   readonly out: string;
   /**
-   * Called before a run's tasks. The result gets the notes that a simulation can't record, and is disposed afterwards.
+   * Called before a run's tasks. The returned object receives the tasks' notes, which a simulation can't record as
+   * events, and is disposed afterwards.
    */
   onSetup?(): Disposable & { note(text: string): void };
   /** Called before the run's first event. Returns a listener for its events. */
@@ -127,11 +128,11 @@ export interface StartedRun {
 /**
  * Creates the run's folder and starts the run.
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE when its evidence can't be written
- * @throws RefusedPlan if the nodes' program objects to the plan
+ * @throws RefusedPlan if the nodes' program rejects the plan
  */
 export async function startRun(options: StartOptions): Promise<StartedRun> {
   const { parts, scenarioDigest, scenario, command, sources, interrupt, keep, act, secrets } = options;
-  // A network that is only deployed doesn't run for the plan's duration.
+  // Skip the memory check if the network is only deployed, because it then doesn't run for the plan's duration.
   const resolved = act
     ? options.resolved
     : withinMemory(options.resolved, parts.registry, () => memoryLimit(parts.env));
@@ -188,8 +189,8 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     startGuardian: async () => {
       const guardian = await startGuardianIn(path, runId, options.isHeld);
       if (options.isControlled) await guardian.atEnd(["forget-control", path], {}).catch(() => undefined);
-      // Nodes need their files as they are, so the guardian must hide the secrets if the nodes outlive this process.
-      // A guardian that can't take the request has died, which the run reports.
+      // Secrets can't be redacted from the nodes' files while the nodes run, so ask the guardian process to do that if
+      // they outlive this process. A failed request means that the guardian has died, which is reported elsewhere.
       if (!hidden.isEmpty) await guardian.atEnd(["hide-secrets", path], hidden.variables).catch(() => undefined);
       return guardian;
     },
@@ -230,7 +231,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     if (!ended.kept) for (const warning of hideSecretsIn(path, hidden)) await parts.warn?.(warning);
     if (!ended.kept && !simulated) freeSpareBlocks(path);
     if (!ended.kept && !options.isUnwatched) await recordFiles(path);
-    // A network that is only deployed has no verdict to explain.
+    // By default, write no HTML report for a network that was only deployed, because it has no verdict to explain.
     if (options.page ?? !act)
       await parts.writePage?.({ folder: path, plan: recordedPlan, command, events: recorded, report: ended, hide });
     return ended;

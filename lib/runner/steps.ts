@@ -19,11 +19,14 @@ import { withRecordedControl } from "./recorded-control.ts";
 import type { Network, Run } from "./run.ts";
 import { snapshotStore } from "./snapshots/store.ts";
 
-/** With a poll of the nodes every 100 ms, a wait ends within 250 ms of a change. */
+/**
+ * How often a step checks the condition that it waits for. The nodes are polled every 100 ms, so a wait ends within 250
+ * ms of a change.
+ */
 const LOOK_MS = 50;
 /** The number of polls per slot in a simulated wait. More polls would only cost real time. */
 const SIMULATED_LOOKS = 10;
-/** The user's call can be further down the stack than the ten frames that an error has by default. */
+/** The number of stack frames to capture. The user's call can be deeper than the ten that an error has by default. */
 const FRAMES = 30;
 
 /** Runs a function of steps, and returns its result. */
@@ -38,7 +41,8 @@ export function stepRunner(run: Run, network: Network, driveEnds: number, signal
 
 export function stepHost(run: Run, network: Network, driveEnds: number, signal: AbortSignal): StepHost {
   const { deployer, folder, outside, plan, recorder } = run;
-  // A program that uses the library has no drive, and can act on the network beside its steps.
+  // The steps have sole control of the nodes only in a scenario. A program that uses the library can also act on the
+  // network directly.
   const ownsNodes = Number.isFinite(driveEnds) && network.cluster.starts !== undefined && !mayControl(run);
   const recording = (caller: { readonly inStep?: true }) =>
     withLastLooks(run, { ...network, cluster: withRecordedControl(run, network.cluster, { by: STEPS, ...caller }) });
@@ -76,7 +80,7 @@ export function stepHost(run: Run, network: Network, driveEnds: number, signal: 
   };
 }
 
-/** Returns true if a workload beside the steps may start and stop nodes. */
+/** Returns true if a workload that runs alongside the steps may start and stop nodes. */
 function mayControl({ plan, registry }: Run): boolean {
   const others = plan.workloads.filter((component) => !isSteps(component));
   return others.some(({ custom, kind }) => custom || registry.workloads.get(kind)?.controlsNodes !== undefined);

@@ -26,7 +26,8 @@ export async function inVirtualTime(
         clock: time,
         wallAtStart: time.now(),
         customs: tracked(options.customs, caller),
-        // A listener's I/O must not be blamed on the code that emitted the event.
+        // Run event listeners outside the user's async context, so that their I/O isn't blamed on the code that emitted
+        // the event.
         listeners: options.listeners.map(
           (listener) => (event) => (caller.getStore() ? caller.run(null, listener, event) : listener(event)),
         ),
@@ -40,7 +41,7 @@ export async function inVirtualTime(
         keep: "never",
         tracked: (who, work) => caller.run(who, work),
         outside: (work) => caller.run(null, () => time.outside(work)),
-        // Task events depend on what is cached, so recording them would make the simulation nondeterministic.
+        // Don't record task events: they depend on what is cached, which would make the simulation nondeterministic.
         ...(setup && { setup: (_, signal) => time.outside(() => setup(null, signal)) }),
       }),
     );
@@ -58,7 +59,7 @@ const OUTSIDE: Readonly<Record<string, string>> = {
   FSREQCALLBACK: "a file",
   FSREQPROMISE: "a file",
   TCPWRAP: "a socket",
-  // Not PIPEWRAP: the first `console.log` makes one if the output is piped, and waits for nothing.
+  // PIPEWRAP isn't listed: the first `console.log` creates one if the output is piped, but waits for nothing.
   PIPECONNECTWRAP: "a socket",
   PIPESERVERWRAP: "a socket",
   UDPWRAP: "a socket",

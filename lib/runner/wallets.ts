@@ -40,7 +40,7 @@ export async function makeWallets(
 /** Returns the genesis wallets of a plan, with their keys and notes. */
 export function walletsOf(plan: Plan, genesis: Genesis): readonly Wallet[] {
   const { count } = plan.wallets;
-  // The wallets' notes are the last outputs.
+  // The wallets' notes are the last outputs of the genesis, after the validators' stakes.
   const notes = genesisNotes(genesis).slice(genesis.leaders.length);
   return derivedWallets(plan)
     .first(count)

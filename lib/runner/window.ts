@@ -14,7 +14,7 @@ const END_OBSERVING_MS = 30_000;
 
 /** The judged part of a run, from the first common block to the end of the settle stage. */
 export interface Window {
-  /** End of the drive on the run's clock. */
+  /** The time at which the workloads stop, on the run's clock. */
   readonly driveEnds: number;
   readonly workloads: readonly Workload[];
   readonly expectations: readonly PlannedExpectation[];
@@ -22,7 +22,10 @@ export interface Window {
   readonly observers: readonly Omit<Expectation, "judge">[];
   /** Returns the context of a workload or expectation. */
   context(component: string, signal: AbortSignal): RunContext;
-  /** Lets a workload whose drive has ended resend what gets lost. Otherwise the stage `heal` would count as latency. */
+  /**
+   * Lets a workload that has stopped sending new traffic resend lost transactions. Otherwise the time spent in the
+   * stage `heal` would count as their latency.
+   */
   resend(workload: Workload): void;
   /** Ends all resending, so that the workloads can settle. */
   stopResending(): Promise<void>;
@@ -48,7 +51,10 @@ export async function probedWorkloads(run: Run, network: Network): Promise<reado
   return workloads;
 }
 
-/** Opens the window. Its expectations observe in the background until the network is taken down. */
+/**
+ * Starts the period that the checks examine. The expectations observe in the background until the network is taken
+ * down.
+ */
 export function openWindow(run: Run, network: Network, driveMs: number, workloads = workloadsOf(run, network)): Window {
   const { clock, customs, plan, recorder, registry, teardown } = run;
   recorder.emit("window.opened", {
@@ -61,7 +67,8 @@ export function openWindow(run: Run, network: Network, driveMs: number, workload
   const observers = [...expectations.map(({ expectation }) => expectation), ...(run.observer ? [run.observer] : [])];
   const settled = new AbortController();
   const ownObservers = new Map<string, Promise<void>>();
-  // If the teardown waited for a hanging observer again, its error would replace the verdict.
+  // Lets the teardown skip an observer that hangs. Waiting for it again would time out, and that error would replace
+  // the verdict.
   const abandoned = Promise.withResolvers<void>();
   teardown.background("the observers", async (over) => {
     const ended = AbortSignal.any([over, run.signal]);
@@ -121,7 +128,7 @@ async function resendIn(workload: Workload, context: RunContext): Promise<void> 
 
 /**
  * Observes until the signal aborts. If the observer fails, its expectation lacks evidence, but the run is still judged.
- * @param ended aborts once no evidence counts any more
+ * @param ended aborts when further evidence would be ignored
  */
 async function observe(
   expectation: Omit<Expectation, "judge">,

@@ -26,14 +26,16 @@ import { tooShortToJudge } from "./window.ts";
 /** The result of all checks of a plan. */
 export interface Findings {
   readonly validationErrors: readonly ValidationError[];
-  /** Settings that suit the nodes badly. They are adjusted if that is allowed, and otherwise left alone. */
+  /**
+   * Settings that work poorly with the plan's nodes. They are adjusted if that is allowed, and otherwise left alone.
+   */
   readonly suggestions: readonly ValidationError[];
   readonly warnings: readonly ValidationError[];
   /** Absent if the plan has validation errors. */
   readonly sound?: { readonly forecast: Forecast; readonly capabilities: readonly CapabilityRow[] };
 }
 
-/** The parts of the plan that the forecast depends on. */
+/** The parts of the plan that the forecast of block rates and durations depends on. */
 const FORECAST_READS = ["profile", "nodeKind", "consensus", "chain", "topology", "durationMs"];
 
 /** Runs every check whose inputs are valid, and adds the invalid parts that it finds to `context.wrong`. */
@@ -48,7 +50,8 @@ export function checkAll(
     validationErrors.push(...found);
     for (const { path } of found) wrong.add(path);
   };
-  // Expectations read the options of workloads, which stay usable if they only conflict with the rest of the plan.
+  // Checks of expectations need the workloads' options. Those are usable if they are valid by themselves, even if they
+  // conflict with the rest of the plan.
   const hasOptions = wrong.sound("workloads") && checkOptions(plan, "workloads", registry).length === 0;
   find(checkPlan(context));
   find(checkChain(context));

@@ -14,7 +14,7 @@ export interface CapabilityRow {
   readonly capability: Capability;
   readonly backend: boolean;
   readonly nodeKind: boolean;
-  /** Workloads of the plan that need it. */
+  /** The plan's workloads that need this capability. */
   readonly neededBy: readonly string[];
 }
 
@@ -52,14 +52,16 @@ export function supportOf(
   };
 }
 
-/** Returns true if a capability must be prepared when the network is deployed, as with relays or a special disk. */
+/**
+ * Returns true if a capability must be set up when the network is deployed, because it needs proxies or a special disk.
+ */
 export function needsPreparing(
   capability: Capability,
   deployer: CheckContext["deployer"],
   { program }: CheckContext["nodeKind"],
 ): boolean {
   if (DISK_FAULTS.includes(capability)) return true;
-  // Network policies cut the links of pods, and those policies are tested before the nodes start.
+  // On Kubernetes, link faults use NetworkPolicies, which must be tested before the nodes start.
   const isOfLinks = capability.startsWith("link.");
   if (isOfLinks && program.needsGates) return true;
   if (isOfLinks && runsIn(deployer.name, "pods") && !program.applies?.includes(capability)) return true;

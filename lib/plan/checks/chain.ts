@@ -9,7 +9,7 @@ import type { CheckContext } from "./context.ts";
 
 type Feature = Exclude<keyof ChainDefinition, "settings">;
 
-/** For each setting: the words for nodes that lack the feature, and the name of its option. */
+/** For each chain feature: how an error message says that nodes lack it, and the name of the option that enables it. */
 const LACKS: Readonly<Record<Feature, readonly [lack: string, option: string]>> = {
   publicNetwork: ["have no public network", "publicNetwork"],
   blend: ["can't use Blend", "blend"],
@@ -20,7 +20,10 @@ const LACKS: Readonly<Record<Feature, readonly [lack: string, option: string]>> 
   deploymentPatch: ["have no deployment file", "deploymentPatch"],
 };
 
-/** A feature file has Blend by default, as the node's own tests do. Nodes that lack it use plain gossip. */
+/**
+ * The adjustment that turns off the Blend mix network for nodes that lack it. Feature files enable Blend by default, as
+ * the node's own tests do.
+ */
 const WITHOUT_BLEND: Fit = {
   path: "chain.blend",
   to: "off",
@@ -36,7 +39,7 @@ const WITHOUT_BLEND: Fit = {
   },
 };
 
-/** Refuses the settings of `chainWith` that the nodes can't take. */
+/** Rejects the settings of `chainWith` that the plan's nodes don't support. */
 export function checkChain(context: CheckContext): ValidationError[] {
   return [...checkFeatures(context), ...checkSettings(context), ...checkGenesis(context), ...checkSharedStake(context)];
 }
@@ -52,7 +55,8 @@ function checkSharedStake({ plan, nodeKind, wrong }: CheckContext): ValidationEr
 function checkSettings({ plan, nodeKind, wrong }: CheckContext): ValidationError[] {
   if (!wrong.sound("nodeKind")) return [];
   const taken = (nodeKind.chain && nodeKind.variedSettings) ?? {};
-  // `publicNetwork` is already refused, and the user didn't write the settings that it implies.
+  // Don't report the settings that `publicNetwork` implies. The user didn't write them, and that option is already
+  // rejected.
   if (plan.chain?.publicNetwork && Object.keys(taken).length === 0) return [];
   const lacking = Object.keys(plan.chain?.settings ?? {}).filter((setting) => !(setting in taken));
   return lacking.map((setting) => ({
@@ -104,7 +108,10 @@ function checkFeatures({ plan, nodeKind, wrong }: CheckContext): ValidationError
   return [...lacking, { code: "NR-PLAN-COUNT", path: "chain.blend.providers", message, hint }];
 }
 
-/** Warns if Blend has too few providers. A scenario with none presumably declares them later, and gets no warning. */
+/**
+ * Warns if the Blend mix network has too few providers. A scenario with none presumably declares them later, and gets
+ * no warning.
+ */
 export function blendWithoutEffect({ plan }: CheckContext): ValidationError[] {
   const { length } = providersOf(plan);
   const least = plan.chain?.blend?.minProviders ?? 0;
@@ -114,8 +121,8 @@ export function blendWithoutEffect({ plan }: CheckContext): ValidationError[] {
 }
 
 /**
- * Warns of link faults that Blend traffic bypasses. Nodes dial a provider at its address in the ledger, and in a pod
- * that address has no relay.
+ * Warns if Blend traffic bypasses the plan's link faults. Nodes dial a Blend provider at its address in the ledger, and
+ * on Kubernetes no fault-injecting proxy listens there.
  */
 export function blendAroundRelays({ plan, deployer }: CheckContext, rows: readonly CapabilityRow[]): ValidationError[] {
   const isRelayed = ({ capability, neededBy }: CapabilityRow) =>

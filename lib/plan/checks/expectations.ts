@@ -31,7 +31,8 @@ const RESERVED = [
 /** Checks that custom workloads and expectations have unique names, different from built-in ones. */
 export function checkNames(document: WrittenDocument, registry: Kinds): ValidationError[] {
   return [
-    // The test peer was added later, so existing scenarios may already have a custom workload with its name.
+    // A custom workload may share the name of the built-in test peer, because older scenarios may already use that
+    // name.
     ...clashes(
       "workload",
       document.workloads,
@@ -77,7 +78,7 @@ export function checkExpectations(
   { plan, nodeKind, registry, wrong }: CheckContext,
   forecast: Forecast,
 ): ValidationError[] {
-  // Expectations may depend on the wallets.
+  // Skip these checks if the wallets are invalid, because expectations may depend on them.
   if (!wrong.sound("wallets")) return [];
   return knownExpectations(plan, registry)
     .filter(({ path }) => wrong.sound(path))
@@ -106,7 +107,7 @@ function nothingJudged(plan: Plan): ValidationError[] {
   return [{ code: "NR-PLAN-UNJUDGED", path: "expectations", message, hint }];
 }
 
-/** Finds the parts of a plan that can't run, or aren't allowed, on an attached network. */
+/** Finds the parts of a plan that can't run, or aren't allowed, when the run attaches to an existing network. */
 export function attachValidationErrors(
   plan: Plan,
   forecast: Forecast,

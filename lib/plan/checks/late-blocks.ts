@@ -36,7 +36,7 @@ export function slowestCrossing(
   const byName = new Map(nodes.map((node) => [node.name, node]));
   const mostHops = layout === "full" ? 1 : nodes.length;
   let slowest: Crossing = { from: "", to: "", hops: 0, ms: 0 };
-  // The slowest path ends at leaf nodes.
+  // In a star or chain, start only from leaf nodes, because the slowest path runs between two of them.
   for (const { name: from } of layout === "full" ? nodes : nodes.filter(isLeaf)) {
     const open = [{ to: from, via: from, hops: 0, ms: 0 }];
     for (let way = open.pop(); way; way = open.pop()) {
@@ -60,13 +60,16 @@ export function mostHops({ layout, nodes }: Plan["topology"]): number {
   return Math.max(1, Math.min(nodes.length - 1, { full: 1, star: 2, chain: nodes.length }[layout]));
 }
 
-/** A period of `lastsMs` in which blocks cross the network as slowly as `crossing` says. */
+/** A period of `lastsMs` during which a block needs the time in `crossing` to reach the furthest node. */
 export interface SlowTime {
   readonly crossing: Crossing;
   readonly lastsMs: number;
 }
 
-/** Describes the risk that late blocks fail `agreement`. Returns null if the risk is small, or if forks are allowed. */
+/**
+ * Describes the risk that slow block propagation makes the `agreement` check fail. Returns null if the risk is small,
+ * or if forks are allowed.
+ */
 export function lateBlocks(times: readonly SlowTime[], plan: Plan, nodeKind: NodeKind): string | null {
   if (!nodeKind.chain || !plan.expectations.some(isExpectationThat("forbidsForks"))) return null;
   const { slotMs, k } = plan.consensus;

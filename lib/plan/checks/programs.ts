@@ -40,7 +40,10 @@ export function checkBuilds({ programs = [] }: Plan, found: readonly PreparedPro
   });
 }
 
-/** @param contentOf names what a program runs; undefined if that is unknown */
+/**
+ * Finds named programs that have the same content.
+ * @param contentOf returns a key for a program's content; undefined if that is unknown
+ */
 function checkDistinct(
   programs: readonly PlannedProgram[],
   contentOf: (program: PlannedProgram) => string | undefined,

@@ -52,7 +52,7 @@ export function checkPlan(context: CheckContext): ValidationError[] {
 function checkWorkloads({ plan, nodeKind, registry, wrong }: CheckContext, hasBlocks: boolean): ValidationError[] {
   const written = { nodes: plan.topology.nodes, services: plan.services, wallets: plan.wallets.count };
   const valid = knownWorkloads(plan, registry).filter(
-    // Faults need no wallets.
+    // If the wallets are invalid, check only the fault workloads, which don't use wallets.
     ({ path, kind }) => wrong.sound(path) && (kind.controlsNodes !== undefined || wrong.sound("wallets")),
   );
   return valid.flatMap(({ path, kind, options }) => {

@@ -10,7 +10,7 @@ import type { CheckContext } from "./context.ts";
 export function plannedSetup({ setup }: WrittenDocument, customs: Customs): PlannedTask[] {
   return setup.map(({ task: name, options }) => {
     const task = customs.tasks.get(name);
-    // The builder can't look up tasks that are given by name, so their secrets are replaced here.
+    // The builder can't look up a task that is given by name, so replace its secret options with placeholders here.
     return { task: name, options: task ? withoutSecrets(task, options) : { ...options }, custom: task !== undefined };
   });
 }

@@ -8,17 +8,17 @@ import { longerDrive } from "../fit.ts";
 import { runMs } from "../forecast.ts";
 import type { CheckContext } from "./context.ts";
 
-/** A slot in which some nodes are down proves less, so a plan that can stop nodes needs this much more time. */
+/** The factor by which a run must be longer if it can stop nodes, because slots with nodes down give less evidence. */
 const FAULT_MARGIN = 1.25;
 
-/** Returns the number of slots in which the pace of a plan's chain can be judged; 0 if nothing judges it. */
+/** Returns the number of slots over which the chain's block rate is checked; 0 if no expectation checks it. */
 export function slotsToJudge(plan: Plan, forecast: Forecast, registry: Registry): number {
   if (!knownExpectations(plan, registry).some(({ kind }) => kind.planning?.pacePromise)) return 0;
   const hasFaults = plan.workloads.some(({ kind, custom }) => custom || registry.workloads.get(kind)?.controlsNodes);
   return Math.ceil(forecast.shortestWindowSlots * (hasFaults ? FAULT_MARGIN : 1));
 }
 
-/** Suggests a longer drive if the plan's is too short to judge the pace of the chain. */
+/** Suggests a longer duration if the plan's is too short to check the chain's block rate. */
 export function tooShortToJudge({ plan, registry }: CheckContext, forecast: Forecast): ValidationError[] {
   const needed = slotsToJudge(plan, forecast, registry);
   if (forecast.windowSlots >= needed) return [];

@@ -17,14 +17,14 @@ export interface PlanDocument {
   /** The nodes' program, if its file was named. */
   readonly nodeProgram?: FoundProgram;
   readonly forecast: Forecast;
-  /** Shortest drive in which liveness can be judged, in ms. */
+  /** The shortest duration of the scenario, in ms, that is long enough to check liveness. */
   readonly shortestRunMs: number;
   /** Predicted peak of the runner's heap, in bytes. */
   readonly runnerMemoryBytes: number;
   /** The scenario's durations before the profile scaled them, in ms, by path in the plan. */
   readonly writtenMs: Readonly<Record<string, number>>;
   readonly capabilities: readonly CapabilityRow[];
-  /** The run's faults in order of time, including those that can't happen. */
+  /** The run's planned faults in order of time, including those that can't be injected. */
   readonly faults: readonly object[];
   readonly warnings: readonly Problem[];
 }

@@ -19,7 +19,7 @@ import { bytesText, NOTABLE_BYTES, runnerBytes } from "../runner-memory.ts";
 import { chance, metric, wrapped } from "../shown.ts";
 import { chainEntries } from "./chain.ts";
 
-/** The text counts a program's nodes if there are more than this. */
+/** If more nodes than this run a program, the plan's description gives their number instead of their names. */
 const MOST_NAMED = 5;
 
 /** Describes each named program: its source, its patch, and the nodes that start with it. */
@@ -202,7 +202,7 @@ function wallets({ count, totalFunds }: { count: number; totalFunds: number }): 
     : `${count} with ${share} tokens each, the first ${rest} with one more`;
 }
 
-/** The cost of one wallet: a curve multiplication for its key, and its entry in each node's genesis. */
+/** The time to create one wallet, in ms: a curve multiplication for its key, and its entry in each node's genesis. */
 const KEY_MS = 0.06;
 const GENESIS_BYTES = 118;
 

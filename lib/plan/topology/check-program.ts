@@ -13,9 +13,9 @@ import { RefusedPlan } from "../written.ts";
 type Located = Pick<ResolvedPlan, "plan" | "sources">;
 
 /**
- * Maps the errors and warnings of the nodes' program to the lines that caused them.
+ * Attributes the errors and warnings that the nodes' program reports about a plan to the lines that caused them.
  * @returns the warnings
- * @throws RefusedPlan if the program objects
+ * @throws RefusedPlan if the program reports an error
  */
 export function checkPrepared(
   { plan, sources }: Located,
@@ -36,9 +36,9 @@ export function checkPrepared(
 }
 
 /**
- * Checks a plan with the program whose file the user named. Does nothing if there is none, or if a task may still
+ * Lets the node program that the user named validate a plan. Does nothing if there is none, or if a task may still
  * install it, so that a plan can be read on a machine without nodes.
- * @throws RefusedPlan if the program can't run, or objects
+ * @throws RefusedPlan if the program can't run, or rejects the plan
  */
 export async function withNamedProgram(
   resolved: ResolvedPlan,

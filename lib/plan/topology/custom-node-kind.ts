@@ -10,7 +10,7 @@ import { chainlessClient, withStartArgs } from "./own-program.ts";
 
 /**
  * Faults that work with any program, because a backend can inject them without the program's help. Link faults need
- * containers or gates.
+ * containers or TCP proxies.
  */
 export const CUSTOM_CAPABILITIES = [
   "node.restart",
@@ -118,7 +118,7 @@ export function withCustomNodeKind(
   return { ...registry, nodeKinds: new Map([...registry.nodeKinds, [custom.name, asNodeKind(custom)]]) };
 }
 
-/** Adapts a custom kind to the interface of built-in ones: a service without a chain. */
+/** Adapts a custom node kind to the interface of built-in kinds. The result is a program without a blockchain. */
 function asNodeKind(custom: CustomNodeKind): NodeKind {
   const access: NodeAccess = { connect: (node, transport) => clientOf(custom, node, transport) };
   return {

@@ -13,7 +13,7 @@ const COUNT_PATH = /^(?:plan\.)?(?:topology\.)?(validators|executors|nodes)$/;
 /** A scenario with the numbers of nodes that flags asked for. */
 export interface Resized {
   readonly document: WrittenDocument;
-  /** The flags that set other fields. */
+  /** The remaining `--set` flags, which change other fields than the numbers of nodes. */
   readonly sets: readonly SetField[];
   readonly problems: readonly Problem[];
 }
@@ -65,7 +65,10 @@ export function withNodeCounts(document: WrittenDocument, sets: readonly SetFiel
   };
 }
 
-/** Keeps each setting with its node, because the positions of executors move with the number of validators. */
+/**
+ * Renumbers the per-node settings so that each stays with its node. An executor's index changes with the number of
+ * validators.
+ */
 function byName<T>(byIndex: Readonly<Record<number, T>>, before: Topology, after: Topology) {
   const positions = new Map(roster(after).map(({ name, index }) => [name, index]));
   const kept: Record<number, T> = {};

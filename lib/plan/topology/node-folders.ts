@@ -8,12 +8,15 @@ const FLAGS = [
   ["nodeFiles", "--node-files"],
 ] as const;
 
-/** Returns the first checkout of a plan, whether `--node-source` or a program names it. */
+/** Returns the plan's first source checkout of the node, whether `--node-source` or a named program gives it. */
 export function checkoutOf({ nodeSource, programs }: Pick<Plan, "nodeSource" | "programs">): string | undefined {
   return nodeSource ?? programs?.find(({ source }) => source?.type === "checkout")?.source?.name;
 }
 
-/** Returns the plan's fields for a checkout, a template and finished files. Refuses them if the run would ignore them. */
+/**
+ * Returns the plan's fields for `--node-source`, `--node-template` and `--node-files`. Rejects any that the run would
+ * ignore.
+ */
 export function planNodeFolders(
   { settings, sources }: Inputs,
   { name, program }: NodeKind,

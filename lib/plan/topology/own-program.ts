@@ -5,12 +5,12 @@ import type { NodeClient, Transport } from "../../model/node/node-client.ts";
 import type { RenderedNode } from "../../model/node/node-program.ts";
 import type { StartSettings } from "../../model/node/start-settings.ts";
 
-/** Adds the arguments that steps chose for a start. No other setting applies to a program that we don't know. */
+/** Adds the arguments that a step chose for a node's start. No other start setting applies to a custom program. */
 export function withStartArgs(rendered: RenderedNode, { args = [] }: StartSettings = {}): RenderedNode {
   return { ...rendered, args: [...rendered.args, ...args] };
 }
 
-/** Returns a client that carries HTTP, and refuses every call about a blockchain. */
+/** Returns a client that can send plain HTTP requests, but rejects every blockchain call. */
 export function chainlessClient(transport: Transport, refusal: () => CodedError): NodeClient {
   const refuse = () => Promise.reject(refusal());
   return {

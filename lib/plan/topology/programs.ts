@@ -17,13 +17,16 @@ export const SOURCE_FLAGS = {
   checkout: "node-source",
 } as const;
 
-/** Only this kind has images and releases that can run side by side. It is also assumed for an unknown file. */
+/**
+ * The only node kind whose images and releases can be mixed in one network. A file of unknown kind is assumed to be of
+ * this kind too.
+ */
 const RELEASED_KIND = "logos";
 
 /** Returns the scenario's programs, with the sources that flags give them. */
 function filledPrograms({ document, settings }: Inputs): readonly WrittenProgram[] {
   const { nodeBinary, nodeBinaryKind, nodeKind = nodeBinaryKind, programs: filled = [] } = settings;
-  // The embedded kind runs another executable only as a named program.
+  // For embedded nodes, turn `--node-bin` into a named program, because only that way can they run another executable.
   const isOwn =
     nodeBinary !== undefined && [nodeKind, nodeBinaryKind].every((kind = "") => kindName(kind) === "embedded");
   const usual = isOwn ? ({ type: "file", name: nodeBinary } as const) : undefined;

@@ -17,13 +17,15 @@ import type { Run } from "../run.ts";
 import { stepRunner } from "../steps.ts";
 import { serveControl } from "./server.ts";
 
-/** Gives a network the relays that `partition` and `delay` need, so that a scenario needn't enable them. */
+/** Adds the proxies that the `partition` and `delay` commands need, so that a scenario doesn't have to enable them. */
 export function withControl(resolved: ResolvedPlan, deployer: Deployer, kind: NodeKind): ResolvedPlan {
   const { allowed = [], chain, services } = resolved.plan;
-  // In containers, relays need an engine on this machine. Without relays, a cluster must enforce NetworkPolicies.
+  // Add the proxies only where they can't break the deployment. With containers, they would need a Docker Engine on
+  // this machine. Nodes on Kubernetes that can't use them would need enforced NetworkPolicies.
   const isHarmless =
     runsIn(deployer.name, "processes") || (runsIn(deployer.name, "pods") && kind.program.worksWithRelays);
-  // Behind relays, nodes don't search for peers. If Blend bypasses the relays, a partition would leak.
+  // Leave the proxies out if nodes must discover peers, which they can't behind proxies, or if Blend traffic would
+  // bypass the proxies and leak through a partition.
   const searchesPeers = chain?.settings?.peerSearchMs !== undefined && !chain.publicNetwork;
   const leaksBlend = chain?.blend !== undefined && (deployer.lacksProc || runsIn(deployer.name, "pods"));
   if (!isHarmless || searchesPeers || leaksBlend) return resolved;
@@ -37,10 +39,13 @@ export function withControl(resolved: ResolvedPlan, deployer: Deployer, kind: No
   return { ...resolved, plan, digest: digestOf(plan) };
 }
 
-/** The runner keeps every event. Once this share of its heap is used, it hands the network over to the guardian. */
+/**
+ * The runner keeps every event in memory. Once this share of its heap is used, it exits and leaves the network to the
+ * guardian process.
+ */
 const FULL_HEAP = 0.7;
 const HEAP_LOOK_MS = 10_000;
-/** The events of faults that stay in force until a call ends them. */
+/** The event types of faults that stay active until another control call ends them. */
 const LASTING_FAULTS: readonly string[] = ["node.paused", "node.clock", "links.set"];
 const RELEASE_MS = 10_000;
 
@@ -77,9 +82,10 @@ export async function hold(run: Run, { onUp, letGo, maySplit }: Holding): Promis
     over.abort();
     await server.close(false);
   }
-  // The nodes outlive the control API, so lift the faults now. On a fast clock, the nodes end with the runner instead.
+  // End all faults now, because the nodes keep running after the control API has gone. On a fast clock, the nodes end
+  // with the runner instead.
   if (!realTime && run.recorder.events.some(({ type }) => LASTING_FAULTS.includes(type))) {
-    // A backend that doesn't answer must not keep `down` from removing the network.
+    // Use a timeout, so that an unresponsive backend can't keep `down` from removing the network.
     await Promise.allSettled([cluster.control.release(AbortSignal.any([run.signal, AbortSignal.timeout(RELEASE_MS)]))]);
   }
   run.signal.throwIfAborted();

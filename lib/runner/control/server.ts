@@ -147,7 +147,7 @@ function bodyOf(call: CallName, text: string): unknown {
   const key = String(issue.path?.[0].key);
   const field = `the field ${key}`;
   if (issue.input === undefined) throw refusal("REQUEST", `${field} is missing`, hint);
-  // Don't mention JSON: users of ctl see this message too, and they wrote none.
+  // The error message doesn't mention JSON, because users of the `ctl` command see it too and never wrote any.
   throw refusal("REQUEST", `${field} is wrong: ${issue.message.slice(0, 200)}`, fieldHint(schema.entries, key) ?? hint);
 }
 

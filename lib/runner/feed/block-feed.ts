@@ -25,16 +25,20 @@ export interface FeedOptions extends Omit<PollerOptions, "request" | "onStopped"
 
 /** Requests need a timeout, because a paused process accepts connections but never answers. */
 const REQUEST_TIMEOUT_MS = 2_000;
-/** If a view is recorded more than this long after its request, its event includes the time of the request. */
+/**
+ * If a node's tip is recorded more than this long after it was requested, the event also gets the time of the request.
+ */
 const LATE_VIEW_MS = 1_000;
 /** Number of tip polls between two branch requests. This amounts to about one request per slot. */
 const POLLS_PER_BRANCH_REQUEST = 5;
-/** Number of nodes that are asked for their branches when the window closes. */
+/** The number of nodes that are asked for their forks at the end of the checked period. */
 const FINAL_BRANCH_NODES = 5;
 
-/** The longest polling interval if the backend watches a node itself. Those requests cost the runner nothing. */
+/**
+ * The longest polling interval if the backend polls the node on the runner's behalf, which costs the runner nothing.
+ */
 const WATCH_MS = 200;
-/** Watched nodes wait this long for a block that is being fetched from another one. */
+/** If a new block is already being fetched from one node, wait this long before asking another node for it. */
 const SHARED_FETCH_MS = 150;
 
 class MissingBlock extends CodedError {
@@ -59,7 +63,7 @@ export class ClusterFeed implements BlockFeed {
   readonly #starts: Starts;
   readonly #listeners = new Set<(change: HeadChange) => void>();
   readonly #fetches = new Map<HeaderId, Promise<unknown>>();
-  /** Blocks of watched nodes whose ancestors are still missing. They are kept so that a failed walk can resume. */
+  /** Fetched blocks whose ancestors are still missing. They are kept so that an interrupted download can resume. */
   readonly #detached = new Map<HeaderId, BlockOutline>();
   #hasUnreadable = false;
   #foreignChain: CodedError | undefined;
@@ -110,7 +114,7 @@ export class ClusterFeed implements BlockFeed {
       const tips = await node.client.branches?.({ signal, timeoutMs: REQUEST_TIMEOUT_MS });
       for (const tip of tips ?? []) await this.#learn(node, tip, signal);
     } catch (thrown) {
-      // Tip polling already reports an unreachable node, and the next node knows the same branches.
+      // Ignore a failure: polling the tips already reports an unreachable node, and the next node knows the same forks.
       if (thrown instanceof CodedError || signal.aborted) return;
       const text = `the branches of ${node.planned.name} couldn't be fetched: ${errorText(thrown)}`;
       this.#options.events.emit("warning", { text });
@@ -168,7 +172,7 @@ export class ClusterFeed implements BlockFeed {
   }
 
   #setRoot(id: HeaderId): void {
-    // Another node may have answered in the meantime.
+    // Set the root only once, because another node may have supplied it in the meantime.
     if (!this.#knowsRoot) this.#tree = new BlockTree({ ...this.#options.root, id });
     this.#knowsRoot = true;
   }
@@ -205,7 +209,7 @@ export class ClusterFeed implements BlockFeed {
       throw thrown;
     }
     const { id: tipId, height, slot } = must(this.#tree.get(info.tip), `block ${info.tip}`);
-    // Another request to this node was answered in the meantime. A node must not seem to go back because of that.
+    // Drop this response if a newer one from the same node arrived meanwhile, so that its tip doesn't seem to go back.
     const other = this.#views.get(name);
     if (other && other !== whenAsked && (other.start - node.start || other.height - height) >= 0) return;
     this.#starts.answered(node, info);
@@ -220,7 +224,10 @@ export class ClusterFeed implements BlockFeed {
     this.#chooseHead();
   }
 
-  /** Watched nodes report a new tip all at once. One is asked for the block, and the next only if that one is slow. */
+  /**
+   * Fetches a new tip's block once, although many nodes report it at the same time. One node is asked, and the next
+   * only if that one is slow.
+   */
   async #inTurn(tip: HeaderId, learn: () => Promise<void>, signal: AbortSignal): Promise<void> {
     while (!this.#tree.has(tip) && this.#fetches.has(tip)) await this.#fetches.get(tip);
     if (this.#tree.has(tip)) return;
@@ -234,8 +241,8 @@ export class ClusterFeed implements BlockFeed {
   }
 
   /**
-   * A node deletes a branch that it has left when a rival block becomes final. On a slow machine, that can happen while
-   * the feed still reads the branch.
+   * Returns true if a block is missing because the node has pruned it. A node deletes an abandoned fork once a rival
+   * block is final, and on a slow machine that can happen while the fork is still being fetched.
    */
   async #wasPruned(node: RunningNode, asked: ChainInfo, missing: HeaderId, signal: AbortSignal): Promise<boolean> {
     try {
@@ -354,13 +361,16 @@ export class ClusterFeed implements BlockFeed {
 /**
  * Returns the pause between two requests to one node: a fifth of a slot, between 25 and 400 ms. It is longer for large
  * networks, so that the runner sends at most 250 requests a second.
- * @param isAwaited true if steps wait for what the nodes show. The pause is then at most 100 ms
+ * @param isAwaited true if a scripted test waits for changes in the nodes' tips. The pause is then at most 100 ms
  */
 export function feedIntervalMs(slotMs: number, nodes: number, isAwaited = false): number {
   return Math.max(25, Math.min(isAwaited ? 100 : 400, slotMs / 5), nodes * 4);
 }
 
-/** The run gives each node an empty folder, so only a patch can lead it to stored blocks. */
+/**
+ * Returns the error for a node that is on another chain. Each node starts with an empty folder, so only a configuration
+ * patch can point it at existing blocks.
+ */
 function foreignChain({ planned: { name, configPatch } }: RunningNode, height: number): CodedError {
   if (height > 0 && configPatch !== undefined) {
     const message = `${name} continues the chain of another network, which has a different genesis`;

@@ -12,8 +12,8 @@ interface Stream {
 const NEWS = "the node has news";
 
 /**
- * Follows the nodes' streams of blocks, so that a node is asked for its tip when it has a new one. The stream's content
- * is never trusted: a node is still asked every `quietMs`, and at the usual pace once its stream has ended.
+ * Subscribes to the nodes' block streams, so that a node's tip is requested as soon as it changes. The stream is only a
+ * hint: a node is still polled every `quietMs`, and at the normal rate once its stream has ended.
  */
 export class BlockNews {
   readonly #clock: Clock;
@@ -47,7 +47,7 @@ export class BlockNews {
       stream.isOpen = true;
       for await (const chunk of chunks ?? []) if (chunk.includes("\n")) stream.news.abort(NEWS);
     } catch {
-      // A stream breaks with its node, and polling then reports that.
+      // Ignore errors: a stream breaks when its node goes down, and polling reports that.
     }
     stream.isOpen = false;
     stream.news.abort(NEWS);

@@ -94,7 +94,7 @@ export function contradictions({ tip: tipId, height, slot, lib }: ChainInfo, tre
   if (tip.height !== height) found.push({ about: "height", said: String(height), seen: String(tip.height) });
   if (tip.slot !== slot) found.push({ about: "slot", said: String(slot), seen: String(tip.slot) });
   const final = tree.get(lib);
-  // A LIB that no node has shown yet is checked later.
+  // If the node's last irreversible block isn't in the tree yet, a later poll checks it.
   if (final && tree.ancestorAt(tipId, final.height) !== lib) {
     found.push({ about: "lib", said: lib, seen: `${tree.ancestorAt(tipId, final.height)} at height ${final.height}` });
   }

@@ -11,7 +11,7 @@ export interface PollerOptions {
   readonly events: EventSink;
   /** Pause between two requests to one node, in ms. */
   readonly intervalMs: number;
-  /** If set, a node that streams its blocks is asked after each, and less often in between. */
+  /** If set, a node that streams its blocks is polled after each new block, and less often in between. */
   readonly news?: BlockNews | undefined;
   /** Polls a running node. The node counts as unreachable if this rejects. */
   readonly request: (node: RunningNode, signal: AbortSignal) => Promise<void>;
@@ -43,7 +43,7 @@ export class NodePoller {
     });
   }
 
-  /** Waits until the backend or a stream has news of a node. Returns null if the node must be polled. */
+  /** Waits until the backend or a block stream reports a change of a node. Returns null if the node must be polled. */
   #changeOf(name: string, signal: AbortSignal): Promise<void> | null {
     const node = this.#options.cluster.node(name);
     if (node.state === "stopped" || this.#unreachable.has(name)) return null;

@@ -12,7 +12,7 @@ export interface ProposalOptions {
   readonly cluster: Cluster;
   readonly clock: Clock;
   readonly events: EventSink;
-  /** Absent if the nodes' logs add nothing to the headers. */
+  /** How to read block proposals from the nodes' logs. Absent if the logs say no more than the block headers. */
   readonly logged?: Logged | undefined;
 }
 
@@ -23,11 +23,17 @@ interface Logged {
   readonly wallAtStart: number;
 }
 
-/** The pause after a pass grows with the lines that it has read. Some backends read the logs from their start each time. */
+/**
+ * The minimum pause between two reads of the logs. The pause grows with the number of lines read, because some backends
+ * read each log from its start.
+ */
 const LEAST_PAUSE_MS = 2_000;
 const PAUSE_MS_PER_LINE = 0.5;
 
-/** Knows who proposed each block: from its header, or else from the nodes' logs, whose proposals it records. */
+/**
+ * Tracks which node proposed each block, from the block's header or else from the nodes' logs. It records the proposals
+ * that it finds in logs as events.
+ */
 export class Proposals {
   readonly #options: ProposalOptions;
   readonly #signers = new Map<HeaderId, string>();
@@ -91,7 +97,7 @@ export class Proposals {
     if (block === null) return;
     const time = timeOfLine(line);
     const at = time === null ? undefined : Math.round(time - wallAtStart);
-    // The log of an attached node goes back further than this run.
+    // Skip proposals from before this run. They occur in the logs of nodes that were already running.
     if (at !== undefined && at < 0) return;
     const proposers = getOrMake(this.#proposers, block, () => new Set<string>());
     if (proposers.has(node)) return;

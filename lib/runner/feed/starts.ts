@@ -10,11 +10,11 @@ export interface StartOptions {
   readonly events: EventSink;
   /** The bootstrap period that the plan gives nodes which start later, in ms. */
   readonly bootstrapMs?: number | undefined;
-  /** Absent if no patch can alter what the nodes do with their chain. */
+  /** Identifies the configuration patches that change how a node handles its chain. Absent if no patch can do that. */
   readonly altering?: { readonly keys: ChainProtocol["alteringKeys"]; readonly programs: Plan["programs"] } | undefined;
 }
 
-/** Records the facts that hold until a node restarts. Each fact is recorded once per start. */
+/** Records the facts about a node that can't change until it restarts. Each fact is recorded once per start. */
 export class Starts {
   readonly #options: StartOptions;
   readonly #latest = new Map<string, { readonly start: number; isOnline: boolean; hasErred: boolean }>();

@@ -59,25 +59,25 @@ export class Children {
       // End the whole group, as for a container: remaining workers would hold the ports that the next start needs.
       started.once("exit", () => {
         signalGroup(pid, "SIGKILL");
-        // A worker in a session of its own could keep the pipes open for ever.
+        // Close the pipes after a timeout, because a descendant in its own session could keep them open forever.
         if (spec.pipesLog) void closePipes(started);
       });
       started.once(endOf(started), (code: number | null, signal: string | null) => {
         this.#living.delete(pid);
         this.#onExit(child, code, signal);
       });
-      // If it has already ended, its start time is unknown.
+      // If the process has already exited, its start time is unknown, so use 0.
       onStart(identify(pid) ?? { pid, startTicks: 0 });
     } finally {
       closeSync(log);
     }
   }
 
-  /** Returns whether the process still existed. */
+  /** Sends a signal to a child process. Returns false if the process no longer exists. */
   signal(pid: number, signal: ProcessSignal): boolean {
     if (this.#living.has(pid) && FOR_ALL.includes(signal))
       for (const group of otherGroups(pid)) signalGroup(group, signal);
-    // Freeze the workers too, as in a container: those of a database would go on answering.
+    // Pause the node's child processes too, as a container would. A database's workers would otherwise keep answering.
     if ((signal === "SIGSTOP" || signal === "SIGCONT") && this.#living.has(pid)) signalGroup(pid, signal);
     if (signal !== "SIGINT") return this.#living.get(pid)?.process.kill(signal) ?? false;
     // A shell that wraps the program ignores SIGINT while it waits, so the whole group gets it, as from a terminal.
@@ -85,7 +85,7 @@ export class Children {
     return this.#living.has(pid);
   }
 
-  /** Returns whether the process still existed. */
+  /** Writes text to a child's standard input. Returns false if the process no longer exists. */
   write(pid: number, text: string): boolean {
     this.#living.get(pid)?.process.stdin?.write(text);
     return this.#living.has(pid);
@@ -106,7 +106,7 @@ export class Children {
   }
 }
 
-/** These signals also go to a node that a wrapper has put into another process group. */
+/** The signals that also go to descendants in other process groups, where a wrapper script may have put the node. */
 const FOR_ALL: readonly ProcessSignal[] = ["SIGINT", "SIGKILL", "SIGSTOP", "SIGCONT"];
 
 /** Returns the other process groups below a child. A wrapper such as `timeout` puts the node into one. */
@@ -116,7 +116,7 @@ function otherGroups(pid: number): ReadonlySet<number> {
   return new Set(descendantsOf(pid).flatMap(({ group }) => (group > 1 && group !== pid ? group : [])));
 }
 
-/** The time in which the pipes of a child that has ended are read to their end, in ms. */
+/** How long to keep reading the pipes of a child process that has exited, in ms. */
 const DRAIN_MS = 1_000;
 
 async function closePipes({ stdout, stderr }: ChildProcess): Promise<void> {
@@ -124,12 +124,14 @@ async function closePipes({ stdout, stderr }: ChildProcess): Promise<void> {
   for (const pipe of [stdout, stderr]) pipe?.destroy();
 }
 
-/** A child whose log is piped has ended once its last lines are in the log, because they may say why. */
+/**
+ * If a child's output is piped, report its exit only after its last lines are in the log, because they may explain it.
+ */
 function endOf({ stdout }: ChildProcess): "close" | "exit" {
   return stdout ? "close" : "exit";
 }
 
-/** A log that can't be written loses the lines, as it would if the child wrote it. */
+/** Appends to a log. If that fails, the lines are lost, just as if the child process had written them itself. */
 function append(file: string, text: Buffer): void {
   try {
     appendFileSync(file, text);
@@ -150,7 +152,7 @@ function signalGroup(pid: number, signal: ProcessSignal): void {
 
 async function spawnFailure(started: ChildProcess, spec: SpawnSpec): Promise<Error> {
   const error = await new Promise<Error>((resolve) => started.once("error", resolve));
-  // If the folder is missing, the kernel also says ENOENT, and Node blames the program.
+  // Check the working directory: if it is missing, the kernel also returns ENOENT, and Node blames the program.
   if (existsSync(spec.cwd)) return error;
   return Object.assign(new Error(`the working directory ${spec.cwd} doesn't exist`), { code: "ENOENT" });
 }

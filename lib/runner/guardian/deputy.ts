@@ -12,7 +12,8 @@ const SHELL = "/bin/sh";
 
 /**
  * Returns a shell script that buffers requests until its input closes, then execs a new guardian and replays them to
- * it. The guardian's command is passed in a variable, because otherwise `pkill -f nomos-run` would kill the deputy too.
+ * it. The guardian's command is passed in a variable, because otherwise `pkill -f nomos-run` would kill this standby
+ * shell too.
  */
 function script(guardian: RunMarks): string {
   const marks = Object.entries(markVariables(guardian)).map(([name, value]) => `${name}=${quoteWord(value)}`);
@@ -25,16 +26,17 @@ $said
 END`;
 }
 
-/** A small process that starts another guardian when the first one is killed. */
+/** A small standby process that starts a new guardian, which cleans up the run, if the first guardian is killed. */
 export interface Deputy {
-  /** Stores a request for a later guardian. */
+  /** Stores a request, so that it can be replayed to a replacement guardian. */
   forward(request: GuardianRequest): void;
-  /** Ends the deputy when there is nothing left to guard. */
+  /** Ends the standby process when the run has nothing left to clean up. */
   dismiss(): Promise<void>;
 }
 
 /**
- * Starts the deputy. Without a shell there is no deputy, and a killed guardian's nodes stay until `clean` removes them.
+ * Starts the guardian's standby process, which is a shell. Without a shell, the nodes of a killed guardian stay until
+ * `clean` removes them.
  */
 export function startDeputy(guardian: RunMarks, successor: string | undefined, log: GuardianLog): Deputy {
   if (successor === undefined || !existsSync(SHELL))
@@ -45,7 +47,7 @@ export function startDeputy(guardian: RunMarks, successor: string | undefined, l
     stdio: ["pipe", "ignore", "ignore"],
   });
   const ended = once(child, "exit").catch((error: unknown) => log(`the deputy could not start: ${errorText(error)}`));
-  // The deputy may have been killed.
+  // Ignore write errors, because the standby process may have been killed.
   child.stdin.on("error", () => undefined);
   return {
     forward: (request) => void child.stdin.write(`${JSON.stringify(request)}\n`),

@@ -89,7 +89,7 @@ export async function cutLog(path: string, mostBytes: number): Promise<boolean> 
     // Flush first: otherwise the truncation would block writers until all data is on disk.
     await file.datasync();
     const { size } = await file.stat();
-    // File systems remove only whole blocks.
+    // Round down to whole MiB, because file systems can remove only whole blocks from a file.
     const surplus = Math.floor((size - mostBytes / 4) / MIB) * MIB;
     const taken = surplus > 0 ? await takeOut(path, surplus) : "unable";
     if (taken === "interrupted" && (await file.stat()).size >= size) return false;

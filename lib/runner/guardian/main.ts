@@ -25,10 +25,10 @@ const GRACE_MS = 5_000;
 /** How long to wait for the exit events of processes that are already gone. */
 const REAP_MS = 1_000;
 
-/** How often a successor checks whether the runner is still alive. */
+/** How often a replacement guardian checks whether the runner is still alive. */
 const POLL_MS = 100;
 
-/** Length of one sleep while the guardian holds a kept run. The value doesn't matter. */
+/** The length of one sleep while the guardian keeps a network running without its runner. The value doesn't matter. */
 const STAY_MS = 3_600_000;
 
 /** The guardian process's arguments, environment, streams and termination signal. */
@@ -105,7 +105,7 @@ export async function runGuardian(self: GuardianProcess): Promise<void> {
           return send({ type: "done", id });
         case "keep":
           kept = true;
-          // A kept network must survive even if its guardian is killed.
+          // Stop the standby process, so that a network that is left running survives even if this guardian is killed.
           await deputy.dismiss();
           return send({ type: "done", id });
         case "stop":
@@ -117,7 +117,8 @@ export async function runGuardian(self: GuardianProcess): Promise<void> {
       if (line !== "") void handle(JSON.parse(line) as GuardianRequest);
     });
     const runnerGone = async () => {
-      // A successor's input comes from the deputy, so its end says nothing about the runner: wait for that to exit.
+      // A replacement guardian's input doesn't come from the runner, so its end means nothing. Wait for the runner's
+      // exit.
       if (values.successor && runner) await waitForExit(runner, over.signal);
       if (!kept) return resolve("runner gone");
       log("the runner has ended and the run is kept: holding its nodes until SIGTERM");
@@ -204,7 +205,7 @@ async function runAtEnd({ command, args, env }: AtEnd, log: GuardianLog): Promis
   );
   const late = systemClock.sleep(TIMEOUT_MS, over.signal).then(
     () => child.kill("SIGKILL"),
-    () => undefined, // The command ended in time.
+    () => undefined, // The timer was cancelled, because the command ended in time.
   );
   const how = await ended;
   over.abort();

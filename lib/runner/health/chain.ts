@@ -34,7 +34,7 @@ export interface ChainHealthOptions {
 export class ChainHealth implements Health {
   readonly lookMs: number;
   readonly #options: ChainHealthOptions;
-  /** True if the scenario expects nodes to diverge for good. The shorter chain may then never catch up. */
+  /** True if the scenario expects nodes to diverge permanently. The shorter chain may then never catch up. */
   readonly #diverges: boolean;
   readonly #feedPollMs: number;
 

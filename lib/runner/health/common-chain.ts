@@ -4,7 +4,7 @@ import { groupsNow } from "../../model/evidence/folds/peering.ts";
 import type { BlockFeed } from "../../model/feed.ts";
 import type { Plan } from "../../model/plan.ts";
 
-/** The longest chain that a node can hear of. */
+/** The longest chain among the nodes that a given node can reach. */
 export interface CommonChain {
   /** The chain's height when `commonChains` was called. */
   readonly from: number;
@@ -19,7 +19,7 @@ interface Network {
   readonly events: readonly RunEvent[];
 }
 
-/** Returns the chain that each node must follow. Groups that steps keep apart each have their own. */
+/** Returns the chain that each node must follow. If steps have partitioned the network, each partition has its own. */
 export function commonChains({ plan, cluster, feed, events }: Network): (node: string) => CommonChain {
   const whole: CommonChain = { from: feed.head().height, has: (block) => feed.isCanonical(block) };
   if (!events.some(({ type }) => type === "node.dialled")) return () => whole;

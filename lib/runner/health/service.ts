@@ -38,7 +38,7 @@ export class ServiceHealth implements Health {
     await Promise.all(this.#poller.startLoops(signal));
   }
 
-  /** These nodes have no chain, so there is nothing to catch up with. */
+  /** Does nothing, because nodes without a blockchain have nothing to catch up with. */
   async catchUp(): Promise<void> {}
 
   async ready({ planned }: RunningNode, signal: AbortSignal): Promise<Look<number>> {
@@ -46,7 +46,7 @@ export class ServiceHealth implements Health {
     return look.done ? { done: true, value: 0 } : look;
   }
 
-  /** Once these nodes are ready, there is nothing more to wait for. */
+  /** Does nothing, because nodes without a blockchain have no first block to agree on. */
   async baseline(): Promise<void> {}
 
   async healed(dead: ReadonlySet<string>, timeoutMs: number, signal: AbortSignal): Promise<void> {

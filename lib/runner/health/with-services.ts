@@ -19,7 +19,10 @@ export function withServices(nodes: Health, { clock, plan, recorder }: Run, clus
   );
   const readyWithin = new Map(plan.services.map(({ name, readyWithinMs }) => [name, readyWithinMs]));
 
-  /** Only a health check records that a service is ready, and custom code may start a service without running one. */
+  /**
+   * Runs a service's health check after each of its starts. Only that check records the service as ready, and custom
+   * code may start a service without running it.
+   */
   const follow = async (name: string, signal: AbortSignal) => {
     for (let readyStart = 0; !signal.aborted; await pause(clock, FOLLOW_MS, signal)) {
       const node = cluster.node(name);
@@ -45,7 +48,7 @@ export function withServices(nodes: Health, { clock, plan, recorder }: Run, clus
     },
     recovery(...args) {
       const [ofNodes, ofServices] = [nodes.recovery(...args), services.recovery()];
-      // A fault hits either nodes or services.
+      // The targets of one fault are either all nodes or all services, so one of the two recovery checks is enough.
       return (targets, backlogMs, signal) => {
         const limits = targets.flatMap((name) => readyWithin.get(name) ?? []);
         if (limits.length === 0) return ofNodes(targets, backlogMs, signal);

@@ -62,7 +62,8 @@ async function checkAndStart(options: StartOptions, release: () => void): Promis
   try {
     if (options.resolved.plan.observability?.metricsQueryUrl) {
       const { checkQueries } = await import("../telemetry/check-queries.ts");
-      // The library prints nothing. If the server stays silent, the run records a warning.
+      // Drop the warnings, because the library prints nothing. If Prometheus stays unreachable, the run records a
+      // warning.
       await checkQueries([options.resolved], options.parts.place().env);
     }
     const started = await startRun(options);
@@ -125,6 +126,6 @@ export type FinishedRun = RunReport & { readonly folder: string };
 export async function runPlan(parts: Parts, written: WrittenPlan, options: LibraryOptions): Promise<FinishedRun> {
   const { release, ...start } = readOptions(parts, written, options);
   const { folder, report } = await checkAndStart(start, release);
-  // It isn't enumerable, so that the report stays equal to run.json.
+  // Make `folder` non-enumerable, so that the report stays deep-equal to run.json.
   return Object.defineProperty({ ...(await report), folder }, "folder", { enumerable: false });
 }

@@ -132,12 +132,12 @@ const POLL_MS = 25;
  */
 const NOTE_SLOTS = 30;
 
-/** The means to end a run. */
+/** The functions and signals with which a deployed network is shut down. */
 interface Ending {
   readonly close: () => Promise<RunReport>;
   /** Aborts when `close` is called. */
   readonly closed: AbortSignal;
-  /** Is called with a failure that the program hasn't read. */
+  /** Called if the run has failed, but the user's program hasn't read the verdict. */
   readonly warn: (text: string) => void;
 }
 
@@ -264,7 +264,7 @@ export function deployedCluster(run: Run, network: Network, { close, closed, war
     close: async () => (await guard()).watched,
     [Symbol.asyncDispose]: async () => {
       const verdict = await guard();
-      // The program already got the failed step as an error, and a second error would hide that one.
+      // Don't throw again if a step failed: the user's program already got that error, and a second one would hide it.
       if (!steps.hasFailed) verdict.check(folder, warn);
     },
   };

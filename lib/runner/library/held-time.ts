@@ -2,8 +2,8 @@ import type { Node } from "../../model/backend/cluster.ts";
 import type { Run } from "../run.ts";
 
 /**
- * Lets a simulation's time pass only while a call of the program is under way. Otherwise the network would race ahead
- * between two calls, by a different amount in each run. On other backends, it does nothing.
+ * Advances a simulation's time only while the user's program is waiting for a call. Otherwise the network would race
+ * ahead between two calls, by a different amount in each run. On other backends, it does nothing.
  */
 export class HeldTime {
   readonly #outside: Run["outside"];
@@ -11,7 +11,7 @@ export class HeldTime {
   #calls = 0;
   #release = (): void => undefined;
 
-  /** @param over aborts when the program is done. Time then passes freely */
+  /** @param over aborts when the user's program is done. Virtual time then advances freely */
   constructor({ outside }: Run, over: AbortSignal) {
     this.#outside = outside;
     this.#over = over;
@@ -29,7 +29,7 @@ export class HeldTime {
     }
   }
 
-  /** Returns the node with a client whose requests let time pass. */
+  /** Returns the node with a client that lets virtual time advance during each request. */
   node<Some extends Node>(node: Some): Some {
     if (!this.#outside || node.state === "stopped") return node;
     const client = new Proxy(node.client, {

@@ -32,7 +32,7 @@ export class LibrarySteps {
   }
 }
 
-/** Test runners show only an error's message. */
+/** Adds the failed step's source line to an error's message, because test runners show only the message. */
 function withLine(thrown: unknown): unknown {
   if (!(thrown instanceof CodedError) || thrown.at === undefined) return thrown;
   const { code, message, hint, at } = thrown;

@@ -22,12 +22,13 @@ export class VerdictGuard {
       };
       Object.defineProperty(this.watched, name, { get });
     }
-    // Otherwise console.log would show these members as [Getter].
+    // Let console.log print the plain report. Otherwise it would show the watched properties as [Getter].
     Object.defineProperty(this.watched, Symbol.for("nodejs.util.inspect.custom"), { value: () => report });
   }
 
   /**
-   * An inconclusive run passes, because a test may well end before the first block is final.
+   * Throws if the test has overlooked a failed run. An inconclusive run doesn't count, because a test may well end
+   * before the first block is final.
    * @throws CodedError NR-LIB-VERDICT if the run failed or had an error, and the program hasn't read that
    */
   check(folder: string, warn: (text: string) => void): void {
@@ -37,10 +38,11 @@ export class VerdictGuard {
       `the run ${name} ${verdict === "failed" ? "failed" : "ended with an error"}: ${why}`,
       `Run folder: ${folder}`,
       `Report: ${join(folder, "report.html")}`,
-      // Test runners show only the message.
+      // Put all details into the error's message, because test runners show nothing else.
       "If the test expects this, read the verdict before the scope ends: const { verdict } = await cluster.close().",
     ];
-    // If the test has thrown too, the language wraps both errors in a SuppressedError, and node:test shows neither.
+    // Also print a warning. If the test has thrown too, both errors are wrapped in a SuppressedError, and node:test
+    // shows neither.
     warn(lines.slice(0, 2).join("\n"));
     throw new CodedError("NR-LIB-VERDICT", lines.join("\n"));
   }

@@ -16,7 +16,7 @@ interface OwnNote {
 export interface Payment {
   readonly signed: SignedTx;
   readonly tx: TxHash;
-  /** Transfers that must be in the chain before it. */
+  /** The transfers that must be in the chain before this one, because it spends their outputs. */
   readonly after: readonly TxHash[];
   takeBack(): void;
 }

@@ -9,9 +9,15 @@ import { programOf } from "../../model/programs.ts";
 import type { Network, Run } from "../run.ts";
 
 const RETRY_MS = 250;
-/** The number of attempts once a node has a block. If it still doesn't answer, the run's checks judge it. */
+/**
+ * How many more times to query a node's settings once it has a block. If it still doesn't answer, the run's checks
+ * report that.
+ */
 const LAST_ATTEMPTS = 3;
-/** The number of attempts (about a minute) after a change of program. Such a node has blocks before it answers. */
+/**
+ * How many times to query a node's settings after its program has changed (about a minute). Such a node already has
+ * blocks before it can answer.
+ */
 const ATTEMPTS_AFTER_CHANGE = 240;
 
 /** Verifies the nodes' settings while the network forms, because a misread time or stake can keep it from forming. */

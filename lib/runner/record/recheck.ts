@@ -26,7 +26,7 @@ export function recheck(options: {
     events.findLast((event) => event.type === "run.verdict"),
     "the recorded verdict",
   );
-  // The stage is cancelled if the run is interrupted while it stops its nodes.
+  // Check that the judge stage completed, because an interrupt during the nodes' shutdown cancels it.
   const wasJudged = events.some(
     (event) => event.type === "stage.ended" && event.stage === "judge" && event.outcome === "done",
   );

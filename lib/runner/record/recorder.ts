@@ -35,7 +35,8 @@ export class Recorder implements EventSink {
   }
 
   emit<T extends EventType>(type: T, data: EventData<T>): void {
-    // Abandoned workloads may still emit events after the end of the run, but a line after the last would look forged.
+    // Drop events after `run.ended`. A workload that never stopped may still emit them, and they would look like
+    // tampering.
     if (this.#events.at(-1)?.type === "run.ended") return;
     const { clock, listeners, redact, hide } = this.#options;
     const t = Math.round(clock.now() * 1_000) / 1_000;

@@ -20,7 +20,7 @@ export class DeployedService implements Service {
   readonly #planned: PlannedService;
   readonly #input: string | null;
   #isToldToEnd = false;
-  /** The last start that was seen ready. */
+  /** The number of the service's latest start that passed its health check. */
   #readyStart = 0;
   /** The number of lines that earlier starts have logged. */
   #oldLines = 0;
@@ -73,7 +73,7 @@ export class DeployedService implements Service {
 
   /** Passes a control call on, and writes the declared input after a start. */
   async control(call: "start" | "restart" | "stop" | "kill", signal?: AbortSignal): Promise<void> {
-    // Even a call that is aborted may end the process.
+    // Mark the exit as expected before the call, because even an aborted call may end the process.
     if (call !== "start" && this.isRunning) this.#isToldToEnd = true;
     await this.#cluster.control[call](this.name, signal);
     if (call === "stop" || call === "kill") return;
@@ -118,7 +118,7 @@ export class DeployedService implements Service {
 
   #lacksLine(wanted: string | RegExp): string | null {
     const lines = this.#lines();
-    // A full log loses its oldest lines.
+    // If the log has become shorter, it was truncated, so search all of it.
     const own = lines.slice(lines.length < this.#oldLines ? 0 : this.#oldLines);
     if (own.some((line) => (typeof wanted === "string" ? line.includes(wanted) : line.search(wanted) !== -1)))
       return null;

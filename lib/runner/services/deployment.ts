@@ -75,10 +75,11 @@ const SERVICE_EVENTS: Readonly<Partial<Record<EventType, EventType>>> = {
   "node.paused": "service.paused",
 };
 
-/** Gives the events of services their own types, so that no judgement of the chain takes a service for a node. */
+/** Renames the events of services, so that the checks of the chain never mistake a service for a node. */
 function renaming(events: EventSink, services: readonly string[]): EventSink {
   let lastLinks = "[]";
-  // Leave out the links of services, so that cutting off a service excuses no failure between nodes.
+  // Leave out the link faults of services, so that isolating a service doesn't make checks tolerate failures between
+  // nodes.
   const emitLinks = ({ conditions: all }: EventData<"links.set">) => {
     const conditions = all.filter(({ from, to }) => !services.includes(from) && !services.includes(to));
     if (JSON.stringify(conditions) !== lastLinks) events.emit("links.set", { conditions });
@@ -91,7 +92,8 @@ function renaming(events: EventSink, services: readonly string[]): EventSink {
       if (!renamed && type !== "node.wiped") return events.emit(type, data);
       const { node, ...rest } = data as { readonly node: string };
       if (!services.includes(node)) return events.emit(type, data);
-      // Only the rules of the chain ask whether a disk was wiped.
+      // Drop events that have no equivalent for services, such as a wiped disk, which matters only to the chain's
+      // checks.
       if (renamed) events.emit(renamed, { service: node, ...rest } as EventData<EventType>);
     },
   };

@@ -65,7 +65,8 @@ function contextOf({ plan, nodeKind }: Run, service: PlannedService, binding: Bi
   const nodes = binding.nodes.map(asDialled).map(({ name, host, apiPort }) => ({ name, ...endpointAt(host, apiPort) }));
   return {
     host: own.host,
-    // In a container, the runner uses another address than the nodes.
+    // In a container, listen on all interfaces, because the runner and the nodes reach the service at different
+    // addresses.
     listen: own.listen ?? (own.reach ? "0.0.0.0" : own.host),
     ports: Object.fromEntries(service.ports.map((port) => [port, own[portField(service, port)]])),
     nodes: [must(nodes[0], "a first node"), ...nodes.slice(1)],

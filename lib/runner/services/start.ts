@@ -47,7 +47,7 @@ async function checkReady(
   });
 }
 
-/** Starts the services that a fault or a workload has left stopped. Those that ended by themselves stay down. */
+/** Starts the services that a fault or a workload has left stopped. Those that exited by themselves stay down. */
 export async function restartServices(
   { plan }: Run,
   { cluster, leftDown }: Network,

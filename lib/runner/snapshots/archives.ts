@@ -12,7 +12,7 @@ import { copyState, stateFiles } from "../../host/snapshots/state-files.ts";
 import type { NodeProgram } from "../../model/node/node-program.ts";
 import { archiveOf, damaged, MANIFEST, type Manifest, type StoredSnapshot } from "../../model/snapshot.ts";
 
-/** The work folder of another save, which may still be going on. */
+/** Matches the temporary folder of another snapshot save, which may still be in progress. */
 const WORK_FOLDER = /^\.saving-\w{6}$/;
 
 /** The state of one node that is to be saved. */
@@ -45,7 +45,7 @@ export async function writeSnapshot(
       hint: "Start a node, and wait for a block first.",
     });
   }
-  // Packing takes time, so the folder may have changed.
+  // List the old snapshot's files again, because the folder may have changed while the states were being packed.
   for (const name of await olderFiles(path)) await orWriteError(rm(join(path, name), { force: true }), path);
   for (const name of states.map(({ node }) => archiveOf(node))) {
     await orWriteError(rename(join(work.path, name), join(path, name)), path);
@@ -72,7 +72,7 @@ async function olderFiles(path: string): Promise<readonly string[]> {
 }
 
 /**
- * Unpacks the state that was saved from the node `of`, and makes it fit for `node`.
+ * Unpacks the state that was saved from the node `of`, and adapts it for `node`.
  * @param parent the folder in which the result is made
  * @throws CodedError NR-SNAPSHOT-DAMAGED
  */

@@ -26,9 +26,10 @@ export function startAfter(
 ): Start {
   const { slotMs } = plan.consensus;
   const stepMs = chain?.slotStepMs ?? 1;
-  // The slot after the snapshot has already begun, because a real node refuses its own blocks if they lie ahead.
+  // Choose slot 0 so that the slot after the snapshot has already begun. A real node rejects its own stored blocks if
+  // they are in the future.
   const withoutGap = Math.floor(nowMs / stepMs) * stepMs - (slot + 1) * slotMs;
-  // A simulation has no time of day, and the embedded genesis holds no time.
+  // Slot 0 can be moved freely in a simulation, which has no time of day, and if the genesis contains no time.
   if (isSimulated || startMs === null) return { chainStartMs: withoutGap };
 
   const stateless = plan.topology.nodes.find(({ name }) => !states.some(({ node }) => node === name));
@@ -37,7 +38,7 @@ export function startAfter(
     throw new CodedError("NR-SNAPSHOT-FIT", message, { hint: "Save all nodes." });
   }
   const saved = { chainStartMs: startMs, ...(firstStartMs !== undefined && { firstStartMs }) };
-  // The nodes need a moment to start, so the next slots do no harm.
+  // A snapshot may be up to two slots in the future, because the nodes take that long to start anyway.
   const aheadMs = startMs + slot * slotMs - nowMs;
   if (aheadMs > 2 * slotMs) {
     const ahead = `the snapshot's last slot lies ${seconds(aheadMs)} in the future, as after a run on the fast clock`;

@@ -16,7 +16,7 @@ import { checkGenesis, recordRestored } from "./store.ts";
 export interface Origin {
   /** The unpacked state of each node that the snapshot has. */
   readonly states: ReadonlyMap<string, string>;
-  /** Returns the run's new binding, adjusted to the saved chain. */
+  /** Returns the run's addresses and start time, adjusted to the saved chain. */
   bind(reserved: Binding, nodes: PreparedNodes): Binding;
   /** Checks that the nodes will get the saved genesis, and records which state each gets. */
   confirm(genesis: string): void;

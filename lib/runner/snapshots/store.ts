@@ -8,12 +8,12 @@ import { networkOfPlan, SNAPSHOT_FORMAT, type SnapshotStore, type StoredSnapshot
 import { currentSlot, type Network, type Run } from "../run.ts";
 import { type StateSource, unpackState, writeSnapshot } from "./archives.ts";
 
-/** Creates the snapshots of a run whose backend and nodes have them. */
+/** Creates the object that saves and restores snapshots, for a run whose backend and nodes support them. */
 export function snapshotStore(run: Run, network: Network): SnapshotStore {
   const store = plainStore(run, network);
   const { outside } = run;
   let last: Promise<unknown> = Promise.resolve();
-  // Work on real files ends in any order, so a simulation does one piece after the other.
+  // In a simulation, run file operations one at a time, because real I/O would otherwise finish in a random order.
   const inTurn = <T>(work: () => Promise<T>): Promise<T> => {
     const turn = outside ? outside(() => last.then(work)) : work();
     last = Promise.allSettled([last, turn]);
@@ -133,7 +133,10 @@ export function recordRestored(
   recorder.emit("warning", { text });
 }
 
-/** A real node would silently continue the chain that it finds in its state. @throws CodedError NR-SNAPSHOT-FIT */
+/**
+ * Checks that a snapshot has this network's genesis. A real node would silently continue whichever chain it finds in
+ * its state.
+ */
 export function checkGenesis({ path, manifest: { chain } }: StoredSnapshot, genesis: string): void {
   if (chain.genesis === genesis) return;
   const message = `the snapshot ${path} has the genesis ${chain.genesis}, but this network has ${genesis}`;

@@ -73,7 +73,7 @@ function follow(
 ): Pick<Network, "feed" | "health"> {
   const nodes = plan.topology.nodes.length;
   const most = deployer.simulate ? MOST_SIMULATED_PAUSE_MS : Number.POSITIVE_INFINITY;
-  // Frequent polls would slow a skip down.
+  // Poll at the normal rate if the control API may fast-forward the clock, because frequent polls would slow that down.
   const maySkip = isControlled && plan.clock;
   const isAwaited = !maySkip && !deployer.simulate && !deployer.attaches && (hasSteps(plan) || act !== undefined);
   const feed = new ClusterFeed({
@@ -170,7 +170,7 @@ function timeServerOf(run: Run, gateway: string): Promise<string> {
 }
 
 async function receiverOf({ keep, recorder, teardown }: Run, gateway: string): Promise<MetricsUrlOf | null> {
-  // Nodes that outlive this process would log an error at each push.
+  // Don't collect metrics if the nodes outlive this process, because they would then log an error at each push.
   if (keep === "on-success") return null;
   // Imported on demand: only real nodes push metrics, and the decoder is slow to load.
   const { receiveMetrics } = await import("../telemetry/metrics-receiver.ts");

@@ -10,17 +10,17 @@ import type { Network, Run } from "../run.ts";
 import { stepsWorkload } from "../steps.ts";
 import type { Window } from "../window.ts";
 
-/** Time limit for workloads to stop after the drive has ended. */
+/** The time that workloads get to stop after the scenario's duration has ended. */
 const WORKLOAD_STOP_MS = 30_000;
 
-/** Creates the abort reason for the end of the drive. A workload that rejects with it has not failed. */
+/** Creates the abort reason for the end of the scenario's duration. A workload that rejects with it has not failed. */
 function driveEnded(): CodedError {
   return new CodedError("NR-CORE-INTERRUPTED", "the drive has ended");
 }
 
 /**
  * Runs all workloads for the planned time, even if they finish early, or until the plan's steps end or its failure is
- * certain. A workload that rejects ends the drive, because the run can no longer show what it was meant to show.
+ * certain. A workload that rejects ends this stage, because the run can no longer show what it was meant to show.
  * @throws CodedError a workload's coded error, which means that the environment failed, not the network under test
  */
 export async function drive(run: Run, network: Network, window: Window, early: EarlyEnd): Promise<void> {
@@ -47,14 +47,14 @@ async function driveWorkloads(
 
   const running = new Set(workloads.map(({ name }) => name));
   const end = (workload: string, outcome: EventData<"workload.ended">["outcome"], why: string, place = {}) => {
-    // An abandoned workload has already ended for the run, whatever it does later.
+    // Record only a workload's first outcome. One that didn't stop in time counts as ended, whatever it does later.
     if (running.delete(workload)) recorder.emit("workload.ended", { workload, outcome, why, figures: {}, ...place });
   };
 
   const driveOne = async (workload: Workload) => {
     const { name } = workload;
     try {
-      // Other workloads need a network, which the steps have yet to start.
+      // If the scenario's steps start the nodes, other workloads must wait until the network has made a block.
       if (workload !== steps && plan.topology.startedBySteps) await firstBlock(run, network, driving);
       await workload.start(context(name, driving));
       end(name, "done", "");
@@ -84,7 +84,9 @@ async function driveWorkloads(
   if (broken) throw broken;
 }
 
-/** The end of the drive limits this wait. */
+/**
+ * Waits for the chain's first block. It needs no timeout, because the signal aborts when the scenario's duration ends.
+ */
 async function firstBlock({ clock, plan }: Run, { feed }: Network, signal: AbortSignal): Promise<void> {
   while (!plan.customNodeKind && feed.head().height === 0) await clock.sleep(plan.consensus.slotMs / 4, signal);
 }

@@ -47,7 +47,10 @@ export async function judge(run: Run, { cluster }: Network, window: Window): Pro
   return { ...verdictOf(judged, recorder.events), expectations: judged };
 }
 
-/** Judges what an interrupted run has recorded, and asks the nodes nothing more. Returns null unless a rule is broken. */
+/**
+ * Evaluates the events that an interrupted run has recorded, without querying the nodes. Returns null unless a check
+ * found a violation.
+ */
 export async function judgeCutOff(run: Run, network: Network, window: Window): Promise<Conducted | null> {
   const { nodeKind, plan, recorder, stages } = run;
   recorder.emit("window.cut", {});
@@ -126,7 +129,7 @@ export function judgeAll(
       ? bare
       : withCulprits(bare, found.kind, recorded.plan, () => (history ??= foldHistory(recorded)));
     const weighed = unlessBlind(excuses.weigh(judged, found.dependsOnPace), recorded.events, name);
-    // Ending the run early can't have caused such a failure.
+    // A failure that doesn't depend on timing still counts if the run ended early, because that can't have caused it.
     const isProof = weighed.outcome === "failed" && !weighed.violations && !found.dependsOnPace;
     const shortened =
       cut?.expectation !== undefined && cut.expectation !== name && !isProof
@@ -149,7 +152,7 @@ export function judgeAll(
   });
 }
 
-/** Puts the counted causes before the findings of a judgement that didn't pass. */
+/** Adds a summary of the likely causes, with their counts, before the findings of a check that didn't pass. */
 function withCulprits(judgement: Judgement, kind: string, plan: Plan, history: () => History): Judgement {
   if (judgement.outcome === "passed") return judgement;
   const tallies = talliesOf({ ...judgement, kind }, history);
@@ -211,9 +214,9 @@ function wasSlowed({ t }: RunEvent, events: readonly RunEvent[]): boolean {
 }
 
 /**
- * Returns the worst outcome of the expectations and workloads. An abandoned or unsettled workload makes the run
- * inconclusive. For an inconclusive run, any problems on the host are listed first. Whatever a stage gave up on comes
- * last, in every verdict.
+ * Returns the worst outcome of the expectations and workloads. A workload that didn't stop or finish in time makes the
+ * run inconclusive. The reason for an inconclusive run lists problems on the host first. Any wait that timed out is
+ * listed last, whatever the verdict.
  */
 export function worstOf(
   judged: Conducted["expectations"],

@@ -11,8 +11,8 @@ import type { Window } from "../window.ts";
 import { watchSuspects } from "./watch-suspects.ts";
 
 /**
- * Waits until the drive's blocks are final, and until no workload has anything in flight. Then lets expectations collect evidence
- * from the running nodes, and closes the judged window.
+ * Waits until the blocks made during the workloads are final, and until no workload has anything in flight. Then lets
+ * expectations collect evidence from the running nodes, and ends the period that the checks examine.
  */
 export async function settle(
   run: Run,
@@ -35,7 +35,7 @@ export async function settle(
     await Promise.all(
       [...uncollected].map(async (observer) => {
         await collect(run, observer, window.context(observer.name, inner));
-        // A collector that returns because its time is up hasn't finished.
+        // An expectation whose `collect` returned only because it timed out still counts as unfinished.
         if (!inner.aborted) uncollected.delete(observer);
       }),
     );
@@ -52,8 +52,9 @@ export async function settle(
 }
 
 /**
- * Waits until the drive's last block is almost certainly final. Real nodes make blocks so unevenly that this wait is
- * far longer than most runs need. So for real nodes, the wait ends once every node reports that block as final.
+ * Waits until the last block made during the workloads is almost certainly final. Real nodes make blocks so unevenly
+ * that this wait is far longer than most runs need. So for real nodes, the wait ends once every node reports that block
+ * as final.
  */
 async function untilFinal(run: Run, { feed }: Network, plannedMs: number, signal: AbortSignal): Promise<void> {
   const { clock, forecast, nodeKind, plan, registry } = run;
@@ -89,7 +90,8 @@ async function settleWorkloads(
       } catch (thrown) {
         signal.throwIfAborted();
         const why = errorText(thrown);
-        // A built-in workload's pending items show in the events, so expectations can still judge them.
+        // For a built-in workload, a warning is enough: its pending items are in the events, so expectations can judge
+        // them.
         if (custom) recorder.emit("workload.unsettled", { workload: name, why });
         else recorder.emit("warning", { text: `workload ${name} did not settle: ${why}`, gaveUp: true });
       }

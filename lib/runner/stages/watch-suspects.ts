@@ -6,18 +6,21 @@ import { hasSteps } from "../../model/steps.ts";
 import { knownExpectations } from "../../plan/components.ts";
 import { currentSlot, type Network, type Run } from "../run.ts";
 
-/** Each look reads all events, so looks are a few slots apart, and at least this many ms. */
+/**
+ * The minimum interval between two checks for suspect nodes, in ms. Each check reads all events, so they are also a few
+ * slots apart.
+ */
 const LOOK_MS = 2_000;
 const LOOK_SLOTS = 2;
 
 /**
- * Keeps the judged window open while an expectation suspects a node, until the node is cleared or fails. Otherwise a
- * node that breaks shortly before the end would pass. Healthy runs hardly ever wait here.
+ * Extends the run while an expectation suspects that a node has broken, until the node recovers or fails the check.
+ * Otherwise a node that breaks shortly before the end would pass. Healthy runs hardly ever wait here.
  * @param awaitsFinality false if the run judges only what has happened so far. It then goes on only after steps that passed.
  */
 export async function watchSuspects(run: Run, network: Network, awaitsFinality: boolean): Promise<void> {
   const { clock, plan, recorder, signal, stages } = run;
-  // The stage `heal` has already watched the nodes for longer than this would.
+  // Don't wait if the stage `heal` timed out, because that stage has already watched the nodes for longer.
   if (stages.timings.some(({ stage, outcome }) => stage === "heal" && outcome === "late")) return;
   const hasFailed = recorder.events.some((event) => event.type === "step.ended" && event.outcome === "failed");
   if (!awaitsFinality && (!hasSteps(plan) || hasFailed)) return;
@@ -40,7 +43,7 @@ export async function watchSuspects(run: Run, network: Network, awaitsFinality: 
   }
 }
 
-/** Asks the expectations whom they would suspect if the window closed now. */
+/** Asks the expectations which nodes they would suspect of failing if the run ended now. */
 function suspicions(run: Run, network: Network): readonly Suspicion[] {
   if (run.nodeKind.service) return [];
   const evidence = evidenceSoFar(run, network);
@@ -49,7 +52,7 @@ function suspicions(run: Run, network: Network): readonly Suspicion[] {
   );
 }
 
-/** Returns the evidence as it would be if the window closed now. */
+/** Returns the evidence as the checks would see it if the run ended now. */
 export function evidenceSoFar(run: Run, network: Network): Evidence {
   const { clock, nodeKind, plan, recorder } = run;
   const closed: RunEvent = {

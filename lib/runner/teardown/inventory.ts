@@ -43,7 +43,10 @@ export class RunInventory implements Inventory {
   }
 }
 
-/** Returns an error for each item that is still there. A cluster's objects share one, because they share their cause. */
+/**
+ * Returns an error for each resource that wasn't removed. Kubernetes objects share one error, because they share a
+ * cause.
+ */
 export function leftovers({ items }: InventorySummary): CodedError[] {
   const left = items.filter(({ removed }) => !removed);
   const [first, ...others] = left.filter(({ kind }) => kind === "kubernetes");

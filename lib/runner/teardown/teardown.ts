@@ -48,13 +48,19 @@ export class TeardownStack {
     for (const { handOver } of this.#steps) await handOver?.();
   }
 
-  /** Drops the steps that remove resources, so that those stay up. Steps that stop work in this process remain. */
+  /**
+   * Drops the cleanup steps that remove resources, so that the resources stay. Steps that stop work in this process
+   * remain.
+   */
   abandon(): void {
     const steps = this.#steps.splice(0);
     this.#steps.push(...steps.filter(({ isWork }) => isWork));
   }
 
-  /** Runs the steps that stop work, down to the first that removes a resource. {@link run} returns their errors. */
+  /**
+   * Runs the cleanup steps that only stop work in this process, until it reaches one that removes a resource.
+   * {@link run} returns their errors.
+   */
   async endWork(timeoutMs: number): Promise<void> {
     while (this.#steps.at(-1)?.isWork) await this.#runLast(timeoutMs);
   }

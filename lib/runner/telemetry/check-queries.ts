@@ -24,7 +24,7 @@ export async function checkQueries(
   env: Parameters<typeof prometheusFetch>[0],
 ): Promise<readonly string[]> {
   const by = { fetch: prometheusFetch(env), clock: systemClock, runId: "none", signal: new AbortController().signal };
-  // The plans of a matrix have the same queries.
+  // Send each distinct query only once, because the plans of a test matrix share their queries.
   const asked = new Map<string, Promise<unknown>>();
   const failureOf = (url: string, query: string) => {
     const key = `${url} ${query}`;
@@ -52,7 +52,7 @@ export async function checkQueries(
       const wrong = failure.cause instanceof QueryError ? failure.cause.wrong : null;
       const message = `${query}: ${errorText(failure)}`;
       if (wrong) return [sources.locate({ code: "NR-PLAN-EXPECTATION", path, message, hint: HINTS[wrong] })];
-      // One of the plan's tasks may still start the server.
+      // Don't warn about an unreachable server if the plan has setup tasks, because one of them may start it.
       if (!plan.setup) warnings.add(`${message}; the run will be inconclusive unless that changes`);
       return [];
     });

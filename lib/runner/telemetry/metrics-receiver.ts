@@ -21,7 +21,7 @@ export async function receiveMetrics(
   events: EventSink,
   teardown: Pick<TeardownStack, "pushWork">,
 ): Promise<MetricsUrlOf | null> {
-  // Nodes that an earlier run left up may still push to the same port.
+  // Require a random token in the URL, because nodes that an earlier run left running may still push to the same port.
   const token = randomUUID();
   const server = createServer((request, response) => {
     const [, given, node] = request.url?.split("/") ?? [];

@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import type { PrometheusSample } from "../../model/prometheus.ts";
 
-/** An answer without a result that can be used. */
+/** The error for a query whose response has no usable result. */
 export class QueryError extends Error {
   /** The part of the request that is wrong, so that a retry can't help; null if a retry may help. */
   readonly wrong: "query" | "login" | "address" | null;
@@ -22,7 +22,7 @@ export interface QueryResult {
   readonly series: readonly Series[];
   readonly warnings: readonly string[];
   readonly isRange: boolean;
-  /** Says what the result holds besides numbers; null if nothing. */
+  /** Describes any values in the result that aren't numbers; null if there are none. */
   readonly unreadable: string | null;
   /** The server's time in ms since 1970, rounded down to a second; NaN if it sent none. */
   readonly serverTime: number;
@@ -47,15 +47,15 @@ const resultSchema = v.object({
       ),
     ]),
   }),
-  /** Prometheus, Thanos and Mimir name missing stores here. */
+  /** Prometheus, Thanos and Mimir report a partial result here, by naming the data stores that didn't answer. */
   warnings: v.nullish(v.array(v.string()), []),
-  /** VictoriaMetrics sets this instead. */
+  /** VictoriaMetrics reports a partial result with this flag instead of a warning. */
   isPartial: v.optional(v.boolean()),
 });
 const errorSchema = v.object({ error: v.string(), errorType: v.optional(v.string()) });
 
 const MOST_CHARACTERS = 300;
-/** Some versions of Prometheus put their remarks on a query's style among the warnings. */
+/** The prefix of style hints, which some versions of Prometheus list among the warnings. They are ignored. */
 const REMARK = "PromQL info:";
 
 /** Reads the response to an instant query. @throws QueryError */
@@ -95,7 +95,7 @@ function refused(status: number, reason: string, type?: string): QueryError {
   // VictoriaMetrics answers a syntax error with 422, which Prometheus uses for errors that depend on the data.
   const isWrong = status === 400 || type === "bad_data" || (status === 422 && type !== "execution");
   if (isWrong) return new QueryError(message, "query");
-  // A page of another program, or a login form.
+  // A successful response in another format means that the address is wrong, or leads to a login form.
   return new QueryError(message, status === 200 && type === undefined ? "address" : null);
 }
 

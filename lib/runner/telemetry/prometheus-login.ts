@@ -2,11 +2,14 @@ import { CodedError } from "../../core/errors.ts";
 import { textRedactor } from "../../core/redaction.ts";
 import { proxiedFetch } from "../../nodes/client/proxied-fetch.ts";
 
-/** It isn't one of the plan's variables, because those are printed and recorded. */
+/** The variable with the HTTP headers for Prometheus. It is kept out of the plan, which is printed and recorded. */
 export const HEADERS_VARIABLE = "NOMOS_METRICS_QUERY_HEADERS";
 
 const HEADER = /^\s*([\w-]+)\s*[=:]\s*([ -~]*[!-~])\s*$/;
-/** A tenant such as `1` is no secret, and would match the numbers of an answer. */
+/**
+ * Matches header values that aren't redacted. A tenant id such as `1` is no secret, and would match numbers in
+ * responses.
+ */
 const NO_SECRET = /^(?:.{0,3}|[\d.]+)$/;
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -22,7 +25,7 @@ export function prometheusFetch(env: Environment): typeof fetch {
   if (headers.length === 0) return proxied;
   const redact = textRedactor(headers.flatMap(([, value]) => secretsIn(value)).filter((one) => !NO_SECRET.test(one)));
   return async (url, init) => {
-    // A redirect could take the headers to another server.
+    // Don't follow redirects, which could send the login headers to another server.
     const response = await proxied(url, { ...init, headers, redirect: "manual" });
     const body = redact(await response.text());
     return new Response(body || null, { status: response.status, headers: [...response.headers] });

@@ -7,7 +7,7 @@ import { freshQuery } from "../../model/telemetry/fresh-query.ts";
 import { QueryError, type QueryResult, readResult, type Series } from "./prometheus-api.ts";
 
 const ANSWER_MS = 5_000;
-/** By default, a query sees samples of up to this age. */
+/** Prometheus's default lookback: a query sees samples of up to this age. */
 const LOOKBACK_MS = 300_000;
 
 const formattedSchema = v.pipe(v.string(), v.parseJson(), v.object({ data: v.string() }));
@@ -55,7 +55,7 @@ export function prometheusAt(baseUrl: string, by: Access): Prometheus {
       warnings,
       stale: series.length - kept.length,
     });
-    // A range has the real times of its samples.
+    // A range query needs no second query, because its samples carry their real timestamps.
     const recent = series.filter(({ samples }) => !samples.every(({ time }) => time < serverTime - ageMs));
     const time = recent[0]?.samples[0]?.time;
     const text = isRange || time === undefined ? null : await formatted(query, signal);
@@ -64,7 +64,7 @@ export function prometheusAt(baseUrl: string, by: Access): Prometheus {
     const fresh = await readResult(await get("query", parameters, signal));
     const values = new Map(fresh.series.map(({ key, samples }) => [key, samples[0]?.value]));
     const known = new Map(recent.map(({ key, samples }) => [key, samples[0]?.value]));
-    // If old samples changed a value or hid a series, the rest of the answer proves nothing.
+    // Discard the whole result if samples from before this run changed a value or hid a series.
     const isMixed = [...values].some(([key, value]) => !isClose(value, known.get(key)));
     const kept = isMixed ? [] : recent.filter(({ key }) => values.has(key));
     return answerOf(kept, [...new Set([...result.warnings, ...fresh.warnings])]);
@@ -76,7 +76,7 @@ export function prometheusAt(baseUrl: string, by: Access): Prometheus {
       return await use(await readResult(await get("query", { query }, signal)), query, signal);
     }).catch((cause: unknown) => {
       by.signal.throwIfAborted();
-      // `fetch` hides the reason in its error's cause.
+      // Report the error's `cause`, where `fetch` puts the real reason.
       const why = errorText((cause instanceof TypeError && cause.cause) || cause);
       throw new CodedError("NR-RUN-PROMETHEUS", `Prometheus at ${baseUrl} gave no result: ${why}`, {
         hint: "Try the query in its web interface.",
@@ -97,7 +97,9 @@ export function prometheusAt(baseUrl: string, by: Access): Prometheus {
   };
 }
 
-/** Sums differ in their last digits if the server adds their terms in another order. */
+/**
+ * Compares with a tolerance, because sums differ in their last digits if the server adds the terms in another order.
+ */
 function isClose(a: number | undefined, b: number | undefined): boolean {
   if (a === undefined || b === undefined) return false;
   return Object.is(a, b) || Math.abs(a - b) <= 1e-9 * Math.min(Math.abs(a), Math.abs(b));
