@@ -17,7 +17,7 @@ import { Sides } from "./sides.ts";
 import { Skipping } from "./skipping.ts";
 import { Waits } from "./waits.ts";
 
-/** A handler that returns nothing answers with the network's status. */
+/** The handler of each control API call. If a handler returns nothing, the response is the network's status. */
 type Handlers = {
   readonly [Name in CallName]: (
     name: string,
@@ -88,7 +88,7 @@ export class Controller {
       wait: (_, body, hungUp) => waits.wait(waiting(hungUp), body, payments.find(body.transaction)),
       mine: (_, body, hungUp) => waits.mine(waiting(hungUp), body),
       skip: (_, body, hungUp) => waits.skip(waiting(hungUp), body, payments.find(body.transaction)),
-      // These calls aren't queued, because a fault on several nodes must hit them together.
+      // Calls of `act` bypass the queue of changes, because a fault on several nodes must hit them at the same time.
       act: (name, body) => processes.act(name, body),
       setLinks: (_, body) => this.#inTurn(() => links.set(body)),
       conditions: async () => ({
@@ -103,8 +103,9 @@ export class Controller {
   }
 
   /**
-   * Makes a call whose body fits its schema.
-   * @param hungUp ends a wait, a skip or an unsent payment. Any other call is completed, so that its effect never depends on the client
+   * Executes a control API call whose body has already been validated.
+   * @param hungUp aborts when the client disconnects, which cancels a wait, a time skip or a payment that isn't sent
+   * yet. Any other call is completed, so that its effect never depends on the client
    * @throws CodedError NR-CONTROL-*, or the error of a backend
    */
   async call(call: CallName, name: string, body: unknown, hungUp: AbortSignal): Promise<unknown> {
@@ -120,13 +121,16 @@ export class Controller {
     }
   }
 
-  /** Resumes paused nodes, so that they can be judged, but not stopped ones. @param heals true to heal links too */
+  /**
+   * Resumes the paused nodes, so that they can be judged. Stopped nodes stay stopped.
+   * @param heals true to heal links too
+   */
   async close(heals: boolean): Promise<void> {
     this.#closed.abort(ended());
     await Promise.allSettled(this.#underWay);
     if (this.#tools.ctx.signal.aborted) return;
     const paused = [...this.#members.paused].filter((name) => this.#members.stateOf(name) === "paused");
-    // A step records its own failure.
+    // Ignore errors here. Each of these calls runs as a step, which records its own failure.
     await Promise.allSettled(paused.map((name) => this.#processes.resume(name)));
     if (heals) await Promise.allSettled([this.#links.heal()]);
   }
@@ -142,7 +146,8 @@ export class Controller {
     return {
       ...tools,
       ctx: Object.create(tools.ctx, { signal: { value: signal } }),
-      // Another call can change anything at any time, so a wait must not give up early.
+      // Another API call can start a node or send a transaction at any time, so a wait must not give up early just
+      // because nothing is happening now.
       ownsNodes: false,
       step: (about, work) => tools.step({ call, ...about }, work),
     };

@@ -12,7 +12,10 @@ import type { StepTools } from "../steps/tools.ts";
 import { type Members, refusal } from "./members.ts";
 import type { Sides } from "./sides.ts";
 
-/** Recovery shows after this many blocks: one tells a node what it missed, and the others end ties. */
+/**
+ * Nodes may need this many new blocks to recover from a link fault: the first tells a node what it missed, and the
+ * others resolve ties between branches.
+ */
 const RECOVERY_BLOCKS = 3;
 
 interface Held {
@@ -36,7 +39,8 @@ export class Links {
     const recovery = {
       // `heal` ends its faults one after another, so faults that are still ending don't count as preventing recovery.
       isPossible: () => sides.canAgree(this.inForce.length === 0),
-      // The usual deadline assumes that all stake is online.
+      // Extend the deadline for recovery while some nodes are down. The usual deadline assumes that all stake is online
+      // and makes blocks.
       extraMs() {
         const up = sides.groups().flat();
         if (up.length === members.nodes.length) return 0;
@@ -63,7 +67,7 @@ export class Links {
     this.#members.requireAble("link.delay");
     const options = { targets: this.#targets("slow", nodes), ...(times as { delay: Duration }) };
     const title = `slow ${names(options.targets)} by ${times.delay}`;
-    // Such a delay could never be measured, which would leave the whole run inconclusive.
+    // Refuse to delay links that are all cut. The run could never observe such a delay, and would end as inconclusive.
     if (options.targets.every((name) => this.#isCutOff(name))) {
       const hint = "Heal the links first, or delay them before the partition.";
       throw refusal("STATE", `can't ${title}, because all those links are cut`, hint);
@@ -87,7 +91,7 @@ export class Links {
     if (failed?.status === "rejected") throw failed.reason;
   }
 
-  /** Replaces the conditions that an attached run has imposed. */
+  /** Replaces the link conditions that a run attached to this network (`attach --run`) has set. */
   async set({ conditions }: BodyOf<"setLinks">): Promise<void> {
     const { ctx } = this.#tools;
     for (const { from, to, loss, delayMs, jitterMs, bandwidthKbit } of conditions) {
@@ -102,7 +106,7 @@ export class Links {
     await this.#tools.step({ title, nodes: [] }, () => this.#tools.control.setLinks(conditions, ctx.signal));
   }
 
-  /** Returns true if cuts separate a node or service from all its running peers. */
+  /** Returns true if cut links separate a node or service from all its running peers. */
   #isCutOff(name: string): boolean {
     const { cluster } = this.#tools.ctx;
     const members = this.#members;

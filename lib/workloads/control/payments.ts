@@ -1,4 +1,4 @@
-/** The calls that pay, and that take a payment back. */
+/** The control API calls that send a payment, and that undo a payment by forcing a reorganisation of the chain. */
 
 import { getOrMake } from "../../core/get-or-make.ts";
 import { Turns } from "../../core/turns.ts";
@@ -25,7 +25,7 @@ import { nameOf, type Waits } from "./waits.ts";
 const LEAD_BLOCKS = 5;
 const REVERSIBLE = "Make the payment with reversible, so that only one node gets it.";
 
-/** The other parts of the control API, through which a payment is isolated and taken back. */
+/** The other parts of the control API that payments use to isolate a node and to force a reorganisation. */
 interface Parts {
   readonly members: Members;
   readonly sides: Sides;
@@ -84,7 +84,8 @@ export class Payments {
       this.#payments.set(transaction.id, { ...asked, transaction });
       return { transaction, via };
     };
-    // A replacement reuses the notes of its payment, so it doesn't queue behind a payment that waits for free notes.
+    // A payment that replaces another spends the same notes, so it needn't queue behind payments that are waiting for
+    // free notes.
     const turns = getOrMake(this.#turns, sender, () => new Turns());
     const { transaction, via } = await (replaces === undefined ? turns.take(send, waiting.ctx.signal) : send());
     if (reversible) await waits.wait(waiting, { transaction: transaction.id, on: via.name }, transaction);
@@ -92,8 +93,8 @@ export class Payments {
   }
 
   /**
-   * Takes back a payment that only one side of a partition has. That side is frozen while another side spends the same
-   * notes on a longer branch.
+   * Undoes a payment that only one side of a partition has. That side's nodes are paused while another side spends the
+   * same notes on a longer branch.
    */
   async reorg({ transaction: hash, to }: BodyOf<"reorg">) {
     const { links, processes, sides, skipping, waits } = this.#parts;
@@ -169,7 +170,8 @@ export class Payments {
       throw refuse("the running nodes reach each other only through nodes that are down", "Bring those back first.");
     }
     const holders = sides.groups().filter(knows).flat();
-    // A node may make one more block before it hears of the other branch.
+    // Refuse already if the payment's branch has k blocks. One more block would make it final, and a node may make that
+    // block before it hears of the other branch.
     const own = sides.ownBlocks(holders, others);
     if (own >= tools.ctx.plan.consensus.k) {
       const why = `the branch of ${few(holders)} has ${counted(own, "block")} of its own, so it is as good as final`;
@@ -178,7 +180,10 @@ export class Payments {
     return { holders, others };
   }
 
-  /** Waits until earlier payments return their change. @throws CodedError NR-CONTROL-STATE if no change can come */
+  /**
+   * Waits until earlier payments are included, so that the wallet can spend their change.
+   * @throws CodedError NR-CONTROL-STATE if that change can't arrive
+   */
   async #untilFree(waiting: StepTools, sender: StepWallet, amount: number, chooseNode: () => NodeRef): Promise<void> {
     const claims = claimsOf(this.#tools);
     const look = async () => {
@@ -210,7 +215,7 @@ export class Payments {
       .filter(({ to, loss }) => to === on.name && loss === 1);
     const isAcrossCut = holders.length > 0 && holders.every(({ via }) => cuts.some(({ from }) => from === via));
     const isOutOfReach = isAcrossCut && (await statuses()).every(({ type }) => type === "unknown");
-    // A block may have brought the change meanwhile.
+    // Check again, because a block may have returned the earlier payments' change to the wallet in the meantime.
     const { holds, seen } = await look();
     if (holds) return;
     if (isOutOfReach) {
@@ -219,7 +224,8 @@ export class Payments {
     }
     const wanted = { subject: sender.name, verb: `have free notes for ${amountOf(amount)}`, nodes: [on.name] };
     const condition = { ...wanted, blocks: blocksToInclude(waiting), options: {}, look: async () => [await look()] };
-    // If the change is lost, another call may free the notes. That needs real time.
+    // Skip time only while a node knows one of the earlier payments. If they are all lost, only another API call can
+    // free the notes, and the client needs real time to make that call.
     const maySkip = async () => (await statuses().catch(() => [])).some(({ type }) => type !== "unknown");
     await this.#parts.waits.until(waiting, condition, { blocks: 1, maySkip });
   }
@@ -233,7 +239,7 @@ export class Payments {
     return this.#wallets.get(name) as StepWallet;
   }
 
-  /** Returns the notes of an earlier payment, for a rival that can take its place. */
+  /** Returns the notes that an earlier payment spends, so that a conflicting payment can replace it. */
   #notesOf(hash: string, { from, to, amount }: Omit<Payment, "transaction">, via: NodeRef) {
     const inputsOf = ({ transaction }: Payment) => watchedOf(transaction).issued?.draft.inputs;
     const earlier = this.#payments.get(hash);

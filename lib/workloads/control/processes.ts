@@ -35,7 +35,7 @@ export class Processes {
     this.#members.require("pause", name, "running");
     this.#members.requireAble("node.pause");
     await this.#tools.step({ title: `pause ${name}`, nodes: [name] }, async () => {
-      // A heal must not wait for this node.
+      // Mark the node as deliberately down, so that healing the links doesn't wait for it to recover.
       leftDown.add(name);
       this.#members.paused.add(name);
       await this.#tools.control.pause(name, ctx.signal);

@@ -15,8 +15,8 @@ import type { StepTools } from "../steps/tools.ts";
 import { type Members, refusal } from "./members.ts";
 
 /**
- * A call stops this fraction of the security parameter short of finality, so that its caller has time to heal the
- * links.
+ * A call is stopped this fraction of k blocks before a split network would finalise different blocks, so that the
+ * caller still has time to heal the links.
  */
 const SPARE_SHARE = 0.25;
 const MOST_SPARE_BLOCKS = 8;
@@ -27,11 +27,11 @@ const UNLIKELY = 1e-3;
 
 type Chain = Pick<NodeView, "tip" | "lib" | "height">;
 
-/** Nodes that reach each other, or a single node that is stopped or paused. */
+/** One side of a split network: a group of nodes that reach each other, or a single node that is stopped or paused. */
 interface Side {
   readonly nodes: readonly string[];
   readonly isUp: boolean;
-  /** The number of blocks that only this side of a pair has. */
+  /** The number of blocks in this side's chain that the other side's chain lacks. */
   readonly own: number;
 }
 type Pair = readonly [up: Side, other: Side];
@@ -92,7 +92,7 @@ export class Sides {
   canAgree(cutsEnd: boolean): boolean {
     const [group, ...others] = this.groups(cutsEnd ? () => false : undefined);
     if (!group || others.length > 0) return false;
-    // A paused node may have the longest chain.
+    // The running nodes must have the longest chain. If a paused node has a longer one, they can't get it.
     return (this.chainOf(group)?.height ?? 0) >= (this.chainOf(this.#members.nodes)?.height ?? 0) && !this.haveSplit();
   }
 
@@ -136,20 +136,25 @@ export class Sides {
   #chanceToStop(pair: Pair, slots: number): number {
     const { k } = this.#tools.ctx.plan.consensus;
     const most = Math.max(1, k - Math.min(MOST_SPARE_BLOCKS, Math.ceil(k * SPARE_SHARE)));
-    // A node that is down makes no blocks, so its branch matters only if it is final already.
+    // A node that is down makes no blocks, so its branch can cause conflicting final blocks only if it is already
+    // longer than k.
     const chanceOf = ({ nodes, isUp, own }: Side) =>
       isUp ? binomialAtLeast(slots, this.occupancyOf(nodes), most - own) : Number(own > k);
     return chanceOf(pair[0]) * chanceOf(pair[1]);
   }
 
-  /** Pairs each group with every other group, and with every node that is down. Leaves out pairs that have split. */
+  /**
+   * Returns the pairs of sides that could still finalise different blocks: each group of connected nodes with every
+   * other group, and with every node that is down. Pairs that have already done so are left out.
+   */
   #pairs(groups: readonly (readonly string[])[]): readonly Pair[] {
     const { feed, nodeKind, plan } = this.#tools.ctx;
     if (this.#maySplit || !nodeKind.chain) return [];
     const down = this.#members.nodes.filter((name) => this.#members.stateOf(name) !== "running");
     const pairOf = (nodes: readonly string[], others: readonly string[], isUp: boolean): Pair[] => {
       const [mine, theirs] = [this.chainOf(nodes), this.chainOf(others)];
-      // This shortcut keeps a long skip from walking back to the tip of a stopped node at every poll.
+      // Leave out a node that is down and merely behind on the canonical chain. Otherwise every poll of a long time
+      // skip would walk the chain back to that node's tip.
       if (!mine || !theirs || (!isUp && feed.isCanonical(mine.tip) && this.#isBehind(theirs, mine))) return [];
       const [own, ownOfOthers] = this.#ownBlocks(mine.tip, theirs.tip);
       if (Math.min(own, ownOfOthers) > plan.consensus.k) return [];

@@ -1,7 +1,7 @@
 import { MOST_SKIPPED_MS } from "../../plan/clock.ts";
 import type { StepTools } from "../steps/tools.ts";
 
-/** Lets a fast clock run ahead while calls wait, and counts the time that they have skipped. */
+/** Lets the fast clock jump ahead while control API calls wait, and counts the time that they have skipped. */
 export class Skipping {
   readonly #tools: StepTools;
   #callers = 0;

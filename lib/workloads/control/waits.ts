@@ -24,11 +24,20 @@ import { type Members, refusal } from "./members.ts";
 import type { Sides } from "./sides.ts";
 import type { Skipping } from "./skipping.ts";
 
-/** A wait on the fast clock checks its condition this often per polling unit. More checks would slow the clock down. */
+/**
+ * While the fast clock skips time, a wait checks its condition this many times per polling interval (`pollUnitMs`).
+ * More checks would slow the clock down.
+ */
 const LOOKS_PER_UNIT = 2;
-/** A transaction that a block has just taken from the mempools is seen only after this many units of polling. */
+/**
+ * A transaction can be invisible for this many polling intervals after a block has included it: it has left the
+ * mempools, but the run hasn't read the block yet.
+ */
 const UNSEEN_UNITS = 2;
-/** A wait that uses up the time that a network can skip may go on in real time for this long. */
+/**
+ * A network can skip only a limited amount of time. A wait that has used up that amount may go on in real time for this
+ * long.
+ */
 const REAL_REST_MS = 600_000;
 
 /** How a call waits for a condition. */
@@ -37,7 +46,10 @@ interface Waiting {
   readonly blocks: number;
   /** Replaces the condition's own `look` function. */
   readonly look?: Condition["look"];
-  /** Returns true if time alone can make the condition hold. Otherwise a skip would only use up the deadline. */
+  /**
+   * Returns true if the condition can come true just by time passing. If it can't, skipping time would only use up the
+   * wait's deadline.
+   */
   readonly maySkip?: () => Promise<boolean>;
   /** True if the wait skips no time. */
   readonly realTime?: boolean | undefined;
@@ -73,7 +85,7 @@ export class Waits {
       const waits = transactionWaits(tools, [known], check, true);
       return waits[final ? "toBeFinal" : "toBeIncluded"]({ ...options, on: watched() });
     };
-    // Other calls stop and start nodes meanwhile, so each poll chooses its nodes anew.
+    // Choose the nodes again at each poll, because other API calls may stop and start nodes during the wait.
     const look = async () => {
       let sights: readonly Sight[] = [];
       await waitWith(async (present) => void (sights = await present.look()));
@@ -175,7 +187,8 @@ export class Waits {
     const has = async (name: string) =>
       blocksWith(tools, this.#sides.chainOf([name])?.tip ?? "", [hash]).has(hash) ||
       (await known.isPending({ on: { name, isRunning: true } }).catch((thrown: unknown) => {
-        // The wait itself reports a node that doesn't answer.
+        // Treat a node that doesn't answer as lacking the transaction. The wait for the transaction reports such a
+        // node.
         if (countsAsFailure(thrown)) return false;
         throw thrown;
       }));
@@ -197,7 +210,8 @@ export class Waits {
       const holders = known?.groups === groups ? known.holders : await this.holdersOf(tools, hash);
       const apart = watched().filter((name) => !this.#sides.around(name).some((peer) => holders.includes(peer)));
       known = apart.length === 0 ? { groups, holders } : undefined;
-      // Another call may be about to heal the links.
+      // Refuse only after the watched nodes have been cut off from the transaction for a while, because another API
+      // call may be about to heal the links.
       apartSince = apart.length > 0 && holders.length > 0 ? (apartSince ?? clock.now()) : undefined;
       if (refuses && clock.now() - (apartSince ?? clock.now()) >= UNSEEN_UNITS * plan.consensus.slotMs) {
         const message = `${few(apart)} can't reach a node that has ${nameOf(hash)}`;
@@ -240,14 +254,18 @@ export class Waits {
       const since = clock.now();
       for (let left = ms; left > 0; left = since + ms - clock.now()) {
         this.#sides.watch(since);
-        // The feed polls at multiples of this unit too, so this process wakes only once for both.
+        // Sleep until the next multiple of the polling interval. The block feed polls at those times too, so this
+        // process wakes only once for both.
         const unitMs = pollUnitMs(plan);
         await clock.sleep(Math.min(left, unitMs - (clock.now() % unitMs)), signal);
       }
     });
   }
 
-  /** A skip can't be undone, so neither a mistyped hash nor a lost payment may start a skip. */
+  /**
+   * Requires that a node knows the transaction before time is skipped for it. Skipped time can't be undone, so a
+   * mistyped hash or a lost payment must not start a skip.
+   */
   async #requireSeen(tools: StepTools, hash: string): Promise<readonly string[]> {
     const { clock, plan, signal } = tools.ctx;
     requireChain(tools, "skip");

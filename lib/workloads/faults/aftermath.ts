@@ -27,7 +27,8 @@ export function aftermathOf({ workloads }: Plan): Aftermath {
 function missesBlocks(fault: FaultOptions): boolean {
   const { isolates, links } = kindOf(fault);
   const loss = links?.effect(fault).loss ?? 0;
-  // Nodes that were cut off in both directions connect again, and then tell each other their tips.
+  // A cut in both directions leaves no node unaware of missed blocks, because the nodes reconnect afterwards and tell
+  // each other their tips.
   const reconnects = loss === 1 && !("oneWay" in fault && fault.oneWay);
   return isolates === true || (loss > 0 && !reconnects);
 }

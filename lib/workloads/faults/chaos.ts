@@ -48,7 +48,8 @@ export const chaos: WorkloadKind<ChaosOptions> = {
     const found = checkChaos(options, plan.topology.nodes, plan.services);
     const ofKind = checkStopsAll(options, plan, nodeKind);
     const usable = usablePart(options, found);
-    // The schedule is cached by plan, so a partial one needs a copy of the plan.
+    // `chaosIn` caches the schedule for each plan object. Pass a copy of the plan when some faults are left out, so
+    // that the partial schedule isn't cached for the real plan.
     const planned = usable === options ? chaosIn(plan, options) : chaosIn({ ...plan }, usable);
     const metrics = checkFaultMetrics(planned, options, plan, nodeKind);
     return [...found, ...ofKind, ...metrics, ...checkFirstRestart(usable, plan)];
@@ -82,13 +83,14 @@ export const chaos: WorkloadKind<ChaosOptions> = {
 };
 
 /**
- * Returns the options without the faults that can't be scheduled. A fault that only takes down too many nodes stays.
+ * Returns the options without the faults that have validation errors and so can't be scheduled. A fault whose only
+ * error is that it takes down too many nodes is kept.
  */
 function usablePart(options: ChaosOptions, found: readonly ValidationError[]): ChaosOptions {
   const wrong = new WrongParts(found.filter(({ code }) => code !== "NR-PLAN-QUORUM").map(({ path }) => path));
   if (wrong.isEmpty) return options;
   const faults = options.faults.filter((_, i) => wrong.sound(`options.faults.${i}`));
-  // The other faults may depend on a join.
+  // If a `join` fault is invalid, drop all other faults too, because they may depend on the node that it starts.
   const lacksJoin = options.faults.some((fault) => kindOf(fault).joins && !faults.includes(fault));
   return {
     ...options,

@@ -69,7 +69,7 @@ function foreseeFaults(
     earlier = [...earlier, { ...timed, sure: timed.sure && doubtful.length === 0 }];
     foreseen.push(doubtful.length === 0 ? fault : { ...fault, ifHealed: doubtful.map((one) => one.fault.fault) });
   }
-  // A round of an upgrade that can't be finished doesn't begin.
+  // If the run would end in the middle of an upgrade's round, leave out that whole round.
   return foreseen.filter(({ fault }) => !cut.has(rounds.get(fault)));
 }
 

@@ -46,7 +46,10 @@ export interface PlannedTimes {
   /** The time to the next start is drawn uniformly from `minDelayMs` to `maxDelayMs`. */
   readonly minDelayMs: number | null;
   readonly maxDelayMs: number | null;
-  /** The target's state that each occurrence of the fault waits for, or that a kill itself causes. */
+  /**
+   * The state that the target must be in when the fault starts, such as `downloading`. Most states are awaited, but a
+   * kill can bring about `stopping` or `writing` itself.
+   */
   readonly when?: Moment | undefined;
 }
 
@@ -59,16 +62,19 @@ export interface Apart {
   readonly option?: string;
 }
 
-/** One part of a sequence. It is scheduled and verified as a fault of its own. */
+/**
+ * One part of a fault that hits its targets one after another, such as a rolling restart. Each part is scheduled and
+ * verified as a fault of its own.
+ */
 export interface Turn {
-  /** Set if it is recorded as another kind than the sequence. */
+  /** The kind of fault under which this part is recorded, if that differs from the kind of the whole sequence. */
   readonly kind?: "restart";
   readonly targets: readonly string[];
   /** The program that its targets change to. */
   readonly program?: string;
 }
 
-/** The targets and the time that `explore` has available for one more fault. */
+/** The targets and the time that the command `explore` can use when it adds one more fault to a generated scenario. */
 export interface FaultRoom {
   readonly random: Random;
   readonly plan: Plan;
@@ -101,7 +107,10 @@ export type FaultTrait =
   | "erasesState"
   | "fillsDisk"
   | "asksProvider"
-  /** The fault's `Act.during` runs for the duration `for`, so steps that run meanwhile can't extend the fault. */
+  /**
+   * The fault changes over time on a schedule of its own (`Act.during`), which ends after the duration `for`. Steps
+   * that run during the fault therefore can't extend it.
+   */
   | "endsByItself"
   /** The fault leaves a node's process and disk alone, so the node still answers requests. */
   | "sparesRequests";

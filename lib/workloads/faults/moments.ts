@@ -4,17 +4,22 @@ import * as v from "valibot";
 import { nearestOrAll } from "../../plan/nearest.ts";
 import { isNot, type Read } from "../../plan/read.ts";
 
-/** The moments that a fault can wait for. */
+/** The states of a target that a fault with the option `when` can wait for. */
 const AWAITED = ["downloading", "proposed", "finalized", "epoch-change"] as const;
-/** The moments that a kill causes by itself. */
+/**
+ * The values of `when` that only a kill supports. The kill doesn't wait for these states, but brings them about itself.
+ */
 const OF_KILLS = ["stopping", "writing"] as const;
 export const MOMENTS = [...AWAITED, ...OF_KILLS];
 
 export type AwaitedMoment = (typeof AWAITED)[number];
-/** A state of a fault's target. */
+/** A value of a fault's option `when`: the state that the target must be in when the fault starts. */
 export type Moment = "downloading" | "proposed" | "finalized" | "epoch-change" | "stopping" | "writing";
 
-/** A fault with `when` but no start time begins to wait for its moment at this time of the drive, in ms. */
+/**
+ * A fault that has `when` but no start time begins to wait for its target's state this many ms after the workloads
+ * start.
+ */
 export const FIRST_WAIT_MS = 1_000;
 
 export const when = { key: "when", schema: v.optional(v.picklist(MOMENTS)), read: readMoment } as const;
@@ -29,12 +34,14 @@ export interface Timed {
   readonly when?: Moment | undefined;
 }
 
-/** Returns the moment that a fault waits for; undefined if it starts on time. */
+/**
+ * Returns the state of its target that a fault waits for; undefined if the fault simply starts at its scheduled time.
+ */
 export function awaitedBy(fault: Timed | undefined): AwaitedMoment | undefined {
   return AWAITED.find((moment) => moment === fault?.when);
 }
 
-/** Describes a moment for `nomos-run plan`. */
+/** Describes each value of a fault's option `when`, for the output of `nomos-run plan`. */
 export const MOMENT_TEXTS: Readonly<Record<Moment, string>> = {
   downloading: "while it downloads the chain",
   proposed: "just after it proposed a block",

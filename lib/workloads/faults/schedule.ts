@@ -127,7 +127,8 @@ function entryStream(seed: string, entry: number): Random {
 export function occurrence(options: FaultOptions, id: string, at: number, network: Network, random: Random): Drawn[] {
   const { nodes, absent, programs = firstPrograms(nodes) } = network;
   const done = upgraded(options, network);
-  // If all possible targets are already upgraded, choose among them anyway, so that the plan's checks can name one.
+  // Don't pick nodes that already run the new program. If all possible targets do, pick among them anyway, so that the
+  // validation error can name a node.
   const spared = new Set(done.isAll ? [] : done.names);
   const total = stakeOf(nodes);
   const present = stakeOf(nodes.filter(({ name }) => !absent.has(name)));

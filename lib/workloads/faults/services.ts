@@ -34,7 +34,7 @@ export function checkServiceTargets(
     return validationError(`${kind} works only on nodes, but ${first.name} is a service`, hint);
   }
   const isHit = (target: string) => hit.some(({ name }) => name === target);
-  // A link of a service may end at a node.
+  // A fault on services may name a node only as one end of a link whose other end is a service.
   const links = "links" in fault ? fault.links : null;
   const other = links ? links.find((ends) => !ends.some(isHit))?.[0] : written.find((target) => !isHit(target));
   if (other !== undefined) {

@@ -5,13 +5,14 @@ import { occupancyOf, rareBlocksMs } from "../../plan/forecast.ts";
 
 /**
  * Returns the extra time, beyond the usual limits, that this plan's nodes get to recover from a fault, in ms. It covers
- * the time in which nodes of this kind may stay unheard, and the wait for blocks if blocks are rare. Recovery shows
- * after two blocks: the first tells a node what it missed, and the second ends a tie.
+ * the time in which a restarted node's blocks may not reach its peers, and the wait for blocks if blocks are rare.
+ * Recovery shows after two blocks: the first tells a node what it missed, and the second resolves a tie.
  */
 export function slownessMs(plan: Plan, nodeKind: NodeKind): number {
   if (!nodeKind.chain) return 0;
   const { nodes } = plan.topology;
-  // A node that has diverged for good may have to make its blocks alone.
+  // If the scenario expects a permanent fork, a node may be alone on its branch, so it can rely only on its own stake
+  // to make the blocks.
   const diverges = plan.expectations.some(isExpectationThat("expectsForks"));
   const makers = diverges
     ? nodes

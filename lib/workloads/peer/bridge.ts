@@ -8,11 +8,14 @@ import type { RunContext } from "../../model/run-context.ts";
 import { TWIN } from "../../model/twins.ts";
 import { occupancyOf } from "../../plan/forecast.ts";
 
-/** A node asks for a block, or takes one, within this time. A real node gives up a silent download after 5 s. */
+/**
+ * A healthy node requests or accepts a block from the test peer within this time. The time must cover the 5 s after
+ * which a real node gives up a download that gets no answer.
+ */
 export const TAKES_MS = 12_000;
 const LOOK_MS = 100;
 
-/** Ends a case without a result. */
+/** Creates the error that ends a case of the test peer as untested, which neither passes nor fails the node. */
 export function untested(why: string): CodedError {
   return new CodedError("NR-PEER-UNTESTED", why);
 }
@@ -28,8 +31,9 @@ export async function within({ clock, signal }: RunContext, ms: number, holds: (
 }
 
 /**
- * Returns the nodes whose blocks the peer can hold back, best first. Cutting off the node with the fewest neighbours
- * isolates no others. Nodes that share a stake are left out, because they make the same or competing blocks.
+ * Returns the nodes that the test peer could isolate as its source of fresh valid blocks, best first. The best has the
+ * fewest neighbours, so that cutting it off isolates no other node. Nodes that share a stake are left out, because they
+ * make identical or competing blocks.
  */
 export function sourcesFor({ topology }: Plan, target: string): PlannedNode[] {
   return topology.nodes
@@ -118,8 +122,9 @@ export class PeerEnd {
   }
 
   /**
-   * Makes the node ask its peers for a download, and returns the id that it will ask for.
-   * @param answers each link's answer. The first link announces the download
+   * Makes the node ask its peers for a download, and returns the id of the block that it will ask for.
+   * @param answers the answer that each of the test peer's connections will give. The first connection announces the
+   * block
    */
   async announce(near: TrueBlock, ...answers: readonly (readonly [PeerLink, Omit<DownloadAnswer, "want">])[]) {
     const { id: want, gossip, download } = this.#rules.pointer(near, this.#random);
@@ -160,14 +165,15 @@ export class PeerEnd {
   }
 }
 
-/** The most blocks that a case needs. The bridge keeps that many back for the next case. */
+/** The number of valid blocks that the test peer withholds from the target for the next case. No case needs more. */
 const KEPT = 2;
 /** The wait for the source's next block times out after this many times the mean wait. */
 const PATIENCE = 30;
 
 /**
- * While the source is cut off, the test peer is its only link to the others. The peer relays blocks both ways to avoid
- * a fork, but holds back the source's newest blocks. These are valid blocks that the target hasn't seen.
+ * Supplies valid blocks that the node under test (the target) hasn't seen. Another node (the source) is cut off, so
+ * that the test peer is its only link to the network. The peer relays blocks both ways to avoid a fork, but holds back
+ * the source's newest blocks.
  */
 export class Bridge {
   readonly #ctx: RunContext;
@@ -180,7 +186,10 @@ export class Bridge {
     this.#source = source;
   }
 
-  /** Passes on all blocks but the source's newest `kept`, and returns those. */
+  /**
+   * Relays blocks between the source node and the target node in both directions, except for the source's newest `kept`
+   * blocks. Returns the blocks that it held back.
+   */
   async level(kept = KEPT): Promise<readonly BlockOutline[]> {
     await this.#source.relay(this.#target, await this.#target.beyond(this.#source));
     const ahead = await this.#source.beyond(this.#target);
@@ -188,7 +197,10 @@ export class Bridge {
     return ahead;
   }
 
-  /** Some nodes don't serve the genesis, so a parent that the source doesn't show counts as known. */
+  /**
+   * Returns true if the target node has the block's parent. Some nodes don't serve the genesis block, so a parent that
+   * the source node doesn't serve either counts as known.
+   */
   async #isNext({ parent }: BlockOutline): Promise<boolean> {
     return (await this.#target.has(parent)) || !(await this.#source.has(parent));
   }

@@ -11,7 +11,7 @@ import type { Bench } from "./trials.ts";
 
 export type Tried = EventData<"peer.tried">;
 
-/** Blocks that were under way at the cut have arrived after this time. */
+/** After a link is cut, wait this long for the blocks that were already in transit to arrive. */
 const CUT_MS = 500;
 
 /** Returns true for the errors that leave a case untested. Other checks judge a node that doesn't answer. */
@@ -23,7 +23,10 @@ export function joinPeer({ cluster, signal }: RunContext, node: string): Promise
   return must(cluster.joinPeer, "the backend's test peer")(node, signal);
 }
 
-/** The test peer's session with one node. The source node is cut off when the first case starts, until `end`. */
+/**
+ * The test peer's session with one node under test. A second node, which supplies valid blocks, is cut off from the
+ * network from the first case until `end` is called.
+ */
 export class Session {
   readonly #ctx: RunContext;
   readonly #node: string;
@@ -76,7 +79,8 @@ export class Session {
     };
     await this.#measure().catch(note);
     for (const [by, proof] of this.#proofs) await proof.then(() => this.#prove(bench, by, true)).catch(note);
-    // A node may verify a block only after its case has checked for it, and the run's polls can miss a side branch.
+    // Ask the nodes for the invalid blocks once more. A node may have accepted one only after its case had ended, and
+    // the run's regular polls can miss a block on a side branch.
     const taken: { node: string; block: HeaderId }[] = [];
     const look = async (node: string) => {
       for (const block of this.#forged) if (await hasBlock(this.#ctx, node, block)) taken.push({ node, block });

@@ -107,7 +107,8 @@ async function runCases(ctx: RunContext, options: TestPeerOptions, outcomes: Out
     session ??= new Session(ctx, node, random);
     const { outcome, said } = await session.run(action.case, must(wayOf(rules, action.case, action.by), "a way"), n);
     outcomes.end(ctx, n, outcome === "untested" ? "unknown" : "done", outcome === "untested" ? said : undefined);
-    // No blocks cross the cut between cases, so a case with its own start time begins a new session.
+    // Keep the session only if the next case follows at once and tests the same node. No blocks are relayed between
+    // cases, so the isolated node would otherwise fork while the peer waits.
     const next = actions[n + 1];
     if (next && nodeOf(next, plan) === node && next.atMs === undefined) return;
     await session.conclude();

@@ -17,9 +17,9 @@ export interface Bench {
   readonly target: PeerEnd;
   readonly bridge: Bridge;
   readonly random: Random;
-  /** The number of cases in a row for which the target has logged no known reason. */
+  /** The number of consecutive cases in which the node under test logged no known reason for rejecting the block. */
   unexplained: number;
-  /** Opens one more link to the target, which takes it for another peer. */
+  /** Opens one more connection to the node under test, which sees that connection as a different peer. */
   join(): Promise<PeerLink>;
 }
 
@@ -77,7 +77,8 @@ export const forged =
     const { id: block, reason } = offer;
     const lines = reason ? newLines(bench) : () => [];
     const since = ctx.wallAtStart + ctx.clock.now() - LOG_CLOCK_MS;
-    // A node asks all its peers at once. It logs an error in a download's first block only if our answer is the last.
+    // In a download, put a valid block before the invalid one. A node asks all its peers at once, and logs an error
+    // about a download's first block only if our answer arrives last.
     await target.send(by, by === "download" ? [rules.offerOf(material.block), offer] : [offer], material.block);
     const isLogged = (pattern: RegExp) => lines().some((line) => pattern.test(line));
     // A line about an earlier case may arrive late, and must not count against the node.
@@ -115,7 +116,7 @@ const refusedTrue = (what: string): Result => ({
   said: `didn't take ${what} within ${formatDuration(TAKES_MS)}`,
 });
 
-/** Offers a damaged copy of a block that the node hasn't seen, and then the true block. */
+/** Offers a corrupted copy of a block that the node hasn't seen, and then the valid original. */
 export const damaged =
   (damage: Damage): Trial =>
   async (bench, by) => {
@@ -134,7 +135,9 @@ export const damaged =
     return { outcome: "passed", said: "refused it, and took the true block", ...copy };
   };
 
-/** Offers a damaged copy. The node then hears of the true block only through its child. */
+/**
+ * Offers a corrupted copy of a block. The node then learns of the valid original only as the parent of a later block.
+ */
 export const damagedBeforeChild: Trial = async (bench) => {
   const { ctx, rules, target, bridge } = bench;
   const blocks = await bridge.withheld(2, travels(bench, "gossip"));
@@ -150,14 +153,14 @@ export const damagedBeforeChild: Trial = async (bench) => {
 };
 
 export interface Fault {
-  /** The number of true blocks that the node has to download. */
+  /** The number of valid blocks that the node has to download. */
   readonly count: 1 | 2;
   /** Set if the faulty peer gives its faulty answer to every download, not only to the first. */
   readonly lasts?: true;
   answer(blocks: readonly string[]): Pick<DownloadAnswer, "blocks" | "ending">;
 }
 
-/** Lets the node download true blocks from two peers, of which the quicker one has a fault. */
+/** Lets the node download valid blocks from two peers. The faulty peer answers first, and the honest one later. */
 export const troubled =
   ({ count, lasts, answer }: Fault): Trial =>
   async (bench) => {
@@ -196,7 +199,8 @@ export const requested =
     const others = known(() => Buffer.from(bench.random.bytes(32)).toString("hex"));
     const served = await bench.target.link.download(block.id, [block.parent, ...others]);
     if (served) return { outcome: "limit-ignored", said: "served it" };
-    // A node that drops every request has refused nothing.
+    // Check that the node still serves a valid request. If it dropped every request, its refusal of the invalid one
+    // would prove nothing.
     await bench.target.fetch(block);
     return { outcome: "passed", said: "refused it" };
   };

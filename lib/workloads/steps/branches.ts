@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { RunContext } from "../../model/run-context.ts";
 
-/** A step that has begun. */
+/** A step that has begun, as a node in the tree of steps that run concurrently. */
 export interface Branch {
   readonly parent: Branch | undefined;
   readonly isGroup?: boolean;
@@ -10,7 +10,10 @@ export interface Branch {
 /** The context's members through which the user's code can change or watch the network without a recorded step. */
 const FAR_REACHING = ["$", "cluster", "feed", "health", "wallets"] as const;
 
-/** Tracks which step the running code belongs to, and whether any branch of the steps can still act. */
+/**
+ * Tracks which step the running code belongs to, and whether any of the concurrent steps can still make progress. A
+ * wait uses this to fail early if nothing can fulfil it any more.
+ */
 export class Branches<Step extends Branch = Branch> {
   /** The steps that have not ended, in the order of their start. */
   readonly open = new Set<Step>();
@@ -18,7 +21,7 @@ export class Branches<Step extends Branch = Branch> {
   readonly #present = new AsyncLocalStorage<Step | null | undefined>();
   readonly #stuck = new Set<Step>();
   #sleeping = 0;
-  /** The user's sleeps that have no signal, so that nothing ends them. */
+  /** The user's sleeps that have no abort signal, so that the end of the steps doesn't cancel them. */
   readonly endless = new Set<Promise<unknown>>();
   #acts = 0;
   #isShared = false;
@@ -59,12 +62,17 @@ export class Branches<Step extends Branch = Branch> {
     if (this.isInOwnCode()) this.#acts++;
   }
 
-  /** Notes that the network may change at any time from now on, without a step. */
+  /**
+   * Notes that something other than a step may change the network from now on, so that waits must never give up early.
+   */
   share(): void {
     this.#isShared = true;
   }
 
-  /** Returns null while some branch can act. Otherwise it returns a number that stays the same until a branch acts. */
+  /**
+   * Returns null while some step can still make progress. If all steps are blocked, it returns a counter of their
+   * actions, which stays the same until one of them acts again.
+   */
   standstill(): number | null {
     if (this.#isShared || this.#sleeping > 0) return null;
     const held = new Set<Branch>();

@@ -28,7 +28,8 @@ export function byHand(tools: StepTools, namesOf: () => object): ByHand {
       const message = "byHand can't run in the simulation, because its time doesn't wait for a person";
       throw wrongUse(message, "Use another backend, such as --backend local.");
     }
-    // The person can also use other tools on the network.
+    // The person who types the commands can also change the network with other tools, so waits must never give up
+    // early.
     tools.branches.share();
     return tools.step({ title: `take commands from ${name}`, nodes: [], isGroup: true }, async () => {
       const file = await openCommands(name);
@@ -84,7 +85,8 @@ async function runLine(
   const source = { file: file.path, line, column: 1 };
   const run = async () => {
     const value = await file.run(text, line, scope).catch((thrown: unknown) => {
-      // A step that failed has ended all steps by now. Any other error is a mistake in the line.
+      // Report the error as a mistake in the typed line. It can't be a failure of the network, because a failed step
+      // would already have ended all steps.
       throw wrongUse(errorText(thrown), hintOf(thrown));
     });
     if (value !== undefined) tools.instant({ title: `show the result: ${value}`, nodes: [], source }, () => undefined);

@@ -121,7 +121,10 @@ class Watch {
     }
   }
 
-  /** A node may miss an answer meanwhile, but the last poll must give a definite result. */
+  /**
+   * Checks that the condition keeps holding for the time or the number of blocks in `staysFor`. A node may fail to
+   * answer in between, but the last poll must give a definite result.
+   */
   async during(stay: Stay, expected: string): Promise<void> {
     const { clock, signal } = this.#tools.ctx;
     const { nodes } = this.#condition;

@@ -16,7 +16,10 @@ export type Negatable<Checks> = Checks & { readonly not: Checks };
 
 /** Begins a wait or a check. */
 export interface Expect {
-  /** Checks a value of the type `any`, such as parsed JSON. Without this form, it would count as a node. */
+  /**
+   * Checks a value of the type `any`, such as parsed JSON. Without this overload, TypeScript would treat such a value
+   * as a node.
+   */
   <T>(value: T & (0 extends 1 & T ? unknown : never), label?: string): Negatable<ValueAssertions<unknown>>;
   /** Waits for a node, or for each of several. */
   (nodes: StepNode | readonly StepNode[]): Negatable<NodeWaits>;
@@ -60,7 +63,10 @@ export function createExpect(tools: StepTools): Expect {
   return expect as Expect;
 }
 
-/** Reports each check that is made, and refuses one that the subject lacks. Scenario files may not be type-checked. */
+/**
+ * Wraps the matchers of `expect`. The wrapper reports each matcher that is called, and throws for one that doesn't
+ * exist for this subject, because scenario files may not be type-checked.
+ */
 function guarded(checks: object, subject: unknown, onCheck: () => void): object {
   return new Proxy(checks, {
     get(target, name) {

@@ -29,7 +29,7 @@ import { nodesText, runningNode } from "./nodes/views.ts";
 import { isStepService, type StepService } from "./service.ts";
 import type { StepTools } from "./tools.ts";
 
-/** Allows nodes wherever a fault's options have their names. */
+/** Widens the type of a fault's options, so that they accept node objects wherever they accept node names. */
 type WithNodes<T> = T extends string
   ? T | StepNode | StepService
   : T extends readonly unknown[]
@@ -53,7 +53,7 @@ export type StepFaults = {
     : Inject<FaultInputs[Method] & (Method extends "join" ? Pick<StartOptions, "peers"> : unknown)>;
 };
 
-/** A workload that injects faults without steps. */
+/** A custom workload that injects faults directly, without steps. */
 interface Owner {
   readonly name: string;
   /** Gets each fault as it begins. */
@@ -96,7 +96,8 @@ function readFault(tools: StepTools, kind: FaultName, written: object): FaultOpt
       "Remove it, or use another node kind.",
     );
   }
-  // The network may need relays or packet filters for these, and it gets them before it starts.
+  // Link, clock and disk faults must be declared in the scenario. They may need proxies or packet filters, which can
+  // only be set up before the network starts.
   if (
     needs.some((need) => (/^(link|clock)\./.test(need) || DISK_FAULTS.includes(need)) && !tools.needs.includes(need))
   ) {

@@ -13,7 +13,7 @@ interface OpenStep extends StepTitle {
   readonly startedAt: number;
 }
 
-/** Stands for the user's code between two steps. */
+/** The title under which an error is recorded if the user's code throws it between two steps. */
 const BETWEEN: StepTitle = { title: "run the scenario's own code", nodes: [] };
 
 /** The errors of a call that is written wrongly, doesn't fit its node's state, or couldn't test anything. */
@@ -109,7 +109,8 @@ export class Journal {
       if (isGroup && !(thrown instanceof StepFailure)) throw this.branches.run(open, () => this.thrown(thrown));
       throw this.#fail(open, thrown);
     } finally {
-      // A misspelt check is never made. The user has already seen that error, so don't report it again.
+      // Forget the `expect` calls that never reached a matcher, as happens when the matcher is misspelt. The user has
+      // already seen that error, so don't report it again when the steps end.
       if (about.forgivesMistakes) this.#promised.clear();
     }
   }
@@ -145,7 +146,10 @@ export class Journal {
     this.#emit("step.ended", { step: open.step, ms: this.#host.ctx.clock.now() - open.startedAt, ...result });
   }
 
-  /** Ends only this step, and returns true, for a control API call, a mistake in a typed line, or a paused run. */
+  /**
+   * Decides whether an error ends only its own step instead of all steps. It does for a control API call, for a mistake
+   * in a line that a person typed, and while the run is paused. In those cases, this ends the step and returns true.
+   */
   #forgives(open: OpenStep, thrown: unknown): boolean {
     if (open.call) {
       const hasFailed = open.call === "changes" && thrown instanceof CodedError && countsAsFailure(thrown);

@@ -65,13 +65,17 @@ export class Outlook {
     this.#tools.branches.setStuck(false);
   }
 
-  /** Returns null if something other than a step can meet the need. Otherwise returns a key for the current state. */
+  /**
+   * Returns null if something other than a step could still fulfil the wait. Otherwise returns a key for the network's
+   * current state, which stays the same as long as nothing happens.
+   */
   async #context(need: Need): Promise<string | null> {
     const tools = this.#tools;
     const { cluster, plan, signal } = tools.ctx;
     if (!tools.ownsNodes) return null;
     if (need === "step") return "";
-    // Blend hides transactions in transit, and mining rewards arrive without a transaction.
+    // Never give up early if balances can change unseen: other workloads send transactions, Blend hides transactions in
+    // transit, and mining rewards arrive without a transaction of the steps.
     if (hasLoad(plan) || plan.chain?.blend || plan.chain?.mining) return null;
     if (plan.services?.some(({ name }) => cluster.node(name).state === "running")) return null;
     try {

@@ -132,7 +132,8 @@ export function peerWaits({ ctx }: StepTools, nodes: readonly string[], check: C
         throw wrongUse(`the case ${offer.case} has no invalid block`, "Leave it to the expectation test-peer.");
       }
       const sightOf = async (node: string) => {
-        // A damaged copy has the id of its valid block, so only the check made between the two offers is reliable.
+        // A corrupted copy has the same id as the valid original, which the node gets afterwards. So only the check
+        // that the test peer made between the two offers shows whether the node accepted the copy.
         const wasTaken = outcome === "invalid-block-taken" && node === tried.node;
         const isTaken = wasTaken || (!isCopy && (await hasBlock(ctx, node, block)));
         const seen = `${node} ${isTaken ? "took" : "doesn't have"} the invalid block ${block}`;

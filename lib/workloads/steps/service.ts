@@ -173,7 +173,8 @@ export function serviceWaits(tools: StepTools, services: readonly StepService[],
       Promise.all(nodes.map(async (name) => ({ ...(await see(cluster.service(name))), nodes: [name] })));
     return check({ subject: nodes.join(" and "), verb, nodes, blocks: 0, options, look });
   };
-  // A service may log in answer to a block, so the deadline follows from the whole network.
+  // A service may log a line only when a block arrives, so compute the default deadline from the block rate of the
+  // whole network.
   const logs = stateWaits(tools, nodes, (condition) => check({ ...condition, nodes: [] }));
   return {
     toLog: (line, options) => logs.toLog(line, options),

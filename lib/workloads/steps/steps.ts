@@ -19,7 +19,10 @@ import { type Until, until } from "./until.ts";
 import { valueText } from "./values.ts";
 import { namedWallets } from "./wallets/wallet.ts";
 
-/** The longest wait for the user's sleeps after the steps have returned. A sleep may just be the loser of a race. */
+/**
+ * After the steps function has returned, the run waits at most this long for the user's pending sleeps. The wait is
+ * limited, because a sleep may only be the timeout of a `Promise.race` that is already decided.
+ */
 const SLEEPERS_MS = 5_000;
 
 type Four = readonly [StepNode, StepNode, StepNode, StepNode];
@@ -187,7 +190,10 @@ export class StepRunner {
     }
   }
 
-  /** Runs a line that a person typed during a pause. The lines share their names. */
+  /**
+   * Runs a line that a person typed while the run is paused. Variables that one line declares are visible to later
+   * lines.
+   */
   command<Result>(run: (scope: Record<string, unknown>) => Promise<Result>): Promise<Result> {
     this.#scope ??= { ...this.#steps.wallets, ...this.#steps };
     const scope = this.#scope;
@@ -209,7 +215,8 @@ export class StepRunner {
 
   #breakOff(): void {
     const { clock, driveEnds, plan } = this.#host.ctx;
-    // A timer can fire a moment early.
+    // Unless the steps have reached their time limit, they were interrupted and haven't failed. Allow 10 ms, because a
+    // timer can fire a moment early.
     if (clock.now() < driveEnds - 10) return this.#journal.breakOff();
     this.#journal.breakOff(({ title, nodes }) => ({
       nodes: [...nodes],

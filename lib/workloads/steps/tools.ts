@@ -17,7 +17,7 @@ export interface StepTitle {
   readonly label?: string | undefined;
   readonly nodes: readonly string[];
   readonly withinMs?: number;
-  /** True if the steps that its work begins are part of this one. */
+  /** True if the steps that begin while this step runs are recorded as its children. */
   readonly isGroup?: boolean;
   /** True for a group that does nothing itself. */
   readonly isTitle?: boolean;
@@ -30,15 +30,19 @@ export interface StepTitle {
   /** True for the command after `up --`. */
   readonly isCommand?: boolean;
   /**
-   * Set for a call of the control API. Its error goes to the caller, and never ends the other steps. If the nodes
-   * misbehave in a `changes` call, the run fails too. A failed `asks` call affects only the caller.
+   * Set if the step is a call of the control API, whose error goes to the caller and never ends the other steps. If the
+   * nodes misbehave during a call that `changes` the network, the run fails too. The failure of a call that only `asks`
+   * affects only the caller.
    */
   readonly call?: "changes" | "asks";
 }
 
 /** Decides when a fast clock runs ahead. */
 export interface FastTime {
-  /** Keeps real time until the result is disposed. A process that starts meanwhile doesn't block `skip`. */
+  /**
+   * Makes the fast clock run at real speed until the result is disposed. A process that starts meanwhile doesn't
+   * prevent `skip` from skipping time.
+   */
   holdRealPace(): Promise<Disposable>;
   /** Lets time run ahead during this work, even while `holdRealPace` is in effect. */
   skip<T>(work: () => Promise<T>): Promise<T>;
@@ -54,7 +58,10 @@ export interface OwnWork {
 
 /** The services that a run lends to its steps. */
 export interface StepHost {
-  /** The run's context. Its `cluster.control` records no calls, so use it only for faults that record themselves. */
+  /**
+   * The run's context. Calls of its `cluster.control` aren't recorded as events, so use it only for faults that record
+   * their own events.
+   */
   readonly ctx: RunContext;
   /** Acts on nodes and links as the work of a step. The run counts what these calls do as faults. */
   readonly control: NodeControl;
@@ -68,11 +75,14 @@ export interface StepHost {
   readonly recorded: readonly RunEvent[];
   /** The nodes that the steps have stopped or never started. The run doesn't start them when it heals. */
   readonly leftDown: Set<string>;
-  /** Set if the caller knows what its other outages mean for the recovery from a fault. */
+  /**
+   * Adjusts the wait for recovery from a fault. Set if the caller keeps other nodes or links down at the same time, and
+   * knows their effect.
+   */
   readonly recovery?: {
-    /** Returns false if they keep the nodes from sharing a chain. */
+    /** Returns false if the caller's other outages keep the nodes from agreeing on one chain. */
     isPossible(): boolean;
-    /** Returns the time that they add to the recovery, in ms. */
+    /** Returns how much longer recovery takes because of the caller's other outages, in ms. */
     extraMs(): number;
   };
   /** The nodes that have exited by themselves. */
@@ -81,9 +91,12 @@ export interface StepHost {
   readonly needs: readonly Capability[];
   /** The capabilities in `needs`, and all that need no preparation on this backend. */
   readonly able: readonly Capability[];
-  /** Only on a fast clock. */
+  /** Controls when time is skipped. Set only if the run uses the fast clock. */
   readonly fastTime?: FastTime | undefined;
-  /** True if nothing but these steps starts nodes, or sends the transactions of their wallets. */
+  /**
+   * True if only these steps start nodes and send the transactions of their wallets. A wait can then fail early if no
+   * step can fulfil it.
+   */
   readonly ownsNodes: boolean;
   /** True while a person looks into a run that has failed. A step that fails then doesn't end the others. */
   readonly isPaused?: boolean;
@@ -114,7 +127,10 @@ export interface StepTools extends StepHost {
   step<T>(about: StepTitle, work: () => Promise<T>): Promise<T>;
   /** Like `step`, for work that takes no time. */
   instant(about: StepTitle, work: () => void): void;
-  /** Notes that the current call must lead to a check before the steps end. Call the result once the check is made. */
+  /**
+   * Notes that the user has called `expect`, and so must call one of its matchers before the steps end. Call the
+   * returned function once a matcher is called.
+   */
   promiseCheck(): () => void;
   /** Records what the present step sees while it waits. @param deadline on the run's clock */
   report(seen: string, deadline: number): void;

@@ -149,13 +149,18 @@ function checksOf(test: Test): ValueChecks<unknown, [options?: WaitOptions], unk
   };
 }
 
-/** Scenario files also run without a type check, and `not` would pass with most wrong arguments. */
+/**
+ * Throws if a matcher's argument has the wrong type. Scenario files also run without a type check, and a negated
+ * matcher would pass with most wrong arguments.
+ */
 function checkArgument(isRight: boolean, given: unknown, what: string): void {
   if (!isRight)
     throw wrongUse(`${valueText(given)} is not ${what}, so nothing can be checked with it`, `Pass ${what}.`);
 }
 
-/** Any comparison with NaN is false, so its `not` would pass without testing anything. */
+/**
+ * Rejects NaN as an amount. Any comparison with NaN is false, so a negated matcher would pass without testing anything.
+ */
 function isAmount(value: unknown): value is Amount {
   return typeof value === "bigint" || (typeof value === "number" && !Number.isNaN(value));
 }
@@ -173,7 +178,8 @@ function contains(value: unknown, item: unknown): Answer {
 
 function hasPattern(value: unknown, pattern: string | RegExp): Answer {
   if (typeof value !== "string") return { needs: "a text" };
-  // `search` ignores the position that a global pattern remembers.
+  // Use `search` instead of `test`, because it ignores the `lastIndex` that a regular expression with the flag `g`
+  // keeps between calls.
   return typeof pattern === "string" ? value.includes(pattern) : value.search(pattern) !== -1;
 }
 
@@ -182,7 +188,10 @@ export function valueText(value: unknown): string {
   return text.length > MOST_CHARACTERS ? `${text.slice(0, MOST_CHARACTERS)}...` : text;
 }
 
-/** The limit on the depth also ends cycles. */
+/**
+ * Formats a value for a message, down to a limited depth. That limit also keeps circular references from causing
+ * endless recursion.
+ */
 function written(value: unknown, depth: number): string {
   if (typeof value === "string") return JSON.stringify(value);
   if (typeof value === "function") return "a function";
@@ -193,6 +202,6 @@ function written(value: unknown, depth: number): string {
   const listed = `{ ${members.join(", ")} }`;
   if (value instanceof Error) return `${value.name}: ${value.message}${members.length > 0 ? ` ${listed}` : ""}`;
   if (value instanceof Date && !Number.isNaN(value.getTime())) return value.toISOString();
-  // Dates, patterns and URLs have no members, but a text of their own.
+  // Dates, regular expressions and URLs have no enumerable properties, so print their string form instead.
   return members.length > 0 || isPlainObject(value) ? listed : (value as { toString(): string }).toString();
 }

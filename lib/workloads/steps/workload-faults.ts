@@ -79,7 +79,10 @@ export class WorkloadWithFaults implements Workload {
   }
 }
 
-/** Returns true if the chain has split for good and `agreement` will report that. It knows who is to blame. */
+/**
+ * Returns true if nodes have finalised different blocks and the plan has the check `agreement`. Reporting is then left
+ * to that check, which can tell who caused the split.
+ */
 function isSplitForAgreement({ ctx: { plan }, recorded }: StepHost): boolean {
   if (plan.topology.startedBySteps || !plan.expectations.some(isExpectationThat("forbidsForks"))) return false;
   return findDivergence(foldFinality(recorded).chains) !== null;
@@ -89,7 +92,8 @@ async function withoutStep<T>(_about: unknown, work: () => Promise<T>): Promise<
   try {
     return await work();
   } catch (thrown) {
-    // A workload's coded error would mean that the environment failed, but here the nodes did.
+    // Rethrow a step's failure as a plain error. The runner treats a workload's `CodedError` as a problem of the
+    // environment, but here the nodes have failed.
     throw thrown instanceof StepFailure ? new Error(thrown.message, { cause: thrown }) : thrown;
   }
 }

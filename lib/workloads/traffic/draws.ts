@@ -37,7 +37,10 @@ export function byWeight<Name extends string>(weights: Weights<Name>): Name[] {
   return (Object.keys(weights) as Name[]).flatMap((name) => Array<Name>(weights[name] ?? 0).fill(name));
 }
 
-/** Repeats each item a random, very uneven number of times. Many bugs need much of one thing and little of the rest. */
+/**
+ * Repeats each item a random, very uneven number of times, so that a run picks some items far more often than others.
+ * Many bugs show only under such a one-sided load.
+ */
 export function unevenly<T>(items: readonly T[], random: Random): T[] {
   return items.flatMap((item) => Array<T>(random.pick([1, 1, 3, 9])).fill(item));
 }

@@ -99,7 +99,10 @@ export function requestError(thrown: unknown, signal: AbortSignal): string {
   return `${thrown.code}: ${thrown.message}`;
 }
 
-/** Returns one node with the same tip for each other program, so that all programs get the same doubtful requests. */
+/**
+ * Returns one node for each other program in the run, among the nodes that have the same tip as this one. A request
+ * that may or may not be accepted can then be sent to every program, to compare their answers.
+ */
 export function counterpartsOf({ cluster, feed }: RunContext, { planned }: RunningNode): RunningNode[] {
   const others = cluster.running().filter((node) => node.planned.program !== planned.program);
   const tipOf = (name: string) => feed.views().find(({ node, silence }) => node === name && silence === undefined)?.tip;

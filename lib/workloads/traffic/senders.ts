@@ -82,7 +82,8 @@ export class Senders {
       from: ctx.clock.now(),
       until: ctx.driveEnds,
       schedule: (n) => schedule(n / share),
-      // Only a block frees a sender, and where few slots have one, the next is many slots away.
+      // Let a send wait longer for a free wallet or channel on real nodes. Only a block frees one, and if few slots
+      // have a block, the next block is many slots away.
       blockedPatienceMs: hasOwnPace(ctx.nodeKind) ? WAIT_BLOCKS * blockIntervalMs(ctx.plan, ctx.nodeKind) : undefined,
       begin: (start) => {
         const other = instead?.(start);
@@ -132,7 +133,8 @@ export class Senders {
       if ("refused" in answer) return answer;
       const earlier = this.#numbers.get(answer.tx) ?? sent.n;
       if (earlier === sent.n) return { made: answer.tx };
-      // A wallet spends the same note again if its node hasn't seen the block with the first transaction.
+      // The node has returned the id of an earlier transaction, so count this attempt as refused. Its wallet spends the
+      // same note again if it hasn't seen the block with the earlier transaction.
       return { refused: `the node lags behind the chain and rebuilt transaction ${earlier}` };
     } catch (thrown) {
       return { refused: requestError(thrown, signal) };

@@ -40,14 +40,20 @@ export function untilOver({ signal }: RunContext): Promise<void> {
   });
 }
 
-/** The part of the settle stage's spare minute that a workload may use. Expectations collect evidence in the rest. */
+/**
+ * The settle stage has a minute of spare time, of which a workload may use this much. Checks need the rest to collect
+ * their evidence.
+ */
 const SPARE_MS = 20_000;
-/** A timeout that is longer than the settle stage's whole spare minute. */
+/**
+ * A timeout that only serves as a safety net. It is longer than the minute of spare time after which the settle stage
+ * itself times out.
+ */
 const SAFETY_MS = 120_000;
 
 /**
- * Waits until the chain has everything that a workload sent. Real nodes drop what was in an abandoned block, so for
- * them it waits until all of it is final, while the workload sends such things again.
+ * Waits until the chain has everything that a workload sent. Real nodes drop the transactions of an orphaned block, so
+ * for them this waits until everything is final, while the workload resends what gets dropped.
  * @param pending describes what is still missing; null if nothing is
  * @param timeoutMs the default for embedded nodes is only a safety net, because the settle stage times out first
  */

@@ -6,7 +6,10 @@ import type { RunContext } from "../../model/run-context.ts";
 import type { Offered } from "./scheduled.ts";
 import type { WorkloadStage } from "./stage.ts";
 
-/** These limits keep the tracing requests from adding to an overload. */
+/**
+ * The run asks the nodes about at most this many pending transactions at a time, so that these requests don't add to an
+ * overload.
+ */
 const MOST_TRANSACTIONS = 64;
 const MOST_NODES = 12;
 /** In a larger network, this many neighbours of a transaction's node are asked. */

@@ -112,7 +112,8 @@ export class Tracker<Tx extends Tracked> {
     tx.isSending = true;
     try {
       if (await this.#rules.attempt(stage, tx)) tx.sentAt = feed.head().height;
-      // A block may have come before the node's answer.
+      // Look the transaction up in the chain now, because a block may have included it before the node's answer
+      // arrived.
       this.#place(tx, feed);
     } finally {
       tx.isSending = false;

@@ -111,8 +111,9 @@ export function checkCuts(occurrences: readonly PlannedFault[], plan: Plan, node
 }
 
 /**
- * Returns representative versions of a fault whose target is chosen at run time. Nodes are grouped by stake and peer
- * count, and the middle node of each group stands in for it.
+ * Returns a few concrete versions of a fault whose target is only chosen at run time, so that the planner can check
+ * them. Nodes with the same stake and number of peers form a group, and the middle node of each group represents it as
+ * the target.
  */
 function possibleFaults(fault: PlannedFault, nodes: readonly PlannedNode[]): readonly PlannedFault[] {
   if (fault.targets.length > 0 || !fault.options) return [fault];

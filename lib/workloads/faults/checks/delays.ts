@@ -24,7 +24,7 @@ interface PlannedDelay extends PlannedFault {
   readonly entry: number;
 }
 
-/** The delays that are in force when one of them starts. */
+/** The delay faults that are active at the same time, at the moment when the latest of them starts. */
 interface Overlap {
   readonly latest: PlannedDelay;
   readonly open: readonly PlannedDelay[];
@@ -35,7 +35,7 @@ interface Overlap {
 }
 
 function overlapsIn({ options, schedule }: PlannedChaos, plan: Plan): readonly Overlap[] {
-  // Only the links between the nodes of a chain carry blocks.
+  // Nodes of a custom kind have no blockchain, so delays between them can't make blocks late.
   if (plan.customNodeKind) return [];
   let open: readonly PlannedDelay[] = [];
   return schedule.flatMap((fault) => {
@@ -84,7 +84,8 @@ export function checkOverlappingDelays(planned: PlannedChaos, plan: Plan): Valid
 export function delaysOverHops(planned: PlannedChaos, plan: Plan, nodeKind: NodeKind): ValidationError[] {
   const { topology, consensus } = plan;
   const { slotMs } = consensus;
-  // The worst target is one that blocks must pass.
+  // For a fault whose target is chosen at run time, assume the worst case: an inner node, through which blocks must
+  // pass.
   const inner = topology.nodes.filter(({ neighbours }) => neighbours.length > 1).slice(0, 1);
   const crossingIn = (overlap: Overlap) => {
     const links = byPair(

@@ -137,7 +137,8 @@ function checkQuorum(fault: FaultOptions, nodes: readonly RosterEntry[], limits:
   }
   if (inTurn || gone.length <= maxUnavailable) return [];
   const message = `${fault.kind} takes down up to ${gone.length} nodes at the same time, but at most ${maxUnavailable} may be down`;
-  // The kind of the nodes isn't known yet, and some kinds lose the chain if all nodes stop.
+  // The kind of the nodes isn't known at this point, so the hint has to mention that `nomos` nodes lose their chain if
+  // all of them stop.
   const unless = stopsAll(fault, nodes)
     ? " Nodes of the kind nomos can't all stop: use rollingRestart() for them."
     : "";

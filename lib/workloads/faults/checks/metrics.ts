@@ -51,7 +51,7 @@ export function checkFaultMetrics(
       ...checkEarly(occurrences, joins, plan),
     ]);
   });
-  // Faults are checked against each other only if none of the same kind has a problem of its own.
+  // Check faults for conflicts with each other only if no fault of the same kind has a validation error of its own.
   const wrong = new WrongParts(validationErrors.map(({ path }) => path));
   const areSound = (is: (entry: ChaosOptions["faults"][number]) => unknown) =>
     options === written && options.faults.every((entry, i) => !is(entry) || wrong.sound(`options.faults.${i}`));
@@ -97,7 +97,8 @@ function checkEarly(occurrences: readonly PlannedFault[], joins: PlannedChaos["j
   for (const fault of occurrences) {
     const absent = absentAt(joins, fault.at);
     const { joins: isJoin, takesDown } = kindOf(fault);
-    // A fault that waits for a download begins after its target has joined.
+    // A fault that waits for its target to download the chain can't start too early, because the download begins only
+    // after the target has joined.
     if (isJoin || absent.size === 0 || awaitedBy(fault.options) === "downloading") continue;
     const code = "NR-PLAN-IMPOSSIBLE";
     const begins = `${fault.kind} at ${formatDuration(fault.at)}`;

@@ -57,7 +57,8 @@ function fewestBlocks(turns: readonly PlannedFault[], leastPauseMs: number, plan
     now = Math.max(now, end);
   };
   for (const turn of turns) {
-    // The previous node has recovered with the next block.
+    // In a rolling upgrade, assume that the previous node recovers with the next block. The next node's turn comes one
+    // pause later.
     passUntil(turn.follows ? now + blockMs + Math.max(leastPauseMs, turn.follows.pauseMs) : turn.at);
     install(turn, programs);
     for (const name of turn.targets) heardFrom.set(name, now + (nodeKind.chain?.unheardMs ?? 0));

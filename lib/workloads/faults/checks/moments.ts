@@ -5,14 +5,17 @@ import type { ValidationError } from "../../../model/validation-error.ts";
 import { faultHas } from "../kinds.ts";
 import { MOMENTS, type Moment, type Timed } from "../moments.ts";
 
-/** The properties of a fault's targets. */
+/** The properties of a fault's targets that decide which values of `when` the fault can have. */
 interface Hit {
   readonly isService: boolean;
   /** True if the targets don't run until the fault starts them. */
   readonly joins: boolean;
 }
 
-/** Returns the moments at which this kind of fault can hit these nodes on this backend. */
+/**
+ * Returns the values of `when` (the node states that trigger a fault) that this kind of fault supports for these nodes
+ * on this backend.
+ */
 export function momentsFor(kind: string, hit: Hit, plan: Plan, nodeKind: NodeKind): readonly Moment[] {
   return MOMENTS.filter((moment) => whyNever({ kind, when: moment }, hit, plan, nodeKind) === null);
 }

@@ -13,8 +13,8 @@ import { healAllowanceMs } from "../span.ts";
 import { heldMs } from "./faults.ts";
 
 /**
- * Suggests more room for restarts that follow each other faster than real nodes come back. The run would skip most of
- * them, and be inconclusive.
+ * Suggests longer intervals for restarts that follow each other faster than real nodes can recover. Otherwise the run
+ * would skip most of these restarts, and be inconclusive.
  * @param restartMs the usual time from the stop of a node until it follows the chain again
  */
 export function spaceRestarts(plan: Plan, restartMs: number): ValidationError[] {
@@ -22,7 +22,7 @@ export function spaceRestarts(plan: Plan, restartMs: number): ValidationError[] 
   const read = v.safeParse(ChaosOptionsSchema, workload?.options);
   if (!workload || !read.success) return [];
   const { restart, faults, maxUnavailable } = read.output;
-  // Such a scenario wants its outages to overlap.
+  // A scenario that lets several nodes be down at once wants its outages to overlap, so don't space them out.
   if (maxUnavailable > 1) return [];
   const room = new Room(plan, restartMs);
   const close = [
@@ -40,7 +40,7 @@ function restartsNodes(fault: FaultOptions, { topology }: Plan): boolean {
   return stopsNodes(fault) && !hitsServices({ targets: writtenNames(fault) }, topology.nodes);
 }
 
-/** The time that restarts need in a plan. */
+/** Computes how much time a plan's restarts need, and suggests changes that give them that time. */
 class Room {
   readonly #plan: Plan;
   readonly #restartMs: number;
@@ -89,14 +89,17 @@ class Room {
     return [];
   }
 
-  /** Suggests a drive that has room for one random restart with every seed, and for every restart of a sequence. */
+  /**
+   * Suggests a run duration that is long enough for at least one random restart, whatever the seed, and for every
+   * restart of a sequence.
+   */
   inDrive(restart: RandomRestarts | null, schedule: readonly PlannedFault[]): ValidationError[] {
     const { consensus, durationMs, nodeKind, topology } = this.#plan;
     const lastMs = (topology.restMs ?? 0) + healAllowanceMs(consensus.slotMs);
     const starts = new Map<string, number>();
     for (const { fault, at, follows, options } of schedule) {
       if (follows) starts.set(fault, (starts.get(follows.fault) ?? at) + this.#restartMs + follows.pauseMs);
-      // Later rounds of a repeated sequence would grow with the drive.
+      // Ignore repeating faults. A longer run would only add more repetitions, so no duration would ever be enough.
       if (options && (options.everyMs !== null || options.minDelayMs !== null)) starts.delete(fault);
     }
     const needed = Math.max(restart?.maxDelayMs ?? 0, ...starts.values()) + lastMs;

@@ -23,7 +23,8 @@ export function unheardRestarts(schedule: readonly PlannedFault[], plan: Plan, n
   const restarted = new Set(stops.flatMap(({ targets }) => targets));
   const [richest] = nodes.filter(({ name }) => restarted.has(name)).toSorted((a, b) => b.stake - a.stake);
   if (!richest) return [];
-  // A majority that restarts together may be connected only among itself.
+  // If a majority of the stake restarts together, check it as one group, because its nodes may reconnect only to each
+  // other.
   const groups = stops.flatMap(({ options, targets }) => {
     const lost = options && targets.length > 0 && quorumLostBy({ ...options, targets: [...targets] }, nodes);
     return lost ? [nodes.filter((node) => lost.includes(node))] : [];

@@ -7,7 +7,10 @@ import { kindOf } from "../kinds.ts";
 import type { FaultOptions } from "../options.ts";
 import { firstPrograms, install, type PlannedFault } from "../schedule.ts";
 
-/** Finds the first upgrade or rollback that would change nothing. Later ones depend on it. */
+/**
+ * Finds the first upgrade or rollback that wouldn't change any node's program. Only the first is reported, because the
+ * later ones depend on it.
+ */
 export function checkUpgrades({ options, schedule }: PlannedChaos, { topology }: Plan): ValidationError[] {
   const programs = firstPrograms(topology.nodes);
   for (const fault of schedule) {
@@ -27,7 +30,10 @@ export function checkUpgrades({ options, schedule }: PlannedChaos, { topology }:
   return [];
 }
 
-/** `all()` leaves out the nodes that join later or already run the program. */
+/**
+ * Returns an error text if a fault rolls back a node that it doesn't upgrade; otherwise null. This can happen even with
+ * `all()`, which leaves out nodes that join later or already run the new program.
+ */
 function whyNoRollback(entry: FaultOptions, schedule: readonly PlannedFault[]): string | null {
   const named = "rollback" in entry && Array.isArray(entry.rollback) ? entry.rollback : [];
   const left = named.find(

@@ -72,7 +72,7 @@ async function lookAtLines(ctx: RunContext, conditions: readonly LinkCondition[]
   let [packets, bytes, waited] = [0, 0, 0];
   for (const { from, to, bandwidthKbit = 0 } of limited) {
     const out = counts.get(from)?.filter(({ peer, way }) => peer === to && way === "out") ?? [];
-    // Another fault cuts this link completely.
+    // Skip a link that another fault cuts completely, because a bandwidth limit can't be observed there.
     if (cluster.links?.().some((link) => link.from === from && link.to === to && link.loss === 1)) continue;
     const found = out.find(({ line }) => line !== undefined && line.kbit <= bandwidthKbit);
     const filter = cluster.isRelayed ? "the relay" : "the kernel";

@@ -78,7 +78,10 @@ function heavyLoss(fault: Options, plan: Plan, nodeKind: NodeKind): ValidationEr
   return [{ code: "NR-PLAN-PARTITION", path: "loss", message, hint }];
 }
 
-/** Returns the node that is most at risk of a fatal isolation, and the total risk over all nodes. */
+/**
+ * Returns the node that packet loss is most likely to isolate until the chain splits for good, and the total
+ * probability of such a split over all nodes.
+ */
 function chanceApart(fault: Options, plan: Plan, nodeKind: NodeKind) {
   const { nodes } = plan.topology;
   // If the seed or the run chooses the targets, check as if all nodes were targets.

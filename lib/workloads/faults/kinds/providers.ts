@@ -28,7 +28,7 @@ const fields = {
 } as const satisfies Fields<ProviderChange>;
 type Options = OptionsOf<typeof fields>;
 
-/** A node that is asked for a change. */
+/** A node that is asked to declare itself as a Blend provider or to withdraw. */
 interface Provider {
   readonly node: RunningNode;
   readonly keys: NodeIdentity["keys"];
@@ -61,7 +61,8 @@ export const declare = kindOf({
 /** Lets providers withdraw their declarations. They leave Blend two epochs later. */
 export const withdraw = kindOf({
   verb: "withdraw",
-  // The node's own report of its activity may take the same nonce, and the node then drops the request silently.
+  // Repeat the request if it has no effect. The node's periodic activity report may use the same nonce as the
+  // withdrawal, and the node then drops the withdrawal silently.
   againAfterBlocks: 10,
   isDone: (declared) => declared !== undefined && declared.withdrawnEpoch !== null,
   ask: async ({ declared, services }) =>
@@ -79,7 +80,8 @@ function kindOf(change: Change): FaultKind<Options> {
     takesDown: false,
     links: null,
     check: (options, plan) => check(change, options, plan),
-    // Never drawn at random, because only a theme knows which nodes are providers at a given time.
+    // A search never adds this fault at random, because it needs to know which nodes are providers at a given time.
+    // Only the scenario generators written for Blend know that.
     draw: () => null,
     act: (_options, targets) => changeAct(change, targets),
   };
@@ -97,10 +99,13 @@ function check({ verb }: Change, { targets, everyMs, minDelayMs }: Options, plan
   return refuse(`the genesis already declares ${early}`, "Lower blend.providers, or name a later node.");
 }
 
-/** The node may lack something that later blocks bring, so each poll asks it again until it has taken the request. */
+/**
+ * Asks the targets to declare or withdraw as providers. A node may refuse until later blocks arrive, so each poll
+ * repeats the request until the node accepts it.
+ */
 function changeAct(change: Change, targets: readonly string[]): Act {
   const answers = new Map<string, Reply<unknown>>();
-  /** The requests that each node took. */
+  /** The requests that the nodes have accepted, by node. */
   const taken = new Map<string, { height: number; at: number; nonce: number | undefined }[]>();
   const lookAt = async (
     { clock, events, cluster, feed, nodeKind, signal }: RunContext,

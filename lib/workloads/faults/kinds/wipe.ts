@@ -46,7 +46,8 @@ function wipeAct(targets: readonly string[]): Act {
     look: (ctx) =>
       everyLook(targets, async (target) => {
         if (kept.has(target)) return { done: false, seen: `${target} still had its state when it was started again` };
-        // Another fault has ended the node during its download, so it no longer counts the blocks from the genesis on.
+        // If another fault has restarted the node during its download, its block counter no longer covers the whole
+        // chain. The empty disk is then the only evidence of the wipe.
         const node = ctx.cluster.node(target);
         if (ctx.cluster.hasState && node.state === "running" && node.start > (starts.get(target) ?? node.start) + 1) {
           return { done: true, value: `${target} started with an empty disk` };

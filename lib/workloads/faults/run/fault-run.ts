@@ -13,7 +13,10 @@ import { keepsQuorum } from "../targets.ts";
 /** How long to wait for the effect of an instant fault, in ms. Five slots are added to this. */
 const EFFECT_TIMEOUT_MS = 10_000;
 
-/** Recorded if the drive ended before any effect was seen. Later observations can't be attributed to the fault. */
+/**
+ * The reason that is recorded if the run's duration ended before a fault's effect was seen. Later observations can't be
+ * attributed to the fault.
+ */
 const NOT_IN_TIME = "the drive ended before any effect was seen";
 
 /** Steps that run while a fault is in force. */
@@ -119,9 +122,10 @@ export class FaultRun {
     const held = this.#meanwhile?.isOpen ? 0 : heldMs(this.planned.options);
     const until = clock.now() + held;
     const changes = this.#act.during?.(ctx, until);
-    changes?.catch(() => undefined); // `await changes` rethrows the error below.
+    changes?.catch(() => undefined); // Avoid an unhandled rejection. `await changes` below rethrows the error.
     const meanwhile = this.#meanwhile;
-    // A fault that changes over time has to be watched while it does.
+    // If the fault's effect shows only in traffic, run the steps first, because they cause that traffic. Don't do so
+    // for a fault that changes over time, which must be observed while it changes.
     if (meanwhile && !changes && this.#act.needsTraffic?.(ctx)) {
       await meanwhile.run();
       await this.#awaitEffect(ctx, held ? Math.max(0, until - clock.now()) : effectTimeoutMs(ctx));
@@ -185,7 +189,8 @@ export class FaultRun {
   async #awaitHealing(ctx: RunContext, recovery: Recovery): Promise<void> {
     const { clock, events, nodeKind, plan, signal } = ctx;
     const { nodes } = plan.topology;
-    // A node that was never started has nothing to recover from. The fault that lets it join checks it.
+    // A node that was never started has nothing to recover from. Its health is checked later, by the `join` fault that
+    // starts it.
     const affected = this.#act.affected(ctx).filter((name) => wasStarted(ctx, name));
     if (affected.length === 0) return events.emit("fault.unjudged", { fault: this.planned.fault });
     const wait = recovery(affected, (this.#act.backlogMs ?? 0) + slownessMs(plan, nodeKind), signal);
@@ -193,7 +198,8 @@ export class FaultRun {
       let held = false;
       const look = () => {
         const others = this.#heldByOthers();
-        // Recovery takes a new block, which the few nodes that are left may not make in time.
+        // Also extend the wait if other faults leave at most half of the stake running. Recovery needs a new block,
+        // which so few nodes may not make in time.
         const left = nodes.filter(({ name }) => !others.has(name));
         held ||= affected.some((name) => others.has(name)) || !keepsQuorum(stakeOf(left), stakeOf(nodes));
         return wait.look();

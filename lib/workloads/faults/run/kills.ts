@@ -3,7 +3,10 @@ import type { Moment } from "../moments.ts";
 
 /** A node writes to disk with every block, so a write should occur within this many slots. */
 const WRITE_SLOTS = 5;
-/** A kill follows the request to stop within this time, in ms. Nodes take a little longer to stop. */
+/**
+ * For a kill with `when: "stopping"`: the longest time between asking the node to stop and killing it, in ms. Nodes
+ * take a little longer than this to stop.
+ */
 const STOPPING_MS = 30;
 
 /** Kills a node, at the moment that `when` names, if any. Returns a description of when the kill happened. */

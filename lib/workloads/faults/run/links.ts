@@ -41,7 +41,7 @@ export function linksAct<Options>(
   let impairedBefore: number | undefined;
   return {
     lookBack(ctx) {
-      // A dropped message doesn't show that a cut was complete.
+      // A count of dropped messages can't prove that a link was cut completely, so it is no evidence for a partition.
       if (conditions(ctx).some(({ loss }) => loss === 1)) return null;
       const messages = impaired(ctx) - (impairedBefore ?? 0);
       const how = conditions(ctx).some(({ loss }) => loss > 0) ? "dropped" : "delayed";
@@ -69,7 +69,10 @@ export function linksInUse(cluster: Cluster, conditions: readonly LinkCondition[
   );
 }
 
-/** Keyed by `setLinks`, because a network has many cluster objects, and all that inject faults share that function. */
+/**
+ * The link faults of each network. The key is the network's `setLinks` function, because a network has many cluster
+ * objects, and all that inject faults share that function.
+ */
 const byNetwork = new WeakMap<NodeControl["setLinks"], LinkFaults>();
 
 /** Returns the state of the links that all faults of a network share, whether chaos or a step injects them. */
@@ -100,7 +103,7 @@ export class LinkFaults {
     try {
       await this.#apply(control, signal);
     } catch (thrown) {
-      // Otherwise refused conditions would make every later change fail too.
+      // Restore the previous conditions. If the refused ones stayed, they would make every later change fail too.
       if (this.#faults.get(this) === conditions) this.#faults.set(this, before);
       throw thrown;
     }

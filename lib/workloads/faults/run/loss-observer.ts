@@ -10,7 +10,10 @@ import { CALL_TIMEOUT_MS, doneIf, everyLook, orNotYet } from "./processes.ts";
 
 /** Enough probes to tell a loss of a few percent from none. */
 const LARGE_SAMPLE = 400;
-/** Each probe on a link takes a request to its node. */
+/**
+ * The maximum number of probes per link and round. It is limited because each probe needs its own request to the
+ * sending node.
+ */
 const MOST_PER_LINK = 32;
 
 /**
@@ -37,7 +40,8 @@ export function createLossObserver(linkFaults: LinkFaults, oneWay: boolean): Lin
       const lost = round.trips.filter(({ ms }) => ms === null).length;
       tally.sent += round.trips.length;
       tally.lost += lost;
-      // A round with a lost probe lasts until its timeout. A short fault has time for few such rounds, so they must be large.
+      // Send more probes per round once a probe was lost. A round with a lost probe lasts until its timeout, so a short
+      // fault has time for only a few rounds, which must together give a large sample.
       if (!total && lost > 0)
         perLink = Math.min(MOST_PER_LINK, Math.ceil((perLink * LARGE_SAMPLE) / round.trips.length));
       const all = byPair(round.inForce);

@@ -36,7 +36,8 @@ async function failDownload(ctx: RunContext, target: string): Promise<void> {
     await cluster.control.start(target, signal);
     const until = clock.now() + GIVE_UP_MS;
     while (cluster.node(target).state === "running" && isAlone() && clock.now() < until) await clock.sleep(200, signal);
-    // The node may keep waiting instead of giving up. `chain-rules` fails the node only if it has gone online.
+    // Kill the node if it is still waiting for peers. That is acceptable behaviour: the check `chain-rules` fails the
+    // node only if it has gone online without the chain.
     await killRunning(ctx, [target]);
   } finally {
     cluster.starts.choose(target, earlier);

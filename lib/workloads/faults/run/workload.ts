@@ -74,8 +74,8 @@ export class ChaosWorkload implements Workload {
   }
 
   async #runOne(ctx: RunContext, foreseen: ForeseenFault): Promise<void> {
-    // Faults that are due at the same time must see each other. So a fault must not yield to the event loop unless it
-    // waits for a trigger.
+    // Don't yield to the event loop here unless the fault waits for a trigger. Otherwise two faults that are due at the
+    // same time could both start without seeing each other.
     const missed = foreseen.skipped ?? (awaitedBy(foreseen.options) && (await this.#missedMoment(ctx, foreseen)));
     const leader = foreseen.targets.length > 0 ? null : await newestLeader(ctx);
     const planned = leader === null ? foreseen : { ...foreseen, targets: [leader] };
@@ -108,8 +108,8 @@ export class ChaosWorkload implements Workload {
   }
 
   /**
-   * Waits for recovery from earlier faults. That needs a new block, so without the wait a fault would be skipped at
-   * random.
+   * Waits until the network has recovered from earlier faults. Recovery needs a new block, whose time is random, so
+   * without this wait chance would decide whether the next fault is skipped.
    */
   async #awaitRecovery(ctx: RunContext, planned: ForeseenFault, timeoutMs: number): Promise<void> {
     const done = new AbortController();
@@ -123,7 +123,7 @@ export class ChaosWorkload implements Workload {
   /** Returns how late a fault may start. It must still fit the drive, and end before the next fault is due. */
   #slackMs({ plan }: RunContext, foreseen: ForeseenFault): number {
     const { at, follows, options, targets } = foreseen;
-    // A repeating fault doesn't wait, because it will run again later.
+    // A repeating fault may not start late. It can simply be skipped, because it will be due again.
     if (!options || options.everyMs !== null || options.minDelayMs !== null) return 0;
     // A fault that is tied to an event or to the current leader can't wait, because those would have changed.
     if (follows || awaitedBy(options) || targets.length === 0) return 0;
@@ -184,7 +184,10 @@ export class ChaosWorkload implements Workload {
     return left + late >= span ? null : tooLate(left, span);
   }
 
-  /** A node that is slow to stop still runs, but it would be gone before the next call reached it. */
+  /**
+   * Returns a reason to skip a fault if another fault is still stopping one of its targets; otherwise null. Such a
+   * target still runs, but would be gone before the next control call reached it.
+   */
   #whyBusy(planned: ForeseenFault): string | null {
     if (!kindOf(planned).takesDown) return null;
     for (const { isBeginning, planned: other } of this.#runs.values()) {
@@ -211,9 +214,10 @@ export async function newestLeader({ clock, feed, signal }: RunContext): Promise
   }
 }
 
-/** Returns the nodes that control calls keep from the group with the most stake. */
+/** Returns the nodes that direct control calls have stopped, paused or cut off from the group with the most stake. */
 function heldByCalls({ clock, driveEnds, plan, recorded = [] }: RunContext): readonly string[] {
-  // Steps may leave a node down for good, and a wait for its recovery must still end.
+  // Once the workloads have ended, report no nodes. Steps may leave a node down for good, and a wait that makes
+  // allowance for that node would then never time out.
   if (clock.now() >= driveEnds) return [];
   const open = withCause(foldIntervals(recorded), "control").filter(({ undone }) => undone === null);
   if (open.length === 0) return [];

@@ -35,7 +35,7 @@ export function blockReads(tools: StepTools, name: string): BlockReads {
     const block = id === undefined ? "its tip" : `block ${id.slice(0, 8)}`;
     throw new StepFailure({ nodes: [name], expected: `${name} to tell the ${what} of ${block}`, seen });
   };
-  // Nodes may not serve the genesis as a block.
+  // Nodes may not serve the genesis as a block, so return an empty list for it instead of failing.
   const noneInGenesis = (id: string) => (tools.ctx.feed.block(id)?.height === 0 ? [] : null);
   return {
     async gasPrices(...given) {

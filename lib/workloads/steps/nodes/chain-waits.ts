@@ -48,7 +48,10 @@ export interface ChainWaits {
   toBeWithinBlocks(blocks: number, options?: CompareOptions): Promise<void>;
 }
 
-/** Nodes with different tips may need this many blocks: one tells them what they missed, and the others end ties. */
+/**
+ * Nodes with different tips may need this many new blocks to agree: the first tells them what they missed, and the
+ * others resolve ties between branches.
+ */
 const MEETING_BLOCKS = 4;
 
 export function chainWaits(tools: StepTools, nodes: readonly string[], check: Check): ChainWaits {

@@ -92,7 +92,8 @@ export function channelWaits(tools: StepTools, nodes: readonly string[], check: 
         });
       const place = `in the channel ${channel === id ? id.slice(0, 8) : channel}${isAnyOrder ? ", in any order" : ""}`;
       const verb = `have the ${needsFinal ? "final " : ""}messages ${valueText(texts)} ${place}`;
-      // A writer with a single note pays for one message per block.
+      // Allow one extra block for each message, because a wallet with a single note can pay for only one message per
+      // block.
       const blocks = blocksToInclude(tools) + texts.length + (needsFinal ? tools.ctx.plan.consensus.k : 0);
       return check({
         subject: nodesText(nodes),
@@ -107,7 +108,10 @@ export function channelWaits(tools: StepTools, nodes: readonly string[], check: 
   };
 }
 
-/** Leaves out the genesis, whose message holds the chain's parameters. */
+/**
+ * Returns a node's blocks, oldest first, and its final height. Leaves out the genesis, whose message only holds the
+ * chain's parameters.
+ */
 function chainOf(tools: StepTools, node: string) {
   const view = viewOf(tools, node);
   if ("holds" in view) throw new StepFailure({ nodes: [node], expected: `${node} to show its chain`, seen: view.seen });

@@ -53,7 +53,7 @@ export class Launch {
     const { settingsOf } = startsOf(this.#tools, "start");
     const dialledBy = (node: string) => settingsOf(node).peers ?? cluster.node(node).planned.neighbours;
     events.emit("node.dialled", { node: name, peers: [...dialledBy(name)], atStart: true });
-    // The nodes that dialled this node before will dial it again.
+    // Also record the links from running nodes that have this node as a peer, because they will dial it again.
     for (const { planned } of cluster.running()) {
       if (!dialledBy(planned.name).includes(name) || dialledBy(name).includes(planned.name)) continue;
       events.emit("node.dialled", { node: planned.name, peers: [name], atStart: false });
@@ -69,7 +69,10 @@ export class Launch {
     return "holds" in view ? view : { holds: true, seen: `${this.#name} answers` };
   }
 
-  /** Returns true once the node does its work. It may answer before that, and still give up. */
+  /**
+   * Returns true once the node is online, or for a node without a chain, passes its health check. A node may answer
+   * requests earlier than that, and still abort its start.
+   */
   async isAtWork(): Promise<boolean> {
     const { nodeKind, signal } = this.#tools.ctx;
     const { service } = nodeKind;

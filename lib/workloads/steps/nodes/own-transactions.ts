@@ -58,11 +58,12 @@ export interface OwnTransactions {
 }
 
 const FUNDING_OPTIONS = ["from", "reservePercent", "submit", "within"];
-/** A price of 1 can double at the end of an epoch. */
+/** By default, pay twice the minimum fee, because a gas price of 1 can double at the end of an epoch. */
 const RESERVE_PERCENT = 100;
 
 export function ownTransactions(tools: StepTools, name: string): OwnTransactions {
-  // A wallet derives its key once. Doing so for each of many payments would block the run.
+  // Create the wallet once and reuse it. Deriving its key is slow, and doing so for each of many payments would block
+  // the run.
   const from = nodeWallet(tools, name, "fees");
   return {
     transaction(hash) {
@@ -112,12 +113,13 @@ function badTimeToClaim(tools: StepTools, name: string): NotYet | null {
 }
 
 /**
- * The node must make a block, whose reward it can claim at most two epochs later. That epoch may already be too near
- * its end for a claim.
+ * Returns how long a node may need until it can claim a block reward, in ms. It must first make a block, and can claim
+ * the reward at most two epochs later. One more epoch is allowed, because a claim can't be made near the end of an
+ * epoch.
  */
 function timeForReward(tools: StepTools, name: string): number {
   const { cluster, nodeKind, plan } = tools.ctx;
-  // Half of its blocks may be lost to forks.
+  // Assume that half of the node's blocks are lost in forks.
   const toLead = slotsForBlocks(1, occupancyOf([cluster.node(name).planned], plan, nodeKind) / 2);
   return (toLead + 3 * epochSlots(plan)) * plan.consensus.slotMs + timeForBlocks(tools, [name], 1);
 }
@@ -168,10 +170,13 @@ function fund(
   });
 }
 
-/** A node gives the same refusal whether the money is missing or only reserved, and doesn't say how much it has. */
+/**
+ * Explains a node's refusal to fund a payment if the payers really lack the money. The node gives the same refusal
+ * whether the money is missing or only reserved, so this reads their notes.
+ */
 async function lackOfMoney(tools: StepTools, node: string, payers: readonly Account[], amount: number, said: string) {
   const notes = await Promise.all(payers.map(({ key }) => notesOn(tools, node, key))).catch(() => undefined);
-  // If the notes couldn't be read, only the node's own answer is known.
+  // Add no explanation if the notes are enough, or if they couldn't be read.
   if (!notes || total(notes.flat()) > amount) return undefined;
   const has = `the notes hold ${amountOf(total(notes.flat()))}, and must cover ${amountOf(amount)} and the fee`;
   return new NotYet(`it refused: ${said}; ${has}`, "transaction");

@@ -18,7 +18,7 @@ export function servicesFor(tools: StepTools, call: string): (node: string) => S
   const services = nodeKind.chain?.services;
   if (!services)
     throw wrongUse(`${call} needs logos nodes, but these are ${kindName(nodeKind.name)} nodes`, NEEDS_LOGOS);
-  // The client's transport refuses writes to a network that is attached read-only.
+  // Use the transport of the node's client, because it refuses writes if the run is attached to the network read-only.
   return (node) => services(node, runningNode(tools, node).client.transport, signal);
 }
 

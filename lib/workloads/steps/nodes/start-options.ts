@@ -20,7 +20,8 @@ export function startsOf({ ctx: { cluster } }: StepTools, call: string): NodeSta
 /** Returns the settings of a node's next start: its earlier ones, with these options on top. */
 export function settingsWith(tools: StepTools, call: string, name: string, options: StartOptions): StartSettings {
   const { bound, ctx } = tools;
-  // In an attached network, the network's own runner starts a node with its previous settings.
+  // If the run is attached to another run's network, that other run starts the node, and always with its previous
+  // settings. So a start is possible there only without new options.
   const isAsBefore = SETTINGS.every((option) => !(option in options));
   if (isAsBefore && !ctx.cluster.starts && tools.able.includes("node.stop")) return {};
   const program = options.program !== undefined && { program: readProgram(tools, call, options.program) };
@@ -34,7 +35,8 @@ export function settingsWith(tools: StepTools, call: string, name: string, optio
   }
   const { downloadFrom: sources, ...earlier } = startsOf(tools, call).settingsOf(name);
   const given = (option: "peers" | "downloadFrom") =>
-    // A node that the network lacks is undefined. Don't treat that value as an empty list of peers.
+    // Test for the key, not for its value. `{ peers: node }` has the value undefined if the network lacks that node,
+    // and that must be an error rather than count as no peers.
     option in options ? peerNames(tools, option, name, options[option]) : undefined;
   const apart = ctx.plan.topology.startedBySteps && known.includes("peers") ? [] : undefined;
   const dialled = given("peers") ?? earlier.peers ?? apart;
@@ -50,7 +52,10 @@ export function settingsWith(tools: StepTools, call: string, name: string, optio
   };
 }
 
-/** Returns the names of nodes that a node is to dial. Relays and expectations know only the links of the layout. */
+/**
+ * Returns the names of the peers that a node is to dial. They must be its neighbours in the network's layout, because
+ * link faults and checks know only those links.
+ */
 export function peerNames({ ctx }: StepTools, option: string, name: string, nodes: unknown): readonly string[] {
   const peers = [...new Set(nodeNames(option, nodes))];
   if (peers.includes(name)) throw wrongUse(`${option}: ${name} can't be its own peer`, "Name other nodes.");

@@ -59,7 +59,7 @@ export function stateWaits(tools: StepTools, nodes: readonly string[], check: Ch
         askEach(tools, nodes, async ({ planned, client }) => {
           const { peers } = await client.networkInfo({ signal });
           const { cluster, plan } = tools.ctx;
-          // A service may be a peer too.
+          // Count services as possible peers too when deciding whether enough peers are running.
           const areTooFew = peers < count && cluster.running().length + (plan.services?.length ?? 0) <= count;
           const seen = `${planned.name} has ${counted(peers, "peer")}`;
           return { holds: peers >= count, seen, needs: areTooFew ? "step" : undefined };
@@ -94,7 +94,8 @@ export function askEach(
 }
 
 function matcherOf(line: unknown): (text: string) => boolean {
-  // `search` ignores the position that a global pattern remembers.
+  // Use `search` instead of `test`, because it ignores the `lastIndex` that a regular expression with the flag `g`
+  // keeps between calls.
   if (line instanceof RegExp) return (text) => text.search(line) !== -1;
   if (typeof line === "string" && line !== "") return (text) => text.includes(line);
   throw wrongUse(`toLog needs a text or a pattern, not ${shown(line)}`, "Write toLog(/connected/).");

@@ -64,7 +64,7 @@ export function timeWaits(tools: StepTools, nodes: readonly string[], check: Che
     const look = () =>
       askEach(tools, nodes, async (node) => {
         const slot = await slotOf(tools, node);
-        // Nodes also report slot 0 before the genesis.
+        // Nodes also report slot 0 before the genesis, so slot 0 counts only once the chain has started.
         if (slot === 0 && msUntil(0) > 0) return { holds: false, seen: `${node.planned.name} awaits the genesis` };
         const holds = slot >= first;
         return { holds, seen: `${node.planned.name} is ${text(slot)}`, needs: holds ? "step" : undefined };

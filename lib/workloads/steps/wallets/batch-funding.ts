@@ -42,10 +42,12 @@ export function fundChained(
     const ample = fund({ ...terms, outputs, inputs: change(Number.MAX_SAFE_INTEGER) }, [], price);
     return "draft" in ample ? { value: total(outputs) + ample.fee, fee: ample.fee } : { value: ample.needs, fee: 0 };
   });
-  // These fees include a note of change, so the last transaction needs a unit to put into it.
+  // The fees above assume that each transaction has a change output. Reserve one more unit, so that the last
+  // transaction's change isn't empty.
   const lastChange = costs.at(-1)?.fee ? 1 : 0;
   const reserve = later.length > 0 ? [{ pk, value: total(costs) + lastChange }] : [];
-  // This only chooses the inputs, so it must accept a small remainder, which an exact fee would refuse.
+  // This call only chooses the inputs, so don't require an exact fee here. An exact fee would refuse inputs that leave
+  // a small remainder.
   const fee = terms.fee === "exact" ? { reservePercent: 0 } : terms.fee;
   const whole = fund({ ...terms, fee, outputs: [...first, ...reserve] }, free, price);
   if ("needs" in whole) return whole;

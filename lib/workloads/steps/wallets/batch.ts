@@ -129,7 +129,10 @@ export function asList(tools: StepTools, txs: readonly Issued[], label: string):
   return Object.assign(list, { fee: sumOf(txs, "fee"), submit: (via?: Via) => submitAll(tools, txs, label, via) });
 }
 
-/** Returns the last of chained transactions. It stands for all, because no chain can have it without the others. */
+/**
+ * Returns the last transaction of a chain of dependent transactions. It represents them all, because it can't be
+ * included without the others.
+ */
 export function asLast(tools: StepTools, txs: readonly Issued[], label: string): StepTransaction {
   return Object.assign(new StepTransaction(tools, Object.assign(lastOf(txs), { label })), {
     fee: sumOf(txs, "fee"),

@@ -11,8 +11,9 @@ import { blocksFrom, blocksWith, spentBy } from "./under-way.ts";
 const MOST_RACING = 4;
 
 /**
- * Remembers which notes and which places in channels the steps' transactions use, so that no two conflict. A claim
- * outlasts the inclusion of its transaction, because a reorganisation can bring the notes back for a while.
+ * Tracks which notes and which positions in channels the steps' transactions have reserved, so that no two transactions
+ * conflict. A reservation stays after its transaction is included, because a reorganisation can make the notes unspent
+ * again for a while.
  */
 export class Claims {
   readonly #tools: StepTools;
@@ -48,7 +49,8 @@ export class Claims {
   }
 
   /**
-   * Asks a node without waiting for a turn. Returns undefined instead if the node already has too many such requests.
+   * Sends a request to a node at once, concurrently with other such requests. Returns undefined without sending it if
+   * the node already has too many of them in flight.
    */
   async outOfTurn<T>(node: string, ask: () => Promise<T>): Promise<T | undefined> {
     const racing = getOrMake(this.#racing, node, () => new Set<Promise<unknown>>());
@@ -72,8 +74,8 @@ export class Claims {
   }
 
   /**
-   * Drops the claims of transactions that the network has forgotten, as after a snapshot was restored: every node has
-   * started again since they were sent, and none has them in its chain or mempool.
+   * Releases the notes of transactions that the network has forgotten, as after a snapshot was restored. That is the
+   * case if every node has restarted since they were sent, and none has them in its chain or mempool.
    */
   async dropForgotten(): Promise<void> {
     const tools = this.#tools;

@@ -18,7 +18,7 @@ import { StepTransaction, submit } from "./transaction.ts";
 export interface Account {
   readonly name: string;
   readonly key: NotePublicKey;
-  /** The only node that has its key; absent if any node will do. */
+  /** The only node that holds the account's key; absent if every node can act for the account. */
   readonly keeper?: string | undefined;
 }
 
@@ -70,7 +70,8 @@ export function issue(tools: StepTools, request: Request): Promise<StepTransacti
       const sealed = await ledgerOn(tools, node).sign(funded.draft, sender.key, tools.ctx.signal);
       return { ...funded, sealed, label, via, isInvalid: defect !== undefined };
     });
-    // A transaction that is meant to fail must not hold up the wallet's next one.
+    // Reserve the notes only for a valid transaction. One that is meant to fail must not block the wallet's next
+    // transaction.
     if (!defect && tx.fee >= tx.minFee) claims.add(tx);
     if (isSent) await submit(tools, tx, via);
     return new StepTransaction(tools, tx);
@@ -91,7 +92,8 @@ async function tryFunding(tools: StepTools, request: Request, node: string): Pro
   let { inputs } = request;
   if (defect === "unknown-note") inputs = [unknownNote(tools, request)];
   if (restTo !== undefined && !inputs) {
-    // The change of a transaction that is under way belongs to "all notes" too.
+    // To spend all notes of the wallet, first wait for its pending transactions, because their change must be spent
+    // too.
     const busy = own.map(({ id }) => claims.holderOf(id)).find((holder) => holder?.sentDuring);
     if (busy) return new NotYet(`${busy.label} is not in the chain of ${node} yet`, "transaction");
     inputs = ownFree;
@@ -142,7 +144,7 @@ export function shortageText(
   return `${has}, but has promised ${amountOf(total(held))}: ${holder.label} ${state}`;
 }
 
-/** Any fee that a test asks for fits into this many units. */
+/** The spare value of a made-up note, in units. It is large enough to cover any fee that a test asks for. */
 const UNKNOWN_SPARE = 1e12;
 
 function unknownNote({ ctx }: StepTools, { sender, outputs }: Request): OwnedNote {

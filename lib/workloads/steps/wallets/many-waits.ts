@@ -13,7 +13,10 @@ type State = "pending" | "included" | "final";
 
 /** A wait for more transactions than this counts them, instead of describing each. */
 export const MOST_DESCRIBED = 4;
-/** While a node's chain is unchanged, polls are this many ms apart for each watched transaction. */
+/**
+ * While a node's chain is unchanged, the pause between two polls is this many ms times the number of watched
+ * transactions.
+ */
 const REST_MS = 1;
 
 /**

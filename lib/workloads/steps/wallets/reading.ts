@@ -45,7 +45,10 @@ export async function notesOn(tools: StepTools, node: string, owner: NotePublicK
   return notes;
 }
 
-/** Returns the number of blocks that a transaction may need. If it reaches no peer, it waits for its own node to lead. */
+/**
+ * Returns the number of blocks that a transaction may need to be included. That grows with the number of nodes, because
+ * a transaction that reaches no peer has to wait until its own node makes a block.
+ */
 export function blocksToInclude({ ctx }: StepTools): number {
   return 2 + ctx.cluster.running().length;
 }

@@ -111,7 +111,8 @@ export function transactionWaits(
       return sights;
     };
     const verb = `be ${state} on ${nodesText(nodes)}`;
-    // Miners send their claims through Blend.
+    // Allow extra time for transactions that pass through Blend. If only a transaction's hash is known and the chain
+    // has mining, it may be a miner's reward claim, which miners send through Blend.
     const isBlended = txs.some(({ issued }) => (issued ? issued.wasBlended : tools.ctx.plan.chain?.mining));
     const extraMs = isBlended ? timeForBlend(tools) : 0;
     return check({ subject, verb, nodes, blocks, extraMs, options, ownOptions: ["on"], look });
@@ -151,7 +152,10 @@ export function transactionWaits(
   };
 }
 
-/** Refuses to blame nodes for losing a mempool that isn't meant to survive a restart. */
+/**
+ * Throws a usage error if a step waits for transactions that were lost in restarts, on nodes that don't store their
+ * mempools. Such a loss isn't the nodes' fault.
+ */
 function checkKept(tools: StepTools, txs: readonly Watched[]): void {
   const haveOutlived = txs.every(({ issued }) => issued && hasOutlivedNodes(tools, issued));
   if (!haveOutlived || walletChain(tools).keepsMempool) return;
@@ -168,7 +172,8 @@ async function lookOn(
   if ("holds" in view) return [view];
   const ids = txs.map(({ id }) => id);
   const blocks = blocksWith(tools, view.tip, ids);
-  // The other waits ask the mempool only to say where a missing transaction is.
+  // Only a wait for `pending` needs the mempool status of every transaction. The other waits ask only about
+  // transactions that aren't in the chain, to describe where they are.
   const asked = state === "pending" ? ids : ids.filter((id) => !blocks.has(id));
   let pending: ReadonlySet<string>;
   try {

@@ -30,8 +30,9 @@ export function noteSent(tools: StepTools, tx: Issued): void {
 }
 
 /**
- * Returns what must happen before a node can have a transaction in a state that it lacks now.
- * @param tx absent if the steps have only its hash
+ * Returns what must happen before a transaction can reach the wanted state on a node: either another step must act, or
+ * a pending transaction must make progress.
+ * @param tx absent if the steps know only the transaction's hash
  */
 export function needOf(
   tools: StepTools,
@@ -76,8 +77,9 @@ function idOf({ sealed }: Issued): TxHash {
 }
 
 /**
- * Returns null while a transaction is under way: a node has one that it may still include, or the chains of the nodes
- * have different ones. Otherwise it returns the newest block with transactions, which all chains share.
+ * Returns null while the ledger may still change: a node has a pending transaction that it may include, or the nodes'
+ * chains contain different transactions. Otherwise it returns the newest block with transactions, which all chains
+ * share.
  */
 export async function restingLedger(tools: StepTools): Promise<string | null> {
   const newest = new Set<string>();

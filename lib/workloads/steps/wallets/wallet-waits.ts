@@ -63,7 +63,8 @@ export function walletWaits(tools: StepTools, wallets: readonly StepWallet[], ch
     };
     const subject = accounts.length > 3 ? `${accounts.length} wallets` : names(accounts.map(({ name }) => name));
     const verb = `have ${what} on ${nodesText(nodes)}`;
-    // Miners send their claims through Blend.
+    // Allow extra time if the chain has mining, because miners send their reward claims through Blend, which delays
+    // them.
     const extraMs = tools.ctx.plan.chain?.mining ? timeForBlend(tools) : 0;
     return check({ subject, verb, nodes, blocks: blocksToInclude(tools), extraMs, options, ownOptions: ["on"], look });
   };

@@ -247,7 +247,10 @@ export function accountOf(wallet: StepWallet): Account {
   return (accounts.get(wallet) as () => Account)();
 }
 
-/** Refuses to ask a node for a wallet that it doesn't know, because it would answer as for an empty one. */
+/**
+ * Throws if the node doesn't track this wallet's notes. The node would report such a wallet as empty, which would be
+ * misleading.
+ */
 export function checkKnownOn({ name, keeper }: Account, nodes: readonly string[]): void {
   const other = nodes.find((node) => keeper !== undefined && node !== keeper);
   if (other !== undefined)

@@ -21,7 +21,9 @@ export const DataAvailabilityOptionsSchema = v.strictObject({
 });
 export type DataAvailabilityOptions = v.InferOutput<typeof DataAvailabilityOptionsSchema>;
 
-/** What a channel waits for if it can't send a blob before the last one is in a block. */
+/**
+ * The delays that make up the time per blob in a channel that can't send a blob until the previous one is in a block.
+ */
 const SERIAL_BLOB = {
   /** Real nodes take 1.6 s to disperse a blob, and start to sample it after a delay of 5 s. */
   dispersalMs: 6_600,

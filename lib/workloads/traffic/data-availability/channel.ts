@@ -124,7 +124,8 @@ export class Channel {
     const left = change.removed.flatMap((block) => this.#ownIn(block)).length;
     if (left > 0) this.#canonical.splice(-left);
     this.#extend(change.added.flatMap((block) => this.#ownIn(block)));
-    // Real nodes forget a message once it was in a block, so there is no use in waiting for an abandoned one.
+    // After a reorganisation, resend the pending messages at once. Real nodes forget a message once it was in a block,
+    // so they won't include it again by themselves.
     if (left > 0 && this.#layout === null) for (const message of this.underWay()) message.sentAt = null;
     this.#bury();
   }

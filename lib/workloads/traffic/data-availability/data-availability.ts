@@ -94,7 +94,8 @@ function checkBlobRate(options: DataAvailabilityOptions, plan: Plan, nodeKind: N
       ? `each can have at most ${options.pipeline} pending messages, which allows ${metric(sustainable)} over ${slots} slots`
       : `each carries one blob in ${duration(serialBlobMs(chain))}, which allows ${metric(sustainable)}`);
   const hint = `Use channelRate(${channelsFor(options, chain)}), or blobRate(${metric(sustainable)}).`;
-  // More channels would keep the rate, but real nodes need more CPU for each, and would starve a small machine.
+  // Lower the rate instead of adding channels. Real nodes need more CPU time for each channel, so more channels would
+  // overload a small machine.
   const fits = [{ path: "options.blobRate", to: sustainable, changesLoad: true } as const];
   return [{ code: "NR-PLAN-BLOB-RATE", path: "options.blobRate", message, hint, ...(sustainable > 0 && { fits }) }];
 }

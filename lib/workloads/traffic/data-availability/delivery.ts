@@ -38,7 +38,8 @@ export class Delivery extends WorkloadStage {
   #trackerOf(channel: Channel): Tracker<Message> {
     const tracker = new Tracker<Message>({
       attempt: (_, message) => this.#deliver(channel, message),
-      // The channel tracks its messages by their position in the chain, and decides itself which are final.
+      // Tell the tracker only whether a message is in the chain. The channel itself tracks how deep its messages are,
+      // and decides which are final.
       depthOf: (message) => (channel.isConfirmed(message) ? 0 : undefined),
       finalDepth: Infinity,
       // If only a node can compute an id, the parent of a message is unknown until the chain has the one before it.
@@ -90,7 +91,8 @@ export class Delivery extends WorkloadStage {
     const { clock, plan, signal } = this.ctx;
     while (!channel.isConfirmed(message)) {
       const { parent } = message;
-      // A reorganisation may have replaced the parent meanwhile.
+      // Count the delivery only if the message still has the same parent. A reorganisation may have replaced the parent
+      // during the request.
       if ((await this.#deliverOnce(channel, message)) && message.parent === parent) return true;
       await clock.sleep(plan.consensus.slotMs / 2, signal);
     }

@@ -23,7 +23,7 @@ import {
 } from "./options.ts";
 import { OddRequestsWorkload } from "./workload.ts";
 
-/** Sends requests with odd values to every route of the nodes. */
+/** The workload that sends requests with edge-case and invalid values to every route of the nodes' API. */
 export const oddRequests: WorkloadKind<OddRequestsOptions> = {
   kind: "odd-requests",
   options: OddRequestsOptionsSchema,

@@ -1,11 +1,11 @@
-/** Makes odd requests from a sample, by changing one field at a time. */
+/** Makes requests with edge-case or invalid values from a valid sample request, by changing one field at a time. */
 
 import type { NodeRequest } from "../../../model/node/node-client.ts";
 import type { RequestMaterial, RequestParts, RouteSample, Value } from "../../../model/odd-requests.ts";
 
 import { type RequestAction, routeName, UNCHANGED } from "./options.ts";
 
-/** One way to make a route's request odd. */
+/** One variant of a route's sample request, with an edge-case or invalid value. */
 export interface OddRequest extends Pick<NodeRequest, "method" | "path"> {
   /** The path of the changed field, such as `deposit.inputs`. Empty if the change concerns the whole request. */
   readonly field: string;
@@ -21,7 +21,7 @@ type Change = readonly [oddity: string, value: Value | undefined, isMalformed?: 
 const ID = /^[0-9a-f]{64}$/;
 /** The bounds of the usual types of whole numbers, and the first values beyond them. */
 const NUMBERS = [0n, 1n, 255n, 256n, 2n ** 32n - 1n, 2n ** 32n, 2n ** 63n - 1n, 2n ** 63n, 2n ** 64n - 1n];
-/** Just beyond the usual limits of lists. */
+/** The lengths to which a list in a request is extended. Each is just above a usual limit for lists. */
 const REPEATS = [2, 33, 256];
 
 const isList = (value: Value): value is readonly Value[] => Array.isArray(value);
@@ -97,7 +97,7 @@ export function requestOf({ method, path }: RouteSample, { url, body }: RequestP
   return { method, path: targetOf(path, url), body: body === undefined ? undefined : jsonOf(body) };
 }
 
-/** An odd request that is built lazily, because some are large. */
+/** A function that builds a request with an edge-case value. Requests are built on demand, because some are large. */
 type Unwritten = (() => OddRequest) & Pick<OddRequest, "field" | "oddity">;
 
 /** Returns a route's requests with edge-case values. The ids in `material` don't affect which cases are tried. */

@@ -6,7 +6,7 @@ import { listOf, PLACE } from "../actions.ts";
 /** The value of `oddity` for a request that is sent unchanged. */
 export const UNCHANGED = "as it is";
 
-/** One odd request, described as data. The run fills in the ids of its own chain. */
+/** One request with an edge-case or invalid value, described as data. The run fills in the ids of its own chain. */
 export const RequestSchema = v.strictObject({
   route: v.string(),
   /** The changed field. Absent if the change concerns the whole request. */
@@ -44,7 +44,10 @@ export function routesOf({ routes, actions }: OddRequestsOptions, all: readonly 
   return all.filter((route) => wanted?.includes(routeName(route)) ?? true);
 }
 
-/** A node keeps a note in reserve for each payment that it has funded, so this wallet has several. */
+/**
+ * The wallet that the requests of this workload use. It has several notes, because a node reserves one note for each
+ * payment that it has funded.
+ */
 export const REQUEST_WALLET = { name: "odd-requests", notes: Array<number>(8).fill(1_000_000) };
 
 /** A node must answer within this time, in ms. Its slowest routes make a proof first. */

@@ -34,8 +34,8 @@ interface Numbered {
 }
 
 /**
- * Sends a list of odd requests, or else all odd requests before it repeats any. A node gets one at a time, between two
- * valid requests, so that a crash or hang can be attributed to it.
+ * Sends the listed edge-case requests, or without a list, every possible one before it repeats any. A node gets one
+ * such request at a time, between two valid requests, so that a crash or hang can be attributed to that request.
  */
 export class OddRequestsWorkload implements Workload {
   readonly name: string;
@@ -92,7 +92,7 @@ export class OddRequestsWorkload implements Workload {
     return inOrder(ctx, actions, queueOf, async (action, n) => {
       if (this.#held.some((one) => one.n === n)) return;
       let ready = await this.#prepare(ctx, action);
-      // The end of the drive limits this wait.
+      // This loop needs no timeout, because the signal aborts when the run's duration is over.
       for (; !ready; ready = await this.#prepare(ctx, action)) await clock.sleep(plan.consensus.slotMs / 2, signal);
       if (ready.request?.isFatal) this.#held.push({ n, action });
       else await this.#send(ctx, { n, action }, ready);
@@ -120,7 +120,7 @@ export class OddRequestsWorkload implements Workload {
       const numbered = { n: this.#drawn++, action: { ...drawn, ...timeOf(clock.now() - from), node } };
       const ready = await this.#prepare(ctx, numbered.action);
       if (!ready) left.push(drawn);
-      // `settle` sends the requests that are known to end a node.
+      // Skip requests that are known to crash a node. `settle` sends them after all others.
       else if (!ready.request?.isFatal) await this.#send(ctx, numbered, ready);
       busy.delete(node);
     };

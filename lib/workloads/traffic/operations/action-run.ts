@@ -29,8 +29,8 @@ export interface OwnWallet {
 }
 
 /**
- * How old the notes or the channel are when an operation uses them. `restarted` means that the operation's node has
- * restarted since they were created.
+ * The states that an operation's inputs (notes or a channel) can be in when the operation uses them. `restarted` means
+ * that the operation's node has restarted since the inputs were created.
  */
 export const AGES = ["pending", "included", "final", "restarted"] as const;
 export type Age = (typeof AGES)[number];
@@ -78,7 +78,9 @@ export class ActionRun {
   #hasSent = false;
   #prices: Promise<(acts: readonly Act[]) => number> | undefined;
 
-  /** An action without a seed makes the simplest choice everywhere. */
+  /**
+   * If the action has no seed, the operation takes the simplest option wherever it would otherwise choose at random.
+   */
   constructor(
     n: number,
     { seed, age }: { readonly seed?: number | undefined; readonly age?: Age | undefined },
@@ -213,7 +215,10 @@ export class ActionRun {
     return offer(this.ctx, this.chain, posted, node);
   }
 
-  /** Waits until the chain has all that the wallet has sent. The end of the drive limits this wait. */
+  /**
+   * Waits until the chain has all transactions that the wallet has sent. There is no timeout, because the signal aborts
+   * when the run's duration is over.
+   */
   async included(): Promise<void> {
     const { ctx } = this;
     while (this.wallet.outbox.missing(ctx).length > 0) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
@@ -228,19 +233,24 @@ export class ActionRun {
     return block !== undefined;
   }
 
-  /** Waits until the inputs have the operation's `age`. Without an `age`, it may wait for inclusion, at random. */
+  /**
+   * Waits until the operation's inputs are in the state that its `age` option names, such as final. Without `age`, it
+   * decides at random whether to wait for their inclusion.
+   */
   async perhapsIncluded(): Promise<void> {
     if (this.#age) await this.aged();
     else if (this.perhaps()) await this.included();
   }
 
   /**
-   * Waits until the wallet's transactions have reached the operation's `age`. The end of the drive limits this wait.
+   * Waits until the wallet's transactions are in the state that the operation's `age` option names, such as included or
+   * final. There is no timeout, because the signal aborts when the run's duration is over.
    */
   async aged(): Promise<void> {
     const age = this.#age;
     if (age === undefined || age === "pending") return;
-    // Wait for the full age only once, because a second restart may never come.
+    // Later waits of this operation need only inclusion. If they also waited for a restart of the node, that restart
+    // might never come.
     this.#age = "included";
     await this.included();
     if (age === "included") return;
@@ -254,8 +264,9 @@ export class ActionRun {
   }
 
   /**
-   * Waits until `look` returns a result for the operation's node, which may restart meanwhile. The operation then goes
-   * on with the node's new client and prices. The end of the drive limits this wait.
+   * Waits until `look` returns a result for the operation's node. If the node restarts meanwhile, the operation goes on
+   * with the node's new client and prices. There is no timeout, because the signal aborts when the run's duration is
+   * over.
    */
   async until<T>(look: (view: NodeView) => Promise<T | false> | T | false): Promise<T> {
     const { clock, cluster, feed, plan, signal } = this.ctx;

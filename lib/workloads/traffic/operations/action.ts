@@ -21,7 +21,7 @@ export const OperationSchema = v.strictObject({
   flaw: v.optional(v.picklist(FLAWS)),
   in: v.optional(v.picklist(CHANNEL_ACTS)),
   order: v.optional(v.picklist(ORDERS)),
-  /** Set if the test peer sends the wrong transaction, instead of a client. */
+  /** Set if the test peer sends the invalid transaction by gossip, instead of a client sending it over HTTP. */
   by: v.optional(v.literal("gossip")),
   age: v.optional(v.picklist(AGES)),
   count: v.optional(wholeFromOne),

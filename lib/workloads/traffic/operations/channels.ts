@@ -16,8 +16,8 @@ const SMALL_BYTES = 4_096;
 const MOST_KEYS = 64;
 const MOST_SEQUENCERS = 4;
 /**
- * The longest turn of a channel's key, in slots. It is short, so that the first key's turn has usually ended before the
- * messages come.
+ * A channel's keys take turns to write to it, and this is the longest turn, in slots. It is short, so that the first
+ * key's turn has usually ended before the messages are sent.
  */
 const LONGEST_TURN = 2;
 /** A burst has at most this many transactions, so a small `maxBytes` makes it smaller than a block. */
@@ -87,7 +87,10 @@ export const byteBurst: KindOfOperation = {
   },
 };
 
-/** A leader that skips a message for its size must skip the short one that follows it too. */
+/**
+ * Sends more large messages to one channel than a block holds, and then a short one. A leader that leaves out a message
+ * for its size must leave out the short one too, which depends on it.
+ */
 export const threadBurst: KindOfOperation = {
   ...byteBurst,
   words: ({ bytes }) =>
@@ -176,7 +179,10 @@ export const configuration: KindOfOperation = {
   },
 };
 
-/** Each key of a channel offers the next message. In any slot, it is the turn of exactly one key. */
+/**
+ * Submits competing next messages to a channel, one signed by each of the channel's keys. The keys take turns, so in
+ * any slot exactly one of these messages is valid.
+ */
 export const sequencers: KindOfOperation = {
   needs: "channels",
   sizes: { count: { least: 2, most: () => MOST_SEQUENCERS } },
@@ -203,7 +209,8 @@ export const sequencers: KindOfOperation = {
       const tx = await action.build(await action.paid({ acts: [{ ...next, signer }] }, note, action.unknownId()));
       offers.push({ tx, node: action.node.planned.name, takers: new Set<string>() });
     }
-    // In the block that includes the configuration, it is always the first key's turn.
+    // Wait until the channel's configuration is included. In that same block, it would always be the first key's turn,
+    // so the other keys would never be tested.
     await action.included();
     for (const { tx } of offers)
       action.record(tx.id, { role: "rival", what: "the message of one of several sequencers" });

@@ -6,10 +6,16 @@ import type { Age } from "./action-run.ts";
 import { FLAW_KINDS, type Flaw } from "./flaws.ts";
 import { KINDS, type OperationKind } from "./kinds.ts";
 
-/** `wrong` is drawn this many times as often as any other kind, because there are many flaws to cover. */
+/**
+ * The operation `wrong`, which sends invalid transactions, is drawn this many times as often as any other kind, because
+ * there are many ways to be invalid.
+ */
 const WRONG_TURNS = 4;
 
-/** The base weights of the ages. `final` and `restarted` keep a wallet busy for a long time. */
+/**
+ * The base weights for drawing an operation's `age`, the state that its inputs must reach before it uses them. `final`
+ * and `restarted` are rare, because they keep a wallet busy for a long time.
+ */
 const USUAL_AGES: Weights<Age> = { pending: 2, included: 2, final: 1, restarted: 2 };
 
 /**
@@ -35,8 +41,8 @@ export function drawOperations(
   return () => {
     const kind = nextKind();
     const flaw = kind === "wrong" && nextFlaw();
-    // A valid copy that is sent first spends the fee note. After that, only a flaw that nodes must refuse at once can
-    // be tested.
+    // Send the invalid transaction after its valid copy only if nodes must refuse it at once. The valid copy spends the
+    // same note, so staying out of the chain would prove nothing.
     const isAfter = flaw && oneIn(4) && FLAW_KINDS[flaw].mustRefuse;
     return {
       kind,

@@ -1,6 +1,9 @@
 import type { ChainFeature } from "../../../model/operations.ts";
 
-/** The operations on a channel, ordered so that the valid copies (twins) for one flaw don't invalidate each other. */
+/**
+ * The types of operation on a channel. To test a defect in each type, a run also sends a valid copy of each, and in
+ * this order these copies don't invalidate each other.
+ */
 export const CHANNEL_ACTS = ["deposit", "withdraw", "move", "configure"] as const;
 export type ChannelAct = (typeof CHANNEL_ACTS)[number];
 
@@ -8,11 +11,11 @@ interface KindOfFlaw {
   readonly needs: ChainFeature | null;
   /** Text that completes "a transaction that ...". */
   readonly words: string;
-  /** Describes what is sent before the invalid transaction. That alone may trigger a bug. */
+  /** Describes the valid transactions that are sent before the invalid one, because they alone may trigger a bug. */
   readonly setUp?: string;
   /**
-   * Set if the flaw is visible without the ledger, so a node must refuse it. Other flaws only have to stay out of
-   * blocks.
+   * Set if a node can detect the defect without its ledger, and so must refuse the transaction on submission.
+   * Transactions with other defects only have to stay out of blocks.
    */
   readonly mustRefuse?: true;
   /**

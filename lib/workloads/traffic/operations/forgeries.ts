@@ -26,8 +26,8 @@ export interface Forgery {
 type Forge = (action: ActionRun, types: readonly ChannelAct[]) => Promise<Forgery | readonly Forgery[]>;
 
 /**
- * Builds an invalid transaction. Its change goes to a random key, so that its id differs from its twin's even if only
- * the proof is wrong.
+ * Builds an invalid transaction. Its change goes to a random key, so that its id differs from that of its valid copy
+ * even if only the proof is wrong.
  */
 async function forgery(action: ActionRun, wrong: Order, twin: Order | Forgery["twin"], from = action.note) {
   const acts = await action.paid(wrong, from, action.unknownId());
@@ -52,7 +52,8 @@ const configuring =
   };
 
 /**
- * Builds oversized messages. The valid twin is small, because megabytes would stall a slow node and fail other checks.
+ * Builds a transaction with oversized messages. Its valid copy has small messages, because megabytes would stall a slow
+ * node and fail other checks.
  */
 function tooLong(action: ActionRun, count: number, bytes: number): Promise<Forgery> {
   const twin = { acts: thread(action, count, shortBytes(action.limits, count)) };
@@ -125,7 +126,10 @@ const withOutputs =
       "outputs" in right ? [{ ...right, outputs: spoil(right.outputs) }] : [],
     );
 
-/** Opens a channel in which a signature can be added or repeated without a second flaw. */
+/**
+ * Opens a channel that needs two signatures from three keys. With such a channel, a transaction can have an extra or
+ * repeated signature without being invalid in a second way.
+ */
 const twoOfThree = async (action: ActionRun) => configure(action, await openChannel(action, false), 3, 2);
 
 /** Returns a valid declaration. The wallet must not have declared before, or a forgery would have a second flaw. */
@@ -135,7 +139,7 @@ async function declaring(action: ActionRun) {
   return { type: "declare", note, provider: signerOf(hexToBytes(note.id)), at: action.node.bound } as const;
 }
 
-/** Builds an invalid declaration. It has no valid twin, which would use up the wallet's only declaration. */
+/** Builds an invalid declaration of a provider. No valid copy is sent, because a wallet can declare only once. */
 const misdeclared =
   (spoil: (right: Awaited<ReturnType<typeof declaring>>, action: ActionRun) => Promise<Act>): Forge =>
   async (action) =>
@@ -155,7 +159,8 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
     return bareTransfer(action, [note], action.random.pick([note.value + 1, 2 * note.value, Number.MAX_SAFE_INTEGER]));
   },
   "input-twice": (action) => forgery(action, { inputs: [action.note] }, ownInput(action)),
-  // This transaction depends on the payment that spent its input, so it is invalid on every branch.
+  // Spends a note that an earlier payment has spent. The fee comes from that payment's change, so the transaction is
+  // invalid on every branch, whether the branch has the payment or not.
   async "spent-input"(action) {
     const spent = action.note;
     await action.send("a payment", { outputs: [gift(action)] });
@@ -203,13 +208,15 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
     return { acts: acts.map((act) => ("outputs" in act ? { ...act, outputs: act.outputs.map(huge) } : act)), twin };
   },
   "no-fee": async (action) => bareTransfer(action, [action.note], action.note.value),
-  // Only the sum of all transfers must balance, so the excess is more than the second transfer could leave over.
+  // Overspends in the first of two transfers. Only the sum of all transfers must balance, so the overspent amount is
+  // more than the second transfer could make up for.
   async "overspend-in-first"(action) {
     const [inputs, pk] = [await ownNotes(action, 1, 2), action.unknownId()];
     const paying = (value: number) => ({ acts: [{ type: "transfer", inputs, outputs: [{ value, pk }] } as const] });
     return await forgery(action, paying(action.note.value), paying(1));
   },
-  // The change adds one output, so the forgery is one above the limit and its twin exactly at it.
+  // The change adds one output, so the invalid transaction is one output above the limit and its valid copy is exactly
+  // at the limit.
   "too-many-outputs"(action) {
     const output = { value: 1, pk: action.unknownId() };
     const outputs = times(action.chain.limits.outputs, () => output);
@@ -224,8 +231,9 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
   "zero-threshold": configuring({ threshold: 0, transferThreshold: 1 }),
   "zero-transfer-threshold": configuring({ transferThreshold: 0 }),
   "no-keys": configuring({ keys: [] }),
-  // Send both no signature and one too few, because they reach different code in the node. One too few still meets the
-  // new threshold, but not the present one.
+  // Test both a missing list of signatures and one signature too few, because they reach different code in the node.
+  // For a reconfiguration, one too few would meet the new threshold, but not the current one, which is the one that
+  // counts.
   async "too-few-signatures"(action, types) {
     const opened = await twoOfThree(action);
     return await inEach(action, opened, types, async (right) =>
@@ -282,7 +290,7 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
     right.flatMap(({ value, pk }) => [value, 0].map((one) => ({ value: one, pk }))),
   ),
   "channel-overspend": withOutputs((right) => right.map(({ value, pk }) => ({ value: value + 1, pk }))),
-  // A key can declare only once, so a twin would use up the wallet's declaration.
+  // Send no valid copy. That would need a real declaration, and a wallet's key can declare only once.
   async "unknown-declaration"(action) {
     const note = must((await ownNotes(action, 1, 2))[0], "a note");
     const declared = { note, provider: action.newSigner(), at: action.node.bound };

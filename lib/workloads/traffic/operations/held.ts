@@ -13,7 +13,10 @@ async function sendUnpayable(action: ActionRun): Promise<TxHash> {
   return tx.id;
 }
 
-/** A valid transaction would be in a block before the node is back, so this operation uses an invalid one. */
+/**
+ * Tests whether a node's mempool survives a restart. The operation uses an invalid transaction, because a valid one
+ * would be in a block before the node is back.
+ */
 export const held: KindOfOperation = {
   needs: "any-order",
   sizes: {},
@@ -39,8 +42,8 @@ export const held: KindOfOperation = {
       if (view.tip === looked) return false;
       looked = view.tip;
       if (!sent || !(await isPending(sent.tx))) sent = { tx: await sendUnpayable(action), height: view.height };
-      // The transaction must have stayed for a block, because some builds may drop invalid transactions with each
-      // block.
+      // Count the transaction as held only once it has survived a block in the mempool, because some builds may drop
+      // invalid transactions with each block.
       else if (view.height > sent.height) sent.seenAt = clock.now();
       return false;
     });

@@ -37,7 +37,7 @@ export const unlock: KindOfOperation = {
     const { feed, signal } = action.ctx;
     const { note, provider, withdraw } = await declare(action, LOCKED_PERCENT);
     const { tx } = await withdraw();
-    // A fork could still move the withdrawal into a later epoch.
+    // Wait until the withdrawal is final, because until then a fork could move it into a later epoch.
     const withdrawn = await action.until(({ lib }) => blockWith(feed, lib, tx.id) ?? false);
     let looked: HeaderId | undefined;
     await action.until(async ({ tip }) => {
@@ -45,7 +45,8 @@ export const unlock: KindOfOperation = {
       const listed = await action.node.client.declarations?.({ signal });
       looked = tip;
       const own = listed?.find(({ providerId }) => providerId === provider.key);
-      // A node that keeps the declaration for ever must not hold this operation up.
+      // Also stop waiting once the withdrawal's epoch has passed, so that a node that keeps the declaration for ever
+      // doesn't block this operation.
       return !own || epochOf(action, tip) > (own.withdrawnEpoch ?? Infinity);
     });
     if (action.canSend("fund")) await fundWith(action, note);
@@ -85,7 +86,10 @@ export const reward: KindOfOperation = {
   },
 };
 
-/** Lets the node claim until a final block has a claim. The reward's amount, and so its id, depends on that block. */
+/**
+ * Asks the node to claim a reward, repeatedly if necessary, until a claim is in a final block. The block must be final,
+ * because the reward's amount and id depend on it.
+ */
 async function finalClaim(action: ActionRun): Promise<{ readonly claim: TxHash; readonly block: HeaderId }> {
   const { feed } = action.ctx;
   for (let left = ATTEMPTS; left > 0; left--) {

@@ -26,7 +26,10 @@ import { OperationsWorkload } from "./workload.ts";
 /** An operation has about this many transactions, on average. */
 const TXS_PER_OPERATION = 3;
 
-/** Sends every kind of transaction that the chain has, in all sizes, and wrong ones too. */
+/**
+ * The workload that sends every kind of transaction that the chain supports, in all sizes, as well as invalid
+ * transactions.
+ */
 export const operations: WorkloadKind<OperationsOptions> = {
   kind: "operations",
   options: OperationsOptionsSchema,

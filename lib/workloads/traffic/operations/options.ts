@@ -16,7 +16,7 @@ export const OperationsOptionsSchema = v.strictObject({
   rate: v.optional(positive, 1),
   /** The kinds to send. null means all that the chain has, except bursts and those that wait for an epoch or a restart. */
   kinds: someOf(OPERATION_KINDS),
-  /** The flaws of the kind `wrong`. null means all that the chain can have. */
+  /** The defects that the operation `wrong` gives its invalid transactions. null means all that the chain can have. */
   flaws: someOf(FLAWS),
   /** The size of the longest valid message in bytes. null means the node's limit. */
   maxBytes: v.optional(v.nullable(wholeFromOne), null),
@@ -62,7 +62,10 @@ export function limitsOf({ maxBytes }: OperationsOptions, limits: ChainLimits): 
   return { ...limits, messageBytes: Math.min(maxBytes ?? limits.messageBytes, limits.messageBytes) };
 }
 
-/** The workload's own wallets. Each carries one operation at a time, and can pay for some bursts. */
+/**
+ * The workload's own wallets. Each runs one operation at a time, and has enough money for several bursts of
+ * transactions.
+ */
 export const OPERATION_WALLETS = Array.from({ length: WALLET_COUNT }, (_, index) => ({
   name: `operations-${index}`,
   notes: [100_000_000],

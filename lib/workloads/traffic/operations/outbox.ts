@@ -109,8 +109,8 @@ export class Outbox {
   }
 
   /**
-   * Returns true if the chain has one of the wallet's invalid transactions. That spends the wallet's note, so its later
-   * transactions are lost and must not be reported as a second bug.
+   * Returns true if the chain has included one of the wallet's invalid transactions. That transaction has spent the
+   * wallet's note, so the wallet's later transactions can't be included, which must not be reported as a second bug.
    */
   isSpoilt({ feed }: RunContext): boolean {
     return this.#wrong.some((tx) => feed.txDepth(tx) !== undefined);
@@ -133,10 +133,11 @@ export class Outbox {
     }
     this.#wait = entry && { entry, from: height, since: ctx.clock.now(), rounds: 0, taken: 0 };
     if (!entry) return;
-    // The entry couldn't be included before the earlier entries, so its wait begins now.
+    // Restart the entry's timeout now that it is the oldest missing one. It depends on the earlier entries, so it
+    // couldn't be included before them.
     entry.sentAt = height;
-    // A node whose blocks reach no peer puts a transaction into one abandoned block after another, so it never becomes
-    // overdue.
+    // Also resend a transaction that keeps dropping out of the chain. A node whose blocks reach no peer includes it in
+    // one orphaned block after another, so it never becomes overdue.
     const losses = entry.misses++;
     if (losses > OWN_ROUNDS) await this.#resendAll(ctx, missing, losses);
   }

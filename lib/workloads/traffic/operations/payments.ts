@@ -27,7 +27,10 @@ export const payment: KindOfOperation = {
   },
 };
 
-/** The notes go to a key that no node follows, because nodes try each of their notes in the lottery of every slot. */
+/**
+ * Sends a transfer with many outputs. They go to a key that no node tracks, because a node tries each of its own notes
+ * in every slot's lottery, and many notes would slow it down.
+ */
 export const split: KindOfOperation = {
   needs: null,
   sizes: { count: { least: 2, most: ({ outputs }) => outputs } },
@@ -72,7 +75,10 @@ export const chain: KindOfOperation = {
   },
 };
 
-/** Gossip keeps no order, so a leader can get a payment before the one whose change it spends. */
+/**
+ * Sends a chain of payments in reverse order. Gossip keeps no order, so a leader can get a payment before the one whose
+ * change it spends.
+ */
 export const reversedChain: KindOfOperation = {
   needs: "any-order",
   sizes: chain.sizes,
@@ -93,7 +99,7 @@ export const reversedChain: KindOfOperation = {
   },
 };
 
-/** A client that has missed the answer sends the same bytes again. */
+/** Submits the same transaction again, as a client does when it has missed the answer. */
 export const repeat: KindOfOperation = {
   needs: null,
   sizes: { count: { least: 1, most: () => 3 } },
@@ -113,7 +119,7 @@ async function fare(action: ActionRun): Promise<number> {
   return 1 + (await action.fee([{ type: "transfer", inputs: [note], outputs: [note] }]));
 }
 
-/** Two nodes get different transactions for one note. */
+/** Sends two nodes different transactions that spend the same note. */
 export const rivals: KindOfOperation = {
   needs: null,
   sizes: {},
@@ -144,7 +150,10 @@ function farNode({ ctx: { cluster }, node, random }: ActionRun): RunningNode {
   return others.length === 0 ? node : random.pick(beyond.length > 0 ? beyond : others);
 }
 
-/** The node's wallet chooses the notes. The expectation `ledger` judges its choice, also if the payment isn't sent. */
+/**
+ * Lets the node's wallet choose the notes for a payment. The check `ledger` judges that choice, even if the payment
+ * isn't sent.
+ */
 export const funded: KindOfOperation = {
   needs: "funding",
   sizes: { count: { least: 1, most: () => 2 } },
@@ -172,7 +181,10 @@ export const funded: KindOfOperation = {
   },
 };
 
-/** A wallet keeps a note reserved until ten more blocks are final. The rest is a margin for a wallet that lags. */
+/**
+ * The run relies on a node's wallet to keep a payment's notes reserved for this many final blocks. Real wallets keep
+ * them for ten, and the difference is a margin for a wallet that lags.
+ */
 const RESERVED_BLOCKS = 7;
 
 /**
@@ -187,7 +199,7 @@ async function fundAgain(action: ActionRun, inputs: readonly OwnedNote[], finalB
     await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
     const reply = await client.fund?.(wallet.key, gift(action), ctx.signal);
     const final = await finalHeightOf(action);
-    // A restart ends all reservations.
+    // Stop asking if the node has restarted, because a restart clears its wallet's reservations of notes.
     const now = ctx.cluster.node(name);
     if (now.state === "stopped" || now.start !== node.start) return;
     if (final === undefined || final > finalBefore + RESERVED_BLOCKS) return;
@@ -208,7 +220,10 @@ async function finalHeightOf({ ctx, node }: ActionRun): Promise<number | undefin
   return ctx.feed.block(lib)?.height;
 }
 
-/** The node submits a claim itself, and nobody can send it again. So it may get lost. */
+/**
+ * Asks the node to claim a block reward. The node submits the claim itself, so the workload can't resend it, and it may
+ * get lost.
+ */
 export const claim: KindOfOperation = {
   needs: "node-wallet",
   sizes: {},
@@ -241,7 +256,8 @@ export const declaration: KindOfOperation = {
   sizes: {},
   words: () => "lock a note, and declare a provider with it",
   async run(action) {
-    // A wallet pays from its largest note, so only a lock on that one tests its choice. But small sizes are drawn most often.
+    // Turn the smallest percentages, which are drawn most often, into large ones. A wallet pays from its largest note,
+    // so only a lock on that note tests whether the wallet avoids locked notes.
     const drawn = action.size(30, 80);
     const { withdraw } = await declare(action, drawn < 40 ? 100 - drawn : drawn);
     if (action.perhaps()) await withdraw();
@@ -259,7 +275,8 @@ export async function declare(action: ActionRun, percent: number) {
   const { tx } = await action.send("a declaration", { acts: [{ type: "declare", ...declared }] });
   const withdraw = async () => {
     await action.aged();
-    // Wait until the node has the declaration, because only the node knows its id. The drive's end limits this wait.
+    // Wait until the node has the declaration, because only the node knows its id. The loop needs no timeout, because
+    // the signal aborts when the run's duration is over.
     while (!action.isAtNode(tx)) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
     return await action.send("the withdrawal of a declaration", { acts: [{ type: "retire", ...declared }] });
   };

@@ -11,7 +11,10 @@ import { blockIntervalMs } from "../../../plan/forecast.ts";
 import { Abandoned, type ActionRun } from "./action-run.ts";
 import { ACT_NAMES, type PlainSender } from "./plainest.ts";
 
-/** A probe waits this many blocks. By then its transaction was resent three times, once to another node. */
+/**
+ * The run waits this many blocks for a trial transaction, which tests whether the node supports a type of operation. By
+ * then the transaction was resent three times, once to another node.
+ */
 const PATIENCE_BLOCKS = 16;
 /** Funding is tried this many times, because a wallet refuses while it processes a block. */
 const FUNDING_ATTEMPTS = 3;
@@ -21,7 +24,10 @@ export type Probed = keyof typeof ACT_NAMES;
 type Result = Pick<EventData<"operation.probed">, "outcome" | "said">;
 type Built = { readonly tx: BuiltTx; readonly change: OwnedNote } | { readonly refusal: string };
 
-/** The probes of one wallet. Each throws `Abandoned` unless a block includes its transaction. */
+/**
+ * Sends one wallet's trial transactions, which test whether the node supports a type of operation. Each method throws
+ * `Abandoned` unless a block includes its transaction.
+ */
 export class Probe {
   readonly #action: ActionRun;
   readonly #taken: Map<Probed, boolean>;

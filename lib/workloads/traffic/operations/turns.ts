@@ -36,7 +36,8 @@ export class UnevenTurns {
   }
 
   /**
-   * Chooses the node of an operation. Lowers the operation's `age` if the run can't reach that age.
+   * Chooses the node for an operation. If the run can't bring the operation's inputs to the state that its `age` names,
+   * such as surviving a restart, this picks an earlier state.
    * @param nodes the nodes that answer
    * @param running the operations in progress
    */

@@ -17,7 +17,10 @@ import { Probe, type Probed } from "./probe.ts";
 const MOST_REQUESTS = 64;
 const MOST_CHARACTERS = 2 ** 19;
 
-/** Records the HTTP requests for a list's first transactions, so that a finding's page can reproduce them. */
+/**
+ * Records the HTTP requests for the first transactions of a list of operations, so that a bug report can show how to
+ * repeat them by hand.
+ */
 class SentLog {
   #requests = 0;
   #characters = 0;
@@ -128,7 +131,8 @@ export class OperationWallets {
       const { why: said } = await this.attempt(ctx, { n: -1, seed: -1, wallet, node }, (action) =>
         work(new Probe(action, taken)),
       );
-      // A probe records its own outcome, unless it couldn't start because the wallet has no note.
+      // Record the outcome here only if the trial transaction was never sent because the wallet has no note. In all
+      // other cases, `Probe` has recorded it.
       if (said !== undefined && !wallet.note)
         ctx.events.emit("operation.probed", { act, node: node.planned.name, outcome: "undecided", said });
     };

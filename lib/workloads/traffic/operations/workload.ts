@@ -63,7 +63,7 @@ export class OperationsWorkload implements Workload {
   #sendList(ctx: RunContext, wallets: OperationWallets, actions: readonly Operation[]): Promise<void> {
     const { kinds, flaws } = wallets.sendable;
     const walletOf = (action: Operation) => must(wallets.all[action.wallet ?? 0], "a wallet");
-    // The end of the drive limits these waits.
+    // These waits need no timeout, because the signal aborts when the run's duration is over.
     const later = () => ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
     return inOrder(ctx, actions, walletOf, async (action, n) => {
       const wallet = walletOf(action);
@@ -110,7 +110,8 @@ export class OperationsWorkload implements Workload {
       if (KINDS[due.kind].isBurst) burstFromMs = ms + BURST_BLOCKS * intervalMs;
       const wallet = random.pick(free);
       const { drawn, node } = turns?.place(due, nodes, [...busy.values()]) ?? { drawn: due, node: random.pick(nodes) };
-      // In a list, an action without a time waits for all earlier actions. So only the first action may have no time.
+      // Give every action but the first a start time of at least 1 ms. When the recorded actions are replayed as a
+      // list, one without a time would wait for all earlier actions.
       const time = timeOf(n === 0 ? 0 : Math.max(1, ms));
       const action = { ...drawn, ...time, node: node.planned.name, wallet: wallets.all.indexOf(wallet) };
       busy.set(wallet, action);

@@ -9,7 +9,10 @@ import { type Gossip, withGossip } from "./gossip.ts";
 import type { Details, KindOfOperation } from "./kind.ts";
 import { ACT_NAMES } from "./plainest.ts";
 
-/** If a node accepts an invalid transaction, wait this many blocks before its valid twin spends the same note. */
+/**
+ * If a node accepts an invalid transaction, give the chain this many blocks to include it before its valid copy is
+ * sent, which spends the same note.
+ */
 const CHANCE_BLOCKS = 3;
 
 function flawOf(details: Details) {
@@ -27,8 +30,8 @@ async function sendTwins(action: ActionRun, flaw: Flaw, built: readonly Built[])
 }
 
 /**
- * Sends invalid transactions and their valid copies (twins). An included twin proves that the flaw caused the
- * rejection.
+ * Sends invalid transactions, each with a copy that lacks the defect. If the chain includes that valid copy, it proves
+ * that the defect was the reason for rejecting the other.
  */
 export const wrong: KindOfOperation = {
   needs: null,
@@ -74,7 +77,7 @@ async function sendWrong(action: ActionRun, details: Details, gossip?: Gossip): 
       answers.add(await action.offer({ tx, node: asked.planned.name, takers: new Set() }, asked));
   }
   const until = ctx.feed.head().height + (answers.has("accepted") ? CHANCE_BLOCKS : 0);
-  // The end of the drive limits this wait.
+  // This loop needs no timeout, because the signal aborts when the run's duration is over.
   while (ctx.feed.head().height < until) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
   if (action.wallet.outbox.isSpoilt(ctx)) {
     action.wallet.isSpoilt = true;

@@ -62,7 +62,8 @@ export function checkWallets(
     const message = "every stage has the rate 0, so nothing would be sent";
     return [{ code: "NR-PLAN-VALUE", path: "options.stages", message, hint: "Set at least one rate above 0." }];
   }
-  // A rate that is too high may be lowered automatically, which needs the resolved plan.
+  // Skip the check of the rates until the block interval is known. The planner may lower a rate that is too high
+  // automatically, and needs the resolved plan for that.
   return blockIntervalMs === null ? [] : stages.flatMap((stage) => tooFast(stage, perBlock(stage), options, wallets));
 }
 
@@ -84,8 +85,9 @@ function tooFast(stage: LoadStage, perBlock: number, options: TransactionsOption
 }
 
 /**
- * Returns the changes that let the wallets carry a stage. Idle wallets take part first, because that keeps the rate.
- * @param carried the users that the stage's rate needs, and the rate that the present users carry
+ * Returns the changes to the plan that make a load stage's rate achievable with the available wallets. It prefers to
+ * add idle wallets, because that keeps the rate, and otherwise lowers the rate.
+ * @param carried the number of wallets that the stage's rate needs, and the rate that the current wallets can send
  */
 export function rateFits(
   stage: LoadStage,
@@ -93,7 +95,7 @@ export function rateFits(
   { users, groups }: TransactionsOptions,
   wallets: number,
 ): readonly Fit[] | null {
-  // More users would change the share of each group in the load.
+  // Add wallets only if the load has no groups, because more wallets would change each group's share of the load.
   if (users !== null && users < wallets && groups.length === 0) {
     return [{ path: "options.users", to: Math.min(wallets, carried.users), changesLoad: true }];
   }

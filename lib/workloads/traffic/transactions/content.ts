@@ -85,7 +85,8 @@ function invalidTransaction(kind: InvalidKind, material: Material, random: Rando
     case "overspend":
       return signTransfer(owner, [note], [{ value: value + 1n, pk: stranger.pk }]);
     case "double-spend":
-      // A note spent in a final block stays spent. Until there is one, spend the same note twice in one transaction.
+      // Spend a note that a final block has spent, because it stays spent on every branch. If there is no such note
+      // yet, spend one note twice in the same transaction.
       return spent ? signTransfer(spent.owner, [spent.note], paid) : signTransfer(owner, [note, note], paid);
     case "unknown-note":
       return signTransfer(owner, [nonexistentNote(stranger, note, value)], paid);

@@ -46,7 +46,8 @@ export function keptForgeries(workload: string, options: TransactionsOptions, ke
     }
     if (!built) return events.emit("tx.missed", { workload, n, intended, why });
     const tx = built.id;
-    // These nodes check notes and their proofs only when they make a block, so they may accept all four kinds.
+    // These nodes check notes and their proofs only when they make a block, so they may accept any kind of invalid
+    // transaction into their mempools.
     events.emit("tx.invalid", { workload, n, tx, kind });
     for (const [index, to] of nodes.entries()) {
       const node = to.planned.name;

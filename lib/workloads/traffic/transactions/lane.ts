@@ -11,7 +11,10 @@ import type { Offered } from "../scheduled.ts";
 import { type Tracked, UNSENT } from "../tracker.ts";
 import type { Material, OwnedNote } from "./material.ts";
 
-/** A lane's transaction that isn't final: it has yet to enter the chain, or a reorganisation can still remove it. */
+/**
+ * A transfer in a wallet's chain of transfers (its lane) that isn't final: it has yet to be included, or a
+ * reorganisation can still remove it.
+ */
 export interface Transfer extends Tracked, PlannedStart, Offered {
   readonly lane: Lane;
   /** The note that the transfer creates. Cached, because computing the id costs as much as signing. */

@@ -10,7 +10,7 @@ import { Lane, type Transfer } from "./lane.ts";
 import { REUSE_DEPTH_BLOCKS } from "./load.ts";
 import type { Material } from "./material.ts";
 
-/** The lanes of all participating wallets, with their transfers that aren't final yet. */
+/** The chains of transfers (lanes) of all participating wallets, with the transfers that aren't final yet. */
 export class Lanes {
   readonly #lanes: readonly Lane[];
   readonly tracker: Tracker<Transfer>;

@@ -86,8 +86,8 @@ export const REUSE_DEPTH_BLOCKS = 2;
 export const BUSY_BLOCKS = MEAN_INCLUSION_BLOCKS + REUSE_DEPTH_BLOCKS;
 
 /**
- * The number of wallets or channels that each transaction per block requires, if each can have only one pending. Blocks
- * arrive at random: with 6, one send in 400 finds none free.
+ * The number of wallets or channels needed for each transaction per block, if each can have only one transaction
+ * pending. Blocks arrive at random times, so there must be spares: with 6, one send in 400 finds none free.
  */
 export const SENDERS_PER_TX = 6;
 

@@ -53,7 +53,8 @@ export const transactions: WorkloadKind<TransactionsOptions> = {
   },
 
   volume(options, plan, { blockIntervalMs }) {
-    // A search may end at any rate, and only its lowest is certain.
+    // For a search for the highest rate, assume its lowest rate. The search may end at any rate, so only that load is
+    // certain.
     const load = options.limit ? { ...options, rate: options.limit.from, stages: [], limit: null } : options;
     return { transactions: intendedWithin(loadStages(load), plan.durationMs, blockIntervalMs) };
   },
