@@ -10,9 +10,15 @@ export interface OptionSpec {
   readonly repeatable?: boolean;
   /** The long name in earlier versions, without dashes. It still works, but only the reference shows it. */
   readonly formerName?: string;
-  /** Set if `run` has a flag with the same name but another meaning. Help then keeps this flag out of that group. */
+  /**
+   * Set if `run` has a flag with the same name but another meaning. Help then doesn't list this flag under that flag's
+   * topic.
+   */
   readonly isOwn?: true;
-  /** Set if a task's option may have the same name as this switch. If the flag has a value, it means the option. */
+  /**
+   * Set if a task may have an option with the same name as this switch. When written with a value, it means the task's
+   * option.
+   */
   readonly isShared?: true;
 }
 

@@ -36,8 +36,8 @@ export const BISECT_SKIP = 125;
 export const BISECT_STOP = 128;
 
 /**
- * Keeps a refusal or an error of the command itself from blaming a commit: `git bisect run` takes every other code up to
- * 127 as bad. Only workers touch the commit, so the next one would fare no better.
+ * Maps the exit codes for a refusal or an error of this command to one that stops `git bisect run`. Git would otherwise
+ * mark the commit as bad. Such an error doesn't depend on the commit, so skipping the commit wouldn't help.
  */
 export function bisectExit(code: number): number {
   return code > EXIT.failed && code < BISECT_SKIP ? BISECT_STOP : code;

@@ -54,7 +54,7 @@ export async function inContext(argv: readonly string[], context: CliContext): P
 
 /** Runs a command line, and prints its error if it has one. */
 export async function outcome(argv: readonly string[], context: CliContext): Promise<number> {
-  // Otherwise a scenario that calls process.exit during a run would choose the exit code.
+  // Turn a scenario's call of `process.exit` into an error. Otherwise the scenario would choose the exit code.
   const ended = context.onExit(
     () =>
       new CodedError("NR-HOST-SCENARIO-EXIT", "the scenario's code, or a package that it uses, ended the program", {
@@ -66,7 +66,7 @@ export async function outcome(argv: readonly string[], context: CliContext): Pro
   const stopWatching = debug ? watchErrors((error) => caught.add(error)) : undefined;
   try {
     const code = await dispatch(argv, context);
-    // Node reports uncaught errors one turn later.
+    // Wait one turn of the event loop, because Node reports uncaught errors only then.
     await setImmediate();
     return code;
   } catch (thrown) {
@@ -78,7 +78,7 @@ export async function outcome(argv: readonly string[], context: CliContext): Pro
     return errorExit(error);
   } finally {
     stopWatching?.();
-    // Printed last, because they would tear the live panel apart.
+    // Print the stack traces of uncaught errors only now, because they would have garbled the live progress panel.
     for (const error of caught) context.errors.write(renderOrigin(error));
     await Promise.all([context.output.drained(), context.errors.drained()]);
     ended();

@@ -12,7 +12,7 @@ let level = LEVELS.usual;
 export function notesTo(output: { write(text: string): unknown }): ConsolaInstance {
   return createConsola({
     level,
-    // Equal lines may be about different runs, so none is held back as a repeat.
+    // Don't suppress repeated lines, because equal lines may be about different runs.
     throttle: 0,
     reporters: [{ log: ({ type, args }) => output.write(`${type === "warn" ? "warning: " : ""}${args.join(" ")}\n`) }],
   });

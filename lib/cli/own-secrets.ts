@@ -2,7 +2,10 @@ import { withoutUrlPasswords } from "../core/redaction.ts";
 import { type Hide, Secrets } from "../core/secrets.ts";
 
 let secrets: Secrets | undefined;
-/** The secrets of scenario files whose variables have left the environment. */
+/**
+ * Secrets that scenario files set earlier. They must stay hidden although their variables are no longer in the
+ * environment.
+ */
 export const keptSecrets: Record<string, string> = {};
 
 /** Returns the secrets in this process's environment. */

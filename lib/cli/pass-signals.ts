@@ -7,7 +7,8 @@ import { signalCommands } from "../host/processes/command-groups.ts";
 export function passSignalsToCommands(): () => void {
   const listeners = Object.entries({
     SIGTSTP() {
-      // The system discards SIGTSTP for a group whose parent is in another session.
+      // Send SIGSTOP instead, because the system discards SIGTSTP for a process group whose parent is in another
+      // session.
       signalCommands("SIGSTOP");
       process.kill(process.pid, "SIGSTOP");
     },

@@ -1,6 +1,9 @@
 export { concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 
-/** V8 keeps short arrays in its heap. Copying one takes a quarter of the time that asking for its `buffer` does. */
+/**
+ * A reused buffer for short arrays. V8 keeps them in its heap, so copying one is four times as fast as using its
+ * `buffer`.
+ */
 let short: Buffer | undefined;
 
 /** Encodes bytes as lower-case hex. */

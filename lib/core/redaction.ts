@@ -1,6 +1,9 @@
 import { type Form, formsOf, SecretMatcher } from "./secret-matcher.ts";
 
-/** Lengths are bounded, so that a long text without URLs is scanned in linear time. */
+/**
+ * Matches the user and password in a URL. Lengths are bounded, so that a long text without URLs is scanned in linear
+ * time.
+ */
 const HTTP_USER = /(?<=\bhttps?:\/\/)[^\s/?#"'<>]{1,1000}@/gi;
 const PASSWORD = /(?<=:\/\/)[^\s/?#"'<>@:]{0,200}:[^\s/?#"'<>]{1,1000}@/g;
 /** Secrets in the query of a URL: `?access_token=`, `&apiKey=`. */
@@ -29,7 +32,8 @@ export function redactor(keys: readonly Uint8Array[]): <T>(value: T) => T {
     keys.flatMap((key) => [
       { text: key.join(), instead: quoted, notBeside: /\d/ },
       { text: JSON.stringify(Object.fromEntries(key.entries())).slice(1, -1), instead: `"0":${quoted}` },
-      // Objects such as URLs become text only in JSON.
+      // Also search the JSON text for the key's encodings, because objects such as URLs become strings only when
+      // serialised.
       ...redactedForms(key).flatMap((form) => (form.text === key.join() ? [] : [{ ...form, instead: REDACTED }])),
     ]),
   );

@@ -34,7 +34,7 @@ export function formsOf(secret: string | Uint8Array): ReadonlyMap<string, string
 }
 
 function byteForms(bytes: Buffer): readonly (readonly [string, string])[] {
-  // Inside longer base64 data, such as a Basic login, only the characters that depend on the secret alone are fixed.
+  // Returns the base64 characters that depend only on the secret when it is part of longer data, such as a Basic login.
   const within = (before: number) =>
     Buffer.concat([Buffer.alloc(before), bytes])
       .toString("base64")

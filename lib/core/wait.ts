@@ -69,7 +69,10 @@ export async function orAbort<T>(work: Promise<T>, signal: AbortSignal): Promise
 /** A timer that fires this late shows that this process was blocked, for example by a scenario's own code. */
 export const BLOCKED_MS = 250;
 
-/** Returns a clock for time limits. It repeats a sleep once if this process was blocked when the sleep ended. */
+/**
+ * Returns a clock for timeouts. If this process was blocked when a sleep ended, it sleeps once more, so that the work
+ * isn't timed out for a delay that it didn't cause.
+ */
 export function patientClock(clock: Clock): Clock {
   return {
     now: () => clock.now(),

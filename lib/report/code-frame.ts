@@ -18,7 +18,7 @@ export function codeFrame({ file, line, column }: Place, around: number, columns
   const width = Math.max(20, columns - digits - 5);
   const caret = shown(marked.slice(0, column - 1)).length;
   const indent = Math.min(caret, ...lines.map((text) => shown(text).search(/\S/)).filter((at) => at >= 0));
-  // A bundled or chained line can be far wider than the screen.
+  // Scroll the excerpt to the caret if necessary, because a minified or chained line can be far wider than the screen.
   const skipped = caret - indent < width - 10 ? indent : caret - Math.floor(width / 2);
   return lines.flatMap((text, i) => {
     const number = `${String(first + i).padStart(digits)} |`;
@@ -37,7 +37,8 @@ function linesOf(file: string): readonly string[] {
   try {
     return readRegular(file).trimEnd().split(/\r?\n/);
   } catch {
-    // The place is still named, and the verdict must appear whatever became of the file.
+    // Show no excerpt if the file can't be read. The verdict must still be printed, and it names the file and line
+    // anyway.
     return [];
   }
 }

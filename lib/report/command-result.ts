@@ -24,7 +24,7 @@ export interface Ended extends Pick<RunReport, "name" | "verdict" | "why" | "see
   readonly nodes: string;
   /** In ISO 8601. A stored simulation has no date. */
   readonly startedAt: string | undefined;
-  /** A stored simulation knows only its virtual time. */
+  /** The run's duration. For a simulation that is read from its folder, only the virtual time is known. */
   readonly took: { readonly ms: number; readonly isVirtual: boolean; readonly isOnFastClock?: boolean };
   readonly headlines: Fields;
   /** The notes beside its verdict: known bugs, warnings, and the checks that examined nothing. */
@@ -57,7 +57,7 @@ export interface Work {
   /** Infinite for `--until-failure` without `--repeat`. */
   readonly planned: number;
   readonly unfinished: readonly Unfinished[];
-  /** Set if the command left its unfinished runs on purpose. Otherwise they are lost, which is an error. */
+  /** Set if the command skipped its remaining runs on purpose. Otherwise unfinished runs count as an error. */
   readonly stoppedBy?: "signal" | "verdict" | undefined;
   /** The error that ended the command. */
   readonly error?: { readonly code: string; readonly message: string } | undefined;

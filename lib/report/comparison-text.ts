@@ -56,7 +56,7 @@ export function regressionsOf(comparison: Comparison): string[] {
   const { changes, failed, runs } = comparison;
   const failures = `${failed.after} of ${counted(runs.after.length, "run")} failed, and none in the baseline`;
   const regressed = changes.filter(({ outcome }) => outcome === "regressed");
-  // The median says most about what users feel, and it is the steadiest of the latencies.
+  // List a regression of the median latency first, because users feel it most and it is the least noisy.
   const weight = ({ id, percent }: Change) => (id === "p50" ? Number.MAX_VALUE : Math.abs(percent ?? 100));
   const ordered = regressed.toSorted((a, b) => weight(b) - weight(a));
   return [...(newlyFails(comparison) ? [failures] : []), ...ordered.map(changeSentence)];

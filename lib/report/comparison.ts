@@ -57,7 +57,9 @@ export interface Comparison {
 
 /** A change counts only if chance alone would make it less often than this. */
 export const NOISE_CHANCE = 0.001;
-/** With fewer runs than this on both sides together, the noise estimate is so vague that it would excuse any change. */
+/**
+ * Noise is estimated only from at least this many runs of both sides together. With fewer, it would excuse any change.
+ */
 export const FEWEST_RUNS = 6;
 
 /**
@@ -224,7 +226,7 @@ function changeOf(
   const [before, after] = [mean(a), mean(b)];
   const known = { id, name, unit, better, before, after, tolerance };
   const worse = tolerance === null ? "worse" : "regressed";
-  // If work is no longer done, it has no latency. That missing value must count as worse, not as a pass.
+  // A metric that has disappeared counts as worse, not as a pass: a latency is missing if the work is no longer done.
   if (before === null || after === null) {
     return { ...known, percent: null, chance: null, outcome: before === null ? "new" : worse };
   }
@@ -267,9 +269,10 @@ function chanceOf(before: readonly Value[], after: readonly Value[], leastNoise:
   const pairs = seeds(before) === seeds(after) ? a.map((value, i) => (b[i] ?? value) - value) : undefined;
   return Math.min(
     test(squaresOf(a) + squaresOf(b), a.length + b.length - 2, weight, least),
-    // A regression that also makes the runs erratic must not hide in its own noise.
+    // Also test with only the baseline's variance, so that a regression which makes runs erratic can't hide in its own
+    // noise.
     test(squaresOf(a), a.length - 1, weight, least),
-    // Equal seeds give both sides the same lottery and the same faults.
+    // Use a paired test if the seeds match, because equal seeds give both sides the same lottery and the same faults.
     pairs ? test(squaresOf(pairs), pairs.length - 1, 1 / pairs.length, 0) : 1,
   );
 }

@@ -41,7 +41,7 @@ export function messageLines({
   quoted = [],
 }: Pick<ErrorFacets, "quoted"> & { readonly message: string }): string[] {
   const end = quotedText(quoted);
-  // An error may have left out the message of its cause.
+  // Show the quoted lines only if the message ends with them, because an error may omit the message of its cause.
   const lines = message.endsWith(end) ? [message.slice(0, message.length - end.length), ...quoted] : [message];
   return lines.map((line) => printable(printableOutput(line)));
 }

@@ -58,7 +58,7 @@ export function reasonsFor(
   return extremes.length === 0 ? reasons : [...reasons, { title: "extremes of this run", culprits: extremes }];
 }
 
-/** Beside counted causes, this many findings of a judgement are enough as examples. */
+/** If a check's causes are counted, only this many of its individual messages are shown as examples. */
 const EXAMPLES = 2;
 const MOST_FAULTS = 4;
 
@@ -68,19 +68,20 @@ function reasonOf(judged: JudgedExpectation, trouble: readonly string[], history
   if (outcome === "passed" && margins.length === 0) return [];
   const how = { passed: "nearly failed", failed: "failed", inconclusive: "is inconclusive" }[outcome];
   const detail = outcome === "passed" ? margins.map(marginText).join("; ") : summary;
-  // Passed expectations, and runs recorded by older versions, have no counted causes among their findings.
+  // Count the causes anew, because passed checks and runs of older versions haven't stored them.
   const tallies = talliesOf(judged, () => history);
   const causes = tallies.flatMap((tally) => tallyText(tally, history));
   const own = findingsOf(judged, { machine: trouble, cause: causes })
     // For a near miss, keep the findings that the summary quotes, because its title shows margins instead.
     .filter(({ kind }) => kind === "samples" || kind === "own" || (kind === "summarised" && outcome === "passed"));
-  // Lost blocks say why nodes disagree, but not on what. Other counted causes replace all but the worst samples.
+  // Counted causes replace the check's own messages, except the worst samples. For lost blocks keep a few, because the
+  // causes say why nodes disagree, but not on what.
   const most = causes.length === 0 ? own.length : tallies.some(({ topic }) => topic === "lost-blocks") ? EXAMPLES : 0;
   const shown = own.filter(({ kind }, i) => i < most || kind === "samples").map(({ text }) => shortIds(text));
   return [{ title: `${expectation} ${how}: ${detail}`, culprits: [...causes, ...shown] }];
 }
 
-/** Says when each fault that did harm was in force, and which other nodes it hit. The verdict has neither. */
+/** Says when each harmful fault was active, and which other nodes it affected, because the verdict omits both. */
 export function faultReasons(culprits: readonly Pick<Blame, "fault">[], history: History): readonly Reason[] {
   const faults = [...new Set(culprits.flatMap((one) => faultsOf(one, history)))];
   const lines = faults.slice(0, MOST_FAULTS).map((fault) => {

@@ -26,7 +26,7 @@ export interface JobSummary {
   /** Returns the file's size in bytes. */
   size(): number;
   append(markdown: string): void;
-  /** Replaces the previous notice with one at the end. */
+  /** Writes a notice at the end of the summary, and removes the previous notice. */
   setNotice(markdown: string, isLast: boolean): void;
 }
 
@@ -130,7 +130,7 @@ function commandFindings({ absent, error, comparisons, searches, leftOut, skippe
   ];
 }
 
-/** Says what the summary lacks; empty if it is complete. */
+/** Returns a notice about the runs that the job summary omits or that haven't finished; empty if there are none. */
 function noticeOf(unfinished: readonly Unfinished[], leftOut: ReadonlyMap<Verdict, number>): string {
   const counts = [...leftOut].map(([verdict, count]) => `${count} ${verdict}`).join(", ");
   return [

@@ -16,7 +16,7 @@ export function openJobSummary(path: string | undefined, warn: (text: string) =>
     }
   };
   const stats = () => attempt(() => statSync(path, { throwIfNoEntry: false }));
-  // Nothing can be taken back from a pipe or a device, so these get only the last notice.
+  // Only a regular file can be rewritten. A pipe or a device gets only the final notice.
   const isRewritable = stats()?.isFile() ?? true;
   let notice = "";
   return {

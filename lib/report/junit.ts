@@ -83,7 +83,7 @@ export function junitDocument(
 
 function suiteOf(report: WatchedRun): Suite {
   const { name, runId, verdict, seed, deployer, nodeKind, profile, build, startedAt, endedAt } = report;
-  // A repeated run has the same title, and build servers drop a suite whose name they have already seen.
+  // Make the name of a retried run unique, because CI servers drop a suite whose name they have already seen.
   const suffix = markedEnd(report)?.state === "repeated" ? ` (repeated, ${runId}, ${startedAt})` : "";
   const tags = report.tags && { tags: report.tags.join(" ") };
   const clock = report.fastClockMs !== undefined && { clock: "fast" };
@@ -120,10 +120,11 @@ function plainSuite(name: string, cases: readonly TestCase[]): Suite[] {
 /** Returns suites for the parts of a command's result that aren't runs. */
 function commandSuites(result: CommandResult): Suite[] {
   const { absent, ended, error, unfinished, comparisons, searches, leftOut, skipped } = result;
-  // Build servers keep only one of the suites with a name, so a skipped test could hide a failed one.
+  // Add the file to a skipped test's name if another test has it too. CI servers keep only one suite per name, so it
+  // could hide a failure.
   const byName = Map.groupBy([...ended.map(({ name }) => name), ...skipped.map(({ title }) => title)], (name) => name);
   const nameOf = ({ title, id }: Skipped) => (byName.get(title)?.[1] ? labelled(title, [["file", id]]) : title);
-  // An error that leaves a run without a verdict is already that run's error.
+  // Add the command's error only if all runs finished. Otherwise the unfinished run already reports it.
   const errors = error && unfinished.length === 0 ? [plainCase("command", error.code, error.message)] : [];
   return [
     ...absent.flatMap((shard) => plainSuite(shard, [plainCase("run", "unfinished", `${shard} is missing`)])),

@@ -9,7 +9,7 @@ import type { Plan } from "../model/plan.ts";
 export function keptAddresses(folder: string, { kubernetes }: Pick<Plan, "kubernetes">): readonly string[][] {
   const binding = attempt(() => v.parse(BindingSchema, JSON.parse(readFileSync(join(folder, "binding.json"), "utf8"))));
   return [...(binding?.nodes ?? []), ...(binding?.services ?? [])].map((bound) => {
-    // Port-forwards end with the runner, so only the address inside the cluster lasts.
+    // On Kubernetes, show the address inside the cluster, because the port-forwards end with the runner.
     const { host, apiPort } = (kubernetes ? undefined : bound.reach) ?? bound;
     return [bound.name, `http://${host.includes(":") ? `[${host}]` : host}:${apiPort}`];
   });

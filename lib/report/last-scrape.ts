@@ -9,7 +9,10 @@ const LONGEST_INTERVAL_MS = 60_000;
 const SLACK_MS = 3_000;
 const POLL_MS = 20;
 
-/** Keeps a server of metrics up until its scraper has seen the last verdict. Nobody waits if nobody scrapes. */
+/**
+ * Keeps the metrics server up until Prometheus has scraped the last verdict. It doesn't wait if there was never a
+ * scrape.
+ */
 export class LastScrape {
   readonly #clock: Clock;
   #scrapedAt: number | null = null;

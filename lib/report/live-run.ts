@@ -29,7 +29,7 @@ export class LiveRun {
   #isLong = false;
 
   constructor({ plan, program, forecast, verbose }: RunHeader, detail: Detail, clock: Clock) {
-    // The first line must fit a terminal. The verdict has the whole path.
+    // Show only the program's file name, so that the first line fits a terminal. The verdict has the whole path.
     const short = program && { ...program, program: basename(program.program) };
     this.#narrator = new Narrator(nodesText(plan.nodeKind, short), verbose ? "all" : detail);
     this.#settleMs = forecast && forecast.settleSlots * plan.consensus.slotMs;
@@ -160,7 +160,7 @@ export class ProgressFold {
     lib: 0,
     /** The time of slot 0 on the run's clock, and the slot length; null until they are known. */
     chain: null as { readonly start: number; readonly slotMs: number } | null,
-    /** Counts each transaction once, however many nodes are offered it and however many branches hold it. */
+    /** Each transaction counts once, even if it was sent to several nodes or is in blocks of several branches. */
     transactions: { sent: 0, accepted: 0, included: 0, refused: 0 },
     blobs: { sent: 0, dispersed: 0, included: 0, read: 0 },
     faults: { planned: 0, started: 0, effective: 0, healed: 0, skipped: 0 },
@@ -233,7 +233,7 @@ export class ProgressFold {
       dispersed.add(scheduled);
     } else {
       sent.add(scheduled);
-      // A blob that was in a block is sent again only if that block was abandoned.
+      // A blob that is sent again no longer counts as included, because that happens only if its block was abandoned.
       included.delete(scheduled);
     }
     Object.assign(this.now.blobs, { sent: sent.size, dispersed: dispersed.size, included: included.size });

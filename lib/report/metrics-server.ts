@@ -28,7 +28,7 @@ export async function serveMetrics(
   });
   const events = new Counter(about("events_total", "Recorded events", "type"));
   const verdicts = new Counter(about("verdicts_total", "Finished runs", "verdict"));
-  // `increase` misses a counter's first step unless it has seen the zero.
+  // Export each counter with 0 first, because Prometheus's `increase` would otherwise miss its first increment.
   for (const verdict of VERDICTS_WORST_FIRST) verdicts.labels(verdict).inc(0);
   const inclusion = new Histogram({
     ...about("inclusion_seconds", "Time until a transaction is first seen in a block"),

@@ -69,7 +69,7 @@ const SUFFIXES = [
 /** Returns the name and the unit of a metric or a limit. An unknown identifier is split into words. */
 export function labelOf(id: string, owner?: Owner): Pick<ShownMetric, "name" | "unit"> {
   if (owner && hasTrait("limitsMetrics")(owner)) return thresholdLabel(id);
-  // These identifiers are queries and patterns that the user wrote.
+  // Show queries and patterns that the user wrote as they are, without splitting them into words.
   if (!/^[a-z][A-Za-z0-9]*$/.test(id) || (owner && hasTrait("runsQueries")(owner))) return { name: id, unit: "" };
   if (owner && hasTrait("limitsRate")(owner) && (id === "rate" || id === "atLeast")) {
     const unit = owner.figures["per"] === "block" ? "tx/block" : "tx/s";

@@ -23,8 +23,8 @@ const warning = (text: string): EventLine => ({ weight: "warning", text });
 const bad = (text: string): EventLine => ({ weight: "bad", text });
 
 /**
- * The level of detail. A `screen` has a panel for the stages, which a `log` lacks. Both summarise a planned fault, and
- * only `all` lists what each node did meanwhile.
+ * The level of detail. `screen` omits the stages, which its panel shows, and `log` prints them. Both give a planned
+ * fault one summary, and only `all` lists what each node did meanwhile.
  */
 export type Detail = "screen" | "log" | "all";
 
@@ -88,7 +88,10 @@ export class Narrator {
     }
   }
 
-  /** Runs after the event's line is made, because that line names what has ended. */
+  /**
+   * Forgets the faults and steps that an event ends. Call it after making the event's line, which still needs their
+   * names.
+   */
   #noteEnd(event: RunEvent): void {
     if (event.type !== "control.called") this.#called.take(event);
     if (event.type === "fault.ended") {
@@ -110,7 +113,8 @@ export class Narrator {
   }
 
   /**
-   * A request to a paused node can time out just after it resumes. Other faults explain a timeout only while they last.
+   * Returns true if a fault may explain why a node doesn't answer. A pause does so even after it has ended, because a
+   * request can time out just after the node resumes.
    */
   #maySilence(node: string): boolean {
     return this.#faultsOn(node).some(
@@ -141,12 +145,15 @@ export class Narrator {
     if (this.#detail === "all") return eventLine(event);
     if (this.#detail === "screen" && isOnlyForLogs(event)) return null;
     const line = this.#calmLine(event);
-    // Errors and the notes of tasks may have checksums and names of images.
+    // Don't shorten the hashes in errors and task messages, because they may be checksums or image names.
     const isVerbatim = event.type === "error" || event.type === "task.note" || event.type === "task.ended";
     return line && (isVerbatim ? line : { ...line, text: shortIds(line.text) });
   }
 
-  /** Leaves out what happens as planned and the errors that a fault explains, so that an outage is one line. */
+  /**
+   * Returns an event's line, unless the event is planned or an error that a fault explains. An outage then takes one
+   * line.
+   */
   #calmLine(event: RunEvent): EventLine | null {
     switch (event.type) {
       case "service.ready":
@@ -176,12 +183,13 @@ export class Narrator {
       }
       case "tx.refused":
         return this.#faultsOn(event.node).length > 0 ? null : eventLine(event);
-      // These need several nodes, so a fault on any of them can be the cause. The checks still judge them.
+      // Hide these failures during any fault, because blobs and inscriptions need several nodes. The checks still judge
+      // them.
       case "inscription.failed":
       case "blob.failed":
         return this.faults.length > 0 ? null : eventLine(event);
       case "expectation.judged":
-        // The verdict follows at once, and begins with the failures.
+        // Print no line for a check's result, because the verdict follows at once and lists the failures.
         return null;
       case "workload.ended":
         return eventLine({ ...event, why: firstLine(event.why) });

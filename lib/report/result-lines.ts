@@ -131,7 +131,7 @@ export function failureLines(failure: Failure, room: number, view: View): string
   const { outcome, title, facts = [], hint } = failure;
   const mark = MARKS[outcome === "error" ? "failed" : outcome];
   const most = room === ALL ? ALL : room > 2 ? 3 : 2;
-  // An error's hashes may be checksums that the reader has to compare.
+  // Don't shorten the hashes in an error, because they may be checksums that the reader has to compare.
   const head = clamp(outcome === "error" ? printable(title) : prose(title, view), columns - 4, most);
   const factLines = facts.flatMap(([label, text]) =>
     clamp(prose(text, view), columns - 15, most).map((line, i) => paint("dim", (i > 0 ? "" : label).padEnd(11)) + line),
@@ -152,7 +152,7 @@ export function failureLines(failure: Failure, room: number, view: View): string
   ];
 }
 
-/** `why` explains findings and errors. Only a recheck shows diffs and code. */
+/** Says which command shows the omitted lines: `recheck` for diffs and source code, and `why` for everything else. */
 function restLine(what: string, { source, quoted = [], outcome }: Failure, { paint, run }: View): string {
   const hasCode = outcome !== "error" && (source !== undefined || quoted.length > 0);
   return paint("dim", `… ${what}: nomos-run ${hasCode ? `recheck ${run} --verbose` : `why ${run}`}`);
@@ -163,7 +163,7 @@ function quotedLines(failure: Failure, room: number, view: View): string[] {
   // The indent sets a quoted log apart from the hint below it.
   const all = quoted.map((line) => (outcome === "error" ? "  " : "") + printableOutput(line));
   const isChange = (line: string) => outcome !== "error" && /^[+-] /.test(line);
-  // The end of a log says the most, and so do the changed lines of a diff.
+  // Choose the most useful lines: the last ones of a log, or the changed ones of a diff.
   const ranked = [...all.entries()].toSorted(([i, a], [k, b]) =>
     outcome === "error" ? k - i : Number(isChange(b)) - Number(isChange(a)),
   );

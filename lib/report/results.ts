@@ -32,7 +32,7 @@ export interface Failure {
   readonly title: string;
   /** Absent if it is the failure of a step, a workload, the machine or the run itself. */
   readonly expectation?: string;
-  /** The row that says the same in one line. */
+  /** The name of the overview's row that summarises this failure. */
   readonly row?: string;
   /** The main causes. If there are any, the terminal leaves the findings to `why`. */
   readonly causes?: readonly string[] | undefined;
@@ -60,7 +60,7 @@ export function resultsOf(
   const { verdict, expectations, errors = [] } = report;
   const trouble = foldMachineTrouble(events);
   const step = stepFailure(events, expectations, trouble);
-  // A step that is written wrongly is an error of the run, which gets the step's code.
+  // A mistake in how a step is written is also recorded as an error of the run. Find it, because it has the error code.
   const stepError = errors.find(({ message }) => message === failedStep(events)?.ended?.failure?.seen);
   const workloads = workloadProblems(report, events).map(workloadResult);
   const bad = expectations.filter(({ outcome, kind }) => outcome !== "passed" && !(step && isSteps({ kind })));
@@ -87,7 +87,7 @@ function rowOf(judged: JudgedExpectation): Row {
   const limits = limitsOf(judged);
   const [near] = tight(limits).flatMap((margin) => limits.filter((limit) => limit === margin));
   if (near) return { name, outcome, judged, text: `near its limit: ${limitSentence(near)}`, isNear: true };
-  // The summary of thresholds repeats their identifiers.
+  // Don't use the summary of the check `thresholds`, because it only repeats the metrics' raw identifiers.
   const isRaw = hasTrait("limitsMetrics")(judged) && limits.length === Object.keys(judged.limits).length;
   return {
     name,
@@ -113,7 +113,7 @@ function judgementFailure(judged: JudgedExpectation, trouble: readonly string[])
     .filter(({ kind, text }) => kind !== "machine" && text !== judged.summary)
     .filter(({ kind }) => !showsSummary || (kind !== "summarised" && kind !== "result"))
     .map((finding) => ("figure" in finding ? inWords(finding, judged) : finding.text));
-  // Without findings, only the summary names the nodes.
+  // If the check has no detail lines, show its summary instead, because nothing else names the nodes.
   const findings = own.length > 0 || showsSummary ? own : [first];
   return {
     outcome,
@@ -139,7 +139,10 @@ function splitMessage(message: string): { first: string; quoted: readonly string
   return { first: quoted.length > 0 ? first.replace(/:$/, "") : first, quoted };
 }
 
-/** A summary is one sentence, unless the judgement threw. */
+/**
+ * Splits a check's summary into its first line and quoted lines. Only a check that threw an error has more than one
+ * line.
+ */
 function summaryOf(judged: JudgedExpectation): ReturnType<typeof splitMessage> {
   const { summary, source, unplaced = summary, details = [] } = judged;
   if (source) return splitMessage(unplaced);

@@ -29,7 +29,7 @@ export function highlightsOf(report: RunReport): Omit<Ended, "test" | "folder" |
     const value = expectations.find((one) => one.kind === kind)?.figures[metric];
     return typeof value === "number" ? [[title, `${value}${unit}`] as const] : [];
   });
-  // Virtual time begins in 1970.
+  // A start at the Unix epoch means that the run was simulated.
   const isVirtual = Date.parse(report.startedAt) === 0;
   return {
     name: title,

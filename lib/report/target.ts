@@ -20,7 +20,7 @@ import { foldersAbove, makeFolderSync } from "../host/files/paths.ts";
 import type { ReporterName } from "./create.ts";
 import type { Screen } from "./screen.ts";
 
-/** A report may be huge, and its two ends are enough. */
+/** Only this many bytes from each end of a file are read to recognise a report, because it may be huge. */
 const END_BYTES = 4_096;
 
 const isLog = (head: string, tail: string) =>
@@ -38,7 +38,7 @@ const PROOFS: Readonly<Record<ReporterName, (head: string, tail: string) => bool
 /** Returns true if this reporter wrote the file. An empty file counts too: `github` writes nothing for a pass. */
 function isEarlierReport(path: string, name: ReporterName): boolean {
   const isOwn = attempt(() => {
-    // The events of a run folder look like a report, but they are its evidence.
+    // Never overwrite a file in a run folder: its event stream looks like a report, but it is the run's evidence.
     if (existsSync(join(dirname(realpathSync(path)), "plan.lock.json"))) return false;
     const file = openSync(path, "r");
     try {

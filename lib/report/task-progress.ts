@@ -114,7 +114,7 @@ function lineOf(event: TaskEvent, verbose: boolean): string | null {
       return verbose ? `${event.task}: ${printableOutput(event.text)}` : null;
     case "ended": {
       const took = event.outcome === "skipped" ? "" : ` after ${formatDuration(Math.ceil(event.ms / 100) * 100)}`;
-      // The error that follows says what failed.
+      // Omit the reason of a failed task, because the error that is printed next gives it.
       const why = event.outcome === "failed" ? "" : `: ${printable(event.why)}`;
       const outputs = event.outcome === "done" || event.outcome === "skipped" ? Object.values(event.outputs) : [];
       const headline = `${event.task} ${event.outcome}${took}${why}`;

@@ -64,7 +64,7 @@ export function viewOf(
   screen: Screen,
 ): View {
   const path = shortPath(folder, cwd);
-  // Without --out, commands find a run by its id only in the default folder.
+  // Name the run by its id only if it is in the default folder. Elsewhere, commands would need `--out` to find it.
   const run = quoteWord(printable(dirname(path) === join(".nomos-run", "runs") ? basename(path) : path));
   return { paint: paintFor(screen), columns: screen.columns(), verbose, cwd, run };
 }
@@ -103,7 +103,7 @@ export function verdictBlock(
       verdict,
     ].filter((part) => part.length > 0);
     const spare = view.verbose ? ALL : mostRows - heightOf(parts.flat(), view.columns);
-    // The blank line above the verdict is the first to go, because its colour sets it off.
+    // If rows are scarce, drop the blank line above the verdict first, because its colour already sets it off.
     const needed = [...new Set([...parts.slice(0, 1), ...failures])];
     const spaced = [...new Set([...needed, ...parts])].slice(0, Math.max(0, spare));
     lines = parts.flatMap((part) => (spaced.includes(part) ? ["", ...part] : part));
@@ -112,7 +112,9 @@ export function verdictBlock(
   return `${lines.join("\n")}\n`;
 }
 
-/** Lists the checks that no explanation has named. After a failure, all passes share one line. */
+/**
+ * Lists the checks whose failures aren't explained in detail above. After a failure, all passed checks share one line.
+ */
 function overview({ rows: all, failures }: Results, layout: Layout, view: View): string[] {
   const { most } = layout;
   const folds = failures.length > 0 && !view.verbose;

@@ -26,7 +26,7 @@ export function workloadProblems(
   const thrown = events
     .filter((event) => event.type === "workload.ended")
     .filter(({ outcome, workload }) => outcome === "failed" && !(hasFailedStep && isSteps({ kind: workload })))
-    // A coded error of a workload is also an error of the run.
+    // Skip a workload's error if it is also listed among the run's errors, so that it isn't shown twice.
     .filter(({ why }) => errors.every(({ message }) => message !== why));
   // A workload's error leaves the run inconclusive only if the machine may have caused that error.
   const outcome = verdict === "inconclusive" ? verdict : "failed";
@@ -34,7 +34,7 @@ export function workloadProblems(
     ...thrown.map(
       ({ workload, why, source, unplaced }) => ({ workload, outcome, what: "failed", why, source, unplaced }) as const,
     ),
-    // A run that broke off before its judgement cancels all its workloads.
+    // List unfinished workloads only if the run was judged, because an aborted run cancels all its workloads.
     ...(expectations.length > 0 ? events.flatMap(unfinishedWork) : []),
   ];
 }

@@ -116,7 +116,8 @@ export function baselineOf(
     },
     compare(ended) {
       const runs = samplesOf({ folders: ended.map(({ folder }) => folder), isRun: false }, warn);
-      // A shard may have only scenarios that are newer than the baseline.
+      // Only warn if the baseline has none of these scenarios, because a shard may get only scenarios that were added
+      // later.
       if (!runs.some(({ plan }) => known.has(plan.name))) {
         if (runs.length > 0) warn("the baseline has none of these scenarios, so nothing was compared");
         return [];

@@ -58,7 +58,7 @@ export function openCallRecord(
   const write = () => {
     const more = { ...(skipped.length > 0 && { skipped }), ...(repeated.length > 0 && { repeated }) };
     try {
-      // The folder of a single run shows by itself whether the run has finished.
+      // A single run needn't be listed as unfinished, because its own folder shows whether it has finished.
       const unfinished = shard || schedule.planned > 1 ? schedule.unfinished() : [];
       if (shard) writeShardRecord(out, { v: 1, ...shard, runs, unfinished, comparisons, ...more }, hide);
       writeLastFailed(out, [...stillOwed, ...schedule.owed(baseline)], hide);
@@ -69,15 +69,15 @@ export function openCallRecord(
       );
       return null;
     } catch (thrown) {
-      // An outdated list would leave out runs.
+      // Delete the list for `--last-failed` if it can't be updated, because an outdated list would leave out runs.
       forgetLastFailed(out);
       return errorText(thrown);
     }
   };
   removeOwnFile(summary, isSummaryPage);
-  // A shard without runs must leave its record too.
+  // Create the folder now, because even a shard without runs must write its record.
   if (hasJobs || shard) attempt(() => makeFolderSync(out));
-  // A command that is refused leaves no folder behind. If the folder can't be written, the first run says so.
+  // Don't create the folder here, so that a refused command leaves none behind. The first run reports a write error.
   if (existsSync(out)) write();
   let hasWarned = false;
   const writeOrWarn = () => {

@@ -44,7 +44,7 @@ const FAST_CPUS = (2 * USABLE) / 3;
 const RUNNER = { cpus: 0.04, bytes: 200 * MIB };
 const EMBEDDED_NODE = { cpus: 0.02, bytes: 30 * MIB };
 const REAL_NODE = { cpus: 0.05, bytes: 150 * MIB };
-/** A node that samples blobs polls without a pause. */
+/** The resources of a node that samples blobs. It needs much CPU, because it polls without a pause. */
 const POLLING_NODE = { cpus: 0.4, bytes: 300 * MIB };
 
 /** A zero-knowledge prover uses up to about this many CPUs. */
@@ -162,7 +162,7 @@ export class Capacity {
       this.#busy = [...this.#busy.slice(-1), this.#measuring.busyCpus()];
       this.#measuring = { since: now, busyCpus: this.#machine.measure() };
     }
-    // Until the first measurement, the machine may be full.
+    // Assume that the machine is full until the first measurement.
     return this.#busy.length === 0 ? Number.POSITIVE_INFINITY : Math.max(...this.#busy);
   }
 }

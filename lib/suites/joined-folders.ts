@@ -85,7 +85,7 @@ export function joinFolders(
   ];
   const lost = new Set(runs.filter(({ folder }) => readReport(folder) === null));
 
-  // The record of a killed command already counts the run that it was making.
+  // Don't count a killed command's last run twice: its record already lists that run as unfinished.
   const owing = new Set(
     records.filter((one) => countRuns(one.unfinished) > 0).map(({ path }) => join(dirname(path), "runs")),
   );
@@ -120,7 +120,10 @@ function owedBy({ unfinished, comparisons, label }: Labelled): readonly Unfinish
   return isUncompared ? [{ title: `${label} against the baseline`, runs: 1 }] : unfinished;
 }
 
-/** Each shard compares its own runs, and each names the plans that only the baseline has. */
+/**
+ * Merges the baseline comparisons of shards. A plan that only one side has is listed once, although every shard names
+ * it.
+ */
 function comparisonsOf(records: readonly Labelled[]): readonly Comparison[] {
   const labelled = records.flatMap(({ comparisons, label }) =>
     (comparisons ?? []).map((one) => (isOneSided(one) ? one : { ...one, title: `${one.title} (${label})` })),
@@ -133,7 +136,10 @@ function earlierText(folder: string): string {
   return `${report ? `${report.name}, ${report.verdict}` : "no verdict"}; it is older than the shard in its folder`;
 }
 
-/** A plan doesn't name the build of its nodes, so only the runs can tell. @throws CodedError NR-CLI-VALUE */
+/**
+ * Checks that all runs of a scenario tested the same build of the node. Only their reports name it, not their plans.
+ * @throws CodedError NR-CLI-VALUE
+ */
 function checkOneProgram(runs: readonly Listed[]): void {
   const first = new Map<string, { readonly folder: string; readonly version: string }>();
   for (const { folder } of runs) {

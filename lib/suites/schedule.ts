@@ -98,7 +98,8 @@ export class Schedule {
   }
 
   #notBegun(): readonly Waiting[] {
-    // An endless search counts the rest of the current round as pending, or the next round if this one is complete.
+    // Without a limit on rounds, only the rest of the current round counts as pending, or the next round if this one is
+    // complete.
     const isComplete = this.#begun.size === 0 && this.#waiting.every(({ next }) => next > this.#round);
     const horizon = this.#round + Number(isComplete);
     return this.#waiting

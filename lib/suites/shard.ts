@@ -46,7 +46,8 @@ export function takeShard(
     const plan = run.withDrawnSeed?.(SHARED_SEED) ?? run.resolved.plan;
     return [titleOf(run, hide), run.scenarioDigest, sharedDigest(plan, folder, hide)];
   });
-  // Shards with different records would make some runs twice and others never.
+  // Include the recorded times in the digest: shards that split the work by different times would repeat some runs and
+  // skip others.
   const division = known ? [known.map((ms) => ms ?? null)] : [];
   return { runs, shard: { index, count, of: digestOf([count, String(times), ...all, ...division]) } };
 }
@@ -54,7 +55,7 @@ export function takeShard(
 /** Tells how many rounds of a plan the first `shards` shards make together. */
 type Share = (plan: number, shards: number) => number;
 
-/** Deals the runs like cards. */
+/** Assigns the runs to the shards in turn (round robin). */
 function dealtEvenly(rounds: number, count: number): Share {
   const dealt = (runs: number, shards: number) => Math.floor(runs / count) * shards + Math.min(runs % count, shards);
   return (plan, shards) => dealt((plan + 1) * rounds, shards) - dealt(plan * rounds, shards);

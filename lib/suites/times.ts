@@ -21,7 +21,10 @@ import type { PreparedRun } from "./prepared-run.ts";
 const FILE = "times.json";
 
 const entry = v.object({
-  /** The same test takes seconds in the simulation, and minutes on real nodes. */
+  /**
+   * How the test was run. Times are kept per setup, because a test takes seconds in the simulation but minutes on real
+   * nodes.
+   */
   setup: v.string(),
   title: v.string(),
   ms: v.pipe(v.number(), v.minValue(0), v.maxValue(Number.MAX_SAFE_INTEGER)),
@@ -106,7 +109,10 @@ export function longestFirst(runs: readonly PreparedRun[], times: Times): readon
   return timed.toSorted((a, b) => b.ms - a.ms).map(({ run }) => run);
 }
 
-/** The duration of steps is only their limit, which is six hours for a feature. They take longer with more nodes. */
+/**
+ * Guesses a run's length. For steps it uses the number of nodes, because their plan's duration is only a generous
+ * timeout.
+ */
 function guessedMs(plan: Plan): number {
   return hasSteps(plan) ? Math.min(plan.durationMs, STEPS_MS * (1 + plan.topology.nodes.length)) : plan.durationMs;
 }

@@ -178,7 +178,7 @@ async function networkOf(
   return { up, targets: { nodes: up.binding.nodes, withoutTesting: [] } };
 }
 
-/** An attached run records no program, so only this warning names the proofs of its nodes. */
+/** Warns if the attached nodes use dev proofs. Nothing else shows that, because an attached run records no program. */
 function proofWarnings(up: UpRun | null): Problem[] {
   if (!up?.hasDevProofs) return [];
   const hint = "For real ones, start the unchanged executable with --proofs real.";

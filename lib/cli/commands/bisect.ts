@@ -64,7 +64,8 @@ export const bisectCommand: CommandDetail = {
     // A wrong flag or variable must stop git, so it is refused here and not in a worker.
     await openSetting({ flags, original: null }, context);
     const file = args.positionals[0] ?? "";
-    // The fast clock may hide a failure that was found in real time, and every commit would then look good.
+    // Use real time by default if the failure was found in real time: the fast clock may hide it, and every commit
+    // would look good.
     const usual = clockInHeading(resolve(context.folder, file)) === "real" ? "real" : "fast if possible";
     await using session = new Session({ flags, original: null, clock: readClock(args) ?? usual }, args, context);
     const trials = await repeat(
@@ -157,7 +158,7 @@ async function repeat(
   return trials;
 }
 
-/** The sign is required, because 0.5 could mean a half. @throws CodedError NR-CLI-VALUE */
+/** Reads a percentage. The % sign is required, because 0.5 could also mean a half. @throws CodedError NR-CLI-VALUE */
 function readShare(args: Arguments, flag: string, most: number): number | undefined {
   const written = args.value(flag);
   if (written === undefined) return undefined;

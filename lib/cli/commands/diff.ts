@@ -56,7 +56,8 @@ export const diffCommand: CommandDetail = {
 /** Lists the shards and runs that a folder's records mention but that are missing. They may hide a regression. */
 function lackingIn(written: string, baseline: string, context: CliContext): readonly string[] {
   const joined = (folder: string) => joinFolders([resolve(context.folder, folder)]);
-  // One shard can be compared with the same shard of the baseline.
+  // Shards that the baseline lacks too don't count as missing, so that a single shard can be compared with its
+  // baseline.
   let spared: readonly string[] = [];
   codedErrorOf(() => (spared = joined(baseline).absent));
   let lacking: readonly string[] = [];
@@ -65,7 +66,7 @@ function lackingIn(written: string, baseline: string, context: CliContext): read
     const runs = countRuns(unfinished);
     lacking = [...absent.filter((shard) => !spared.includes(shard)), ...(runs > 0 ? [counted(runs, "run")] : [])];
   });
-  // Unlike `summary`, a comparison takes the runs of several commands.
+  // Only warn if the records don't fit together, because unlike `summary`, `diff` accepts the runs of several commands.
   if (refused) notesTo(context.errors).warn(printable(`${written} may lack runs: ${refused.message}`));
   return lacking;
 }

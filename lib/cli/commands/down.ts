@@ -40,10 +40,10 @@ export const downCommand: CommandDetail = {
     const made = report
       ? `; ${report.inventory.removed} of ${report.inventory.created} resources that it created are gone`
       : "";
-    // Nodes on a fast clock end with their runner.
+    // There may be nothing left to remove, because nodes on the fast clock end together with their runner.
     const what = removalText(removal) ?? (wasHeld ? "its runner removed it" : null);
     context.output.write(`${runId}: ${what ?? "nothing was up"}${made}\n`);
-    // The user may mean the network that this run was attached to.
+    // If nothing was up, name the other networks that are: the user may mean the one that this run was attached to.
     const beside = what === null && folder !== null ? keptBeside(folder) : [];
     for (const other of beside)
       context.output.write(`${other} is still up; take it down with: nomos-run down ${other}\n`);
@@ -74,7 +74,7 @@ async function find(written: string, out: string, context: CliContext): Promise<
     return { runId, folder, run: runs.find((each) => each.runId === runId) };
   } catch (thrown) {
     if (!(thrown instanceof CodedError) || runs.length === 0) throw thrown;
-    // Without a folder, its processes can still be removed.
+    // Go on without the run's folder, because its processes can still be removed.
     if (run) return { runId: run.runId, folder: null, run };
     const ids = runs.map(({ runId }) => runId);
     throw new CodedError(thrown.code, thrown.message, {

@@ -161,7 +161,7 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
   const loaded = file === undefined ? null : await loadPlanFor(file, given, registry, context);
   const { written, settings } = loaded ? { written: loaded.plan, settings: given } : calmNetwork(given, registry);
   const asked = simulatedIfPossible(written, settings, registry).plan;
-  // With --in-cluster, the Job chooses the proofs.
+  // With --in-cluster, this value is only a placeholder, because the Kubernetes Job chooses the proofs itself.
   const proofs = client
     ? "real"
     : await searchProofs({ plan: asked, nodeBinary: given.nodeBinary }, old, parts, context);
@@ -173,7 +173,7 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
   };
   const resolved = await pacedWith({ wantsDevProofs: proofs !== "real" });
   const { plan } = resolved;
-  // With --in-cluster, the Job chooses the clock.
+  // With --in-cluster, this value is only a placeholder, because the Kubernetes Job chooses the clock itself.
   const clock = client ? "real" : await searchClock(given.clock, resolved, parts, context);
   const common = {
     clock,
@@ -260,7 +260,7 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
     : {};
   const history = followHistory(search, plan);
   const soFar = () => ({ ...searchResult(search, assumptions, args), history: history() });
-  // The client of a Job writes the page.
+  // Inside a Kubernetes Job, write no page: the command on the user's machine writes it.
   await using page = job ? null : new GrowingPage(search, soFar, context);
   using server = page && args.has("ui") ? await serveSearch(page) : null;
   if (server) session.note(`watch the search at ${server.url}`);

@@ -46,7 +46,7 @@ export const followCommand: CommandDetail = {
       if (!reporter) {
         await job.fetchFile("plan.lock.json", folder, interrupts.first);
         const { plan } = readPlannedRun(folder).lock;
-        // The Job's own command names a file in its pod.
+        // Suggest `replay` for repeating the run, because the Job's own command line names a file inside its pod.
         const command = `nomos-run replay ${runId}`;
         reporter = reporting.open({ runId, folder, plan, command, cwd: context.folder, verbose: args.has("verbose") });
       }

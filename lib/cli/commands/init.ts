@@ -48,7 +48,7 @@ export const initCommand: CommandDetail = {
       throw valueError(`${written} is a file`, "Name a new or existing folder.");
     });
     const shown = (name: string) => relative(folder, join(target, name));
-    // A new file would hide the settings of a Deno project above this folder.
+    // Look for a Deno project above this folder, because a new settings file here would override its settings.
     const [denoFile] = denoFilesAbove(join(target, PROJECT_FILE));
     // Skip the example if there are scenarios already, because the pipeline would run it with them.
     const starter = pipeline && folderContent(target).files.length > 0 ? [] : [[STARTER_NAME, STARTER] as const];

@@ -51,7 +51,7 @@ export const logsCommand: CommandDetail = {
         if (batch.length < BATCH_CHARACTERS) continue;
         output.write(batch);
         batch = "";
-        // A pipe queues in memory whatever its reader hasn't taken yet.
+        // Wait for the reader, because output to a pipe piles up in memory until it is read.
         await output.drained();
         if (output.closed.aborted) return;
       }

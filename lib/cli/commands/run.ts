@@ -74,7 +74,8 @@ export const runCommand: CommandDetail = {
     round?.begin(args.positionals, namedBinaries(args, context));
     const parts = builtIn(nodeBinaryOf(first.args));
     const baseline = await baselineOf(comparingArguments(args, calls), context);
-    // With one run on each side, another seed would add noise that nothing can measure.
+    // With a single run, reuse the baseline's seed. Another seed would add noise, which one run per side can't
+    // estimate.
     const drawnSeed = (batch.times === 1 ? baseline?.seed : undefined) ?? round?.seed;
     const tests = await prepareRuns(calls, { ...batch, drawnSeed, registry: parts.registry, context: home });
     const { prepared, leftOut } = tests;
@@ -131,7 +132,7 @@ async function list(args: Arguments, context: CliContext): Promise<void> {
 function comparingArguments(args: Arguments, calls: readonly Invocation[]): Arguments {
   const words = [...new Set(calls.flatMap(({ compared = [] }) => compared))];
   if (words.length === 0 || args.has("baseline")) return args;
-  // Of two tolerances, the later one counts.
+  // Put the user's tolerances last, so that they override the recorded ones.
   return readArguments(AS_COMMAND, ["-", ...words, ...args.values("tolerance").map((one) => `--tolerance=${one}`)]);
 }
 

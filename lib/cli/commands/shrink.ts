@@ -78,7 +78,8 @@ export const shrinkCommand: CommandDetail = {
     const plan = withProofs(stored, readProofs(args) ?? (stored.proofs === "real" ? "real" : undefined));
     const path = savedPath(args, plan.name, context);
     const wanted = { folder, lock, subject: "parts of the plan are", place: args.value("scenario") };
-    // A run of `demo` has settings for its pods, but no file.
+    // Check that the run had a scenario file at all: a run of `demo` has pod settings, which usually come from one, but
+    // no file.
     const hasFile =
       lock.environment.scenario !== undefined || [...plan.workloads, ...plan.expectations].some(({ custom }) => custom);
     const original = hasFile && needsOriginal(plan) ? (await recordedScenario(wanted, context)).scenario : null;

@@ -54,14 +54,15 @@ export const summaryCommand: CommandDetail = {
     const folders = written.map((folder) => resolve(context.folder, folder));
     const requests = buildServerReporters(args, context);
     const first = must(folders[0], "a folder");
-    // A run folder is evidence, so nothing is added to it.
+    // Don't write the page into a run's own folder, because that is evidence and must stay unchanged.
     const pageFolder = folders.length === 1 && !isRunFolder(first) ? first : context.folder;
     const page = args.has("no-report") ? null : join(pageFolder, SUMMARY_FILE);
     // Remove earlier reports, so that an old success isn't taken for the result if the folders are refused.
     forgetReports(requests);
     if (page) removeOwnFile(page, isSummaryPage);
     const weighedBy = (record: string) => {
-      // A search without shards leaves no record, and its page can't be written again.
+      // Remove a search's page only if shard records exist. A search without shards leaves no record to rebuild its
+      // page from.
       if (page) removeOwnFile(join(pageFolder, SEARCH_PAGE), isSummaryPage);
       return weighedRuns(record);
     };
@@ -88,7 +89,7 @@ export const summaryCommand: CommandDetail = {
       if (hasPage) output.write(`summary: ${printable(page)}\n`);
       for (const { link } of searches) if (link) output.write(`search: ${printable(join(pageFolder, link))}\n`);
       for (const { title } of result.unfinished) output.write(`no verdict: ${printable(title)}\n`);
-      // A search that finds nothing keeps no runs.
+      // Omit the list of runs if there are only searches and they kept no runs.
       const lists = searches.length === 0 || planned + result.absent.length > 0;
       output.write(
         resultText(result, output, { lists, searches: searches.map((search) => shardsOutput(search, output)) }),

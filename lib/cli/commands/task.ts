@@ -64,7 +64,8 @@ export const taskCommand: CommandDetail = {
     const [other] = args.others;
     if (args.has("list") || name === undefined) {
       if (other) throw other.unknown([]);
-      // A script that passes an empty variable must not conclude that its task has run.
+      // Refuse these flags without a task's name, so that a script which passes an empty variable doesn't seem to
+      // succeed.
       const flag = args.has("list") ? undefined : ["dry-run", "force", "print-config"].find(args.has);
       if (flag) throw argumentError(`--${flag} needs the name of a task`, "nomos-run task lists all tasks.");
       const { output } = context;
@@ -119,7 +120,10 @@ export const taskCommand: CommandDetail = {
   },
 };
 
-/** This command reads its settings after it has loaded the tasks, so their files may change them. */
+/**
+ * Loads the tasks. Their files may change settings in the environment, because this command reads those only
+ * afterwards.
+ */
 async function tasksOf(file: string | undefined, context: CliContext) {
   const load = () => guarded(file ?? TASKS_FILE, context, (loading) => knownTasks(file, context.folder, loading));
   return (await variablesOf(context).load(load, undefined)).loaded;

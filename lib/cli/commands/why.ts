@@ -53,7 +53,7 @@ export const whyCommand: CommandDetail = {
       const name = (!isUnfinished(report) && report.title) || lock.plan.name;
       const title = printable(`${isCopy ? "INCOMPLETE" : verdict.toUpperCase()}  ${name}, run ${runId}`);
       const decidedBy = isUnfinished(report) ? [] : (report.decidedBy ?? []);
-      // The reasons already cover the expectations, so the head has only what else contributes to the verdict.
+      // The heading gives only reasons other than checks, because the checks are explained below it.
       const rest = decidedBy.length > 0 ? worstOf([], events) : { verdict, why };
       const hasHead = rest.verdict === verdict && (decidedBy.length === 0 || history.failedStep === null);
       const head = hasHead ? `${title}\n${wrap(printable(rest.why), output.columns(), "  ")}\n` : `${title}\n`;
@@ -76,7 +76,7 @@ export const whyCommand: CommandDetail = {
   },
 };
 
-/** Lists what a stage gave up on. That usually follows from the other reasons. */
+/** Lists the waits that the run gave up. They are usually consequences of the other reasons for the verdict. */
 function givenUp(events: readonly RunEvent[]): readonly Reason[] {
   const culprits = events.flatMap((event) => (event.type === "warning" && event.gaveUp ? [event.text] : []));
   return culprits.length === 0 ? [] : [{ title: "the run gave up waiting", culprits }];

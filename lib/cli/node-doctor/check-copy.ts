@@ -26,13 +26,14 @@ async function withOwnFiles({ path }: LogosProgram, env: CliContext["env"]): Pro
 
 /** Starts nodes of a new test copy. Returns how they fail, or null if they work. */
 export async function flawOfCopy(given: LogosProgram, env: CliContext["env"]): Promise<string | null> {
-  // Finished files bring their own start time, nodes and wallets, but the checks need those of nomos-run.
+  // Don't use the user's ready-made node files: they have their own start time, nodes and wallets, and the checks need
+  // ours.
   const copy = given.sample.startMs === undefined ? given : await withOwnFiles(given, env);
   const tell = () =>
     notes.info(printable(`checking a new test copy of ${PROGRAM} ${copy.fullVersion}, with dev proofs`));
   tell();
   const stop = every(systemClock, PROGRESS_MS, tell);
-  // A signal must remove the nodes and the unchecked copy, whichever command has asked for it.
+  // Handle signals here, so that an interrupt removes the nodes and the unchecked copy, whichever command is running.
   const interrupt = new AbortController();
   const onSignal = (name: "SIGINT" | "SIGTERM") => interrupt.abort(new SignalInterrupt(name));
   process.once("SIGINT", onSignal).once("SIGTERM", onSignal);

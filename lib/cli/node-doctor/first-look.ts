@@ -32,7 +32,7 @@ import { copyTools } from "./copy-tools.ts";
 
 const PROGRESS_MS = 2_000;
 
-/** The nodes of a plan, and the program that a flag names. */
+/** The plan whose nodes are checked, and the node's executable if a flag names one. */
 export interface Subject {
   readonly plan: Plan;
   readonly nodeBinary: string | undefined;
@@ -41,7 +41,7 @@ export interface Subject {
 /** Returns the builds of a plan as they will run. Returns undefined if one is missing or can't run. */
 export async function buildsOf({ plan, nodeBinary }: Subject, { env }: CliContext): Promise<ChosenBuilds | undefined> {
   const source = logosSource(plan, env, nodeBinary);
-  // Only a run can ask an image.
+  // An image can't be inspected here, because only a run starts its container.
   if (source.type === "image") return { builds: [], ...withoutDevProofs(plan.proofs, `${source.name} is an image`) };
   const found = await findBuilds({ plan, runId: "" }, env, usualPlace(plan, env, nodeBinary)).catch(
     (thrown: unknown) => {

@@ -29,7 +29,10 @@ import { copyTools } from "./copy-tools.ts";
 
 const PROGRESS_MS = 2_000;
 
-/** Tries what nomos-run assumes about a node's program, prints the result, and saves it in `out`. Returns the exit code. */
+/**
+ * Tests nomos-run's assumptions about a node's program, prints the result, and saves it in `out`. Returns the exit
+ * code.
+ */
 export async function examineNode(
   path: string,
   out: string,
@@ -42,7 +45,7 @@ export async function examineNode(
   const program = await findProgram({ path, image: undefined, version: nodeVersion }, context.env)
     .then((found) => withProofs(found, asked, context))
     .catch((thrown: unknown) => {
-      // A refused version is a finding too, and the user should be able to report it.
+      // Treat an unsupported version as a result and not as an error, so that the user gets a report to pass on.
       if (nodeVersion === undefined && hasCode(thrown, "NR-NODE-VERSION")) return { refusal: errorText(thrown) };
       throw thrown;
     });
@@ -99,7 +102,10 @@ async function withProofs(program: LogosProgram, asked: Proofs | undefined, { en
   return { ...must(builds[0], "the build"), proofs };
 }
 
-/** Assumptions that hold share rows. Those that differ come last, so that they are still on the screen. */
+/**
+ * Formats the tested assumptions. Those that hold share rows, and broken ones come last, so that they stay on the
+ * screen.
+ */
 function text(title: string, assumptions: readonly Tried[], file: string, screen: Output): string {
   const paint = paintFor(screen);
   const width = Math.max(...assumptions.map(({ name }) => name.length));

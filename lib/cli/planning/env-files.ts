@@ -11,7 +11,7 @@ export function acceptMarkedEnvFiles(): void {
 }
 
 function loadEnvFile(path: Parameters<typeof loadPlainFile>[0] = ".env"): void {
-  // A pipe can be read only once.
+  // Look for a byte-order mark only in a regular file, because a pipe can be read only once.
   const bytes = attempt(() => (statSync(path).isFile() ? readFileSync(path) : null));
   if (!bytes || !/^(efbbbf|fffe|feff)/.test(bytes.toString("hex", 0, 3))) return loadPlainFile(path);
   for (const [name, value] of Object.entries(parseEnv(decodeText(bytes, String(path))))) process.env[name] ??= value;

@@ -54,7 +54,8 @@ class CommandVariables {
   }
 
   /**
-   * Restores the command's own variables. The file keeps its changes for its next run, except those of settings.
+   * Restores the command's own variables. The file's changes are saved for its next run, except changes to nomos-run's
+   * settings.
    * @returns the settings that the file's code has changed
    */
   leave(): readonly string[] {
@@ -127,7 +128,8 @@ class CommandVariables {
     let seen = { ...env };
     using _listening = listenToModules({
       ran: (url) => {
-        // A file may replace the whole object, but the command and its child processes use the original.
+        // If the user's file has replaced `process.env`, copy its changes back: the command and its children use the
+        // original object.
         if (isOfProcess && process.env !== env) {
           assign(env, difference(env, process.env));
           process.env = env;

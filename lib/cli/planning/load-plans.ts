@@ -83,7 +83,8 @@ export async function guarded<T>(
   loadWith: (options: LoadOptions) => Promise<T>,
 ): Promise<T> {
   acceptMarkedEnvFiles();
-  // Otherwise a file that calls process.exit(0) while it loads would count as passed.
+  // Turn a call of `process.exit` during loading into an error. Otherwise a file that exits with 0 would count as
+  // passed.
   const removeExitHandler = context.onExit(() => endedBy(written));
   const uncaught = Promise.withResolvers<never>();
   const earlier = ROOTS.length;
@@ -107,7 +108,7 @@ export async function guarded<T>(
       cacheFolder: cacheFolder(context.env),
       clock: backgroundClock,
     };
-    // Node reports uncaught errors one turn later.
+    // Wait one turn of the event loop after loading, because Node reports uncaught errors only then.
     const load = async () => {
       const loaded = await loadWith(options);
       await setImmediate();
@@ -198,7 +199,7 @@ export function targetsOf(written: string, context: CliContext, leave: Leave): r
   const { files, leftOut } = isFolder ? folderContent(path) : { files: [], leftOut: [] };
   for (const one of leftOut) leave({ path: join(written, one.path), why: one.why });
   if (files.length === 0) return [{ written, isInFolder: false }];
-  // A name that begins with a dash would be a flag in the command that repeats the run.
+  // Prefix a name that begins with a dash, because it would be read as a flag in the command that repeats the run.
   return files.map((file) => ({ written: join(written, file).replace(/^-/, "./-"), isInFolder: true }));
 }
 

@@ -43,7 +43,10 @@ export const PROGRAM_OPTIONS: readonly OptionSpec[] = [
 
 const NAMED = /^([\w-]+)=(.*)$/s;
 
-/** The path of a file may contain an equals sign too. */
+/**
+ * Returns true if a flag's value is a path and not `NAME=PATH`. An existing file wins, because paths may contain `=`
+ * too.
+ */
 function isPath(written: string): boolean {
   return !NAMED.test(written) || existsSync(written);
 }

@@ -34,7 +34,7 @@ interface Entry {
 
 const NODE_VARIABLES = ["nodeBinary", "nodeImage", "validatorBinary", "binariesTar"] as const;
 
-/** The flag of an entry has its name, with dashes. */
+/** The options of the project file. Each corresponds to the flag of the same name, written with dashes. */
 const ENTRIES: Readonly<Record<Key, Entry>> = {
   tag: { about: "choice" },
   grep: { about: "choice" },
@@ -113,7 +113,8 @@ export function applyProject(
     (isWhole || key === "out" || (flags.includes("config") ? ENTRIES[key].about === "command" : key === "retireBug")) &&
     // Only suites take the project's reporters, so that `up` doesn't overwrite a suite's results.
     (key !== "reporter" || flags.includes("last-failed")) &&
-    // A child of `--jobs` gets these options from its parent, and no flag could turn `keepOnFailure` off again.
+    // A child process of `--jobs` gets these options from its parent. If it read them again, no flag could turn
+    // `keepOnFailure` off.
     (context.env[IS_CHILD] === undefined || ENTRIES[key].about !== "command") &&
     (isSuite || ENTRIES[key].about !== "choice");
   const offered = defaultsOf(layers, project, near).filter((one) => applies(one) && !isBeaten(one, args, context.env));
@@ -122,7 +123,8 @@ export function applyProject(
     key === "out" ||
     key === "retireBug" ||
     taken.includes(name !== undefined && PROGRAM_FLAGS.includes(flag) ? "programs" : key);
-  // The template applies only with a checkout: CI jobs with executables share the project file, and would refuse it.
+  // Apply `nodeTemplate` only together with a source checkout. CI jobs that use executables share the project file, and
+  // would refuse it.
   const hasCheckout = args.has("node-source") || offered.some((one) => one.key === "nodeSource" && isTaken(one));
   const defaults = offered.filter((one) => isTaken(one) && (hasCheckout || one.key !== "nodeTemplate"));
   const left = offered.filter((one) => !isTaken(one) && ENTRIES[one.key].about === "plan").map(({ key }) => key);
@@ -135,11 +137,12 @@ export function applyProject(
   const places = new Map(
     defaults.flatMap(({ flag, value, at }) => [[`--${flag}`, at] as const, [`--${flag} ${value}`, at]]),
   );
-  // The watch itself sets no variables: its rounds would inherit them, which would override a changed project file.
+  // The parent process of `--watch` sets no variables. Its children would inherit them, and then ignore edits to the
+  // project file.
   const variables = (!args.has("watch") || context.round ? layers : [])
     .toReversed()
     .flatMap(({ values, keys }) => Object.entries(values.env ?? {}).map(([name, value]) => ({ name, value, keys })))
-    // All commands must agree on the folder of results.
+    // Always apply NOMOS_RUN_OUT, because all commands must agree on the folder of results.
     .filter(({ name }) => isWhole || taken || name === "NOMOS_RUN_OUT");
   for (const { name, value, keys } of variables) {
     if (value === undefined || isSet(name, context.env)) continue;
@@ -151,7 +154,8 @@ export function applyProject(
   forgetOwnSecrets();
 
   const own = (flag: string) => defaults.filter((one) => one.flag === flag).map(({ value }) => value);
-  // The command that repeats a run names the preset, so that a later change of the default doesn't change it.
+  // Report the default preset as if it had been given, so that the printed rerun command still works after the default
+  // changes.
   const values = (flag: string) =>
     flag === "preset" && preset !== undefined ? [preset] : [...own(flag), ...args.values(flag)];
   const tests = layers.findLast((layer) => layer.values.tests !== undefined);
@@ -188,7 +192,7 @@ function anchorPaths(root: string, isOfProject: (name: string) => boolean, { env
   if (root === folder) return;
   for (const name of ENVIRONMENT.flatMap(({ names, isPath }) => (isPath ? names.filter(isOfProject) : []))) {
     const value = env[name]?.trim() ?? "";
-    // A program's name without a slash may be one on the PATH.
+    // Leave a program's name without a slash as it is, because it may refer to a program on the PATH.
     const isProgramName = name.endsWith("_BIN") && !value.includes("/") && !existsSync(resolve(root, value));
     if (isOn(value) && !isProgramName && !value.startsWith("~")) Object.assign(env, { [name]: resolve(root, value) });
   }
@@ -260,7 +264,8 @@ function isBeaten({ key, flag, name, value }: Default, args: Arguments, env: Cli
 }
 
 /**
- * Returns true if the variable for dev proofs conflicts with `proofs`. Unlike in other variables, `false` isn't unset.
+ * Returns true if the variable for dev proofs conflicts with `proofs`. Here `false` asks for real proofs, whereas other
+ * variables treat it as unset.
  */
 function contradicts(variable: string | undefined, proofs: string): boolean {
   const text = variable?.trim() ?? "";

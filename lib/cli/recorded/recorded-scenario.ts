@@ -66,7 +66,7 @@ export async function recordedScenario(wanted: Wanted, context: CliContext): Pro
       return await loadRecordedPlan(copy, context);
     })
     .catch((thrown: unknown) => {
-      // A file that reads a secret may fail without it, and the missing variable is then the better message.
+      // If a secret's variable is missing, report that instead, because it is probably why the file failed to load.
       new Secrets(context.env).reveal(plan, "the run's scenario file");
       throw thrown;
     });

@@ -59,7 +59,7 @@ export interface Batch {
   readonly jobs: number | "auto";
 }
 
-/** A larger number of runs is probably a typo. */
+/** The limit on the runs of one command. A larger number is probably a typo. */
 const MOST_RUNS = 100_000;
 
 /** @throws CodedError NR-CLI-VALUE, NR-CLI-OPTION */

@@ -132,7 +132,8 @@ export async function launchJob(
   const dismissGuardian = () => (parted ??= endGuardian(guardian));
   const runner: RunnerJob = {
     ...launch,
-    // The runner in the Job can hide only the secrets that it knows.
+    // Pass on the variables of the secrets in the arguments, because the Job's runner can hide only secrets that it
+    // knows.
     env: { ...jobVariables(env), ...secretsAmong(launch.args, env) },
     // Dismiss the guardian now. If the cluster is on this machine, the guardian would otherwise kill the runner too.
     onTakeOver: dismissGuardian,
@@ -144,7 +145,7 @@ export async function launchJob(
       await dismissGuardian();
     }
   };
-  // After a second signal, the guardian removes the run.
+  // Stop waiting after a second signal. The background clean-up process (the guardian) then removes the run.
   const job = await orAbort(start(), interrupts.second);
   notesTo(errors).info(`if this command is cut off, continue with: nomos-run follow ${run.runId}`);
   return job;

@@ -47,7 +47,7 @@ export async function runAsJob(
   let result = "";
   let files = "";
   createInterface({ input: job.stdout }).on("line", (line) => {
-    // A scenario's own code may print too.
+    // Look for the marker anywhere in a line, because a scenario's own code may print to the same output.
     if (line.includes(RESULT)) result = line.slice(line.indexOf(RESULT));
     else if (line.includes(FILES)) files = line.slice(line.indexOf(FILES));
   });

@@ -38,10 +38,11 @@ export async function targetsNow(target: string, origin: Origin, context: CliCon
   const titled = tests.filter(({ title }) => title === origin.title);
   const isUnchanged = loaded[0]?.digest === origin.digest && titled.some(({ name }) => name === origin.name);
   const { twins = 1 } = origin;
-  // A list that is made from data can change its order while the file stays the same.
+  // Reuse the recorded name only if its title is unique: a list of tests built from data can change order in an
+  // unchanged file.
   if (isUnchanged && (twins === 1 || file.endsWith(".feature"))) return [target];
   const named = tests.filter(({ name }) => name === origin.name && hasLastingName(origin));
-  // If one of several tests with this title is gone, the others may be those that passed.
+  // Match by title only if no test with this title is gone. Otherwise the remaining ones may be those that passed.
   const alike = titled.length >= twins ? mostAlike(origin, titled, (test) => test) : [];
   const found = new Set([...named, ...alike]);
   if (found.size > 0) return [...found].map(({ name }) => (name === origin.name ? target : `${file}#${name}`));

@@ -48,7 +48,7 @@ export async function holdPause(paused: PausedNetwork, reporter: Reporter | null
       }
     }
   } catch (thrown) {
-    // The verdict is about the step, and not about the file of commands.
+    // An error in the file of commands only ends the pause, because it must not replace the failed step's verdict.
     if (!(thrown instanceof CodedError)) throw thrown;
     say(`the pause ends: ${thrown.message}`);
   } finally {

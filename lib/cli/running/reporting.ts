@@ -146,7 +146,10 @@ function forBuildServer(channel: Channel, context: CliContext): Channel {
   return { ...channel, open: (header) => channel.open(withRelativeSites(header, context)) };
 }
 
-/** Programs read the last line as the command's outcome, so it must not be a run's result that contradicts that. */
+/**
+ * Creates the JSON output. Programs read its last line as the command's outcome, so that line must agree with the exit
+ * code.
+ */
 function jsonChannel(open: CallReporter["open"], write: (text: string) => void): Channel {
   let hasBegun = false;
   let last: Verdict | undefined;

@@ -150,7 +150,7 @@ export async function runAll(
     .filter((one) => existsSync(join(one, COUNTS_FOLDER)));
   if (counted.length > 0 && context.env[IS_CHILD] === undefined && !interrupts.second.aborted)
     await (await import("./line-counts.ts")).reportLines(counted, settings.out, screen, context);
-  // An error has its own exit code, but a failure is worse.
+  // Throw the error for its exit code, unless a run has failed: that verdict is worse, and decides the exit code.
   if (failure && result.verdict !== "failed") throw failure.reason;
   if (failure) context.errors.write(renderError(failure.reason, { debug: settings.debug }));
   server?.finish();

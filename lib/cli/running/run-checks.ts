@@ -24,7 +24,7 @@ export async function askPrometheus(
   // A runner in the cluster checks the queries itself. For a child of `--jobs`, the parent has checked them.
   if (asking.length === 0 || inCluster || env[IS_CHILD] !== undefined) return;
   const { checkQueries } = await import("../../runner/telemetry/check-queries.ts");
-  // A scenario file may have loaded its own login.
+  // Check each file's queries with that file's variables, because it may have loaded its own Prometheus login.
   for (const runs of Map.groupBy(asking, ({ variables }) => JSON.stringify(variables?.changes)).values()) {
     if (runs[0]?.variables) variablesOf({ env }).enter(runs[0].variables);
     const plans = runs.map(({ resolved }) => resolved);
@@ -59,10 +59,7 @@ export function jobsFor(
   return { jobs: Math.min(wanted, most) };
 }
 
-/**
- * Refuses to keep nodes whose time ends with their run.
- * @throws CodedError NR-CLI-OPTION
- */
+/** Refuses to keep or pause a network whose clock stops when its run ends. @throws CodedError NR-CLI-OPTION */
 export function checkKeeping(
   prepared: readonly PreparedRun[],
   { keep, pauses }: RunSettings,

@@ -20,7 +20,7 @@ export function isIncurable(thrown: unknown, file: string, context: CliContext):
   if (!(thrown instanceof CodedError)) return false;
   if (thrown.code.startsWith("NR-CLI-")) return true;
   const problems = thrown instanceof RefusedPlan ? thrown.problems : [thrown];
-  // The nodes' program belongs to the commit, and the scenario's code may read the commit's files.
+  // Errors of the node's program or of the scenario's code may depend on the commit, so they don't stop the bisection.
   const lasting = problems.filter(({ code }) => !code.startsWith("NR-NODE-") && code !== "NR-HOST-SCENARIO-THREW");
   const isOfCall = thrown instanceof RefusedPlan && thrown.problems.some(({ at = "" }) => /^--(?!node-)/.test(at));
   return lasting.length > 0 && (isOfCall || !isInHistory(readTarget(file, context.folder).path, context));

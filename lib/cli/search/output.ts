@@ -108,7 +108,7 @@ function listed(failure: ExploreResult["failures"][number] | Finding): ListedBug
   const { title, runs, shrunk, symptoms, otherFiles = [], harm, page, file } = failure;
   const { failed = 0, runs: repeats = 0 } = shrunk?.rate ?? {};
   const others = new Set(symptoms.filter((name) => name !== checkOf(failure)));
-  // Findings that were merged into this one may fail the same check.
+  // Count merged findings too, because they may fail the same check and then add no symptom.
   const ways = Math.max(others.size, otherFiles.length);
   const rate = repeats > 0 ? `${failed} of ${counted(repeats, "run")}` : `seen in ${counted(runs, "run")}`;
   const doubt = DOUBTS[shrunk?.withRealProofs ?? "shown"];

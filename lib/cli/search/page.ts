@@ -107,10 +107,11 @@ export class GrowingPage implements AsyncDisposable {
     this.#context = context;
     let kept = 0;
     const look = () => {
-      // Write at once if a run was kept: it shows something new, and `report` compares the `latest` run with the page.
+      // Write at once if a run was kept: it shows something new, and `report latest` opens the page only if it is up to
+      // date.
       if (this.#writing || (systemClock.now() < this.#nextAt && kept === session.workers.keptRuns.length)) return;
       kept = session.workers.keptRuns.length;
-      // The last write reports any problem.
+      // Ignore errors here, because the final write at the end of the search reports them.
       this.#writing = this.#write()
         .catch(() => undefined)
         .then(() => (this.#writing = undefined));

@@ -29,7 +29,7 @@ export async function searchProofs(
   context: CliContext,
 ): Promise<SearchProofs> {
   if (!choosesProofs(plan)) return "real";
-  // A run refuses nodes whose proofs differ from those of its snapshot.
+  // Use the snapshot's kind of proofs, because a run refuses nodes whose proofs differ from those of its snapshot.
   if (plan.snapshot) return plan.snapshot.proofs ? "only dev" : "real";
   const own = withProofs(plan, plan.proofs ?? "dev if possible");
   // Imported on demand, because the code for real nodes is slow to load.

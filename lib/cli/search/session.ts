@@ -44,7 +44,10 @@ export class Session implements SearchSession, AsyncDisposable {
   readonly #begunAt = systemClock.now();
   #printedAt = this.#begunAt;
   readonly #closed = new AbortController();
-  /** A joined signal without a listener holds its sources weakly, and would miss the abort of one that is collected. */
+  /**
+   * Keeps the controllers of time limits alive. `AbortSignal.any` holds its sources weakly, so it could miss their
+   * abort.
+   */
   readonly #limits: AbortController[] = [];
   readonly #warned = new Set<string>();
   readonly #isLive: boolean;
@@ -169,10 +172,10 @@ export function readPace(args: Arguments, plan: Plan, proofMs?: number, clock: S
   return { jobs: capacity.most(demand), admit: (signal) => capacity.admit(demand, signal) };
 }
 
-/** A larger number is probably a typo, and would stall the machine. */
+/** The limit on parallel runs. A larger number is probably a typo, and would stall the machine. */
 const MOST_JOBS = 8 * availableParallelism();
 
-/** Timers can't wait for much longer. */
+/** The longest budget, about 21 days. Node's timers can't wait for much longer. */
 const LONGEST_BUDGET_MS = 500 * 3_600_000;
 
 /** @throws CodedError NR-CLI-VALUE */

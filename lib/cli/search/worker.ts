@@ -147,7 +147,7 @@ async function prepare(job: Job, setting: OpenSetting, context: CliContext, cloc
     (job.both ? withPrograms(setting, programsFor(document, job.both)) : setting).planner.resolve(document);
   if (job.type === "document") return { resolved: planOf(job.document), loaded: original, ...job.asTrial };
   if (job.type === "draw") {
-    // The search may have left the fast clock since it chose its themes.
+    // Use the current clock, because the search may have fallen back to real time since it planned this trial.
     const space = { ...job.space, isOnFastClock: clock !== "real" };
     const { document, refused, themes } = drawScenario(space, job.seeds, planner, job.mix);
     const leastFaults = job.mix ? 0 : job.space.faultCount[0];
@@ -157,7 +157,7 @@ async function prepare(job: Job, setting: OpenSetting, context: CliContext, cloc
   const loaded = await setting.load(job.file);
   const given = settings.seed ?? loaded.plan.document.seed ?? settings.environment?.values.seed;
   const first = resolve(loaded.plan, { ...settings, drawnSeed: `${settings.drawnSeed}-${job.round}` }, parts.registry);
-  // The keys of a snapshot derive from its seed.
+  // Vary the seed in later rounds, unless the run starts from a snapshot, whose keys derive from its seed.
   const isVaried = given && job.round > 1 && !first.plan.snapshot;
   const seed = `${first.plan.seed}-${job.round}`;
   const resolved = isVaried ? resolve(loaded.plan, { ...settings, seed }, parts.registry) : first;
@@ -229,7 +229,7 @@ async function runJob(
   const asTrial = report.verdict === "inconclusive" && judged.length > 0 && verdictOf(judged, events);
   const unstarted = judgesStart ? startFailure(report, events) : null;
   const whole = (isTrial && asTrial) || { ...report, verdict: unstarted ? "failed" : report.verdict };
-  // A pass says nothing about a failure that the run didn't look for.
+  // A passing run doesn't make a commit good if the check that `bisect` asks about wasn't judged.
   const unjudged = report.expectations.find((one) => one.notJudged && one.expectation === bisect?.expectation);
   const { verdict, why } =
     unjudged && whole.verdict === "passed"
@@ -238,11 +238,12 @@ async function runJob(
   const remains = { folder: started.folder, plan, events, report };
   const nodeKind = must(withCustomNodeKind(parts.registry, customs).nodeKinds.get(plan.nodeKind), "the node kind");
   const failures = tracedFailures({ ...remains, unstarted }, nodeKind);
-  // A repeated run must report leads as its trial does, or a comparison would blame the difference on a build.
+  // Look for anomalies in a rerun just as in its trial. Otherwise a comparison would blame the difference on a build.
   const leads = leadsIn(report.expectations, doubtsOf(asTrial || { verdict, why }, judged, events), { plan, events });
   const isEvidence = verdict === "failed" || (isTrial && leads.length > 0);
   const faults = fixedSchedule(plan, events);
-  // A run has real proofs that its plan doesn't ask for if it starts from a snapshot, or its build has no test copy.
+  // Record that the run had real proofs although dev proofs were wanted, as with a snapshot or a build without a test
+  // copy.
   const hadReal = setting.settings.wantsDevProofs && report.nodeProgram && !report.nodeProgram.proofs;
   const ran = documentOf(hadReal ? withProofs(plan, "real") : plan, loaded?.plan.document, parts.registry);
   const run = {
@@ -264,7 +265,8 @@ async function runJob(
   if (isEvidence) dropIdleState(started.folder, plan, mainFailures(failures));
   // Delete in the background, so that the next run can start. The search removes any leftovers when it ends.
   else void rm(started.folder, { recursive: true }).catch(() => undefined);
-  // A scenario file is evaluated once in a process, so its variables would carry over to the next run.
+  // Don't reuse this worker after running a scenario's own code: a process loads a file once, so its state would carry
+  // over.
   const hasCode =
     plan.services !== undefined ||
     plan.workloads.some(({ custom }) => custom) ||

@@ -336,7 +336,7 @@ export function selftestPlan({
   return { ...written, sites: new Map() };
 }
 
-/** A conflict of final blocks would end the run before the case's own expectation has failed. */
+/** Turns off the check `agreement`, whose failure would end the run before the check under test has failed. */
 function pastConflicts(it: ScenarioBuilder): ScenarioBuilder {
   return it.without("agreement");
 }

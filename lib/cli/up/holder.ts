@@ -33,7 +33,7 @@ export async function startHolder(argv: readonly string[], context: CliContext):
     const exited = once(child, "exit");
     exited.catch(() => undefined); // A holder that couldn't start closes its outputs, and is awaited below.
     const [isUp] = await Promise.all([show(child.stdout, output), show(child.stderr, errors)]);
-    // A signal that came just now has ended the control API, but the network is up and its addresses are printed.
+    // If a signal arrived just now, exit with its code: the network is up, but the signal has ended the control API.
     if (isUp) return interrupts.signal ? SIGNAL_EXIT[interrupts.signal] : 0;
     await exited;
     if (child.exitCode !== null) return child.exitCode;

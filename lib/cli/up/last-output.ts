@@ -40,7 +40,7 @@ export class LastOutput {
     const drained = new AbortController();
     const open = this.#readers.filter(({ closed }) => !closed);
     void Promise.allSettled(open.map((reader) => once(reader, "close"))).then(() => drained.abort());
-    // A slow reader of the output must still get all of it.
+    // Keep waiting while a pipe is only paused by a slow reader, so that the reader still gets all the output.
     do await pause(systemClock, DRAIN_MS, drained.signal);
     while (!drained.signal.aborted && open.some((reader) => !reader.closed && reader.isPaused()));
     for (const reader of open) reader.destroy();
@@ -66,7 +66,7 @@ export class LastOutput {
       this.#kept = all.subarray(-KEPT_BYTES);
     });
     reader.pipe(stream, { end: false });
-    // The command then gets SIGPIPE, as it would without this copy.
+    // Close the pipe if our own output breaks, so that the command gets SIGPIPE as if it wrote there directly.
     stream.once("error", () => reader.destroy());
     this.#readers.push(reader);
     this.#writeEnds.push(writeEnd);
@@ -74,7 +74,7 @@ export class LastOutput {
   }
 }
 
-/** Shortens a line. Hide its secrets first. */
+/** Shortens a line. Hide its secrets before calling this, because a secret that was cut may not be recognised. */
 export function shortLine(line: string): string {
   return line.length > LINE_LENGTH ? `${line.slice(0, LINE_LENGTH)}...` : line;
 }

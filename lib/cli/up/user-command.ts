@@ -46,7 +46,7 @@ const NOT_FOUND = 127;
 const NOT_EXECUTABLE = 126;
 /** The run's own limit is this much later than the command's, which leaves time to end the command. */
 const SPARE_MS = 60_000;
-/** Enabling node control adds this check, although the user hasn't asked for it. */
+/** Matches the check for skipped faults, which enabling node control adds although the user hasn't asked for it. */
 const countsFaults = isExpectationThat("countsSkippedFaults");
 const LABEL = "up:command";
 /** These checks need neither a workload nor a run of some length. */
@@ -75,7 +75,7 @@ export class UserCommand {
 
   /** Returns the plan in which the command drives a network, judged by the scenario's expectations that suit any run. */
   driving(network: ResolvedPlan, { workloads, expectations }: Plan, kind: NodeKind, registry: Registry): ResolvedPlan {
-    // A task may still build the program.
+    // Check now that the command's program exists, unless one of the plan's tasks may still build it.
     if (!network.plan.setup) this.#program();
     const comes = (piece: PlannedComponent) => builtInKind(piece, registry.expectations)?.comes ?? "on-request";
     const standing = expectations.filter((piece) => STANDING.includes(comes(piece)));
@@ -139,7 +139,8 @@ export class UserCommand {
       pace?.[Symbol.dispose]();
       // The run must learn of the interrupt first, or it would count this step as failed.
       if (interrupt.aborted && !signal.aborted) await once(signal, "abort");
-      // A heal that fails would hide the command's own failure.
+      // Tell `close` whether the command ended normally, so that an error in undoing faults doesn't hide the command's
+      // own failure.
       await control.close(ended.status === "fulfilled");
       return await this.#ended;
     };

@@ -19,7 +19,10 @@ export interface Chart {
   /** The unit of the y values; empty for counts. */
   readonly unit: "" | "ms" | "%" | "MiB";
   readonly limits: readonly Limit[];
-  /** Set for a metric, whose values may be fractions, negative, or all 0. Even distant limits are then shown. */
+  /**
+   * Set for the chart of a metric, whose values may be fractions, negative, or all 0. It shows even far-off limit
+   * lines.
+   */
   readonly isMetric?: true;
 }
 
@@ -178,7 +181,7 @@ function leaders({ history: { blocks, end }, lanes, focus }: RunData): Drawn {
   };
 }
 
-/** The line of the worst culprit is bold. */
+/** Returns the style of a node's line. The node that is most to blame for a failure gets a bold line. */
 function lineOf(node: string, i: number, { nodes }: Focus): uPlot.Series {
   return { label: node, stroke: colour(i), ...STEPS, width: node === nodes[0] ? 3 : 1.5 };
 }
@@ -215,7 +218,7 @@ function held(line: ArrayLike<number | null | undefined>): (number | null)[] {
 export function peakOf({ data: [, ...lines], limits, isMetric }: Chart): number {
   let peak = 0;
   for (const line of lines) for (const value of line) peak = Math.max(peak, value ?? 0);
-  // A limit that is far away would flatten the lines.
+  // Leave out limits far above the data, because making room for them would flatten the lines.
   const near = limits.filter(({ value, isBroken }) => isBroken || isMetric || value <= 5 * peak);
   return Math.max(peak, ...near.map(({ value }) => value));
 }

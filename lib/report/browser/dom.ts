@@ -86,7 +86,7 @@ export function state(word: string): HTMLElement {
 }
 
 export function link(text: string, onclick: () => void): HTMLElement {
-  // Unlike a button, a link wraps with the sentence around it.
+  // Use a link and not a button, because a link wraps with the sentence around it.
   const follow = (event: Event) => {
     event.preventDefault();
     onclick();

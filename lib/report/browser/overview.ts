@@ -24,7 +24,7 @@ export const verdict: Summary = (run) => [
 ];
 
 function progressOf({ text, time }: Progress): HTMLElement {
-  // Without a value, the bar only shows that something is going on.
+  // If the remaining time is unknown, the progress bar gets no value and only shows activity.
   const done = time && { max: time.wholeMs, value: time.wholeMs - time.leftMs };
   return box("sentence", text, h("progress", { ...done, ariaLabel: "Progress" }));
 }

@@ -49,7 +49,7 @@ export function plot(chart: Chart, metric: HTMLElement, options: PlotOptions): u
   const { name, unit, data, series, isMetric } = chart;
   const floor = floorOf(chart);
   const span = options.peak - floor || 1;
-  // A metric's lowest dots need room below them.
+  // Leave a margin below a metric's lowest value, so that its dots aren't cut off.
   const [bottom, top] = [floor - (isMetric ? 0.04 * span : 0), floor + 1.12 * span];
   const text = (value: number) =>
     unit === "ms"
@@ -162,12 +162,12 @@ export function board(axis: TimeAxis, fill: (element: HTMLElement) => readonly u
     element.classList.toggle("marked", at >= 0 && at <= 1);
   };
   const draw = () => {
-    // An element that is empty for a moment would make the page scroll.
+    // Keep the element's height while redrawing. Otherwise it would be empty for a moment, and the page would scroll.
     element.style = `--gutter: ${gutter()}px; --margin: ${MARGIN}px; min-height: ${element.clientHeight}px`;
     width = element.clientWidth;
     for (const old of plots) old.destroy();
     plots = fill(element);
-    // uPlot takes its size in a microtask.
+    // Release the height only in a microtask, because that is when uPlot sets the size of its charts.
     queueMicrotask(() => element.style.removeProperty("min-height"));
     mark();
   };

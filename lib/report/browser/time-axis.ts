@@ -1,6 +1,8 @@
 import type { Span } from "../../model/evidence/span.ts";
 
-/** The time axis that all charts and lanes of a run share. It announces `zoom` and `moment`. */
+/**
+ * The time axis that all charts of a run share. It fires the events `zoom` and `moment` when the reader changes either.
+ */
 export class TimeAxis extends EventTarget {
   /** The end of the longest run on the page. */
   end = 1;

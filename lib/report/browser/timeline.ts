@@ -65,7 +65,8 @@ export function timelineView(axis: TimeAxis, links: Links, others: () => readonl
     shown.textContent = slider.ariaValueText = seconds(axis.moment ?? 0);
   });
   const { element, draw } = board(axis, (within) => {
-    // The bands of the other charts show the gaps, and the table of nodes shows their blocks.
+    // Omit two redundant charts: the other charts already shade the gaps, and the table of nodes shows who made the
+    // blocks.
     const charts = chartsOf(run).filter(({ name }) => name !== "gaps" && name !== "leaders");
     const beside = others().flatMap(chartsOf);
     const metrics = charts.map((chart) => ({ chart, figure: labelled(chart, run, axis, within, links) }));

@@ -38,7 +38,10 @@ export interface RunData {
   /** The worst outcome comes first. */
   readonly expectations: readonly ShownExpectation[];
   readonly steps: readonly ShownStep[];
-  /** A lane for each node. Culprits come first, then the nodes that were down or behind for longest. */
+  /**
+   * A timeline row for each node. Nodes blamed for a failure come first, then those that were down or behind for
+   * longest.
+   */
   readonly lanes: readonly Lane[];
   readonly stages: readonly { readonly stage: string; readonly outcome: string; readonly ms: number }[];
   readonly plan: string;
@@ -134,7 +137,7 @@ export interface Focus {
   readonly t: number | null;
   /** The number of the step that failed first. */
   readonly step: number | null;
-  /** The culprits, the worst first. */
+  /** The nodes that are blamed for the failure, the worst first. */
   readonly nodes: readonly string[];
 }
 

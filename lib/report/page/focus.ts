@@ -20,7 +20,7 @@ const CHARTS: Readonly<Partial<Record<RunCulprit["topic"], ChartName>>> = {
  */
 export function focusOf(judged: readonly JudgedExpectation[], history: History, events: readonly RunEvent[]): Focus {
   const { failedStep: step } = history;
-  // An expectation that is only inconclusive blames nobody.
+  // Look for causes only in failed checks, because an inconclusive check blames nobody.
   const failed = judged.filter(({ outcome }) => outcome === "failed");
   const culprits = runCulprits(failed, history);
   const deaths = events.filter((event) => event.type === "node.ended").filter(({ expected }) => !expected);

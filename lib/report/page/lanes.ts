@@ -12,7 +12,7 @@ export function lagsOf({ nodes, end }: History): ReadonlyMap<string, readonly Sp
   const common = commonRises(reached);
   return new Map(
     [...reached].map(([name, own]) => {
-      // A node that joins late isn't behind before it exists.
+      // Measure a node's lag only from its first block, so that a node that joins late isn't behind before it exists.
       const first = own.rises[0]?.t;
       if (first === undefined) return [name, []];
       const spans = common.map(({ t, lowest }) => ({ from: Math.max(t, first), to: own.reachedAt(lowest) ?? end }));
@@ -39,7 +39,7 @@ export function lanesOf(
     const behind = merged((lags.get(name) ?? []).filter(({ from, to }) => to - from > usualMs));
     const spans = [
       ...behind.map((span) => ({ ...span, state: "behind" as const })),
-      // Later spans cover earlier ones.
+      // Put the absences last, because later spans are drawn over earlier ones.
       ...absences
         .filter((absence) => !isExplained(absence, absences))
         .map(({ cause, from, to }) => ({
@@ -69,7 +69,9 @@ function programSpans(starts: NonNullable<NodeHistory["programs"]>, end: number)
   }));
 }
 
-/** Returns true for a silence that was noticed while the node was down or paused. Its start is only a guess. */
+/**
+ * Returns true if a node's silence is explained by its being down or paused. The silence's start is only an estimate.
+ */
 function isExplained({ cause, from, to }: Absence, all: readonly Absence[]): boolean {
   const covers = (other: Absence) =>
     other.from <= from + 2 * NOTICE_MS && to >= other.from && to <= other.to + NOTICE_MS;

@@ -23,7 +23,8 @@ export function linesOf(judged: JudgedExpectation, series: Series, events: reado
     const isBroken = broken.some(({ figure, limit }) => figure === margin.figure && limit === margin.limit);
     const label = `${margin.name}: ${margin.side === "at most" ? "limit" : "minimum"} ${margin.limitText}`;
     const place = placeOf(margin, series, events);
-    // A line that the data may cross in a healthy run would only confuse.
+    // Draw some limits only if they were broken, because a healthy run may cross their lines, which would confuse
+    // readers.
     return place && (isBroken || place.isAlwaysShown)
       ? { chart: place.chart, value: place.value, label, isBroken }
       : [];
@@ -41,7 +42,7 @@ export function plannedLines(
   events: readonly RunEvent[],
 ): readonly Limit[] {
   const thresholds = thresholdsOf(plan);
-  // A limit is paired with a metric, and any value will do for a line that isn't broken.
+  // Fill in dummy metrics: a limit is listed only together with its metric, and the value doesn't affect the line.
   const names = [
     ...LATENCY_BOUNDS.map(([figure]) => figure),
     "residentMiB",

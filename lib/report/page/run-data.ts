@@ -121,7 +121,7 @@ const LINE_BYTES = 32;
 
 function logsOf({ folder, events, hide = (text) => text }: RunRecord): Pick<RunData, "logs" | "shortenedLogs"> {
   const started = events.find((event) => event.type === "run.started");
-  // Virtual time begins in 1970.
+  // A simulated run has no wall time, and its logs count from the Unix epoch.
   const origin = started?.wallTime ? Date.parse(started.wallTime) : 0;
   const names = logNames(folder);
   const bytes = Math.floor(MOST_LOG_BYTES / names.length);
@@ -136,7 +136,8 @@ function logsOf({ folder, events, hide = (text) => text }: RunRecord): Pick<RunD
     logs: Array.from(byTime(logs.map(({ lines }) => lines)), ({ time, node, text }) => [
       Math.max(0, Math.round(time - origin)),
       node,
-      // Colour codes may split a secret, and escapes may change one.
+      // Hide secrets before and after cleaning the text, because colour codes may split a secret, and escaping may
+      // change one.
       hide(printableOutput(hide(text))),
     ]),
     shortenedLogs: logs.filter(({ isShortened }) => isShortened).map(({ name }) => name),

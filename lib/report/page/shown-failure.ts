@@ -61,15 +61,15 @@ export function shownFailure(
   const tally = (judged?.outcome === "failed" ? talliesOf(judged, () => history) : []).find(
     ({ topic, healthyMs }) => COUNTED[topic] !== undefined && healthyMs === null,
   );
-  // These lines are already shown: a step's first two among the facts, and a tally's first in the bars.
+  // Leave out the lines that the page shows elsewhere: a failed step's first two, and the counts that the bars show.
   const told = [
     ...(step && history.failedStep?.failure ? step.lines.slice(0, 2) : []),
     tally && tallyText(tally, history)[0],
   ];
-  // A workload's error has no findings, and the run's extremes don't explain it.
+  // Use only the failure's own messages, because the run's general statistics don't explain a workload's error.
   const explained = first === worstFailure ? reasons[0]?.culprits : first.findings;
   const causes = step || first.findings ? (explained ?? []) : first.hint ? [first.hint] : [];
-  // The verdict's sentence has only the first clauses of a long title.
+  // Repeat a long title in full, because the sentence beside the verdict shows only its first clauses.
   const lines = causes.length === 0 && first.title.length > SENTENCE ? [shortIds(first.title)] : causes;
   return {
     title: tally
@@ -82,7 +82,7 @@ export function shownFailure(
     quoted,
     source: source ? { ...source, code: keptLines(record.folder, source.file)?.[source.line - 1]?.trim() ?? "" } : null,
     lines: [
-      // The bars say enough about the causes, so their example is short.
+      // Keep these lines short, because the bar chart already shows the causes.
       ...lines
         .filter((line) => !told.includes(line))
         .slice(0, MOST_LINES)
@@ -106,7 +106,7 @@ export function warningsAbout(
     worstFirst(record).filter(({ outcome }) => outcome === "failed"),
     history,
   );
-  // A count from shortened logs would be wrong.
+  // Quote nothing if the logs were truncated, because the count of the warning would be wrong.
   if (!first?.node || first.fault !== null || shortenedLogs.length > 0) return [];
   const lines = logs.map(([t, node, text]) => ({ t, node, text }));
   return warningReasons(

@@ -75,7 +75,7 @@ export function tilesOf(record: RunRecord, history: History, series: Series): re
   const spare = key.filter(({ limit }) => !limit?.isBroken).toReversed();
   const dropped = spare.slice(0, Math.max(0, steps.length + broken.length + key.length - MOST_TILES));
   const tiles = [...steps, ...broken, ...key.filter((figure) => !dropped.includes(figure))];
-  // A run without traffic has few key metrics.
+  // Fill the row with general counts, because a run without traffic has few key metrics.
   const more = countsOf(history, series).filter(({ name }) => !tiles.some((tile) => tile.name === name));
   return [...tiles, ...more.slice(0, Math.max(0, 4 - tiles.length))];
 }

@@ -47,7 +47,7 @@ export function livePanel(screen: Screen, clock: Clock, status: () => ListStatus
   const stop = every(clock, REDRAW_MS, () => isHeld || replace([], panel()));
   return {
     print(lines) {
-      // A line that wraps would keep the rest of the panel in its second row.
+      // Erase the panel first, or a printed line that wraps would show leftovers of the panel in its second row.
       erase();
       replace(lines, panel());
     },

@@ -65,7 +65,7 @@ export function summaryHtml(result: CommandResult, folder: string): string {
       leftOut.map(({ path, why }) => `${path}: ${why}`),
     ),
   ];
-  // A long list of tests must not hide what else has decided the verdict.
+  // Put other problems before the list of tests, so that a long list can't hide what decided the verdict.
   const sections = [
     ...others.filter(({ isBad }) => isBad),
     ...(tests.length > 0 ? [testsSection(tests, linkTo, searches)] : []),
@@ -171,7 +171,7 @@ function testsSection(tests: readonly TestResult[], linkTo: LinkTo, searches: Co
   );
   const entries = tests.map((test, place): Entry => {
     const { title, tags, runs, reason } = test;
-    // A search keeps only the runs that failed, so they give no rate.
+    // Show no pass rate for a search, because it keeps only the runs that failed.
     const rate = searches.some(({ name }) => name === title) ? counted(runs.length, "kept run") : rateText(test);
     const facts = [test.place ?? [], tags, runs.length > 1 ? rate : [], reason ?? []].flat();
     const bad = runs.find(isBad);

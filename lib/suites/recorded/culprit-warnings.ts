@@ -44,11 +44,11 @@ export function culpritWarnings(
 /** Yields the lines of a run's logs that may be warnings or errors. */
 export function* complaintsIn(folder: string, events: readonly RunEvent[]): Generator<Logged> {
   const wallTime = events.find((event) => event.type === "run.started")?.wallTime;
-  // A simulated run begins at the Unix epoch.
+  // A simulated run has no wall time, and its logs count from the Unix epoch.
   const startedAt = wallTime ? Date.parse(wallTime) : 0;
   for (const node of logNames(folder)) {
     for (const line of logLines(join(folder, "logs", `${node}.log`))) {
-      // Most lines are no warnings, and this test is much cheaper than reading them.
+      // Filter cheaply first, because most lines aren't warnings and parsing them is slow.
       if (!/WARN|ERROR|FATAL/.test(line)) continue;
       const text = stripVTControlCharacters(line);
       yield { node, text, t: (timeOfLine(text) ?? startedAt) - startedAt };

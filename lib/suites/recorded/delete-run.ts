@@ -61,9 +61,14 @@ const OF_A_NODE = [
 const BACKUP = /^user\.yaml\.0\.3\.2\.bak(\.\d+)?$/;
 /** `nomos` nodes store each blob in a folder with its id. */
 const BLOB = /^[\da-f]{64}$/;
-/** The temporary files that a killed run leaves. A user's dated copy may have such a name too. */
+/**
+ * Matches the temporary files that a killed run leaves. The name alone proves nothing: a user's dated copy may match
+ * too.
+ */
 const TEMPORARY = /^\.[\w.-]+\.\d+\.[\da-f]{8}$|^\.try-[\da-f-]{36}$/;
-/** Matches paths in nomos-run's temporary folders. A user's folder may have such a name too. */
+/**
+ * Matches paths in nomos-run's temporary folders. The name alone proves nothing, because a user's folder may match too.
+ */
 const IN_TEMPORARY_FOLDER = /(^|\/)\.(restoring|saving|archive)-\w{6}\//;
 
 /** A node's file may be this much newer than the logs, because copying a run folder writes its files in any order. */

@@ -24,7 +24,8 @@ export function reportOf(folder: string): RunReport | null {
 }
 
 /**
- * A run without a verdict may be in progress until its events are this old. A simulation has no process to look for.
+ * A run without a verdict counts as in progress until its last event is this old. Looking for its processes isn't
+ * enough, because a simulation has none.
  */
 const SILENT_MS = 600_000;
 
@@ -35,7 +36,8 @@ export function madeOrWritten(folder: string): number {
 export function reasonToKeep(report: RunReport | null, isAlive: boolean, silentMs: number): string | undefined {
   if (isAlive) return "it still has processes";
   if (report === null) return silentMs < SILENT_MS ? "it has no verdict yet, and may still be running" : undefined;
-  // `down` and `attach` need the folder, and containers and pods aren't among this machine's processes.
+  // Keep a run whose containers or pods may still be up: `down` and `attach` need its folder, and no local process
+  // shows them.
   const mayBeUp = report.kept && report.takenDownAt === undefined && !runsIn(report.deployer, "processes");
   return mayBeUp ? "its network was left up, so take it down first" : undefined;
 }

@@ -26,14 +26,17 @@ export function readRecordedRun(folder: string): RecordedRun {
   const documents = readRunDocuments(folder);
   const path = join(folder, "events.ndjson");
   if (!isHeld(folder, documents.report)) return checked(folder, documents, readEventFile(path));
-  // The stream gets its verdict only when the runner ends.
+  // Take the verdict from the report, because the event stream gets its own only when the background runner ends.
   const { events } = readEventsSoFar(path);
   const { verdict, why } = documents.report;
   const { seq = 0, t = 0 } = events.at(-1) ?? {};
   return { ...documents, events: [...events, { v: 1, seq: seq + 1, t, type: "run.verdict", verdict, why }] };
 }
 
-/** The runner of `up` writes its report once the network is up, and goes on recording calls. */
+/**
+ * Returns true if the background runner of `up` still records events. It writes its report early, once the network is
+ * up.
+ */
 function isHeld(folder: string, { kept }: RunReport): boolean {
   return kept && !isSealed(join(folder, "events.ndjson")) && isRunning(folder);
 }

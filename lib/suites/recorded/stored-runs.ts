@@ -22,9 +22,12 @@ const SEARCH_FILE = /^search-.+-\d+-of-\d+\.json$/;
 /** Artifacts add a few levels above `runs`. The limit keeps a mistaken `/` from searching the whole disk. */
 export const MOST_LEVELS = 5;
 
-/** Returns the folders that have no results of their own. CI servers store the link `latest` as a copy of that run. */
+/**
+ * Returns the subfolders to skip when looking for runs. That includes `latest`, which CI servers store as a copy of a
+ * run.
+ */
 export function skippedAmong(names: readonly string[]): readonly string[] {
-  // A search that was killed leaves the trials that it was making.
+  // Skip the temporary trial folders that a killed search has left behind.
   const scratch = names.filter((name) => name.startsWith(TRIALS_PREFIX));
   return ["node_modules", ".git", ...scratch, ...(names.includes("runs") ? ["latest"] : [])];
 }
@@ -33,7 +36,7 @@ export function skippedAmong(names: readonly string[]): readonly string[] {
 export function storedIn(folder: string, levels = MOST_LEVELS): Stored {
   const entries = attempt(() => readdirSync(folder, { withFileTypes: true })) ?? [];
   const names = entries.map(({ name }) => name);
-  // A reporter may have written an events.ndjson beside `runs`.
+  // A folder with `runs` in it is no run folder, even if a reporter has written an events.ndjson there.
   if (!names.includes("runs") && isRunFolder(folder)) return { runs: [folder], shards: [], searches: [] };
   const skipped = skippedAmong(names);
   const below = entries

@@ -51,7 +51,7 @@ export class Board {
   setFiles(files: readonly string[]): readonly string[] {
     const present = new Set(files);
     for (const file of this.files.filter((one) => !present.has(one))) {
-      // The deleted file may have kept the others from running.
+      // Rerun the other files of a refused round, because the deleted file may have kept them from running.
       if (this.#standings.get(file)?.is === "refused") this.setDue(this.those("refused"));
       for (const table of [this.#standings, this.#uses, this.#programs]) table.delete(file);
     }
@@ -87,7 +87,8 @@ export class Board {
   /** @param only the files of the round; null for all */
   settle(only: readonly string[] | null, { code, result, isCut }: RoundEnd): void {
     const notPassed = result?.notPassed;
-    // A regression against a baseline fails a round in which every run has passed.
+    // If a round failed although all its runs passed, as after a regression against a baseline, none of its files has
+    // passed.
     const isUnexplained = code !== EXIT.passed && !isCut && notPassed?.length === 0;
     for (const file of (only ?? this.files).filter((one) => this.#standings.has(one))) {
       const hasPassed = notPassed?.includes(file) === false && !isUnexplained;

@@ -12,9 +12,9 @@ import { main } from "../../main.ts";
 
 /** The entry point of a round's process. */
 export async function runRound(): Promise<number> {
-  // The watch is gone, so nobody would end this round.
+  // Interrupt this round if the parent process has gone, because nothing else would end it.
   process.on("disconnect", () => process.kill(process.pid, "SIGINT"));
-  // The command's code is loaded while no file has been saved yet.
+  // Load the command's code while waiting for the parent's message, so that a saved file starts without delay.
   const [[order]] = (await Promise.all([once(process, "message"), import("../../commands/run.ts")])) as [
     [Order],
     object,

@@ -178,7 +178,7 @@ class Watch {
       const { added, removed } = changed.length > 0 || from >= this.#searchAt ? this.#search() : NO_NEWS;
       const paths = [...new Set([...changed, ...added, ...removed])];
       const affected = board.affectedBy(paths);
-      // A file that is gone may have kept others from running.
+      // After a file was deleted, run the files that still lack a verdict, because it may have kept them from running.
       const wanted = affected?.length === 0 && removed.length > 0 ? board.those("due") : affected;
       if (wanted?.length !== 0) return { paths, wanted };
       if (removed.length > 0) onRemoved?.();

@@ -39,7 +39,7 @@ import { fetchEvidence, fetchFindings, fetchLayout, SEEN, write } from "./harves
 import { jobFolder, LAYOUT_FILE, LayoutSchema, RESULT_FILE } from "./job-folder.ts";
 
 const USUAL_WORKERS = 4;
-/** A larger number is probably a typo. One runner follows all workers. */
+/** The limit on workers. A larger number is probably a typo, and a single runner has to manage them all. */
 const MOST_WORKERS = 200;
 const DAY_MS = 24 * 3_600_000;
 /** The Job's deadline for a search without a budget. Timers can't wait for much longer. */
@@ -94,7 +94,7 @@ export async function exploreInCluster(search: Search, context: CliContext): Pro
     ...decidingWords(trialArguments(args, context), passed, plan.seed),
     ...[...flagWords("to", layout.saved), ...flagWords("out", layout.out)],
   ];
-  // Shrinking may follow the budget.
+  // Give the Job a day beyond its budget, because shrinking may go on after the budget ends.
   const deadlineMs = Math.min(budgetMs + DAY_MS, LONGEST_MS);
   const interrupts = listenForInterrupts(context);
   try {
@@ -236,7 +236,7 @@ async function receiveSearch(job: RunningJob, folder: string, isJson: boolean, c
     return verdictExit(result.verdict, interrupts.signal);
   }
   if (interrupts.signal !== null) return verdictExit("interrupted", interrupts.signal);
-  // The runner has printed its own error.
+  // Only pass on the exit code, because the Job's runner has already printed the error.
   if (exit.code === EXIT.refused || exit.code === EXIT.error) return exit.code;
   throw noVerdictError(exit);
 }

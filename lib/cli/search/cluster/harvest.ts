@@ -65,7 +65,7 @@ export async function fetchEvidence({ files, layout, folder, out }: Harvest, sig
   const paths = await files.list(from, signal);
   const runs = paths.flatMap((path) => /^runs\/(\w[^/]*)\/run\.json$/.exec(path)?.[1] ?? []);
   for (const run of runs.filter((name) => !isTaken(join(out, "runs", name)))) {
-    // A client that is cut off leaves no half of a run.
+    // Copy to a staging folder and then rename, so that an interrupted copy leaves no partial run.
     const staged = insideFolder(join(folder, "evidence"), run);
     await files.copyRun(join(from, "runs", run), staged, signal);
     renameSync(staged, join(out, "runs", run));
