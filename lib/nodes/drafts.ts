@@ -1,4 +1,7 @@
-/** Converts the transactions of steps into acts, so that they are encoded and signed like those of `operations`. */
+/**
+ * Converts the transactions of a scenario's steps into the `Act` form, so that they are encoded and signed like those
+ * of the workload `operations`.
+ */
 
 import type { NotePublicKey } from "../model/chain/types.ts";
 import { channelSigner } from "../model/chain/wallet.ts";
@@ -7,7 +10,7 @@ import type { Act, BuiltTx, ChainOperations } from "../model/operations.ts";
 
 /**
  * Builds and signs the transaction for a draft.
- * @param build encodes and signs acts, using a node of that chain
+ * @param build encodes and signs a list of operations, using a node of that chain
  */
 export async function seal(
   { inputs, outputs, message, deposit }: TxDraft,

@@ -1,4 +1,4 @@
-/** The requests with which a comparison samples the routes that several kinds of node have. */
+/** The sample requests for comparing the API answers of two builds, for the routes that several kinds of node have. */
 
 import type { HeaderId } from "../model/chain/types.ts";
 import type { ProbeMaterial, RequestParts } from "../model/odd-requests.ts";

@@ -78,7 +78,8 @@ export class Caller {
       return { value: readAnswer(route, response.text) };
     } catch (error) {
       const difference = this.tellForm(route, response.text);
-      // If a route has several formats, the schema's error names no field, so report the difference instead.
+      // If a route has several response formats, the schema's error doesn't name a field. Report how the response
+      // differs from the closest format instead.
       const problem =
         route.answer.type === "json" && route.answer.codec.schema.type === "union" && difference
           ? difference

@@ -57,7 +57,9 @@ export class Exchange implements Dispatcher.DispatchHandler, Interruptible {
     this.#over = false;
   }
 
-  /** Restarts the timeout. Only the first call has an effect, so that every request ends. */
+  /**
+   * Restarts the request's timeout. Only the first call has an effect, so that a request can't be extended for ever.
+   */
   renew(now: number): void {
     if (!this.#renewed) this.due = now + this.request.timeoutMs;
     this.#renewed = true;
@@ -146,14 +148,15 @@ export class Deadlines {
     this.#wakesAt = due;
     this.#clock.sleep(Math.max(0, due - this.#clock.now()), this.#sleep.signal).then(
       () => this.#expire(),
-      // The timer was stopped or replaced by an earlier one.
+      // Ignore the rejection, which only means that the timer was stopped or replaced by an earlier one.
       () => undefined,
     );
   }
 
   #expire(): void {
     const now = this.#clock.now();
-    // A blocked process neither sends requests nor reads answers, which is no fault of the node.
+    // If the timer fired very late, this process was blocked and could neither send requests nor read answers. That
+    // isn't the node's fault, so restart the timeouts.
     if (now - this.#wakesAt >= BLOCKED_MS) for (const exchange of this.#pending) exchange.renew(now);
     this.#wakesAt = Number.POSITIVE_INFINITY;
     const late = [...this.#pending].filter(({ due }) => due <= now);

@@ -1,4 +1,4 @@
-/** Reads the routes that send a JSON value on each line, for as long as the client stays. */
+/** Reads the API routes that stream one JSON value per line until the client disconnects. */
 
 import * as v from "valibot";
 import type { Route } from "../../model/chain/http/route.ts";
@@ -24,7 +24,8 @@ export function streamOf<Line, Q, A>(
   async function* linesOf(chunks: AsyncIterable<string>): AsyncGenerator<Line> {
     let rest = "";
     for await (const chunk of chunks) {
-      // Split only the new chunk, because a long line comes in many.
+      // Split only the new chunk. A long line arrives in many chunks, and splitting the whole buffer each time would be
+      // slow.
       const lines = chunk.split("\n");
       lines[0] = rest + lines[0];
       rest = lines.pop() ?? "";

@@ -68,7 +68,8 @@ class UndiciTransport implements Transport, ExchangeOwner {
     const path = this.#prefixes[server] + request.path;
     const what = `${method} to ${this.#address(request)}`;
     const limit = { clock: this.#clock, what, timeoutMs, code: "NR-NODE-TIMEOUT", ...(signal && { signal }) } as const;
-    // Streams have a pool without a limit, so that they can't use up the connections of other requests.
+    // Streams use a separate connection pool without a size limit, so that they can't use up the connections of other
+    // requests.
     const pool = (this.#streams[server] ??= new Pool(this.#origins[server], { headersTimeout: 0, bodyTimeout: 0 }));
     const headers = body === null ? null : JSON_BODY;
     try {

@@ -14,8 +14,9 @@ interface Located {
 }
 
 /**
- * Describes how the form of an answer, or of a stream's line, differs from the known ones. Returns null if its form is
- * known, even if a value is out of range: no release explains that.
+ * Describes how the format of an answer, or of a stream's line, differs from the known formats. Returns null if the
+ * format is known. A value that is merely out of range also gives null, because that is a bug of the node and not a
+ * different release's format.
  */
 export function unknownForm({ answer }: AnswerForm, text: string): string | null {
   if (!answer.codec) return null;

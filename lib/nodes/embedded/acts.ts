@@ -33,7 +33,8 @@ export function embeddedOperations({ seed, wallets }: Plan): ChainOperations {
     overHttp: {
       submission({ body }) {
         const tx = body as SignedTx;
-        // A block doesn't list the ids of its transactions, but it has their signatures.
+        // Use part of the signature to recognise the transaction in a block, because a block's JSON has the signatures
+        // of its transactions but not their ids.
         const mark = tx.ledgerProof.subarray(32, 48).join();
         return { path: ROUTES.submit.path, body: JSON.stringify(signedTxToJson(tx)), mark };
       },

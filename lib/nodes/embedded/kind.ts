@@ -114,7 +114,10 @@ function prepared(plan: Plan, programs: readonly PreparedProgram[] | undefined):
   };
 }
 
-/** Workloads ask for these with each request, and deriving their keys costs more than the request. */
+/**
+ * Caches the named wallets of each plan. Workloads ask for them with each request, and deriving their keys costs more
+ * than the request.
+ */
 const walletsOf = new WeakMap<Plan, NamedWallets>();
 
 const chain: NodeChain = {
@@ -165,7 +168,7 @@ const chain: NodeChain = {
   peer: (plan) => embeddedPeer(plan, chain.genesis(plan)),
   routes: () => EMBEDDED_SAMPLES,
 
-  // A key that two nodes share doesn't tell which of them made a block.
+  // If two nodes share the first node's key, leave that key out, because it doesn't tell which of them made a block.
   leaders: ({ seed, topology: { nodes, sharedStake } }) =>
     new Map(nodes.slice(sharedStake ? 1 : 0).map(({ name }) => [leaderKey(seed, name), name])),
 };

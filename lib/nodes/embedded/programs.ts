@@ -20,7 +20,8 @@ import { checkPatch } from "./render.ts";
 /** @throws CodedError NR-NODE-MISSING, NR-NODE-PROGRAM */
 export async function findEmbedded({ name, source }: PlannedProgram): Promise<PreparedProgram> {
   if (!source) {
-    // A checkout and an npm package have no single file to take a checksum of.
+    // Take a checksum only of the single executable. If nomos-run runs from a checkout or an npm package, there is no
+    // single file to hash.
     const checksum = insideExecutable() && { sha256: await programDigest(selfCommand([]).command) };
     return { build: { name, version: BUILD, ...checksum }, executable: "self" };
   }
@@ -63,7 +64,10 @@ export function programValidationErrors({ programs = [], consensus }: Plan): Val
   });
 }
 
-/** A patch leaves most fields out, so only the values that it has can be wrong. */
+/**
+ * Returns the first invalid value in a configuration patch. Missing fields aren't errors, because a patch leaves most
+ * fields out.
+ */
 function wrongValue(patch: Json): ReturnType<typeof checkPatch> {
   const issue = v.safeParse(NodeConfigSchema, patch).issues?.find(({ input }) => input !== undefined);
   if (!issue) return null;

@@ -15,13 +15,15 @@ const SAMPLES: Partial<Record<RouteName, Omit<RouteSample, "method" | "path">>> 
   networkInfo: { ownFields: "all" },
   mempool: { ownFields: "all" },
   metrics: { ownFields: "all" },
-  // These two routes use the names of the node's peers as field names.
+  // Don't compare the answers of these two routes between nodes, because their field names are the names of each node's
+  // own peers.
   balancerStats: { probes: () => ({}) },
   monitorStats: { probes: () => ({}) },
   blacklistedPeers: { ownFields: "all" },
   libStream: { onlyMalformed: true, lines: "endless" },
   block: { sample: ({ tip }) => ({ body: tip }), probes: (material) => blockProbes(material, (body) => ({ body })) },
-  // A valid inscription would open a channel, and one with a wrong parent would wait in the mempool for ever.
+  // Send only malformed transactions. A valid inscription would open a channel, and one with a wrong parent would wait
+  // in the mempool for ever.
   submit: {
     onlyMalformed: true,
     sample({ unknown }) {

@@ -65,8 +65,9 @@ function pathOf(place: Place, env: Variables): string | undefined {
 }
 
 /**
- * Returns a function that gives the source of a program's chain. A program without a checkout gets the files of the
- * first checkout, because all nodes must agree on many values that the files written by nomos-run wouldn't copy.
+ * Returns a function that tells where the genesis and deployment file for a program come from. If any program comes
+ * from a checkout, programs without one get the files of the first checkout. All nodes must agree on many values, and
+ * the files that nomos-run writes itself wouldn't have the checkout's values.
  */
 function chainSources({ plan }: PrepareRequest, env: Variables): (place: Place) => Promise<ChainSource | undefined> {
   const shared = checkoutOf(plan);

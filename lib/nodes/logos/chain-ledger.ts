@@ -96,7 +96,8 @@ function accountsOf(plan: Plan, rule: KeyRule): Account[] {
 }
 
 /**
- * An unknown build may derive the ids of notes differently. Then it lists none of the genesis notes that we compute.
+ * Returns why the ledger of this build can't be modelled, or null if it can. An unknown build may derive the ids of
+ * notes differently, and then lists none of the genesis notes whose ids we computed.
  */
 async function whyForeign(
   reader: LedgerReader,
@@ -117,7 +118,8 @@ function readerOf({ planned, client }: RunningNode, known: Prices | null): Ledge
   const caller = new Caller(planned.name, client.transport);
   const pricesAfter = (tip: HeaderId, options: CallOptions) => {
     const ask = async () => {
-      // Without prices, a block is still replayed. A node that is gone fails the request for the block too.
+      // Ignore errors, because a block can be replayed without its prices. If the node is down, the request for the
+      // block itself fails too.
       const answer = await caller.tryCall(PRICES, { tip }, options).catch(() => null);
       return answer && "value" in answer && answer.value.tip === tip ? answer.value : null;
     };

@@ -34,7 +34,8 @@ export const logosChain: NodeChain = {
     hasFees: true,
     hasDeposits: true,
     keepsMempool: true,
-    // A transaction has at most 255 operations, and one may be a message or a deposit.
+    // A transaction has at most 255 operations. One is reserved for a message or a deposit, and the other 254 can be
+    // transfers.
     maxInputs: 254 * INPUTS_PER_TRANSFER,
     keyOf: (name) => namedKey(seed, name).public,
     secretOf: (name) => namedKey(seed, name).secret,
@@ -44,7 +45,7 @@ export const logosChain: NodeChain = {
   operations: (plan) => logosOperations(plan),
   peer: () => logosPeer,
   routes: () => LOGOS_SAMPLES,
-  // The client is loaded on first access, which a plan must not cause.
+  // Wrap the call, so that the client's module is loaded only on first use. The command `plan` must not load it.
   services: (node, transport, signal) => createLogosServices(node, transport, signal),
 };
 

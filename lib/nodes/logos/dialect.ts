@@ -49,7 +49,10 @@ export interface Dialect extends NodeDialect {
 export const KEY_RULES = ["direct", "nullifier"] as const;
 export type KeyRule = (typeof KEY_RULES)[number];
 
-/** The part of a dialect that concerns a node's own file and its API. It seldom changes. */
+/**
+ * The parts of a release's configuration format that concern a node's own file and its API, as opposed to the genesis
+ * and the deployment file. They seldom change.
+ */
 export interface NodeDialect {
   readonly keyRule: KeyRule;
   /** How a node's own file spells a duration of one second. */
@@ -70,7 +73,9 @@ const V0_3_0: GenesisForm = { ...V0_2_1, root: "body_root" };
 const V0_3_1: GenesisForm = { ...V0_3_0, isVersioned: false, noteField: "service_note_id" };
 
 const USUAL: NodeDialect = { keyRule: "direct", second: "1.000000000", choosesProtocol: true };
-/** The forms to try on a build whose genesis and deployment file come from elsewhere. */
+/**
+ * The formats of a node's own file to try on a build whose genesis and deployment file nomos-run doesn't write itself.
+ */
 export const NODE_DIALECTS: readonly NodeDialect[] = [USUAL, { ...USUAL, second: "1s" }];
 
 const PLAIN: Dialect = { ...USUAL, genesis: V0_2_1, layout: { slot: "1.000000000" } };
@@ -81,7 +86,9 @@ const changed = (base: Dialect, layout: Partial<Layout>, rest: Partial<Dialect> 
 });
 
 const FIRST = changed(PLAIN, { hasRetention: true }, { genesis: V0_2_0, choosesProtocol: false });
-/** No release has this form: it is that of the sources in August 2026. */
+/**
+ * The configuration format of the node's sources in August 2026, which added uncle blocks. No release has this format.
+ */
 const UNCLES = changed(PLAIN, { hasUncles: true }, { genesis: V0_3_0 });
 /** The intermediate formats that led to `UNCLES`, latest first. */
 const BEFORE_UNCLES = (["uncle_reference_window_in_block", "window_absorption_parameter", null] as const).map(
@@ -99,20 +106,24 @@ const ECONOMY = NODE_DIALECTS.map(({ second }) =>
   ),
 );
 
-/** The releases whose sources were read, oldest first, and their possible dialects, most likely first. */
+/**
+ * The releases whose sources were read, oldest first, each with its possible configuration formats, most likely first.
+ */
 const RELEASES = new Map<string, readonly Dialect[]>([
   ["0.2.0", [FIRST]],
   ...["0.2.1", "0.2.2", "0.2.3", "0.2.4"].map((version) => [version, [PLAIN]] as const),
   // Early candidates of this release may still have the older form.
   ["0.3.0", [REWARDS, UNCLES]],
-  // No dialect fits 0.3.5-rc.1. Release 0.3.5 reverted that candidate's changes.
+  // Release candidate 0.3.5-rc.1 isn't supported, because no known configuration format fits it. Release 0.3.5 reverted
+  // that candidate's changes.
   ...["0.3.1", "0.3.2", "0.3.3", "0.3.4", "0.3.5", "0.3.6"].map((version) => [version, ERAS] as const),
   ["0.4.0-rc.2", ECONOMY],
 ]);
 
 /**
- * Returns a variant of a dialect for each integer width in the genesis, narrowest first. A node refuses a too short
- * inscription, but accepts a too long one and misreads its time. So the first variant that it accepts is the right one.
+ * Returns a variant of a configuration format for each possible integer width in the genesis inscription, narrowest
+ * first. A node refuses an inscription that is too short, but accepts one that is too long and misreads its time. So
+ * the first variant that the node accepts is the right one.
  */
 export function withAllWidths(dialect: Dialect): Dialect[] {
   // All builds with uncle blocks use the same widths.
@@ -135,7 +146,10 @@ export const KNOWN_RELEASES = `${[...RELEASES.keys()][0]} to ${[...RELEASES.keys
 export const METRICS_FORMS = ["mapping", "variant"] as const;
 export type MetricsForm = (typeof METRICS_FORMS)[number];
 
-/** Tags begin with a v, and a build may add its commit or date. */
+/**
+ * Reduces a version to its number, by removing the `v` that tags begin with and the commit or date that a build may
+ * add.
+ */
 const bare = (version: string) => version.replace(/^v|[\s+].*$/g, "");
 const withoutSuffix = (version: string) => bare(version).replace(/-.*$/, "");
 
@@ -145,10 +159,13 @@ export function dialectsOf(version: string): readonly Dialect[] | undefined {
   return RELEASES.get(bare(version)) ?? RELEASES.get(withoutSuffix(version));
 }
 
-/** Maps each dialect to a release that has it: first releases up to this version, newest first, then later ones. */
+/**
+ * Returns all known configuration formats in the order in which to try them for a version, each with a release that has
+ * it. The releases up to this version come first, newest first, and then the later ones.
+ */
 export function dialectsNear(version: string): ReadonlyMap<Dialect, string> {
   const isLater = (release: string) =>
-    // A build from source is most likely new.
+    // Treat a build from source as newer than every release, because it most likely is.
     withoutSuffix(version) !== FROM_SOURCE &&
     withoutSuffix(release).localeCompare(withoutSuffix(version), "en", { numeric: true }) > 0;
   const all = [...RELEASES];

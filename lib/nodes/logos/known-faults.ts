@@ -1,7 +1,7 @@
 import type { BuildFault } from "../../model/node/known-fault.ts";
 import { RELEASE_FAULTS } from "./release-faults.ts";
 
-/** The commit that was read and run to confirm each row. */
+/** The commit of the node whose source was read, and which was run, to confirm each known bug in this list. */
 const AUGUST_2026 = ["3ae4ba9f4"];
 /** The first release known to include the fixes of October 2026. Some releases of 0.3 may have them too. */
 const AFTER_OCTOBER_2026 = "0.4.0-rc.2";
@@ -11,7 +11,8 @@ const oneOf = (...values: readonly string[]) => ({ pattern: `^(?:${values.join("
 
 /** The requests that the node rejects as a client error. Its handlers return status 500 for every error. */
 const MISTAKES: readonly BuildFault["where"][] = [
-  // Even the sample request can fail: it names something unknown, or needs money or a reward that the node may lack.
+  // On these routes, even the unchanged sample request can fail: it names something unknown, or needs money or a reward
+  // that the node may lack.
   {
     route: oneOf(
       "POST /wallet/transactions/transfer-funds",
@@ -24,7 +25,7 @@ const MISTAKES: readonly BuildFault["where"][] = [
   },
   { route: "POST /wallet/sign/zk", field: { pattern: "^pks\\b" } },
   { route: oneOf("GET /wallet/{pk}/balance", "GET /leader/claim/vouchers"), field: "tip" },
-  // The sample's block can be pruned while the request is on its way.
+  // The block that the sample request names can be pruned while the request is on its way.
   { route: oneOf("GET /wallet/{pk}/balance", "GET /leader/claim/vouchers"), said: { pattern: "for unknown block" } },
   { route: "GET /cryptarchia/headers", field: oneOf("from", "to") },
   { route: "GET /cryptarchia/blocks", field: oneOf("slot_from", "slot_to") },
@@ -32,9 +33,9 @@ const MISTAKES: readonly BuildFault["where"][] = [
 ];
 
 /**
- * The faults of the unchanged node. A row needs the node's own evidence, and conditions that only this fault meets. They
- * name the request, the status and the circumstances, because any commit may reword a message. Rows stay when the fault
- * is fixed, with `fixedIn`, so that stored runs keep their verdicts.
+ * The known bugs of the unmodified node. An entry needs evidence from the real node, and conditions that only this bug
+ * meets. The conditions name the request, the status and the circumstances instead of a message, because any commit may
+ * reword a message. When a bug is fixed, its entry stays and gets `fixedIn`, so that stored runs keep their verdicts.
  */
 export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
   {
@@ -86,7 +87,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "propagation",
     kind: "unheard",
     where: { downMs: { atMost: 10_000 }, heardBefore: { atMost: 3 } },
-    // Only another of the usual errors would point to another cause.
+    // Match only if the node logged the error `no peers`, or none of its usual errors. Any other error would point to a
+    // different cause.
     anyOf: [{ usualError: "no peers" }, { usualError: null }],
     upstream: "libp2p/rust-libp2p#5097",
     confirmedIn: AUGUST_2026,
@@ -97,7 +99,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
       "if all its peers restart quickly, they send a node no more blocks, so it builds on old ones and loses its own",
     expectation: "propagation",
     kind: "unheard",
-    // The node still polls for tips, and gets a few fresh blocks that way.
+    // Allow for some received blocks. Even without gossip, the node still polls its peers for their tips, and gets a
+    // few fresh blocks that way.
     where: { peersDownMs: { atMost: 10_000 }, receivedPercent: { atMost: 30 } },
     upstream: "libp2p/rust-libp2p#5097",
     confirmedIn: AUGUST_2026,
@@ -118,7 +121,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "a node that is stopped while it makes a proof can hang in its exit, until it is killed",
     expectation: "clean-stop",
     kind: "no-stop",
-    // Any node may be proving a block that it never publishes. Dev proofs are too quick, so a search still sees a hang.
+    // With real proofs, any node may be proving a block that it never publishes, so any hang at a stop matches. Dev
+    // proofs are too quick to cause this bug, so a search with them still reports a hang as new.
     where: { mayBeProving: true },
     confirmedIn: AUGUST_2026,
   },
@@ -199,7 +203,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "a dial that can't succeed gets no answer until the request times out",
     expectation: "odd-requests",
     kind: "no-answer",
-    // Only these two requests name an address that the node tries to dial.
+    // Only these two variants of the request contain an address that the node really tries to dial.
     where: { route: "POST /network/dial_peer", oddity: oneOf("as it is", "empty") },
     confirmedIn: AUGUST_2026,
   },

@@ -86,7 +86,11 @@ export class Leaders {
     return this.#owners.get(key)?.holders.size === 1;
   }
 
-  /** A build may hash other values, so a header proves nothing until an earlier one has matched. */
+  /**
+   * Returns true if all notes that can win this slot are known, so that a header that matches none of them must be
+   * foreign. An earlier header must have matched first, because an unknown build may compute the entropy from other
+   * values.
+   */
   #knowsEveryNote(slot: number): boolean {
     return (
       this.#hasMatched &&

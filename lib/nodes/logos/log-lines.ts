@@ -1,8 +1,8 @@
 import { names } from "../../model/evidence/text.ts";
 
 /**
- * The log lines that `doctor` looks for, each with what only that line can show. A build may reword them, which fails
- * nothing. docs/contributing/words.md lists every place that reads a node's words.
+ * The log lines that `doctor` looks for, each with the fact that a run can learn only from that line. A build that
+ * rewords them doesn't fail. docs/contributing/words.md lists all code that depends on a node's wording.
  */
 export const LOG_LINES = {
   "the level in each log line": "errors in the log",
@@ -11,7 +11,7 @@ export const LOG_LINES = {
   "the log line for skipped epochs": "estimates of the stake",
 } as const;
 
-/** Returns true if an assumption of `doctor` is only about the words of the log. */
+/** Returns true if an assumption that `doctor` checks concerns only the wording of the node's log. */
 export const isOfWording = (assumption: string): boolean => Object.hasOwn(LOG_LINES, assumption);
 
 /** Says what a run can't test on a build that breaks these assumptions. Null if none of them is about its log. */

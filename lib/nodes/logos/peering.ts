@@ -9,14 +9,20 @@ export function isConfined({ topology: { nodes } }: Plan, binding: Binding): boo
   );
 }
 
-/** Returns the address at which a node dials a neighbour. With a peer id in it, the node would pass it on to others. */
+/**
+ * Returns the address at which a node dials a neighbour. The address has no peer id, because the node would pass an
+ * address with a peer id on to other nodes.
+ */
 export function addressOf(binding: Binding, node: string, neighbour: string): string {
   const { host, peerPort } = boundNode(binding, neighbour);
   const address = boundNode(binding, node).relay?.to[neighbour] ?? { host, port: peerPort };
   return quic(address.host, address.port);
 }
 
-/** Returns the address that a node declares for Blend. All nodes dial it, so faults of links need a relay there. */
+/**
+ * Returns the address that a node declares for Blend. All other nodes dial that address, so it must be a proxy's
+ * address if link faults are to affect Blend.
+ */
 export function blendAddressOf({ host, testingPort, relay }: BoundNode): string {
   return relay?.front ? quic(relay.front.host, relay.front.port) : quic(host, testingPort);
 }
@@ -39,7 +45,8 @@ export function peeringConfig(binding: Binding, node: string, dialled: readonly 
   const { relay } = boundNode(binding, node);
   const swarm = {
     ...(relay && { host: relay.from }),
-    // Peers announce their true addresses. A node that remembered them would go around its relays after a cut.
+    // Turn off the cache of peer addresses. Peers announce their real addresses, and a node that remembered them would
+    // bypass the proxies that inject link faults.
     identify: { cache_size: 0 },
     // Peer discovery can't be turned off, and public addresses enter its table even with manual inserts. A packet limit
     // of one byte disables it, because no request fits.

@@ -38,7 +38,10 @@ export interface ProgramSettings {
   readonly image: NodeImage | undefined;
   /** Treats the program as this release, whatever version it reports. */
   readonly version: string | undefined;
-  /** If true, `version` is ignored for a known release, because one variable can't describe several programs. */
+  /**
+   * If true, `version` is ignored for a program that reports a known release. Set for runs with several programs,
+   * because one environment variable can't give the version of each.
+   */
   readonly keepsKnown?: boolean;
   /** Defines the chain. By default, nomos-run writes the files that the version needs. */
   readonly source?: ChainSource | undefined;
@@ -89,7 +92,8 @@ export async function findProgram(
       const metricsForm = await metricsFormOf(check);
       return { ...withProviders(definition, check), ...untried, path, version, fullVersion, ask, sample, metricsForm };
     }
-    // A program's refusal of the files of distant releases isn't worth reporting.
+    // Report only the program's errors for the files of the most likely release. It is no surprise if it refuses the
+    // files of other releases.
     if (untried.treatedAs === guesses[0]?.treatedAs) refusals.add(refusal);
   }
   const nearest = settings.version === undefined && guesses[0]?.treatedAs;
@@ -111,7 +115,8 @@ interface Guess extends Pick<LogosProgram, "treatedAs"> {
 function guessesFor(reported: string, { version, keepsKnown }: ProgramSettings): Guess[] {
   const own = dialectsOf(reported);
   if (version === undefined || (own && keepsKnown && reported !== FROM_SOURCE)) {
-    // A version is only the first guess. A build that needs the files of another release is untried.
+    // The reported version is only a first guess, so also try the file formats of other releases. A build that needs
+    // one of those is marked as untried.
     const others = [...dialectsNear(reported)].filter(([dialect]) => !own?.includes(dialect));
     return [
       ...(own ?? []).map((dialect) => ({ definition: ownDefinition(dialect) })),

@@ -3,7 +3,10 @@ import { DEFAULT_EPOCH, epochSlots } from "../../model/node/chain-definition.ts"
 import type { ChainLine, ChainProtocol } from "../../model/node/chain-rules.ts";
 import type { Plan } from "../../model/plan.ts";
 
-/** The share of its error by which nodes correct their estimate of the stake. The public network has 1. */
+/**
+ * The fraction of the error by which nodes correct their estimate of the total stake in each epoch. The public network
+ * uses 1.
+ */
 export const LEARNING_RATE = 0.5;
 
 const CONSENSUS_KEYS =
@@ -12,7 +15,9 @@ const PATCHED_RATE = /"learning_rate":([\d.e-]+)/;
 
 const WORTH_READING =
   /blocks to replay|Error processing block: |recovery finished|epoch transition|skipped epochs|UnresolvedReference/;
-/** The reason is the last name before the details of an error. */
+/**
+ * Matches the log line about a rejected block, and captures the reason: the last error name before the error's details.
+ */
 const REFUSED = /Error processing block: (?:.*\breason: )?(\w+)/;
 // The gaps in these patterns are bounded. Otherwise matching a long, repetitive line would take minutes.
 const LACKS = /UnresolvedReference .{0,1000} TxHashPrefix\(\[([\d, ]+)\]\)/;
@@ -22,18 +27,23 @@ const ESTIMATE =
 
 const patchOf = ({ chain }: Plan) => JSON.stringify(chain?.deploymentPatch ?? {});
 
-/** Returns true if the operations of this chain don't cost the gas that wallets and judges count. */
+/**
+ * Returns true if the plan's deployment patch changes gas costs, so that they differ from the costs that our wallets
+ * and checks assume.
+ */
 export const patchesGas = (plan: Plan) => patchOf(plan).includes('"gas_profile"');
 
 /** Returns true if a patch replaces the genesis or the slots that the run has written. */
 export const patchesGenesis = (plan: Plan) => /"(?:genesis_block|slot_duration\w*)"/.test(patchOf(plan));
 
 export const logosProtocol: ChainProtocol & { readonly storesWithinMs: number } = {
-  // A task in the background saves the tip, after the node has moved to it.
+  // Allow time for the write, because the node saves its tip in a background task, after it has already moved to that
+  // tip.
   storesWithinMs: 2_000,
   listsRanges: true,
   alteringKeys: ["state", "storage", "time", "wallet", "kms"],
-  // A checkout's template gets the plan's values too.
+  // The plan's consensus values also apply if the files come from a checkout's template. Only user-supplied files or a
+  // patch can override them.
   isPlanned: (plan) => plan.nodeFiles === undefined && !CONSENSUS_KEYS.test(patchOf(plan)),
 
   epochs(plan) {

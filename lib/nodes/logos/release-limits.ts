@@ -23,7 +23,8 @@ export function releaseLimits(
   { metricsUrl }: Tracing,
 ): ReleaseLimits {
   const release = `${PROGRAM} ${program.version}`;
-  // For a build from a checkout, its template shows whether it can mine.
+  // Check for mining support only if nomos-run writes the deployment file itself. For a build from a checkout, the
+  // checkout's template shows whether it can mine.
   const own = "layout" in program.dialect && program.dialect;
   const lacking = own ? miningValidationErrors(plan, own, release) : [];
   const warnings = [...untriedWarnings(program, release), ...(own ? miningWarnings(plan, own, release) : [])];

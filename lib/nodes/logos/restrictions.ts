@@ -62,7 +62,7 @@ function* roleValidationErrors({ topology: { nodes }, workloads }: Plan): Iterab
   const executors = nodes.filter(({ role }) => role === "executor").length;
   if (executors === 0) return;
   const message = `the plan has ${counted(executors, "executor")}, but logos nodes can only be validators`;
-  // Blobs need an executor, so they must go too.
+  // If the plan sends blobs, the hint must replace them too, because blobs need an executor.
   const blobs = workloads.some(isWorkloadThat("sendsBlobs")) ? " and inscriptionsWith(...) for the blobs" : "";
   const hint = `Use validators(${nodes.length}) without executors${blobs}, or ${EMBEDDED}.`;
   const rewrite = { from: executors, apply: withoutExecutors };
@@ -70,7 +70,9 @@ function* roleValidationErrors({ topology: { nodes }, workloads }: Plan): Iterab
   yield { ...unsupported("topology.executors", message, hint), fits };
 }
 
-/** The nodes keep their names, because faults and custom code may use them. */
+/**
+ * Turns a plan's executors into validators. The nodes keep their names, because faults and custom code may use them.
+ */
 function withoutExecutors(plan: Plan): Plan {
   const nodes = plan.topology.nodes.map((node) =>
     node.role === "executor" ? { ...node, role: "validator" as const, writtenRole: node.role } : node,

@@ -30,7 +30,7 @@ const inErasSchema = v.object({
   genesis_time: v.pipe(v.string(), v.transform(Date.parse), v.finite()),
   current_slot: u64Schema,
   current_epoch: u64Schema,
-  /** By the first epoch of each era. */
+  /** The slot timing of each era, keyed by the era's first epoch. */
   era_timings: v.record(
     v.pipe(v.string(), v.digits()),
     v.object({ slot_duration: durationSchema, slots_per_epoch: u64Schema }),

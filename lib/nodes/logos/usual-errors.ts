@@ -31,18 +31,21 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
   },
   { name: "broken stream", pattern: /^Failed to receive message(?: from inbound stream|\. Error) .*ConnectionLost/ },
   { name: "repeated message", pattern: /^Failed to (?:forward|publish) message to blend network: DuplicateMessage$/ },
-  // The edge service ends like this on purpose. `chain-rules` checks that the core service takes over.
+  // Blend's edge service ends with this error on purpose when the node becomes a core node. The check `chain-rules`
+  // verifies that the core service takes over.
   {
     name: "change to core node",
     pattern:
       /^Error when handling new (?:public|secret) epoch: LocalIsCoreNode,|^Edge blend service is being terminated with error: LocalIsCoreNode$|^Error while waiting for Service's task to be completed: Local node is a core node$/,
   },
-  // The node then exits, which fails the run unless its plan has `downloadGivesUp`.
+  // A node logs this error when it gives up its initial download. It then exits, which fails the run unless the plan
+  // has `downloadGivesUp`.
   {
     name: "abandoned download",
     pattern: /^no configured peer returned a tip this round$|\bInitial Block Download failed: AllPeersFailed\b/,
   },
-  // A node serves its peers only once it has ended its own download, and is online.
+  // These errors come from a request to a node that is still downloading the chain. A node serves its peers only once
+  // it is online.
   {
     name: "early request",
     pattern:
@@ -55,7 +58,8 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
     pattern:
       /^failed to broadcast message to topic: \S+ (?:NoPeersSubscribedToTopic|InsufficientPeers)|^Failed to publish .*: NoPeers$|^Error while starting download: no candidate peers available/,
   },
-  // The node answers refusals with this status too. The line names neither the route nor the reason.
+  // Status 500 isn't a sign of a bug here, because the node also uses it for ordinary refusals. The log line names
+  // neither the route nor the reason.
   { name: "status 500", pattern: /^response failed classification=Status code: 500\b/ },
   // The runner has cancelled its request, as the node was busy or downloading. Other checks judge the missing answer.
   {

@@ -27,7 +27,8 @@ function readerOf({ planned, client }: RunningNode): LedgerReader {
     async block(id, _isLive, options) {
       const block = await caller.block(NOMOS_ROUTES.block, id, options);
       if (!block) return null;
-      // A transaction with an unknown operation has no hash. Such operations move no notes.
+      // If a transaction has an unknown operation, its hash can't be computed, so identify the block's transactions by
+      // position instead. Such operations move no notes.
       const hasHashes = block.txs.length === block.ledgers.length;
       const txs = block.ledgers.map(
         (ledger, index): DecodedTx => ({

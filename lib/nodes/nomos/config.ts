@@ -104,7 +104,8 @@ export function nodeConfig(node: KeyedNode, peers: readonly KeyedNode[], chain: 
         bootstrap: {
           ibd: {
             peers: isLate ? peers.map((peer) => peerId(peer.keys.identity.public)) : [],
-            // A node exits if its peers go down before its last download, so a late node must finish quickly.
+            // Shorten the delay for a node that joins late. A node exits if its peers go down before its last download,
+            // so it must finish quickly.
             delay_before_new_download: asNumbers(isLate ? 1 : 10),
           },
         },

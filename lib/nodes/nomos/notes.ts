@@ -55,7 +55,7 @@ export class UnspentNotes {
 }
 
 function moved(notes: Notes, ledgers: readonly JsonLedgerTx[]): Notes {
-  // Most blocks are empty.
+  // Avoid copying the notes for an empty block, which most blocks are.
   if (ledgers.length === 0) return notes;
   const left = new Map(notes);
   for (const ledger of ledgers) {

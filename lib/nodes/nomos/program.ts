@@ -89,9 +89,10 @@ export async function missingTasks(settings: NomosSettings, env: Variables): Pro
   const isNamed = (validator ?? bundle ?? image) !== undefined;
   const builds = !isNamed && Boolean(env["NOMOS_NODE_PATH"]);
   const { name } = PROGRAMS.validator;
-  // Without a program or a checkout, circuits would be downloaded for nothing.
+  // Suggest no task if there is neither a program nor a checkout to build one from. The circuits would then be
+  // downloaded for nothing.
   if (!isNamed && !builds && !findTool(name, env) && !findTool(join(BUNDLE, name), env)) return [];
-  // The check of the program reports a broken bundle.
+  // Ignore a broken bundle here. The later check of the program reports it.
   const folder = bundle === undefined ? undefined : await unpacked(bundle, revision).catch(() => null);
   if (folder === null) return [];
   const folders = circuitFolders(circuits ?? (await circuitsIn(folder)), env);

@@ -1,7 +1,10 @@
 import type { HeaderId } from "../../model/chain/types.ts";
 import type { AnswerFate, DownloadAnswer } from "../../model/peer.ts";
 
-/** The prepared answers of one link. Each serves one request, so a node that asks again causes no flood. */
+/**
+ * The answers that the test peer has prepared for a node's download requests on one connection. Each answer is sent
+ * only once, so a node that keeps asking isn't flooded.
+ */
 export class Answers {
   readonly #prepared = new Map<HeaderId, DownloadAnswer>();
   readonly #fates = new Map<HeaderId, AnswerFate>();

@@ -3,7 +3,8 @@ export function occupancy({ f }: { readonly f: number }, alive: readonly number[
   const nobody = alive.reduce((left, stake) => {
     const x = (-Math.log(1 - f) * stake) / total;
     const chance = x - x ** 2 / 2;
-    // The node computes in a finite field, so a negative threshold wraps around.
+    // Use only the fractional part of the chance. The node computes its lottery threshold in a finite field, so a
+    // negative threshold wraps around.
     return left * (1 - (chance - Math.floor(chance)));
   }, 1);
   return 1 - nobody;

@@ -52,13 +52,13 @@ export async function defectOf(patch: Json, trial: PatchTrial): Promise<string |
   if (complaint === null || complaint === (await complain({}))) return null;
   const key = (await keyOf(patch, complaint, complain)).join(".");
   const where = key === "" ? "" : `${key}: `;
-  // Some programs begin with the key themselves.
+  // Don't repeat the key if the program's error message already begins with it.
   return `${where}${trial.program} refuses it: ${complaint.startsWith(where) ? complaint.slice(where.length) : complaint}`;
 }
 
 async function complaintOf(patch: Json, { ask, args, files }: PatchTrial): Promise<string | null> {
   const refusal = await refusalOf(ask, args, await files(patch));
-  // Lines and columns are those of the sample, which the user never sees.
+  // Remove line and column numbers from the error, because they refer to a sample file that the user never sees.
   return refusal && plainLine(refusal).replace(/^Error: | at line \d+ column \d+/g, "");
 }
 
@@ -72,7 +72,8 @@ async function keyOf(patch: Json, complaint: string, complain: Complain): Promis
   for (const [key, value] of entries) {
     const within: Complain = (inner) => complain({ [key]: inner });
     if (entries.length > 1 && (await within(value)) !== complaint) continue;
-    // If the content makes no difference, the key itself is wrong, or something below it is missing.
+    // If the program gives the same error for an empty value, stop at this key: either the key itself is wrong, or a
+    // required field below it is missing.
     if (!isObject(value) || (await within({})) === complaint) return [key];
     return [key, ...(await keyOf(value, complaint, within))];
   }

@@ -101,7 +101,8 @@ function createPermute() {
     power5(a, ofA);
     add(double, c, c);
     mix(double);
-    // Nothing else reduces b and c, which grow up to fivefold in a round.
+    // Reduce b and c in every second round by multiplying them by one. Nothing else reduces them, and they grow up to
+    // fivefold in a round.
     if (index % 2 === 1) {
       multiply(b, b, one);
       multiply(c, c, one);

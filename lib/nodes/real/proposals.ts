@@ -4,7 +4,10 @@ import { loggedNumber } from "../../model/logs/log-text.ts";
 
 /** Colour codes stand around the time, the level and the target, but never inside the message. */
 const PROPOSAL = /proposed block (?:with id )?HeaderId\((?:([0-9a-f]{64})|\[(\d{1,3}(?:, \d{1,3}){31})\])\)/;
-/** The node names a block in the same words when it couldn't add it to its own chain. */
+/**
+ * Matches a log line that looks like a proposal but isn't one: the node uses the same words when it couldn't add its
+ * block to its own chain.
+ */
 const OTHER_MESSAGE = /own proposed block/;
 
 /**

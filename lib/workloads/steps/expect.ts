@@ -53,7 +53,7 @@ export function createExpect(tools: StepTools): Expect {
   };
   const expect = (subject: unknown, label = "the value") => {
     if (subject instanceof Promise) {
-      subject.catch(() => undefined); // The mistake ends the steps, which may reject this promise too.
+      subject.catch(() => undefined); // Avoid an unhandled rejection when the error below ends the steps.
       throw wrongUse("expect was given a promise", "Await it first, or pass a function that returns it.");
     }
     const onCheck = tools.promiseCheck();

@@ -157,7 +157,7 @@ export class StepRunner {
       },
       record(label, value) {
         if (value instanceof Promise) {
-          value.catch(() => undefined); // The mistake ends the steps, which may reject this promise too.
+          value.catch(() => undefined); // Avoid an unhandled rejection when the error below ends the steps.
           throw wrongUse("record was given a promise", "Await it first.");
         }
         tools.instant({ title: `record ${label}: ${valueText(value)}`, nodes: [] }, () => undefined);

@@ -150,7 +150,8 @@ export class Importer {
     const state = verifier.apply(chain.tree.stateOf(parent), block);
     if ("reason" in state) {
       if (!state.byProofs) return this.#refusePermanently(offered, state.reason);
-      // An id doesn't cover proofs, so a valid copy may have been ignored as a duplicate while this one waited.
+      // Fetch the block again from another peer. A block's id doesn't cover its proofs, so a copy with valid proofs may
+      // have been ignored as a duplicate while this invalid copy was waiting.
       if (offered.waited) this.#fetch(block.id, [...outbox.peers].find((peer) => peer !== from) ?? from);
       return this.#refuse(offered, state.reason);
     }

@@ -44,7 +44,8 @@ export class Producer {
     const block = sealBlock(this.#leader, verifier.origin.electorate, parent.id, slot, txs);
     const count = `${txs.length} transactions (${removed} removed)`;
     outbox.log("INFO", LOG, `proposed block with id 0x${block.id} containing ${count}`);
-    // Keep this state out of the shared memo, or the other nodes of a simulation would accept the block unchecked.
+    // Don't put this state into the cache that the nodes of a simulation share. Otherwise the other nodes would accept
+    // the block without checking it.
     chain.add(block, extendState(state, block, ledger));
     outbox.flood({ type: "block", block });
   }

@@ -111,7 +111,8 @@ export class Sync {
         want.resume = reply.blocks.at(-1)?.id;
         want.failedAttempts = 0;
       }
-      // A late reply still helps, but another neighbour has already been asked.
+      // Send no further request after a late reply. Its blocks are still useful, but another neighbour has already been
+      // asked.
       if (want.asked !== from) continue;
       if (reply.more && progress) this.#ask(want);
       else this.#askAnother(want);
@@ -130,7 +131,7 @@ export class Sync {
     const { source } = want;
     this.#active.delete(source);
     while (!this.#active.has(source)) {
-      // The latest block comes first, because its fetch often brings the others.
+      // Fetch the most recently announced block first, because its ancestors often include the other announced blocks.
       const next = this.#next.get(source)?.pop();
       if (next === undefined) return;
       this.want(next, source);

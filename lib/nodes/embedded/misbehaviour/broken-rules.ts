@@ -3,7 +3,7 @@ import type { Input, MachineConfig, Snapshot, Step } from "../machine/types.ts";
 import { Disguise } from "./disguise.ts";
 import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 
-/* These nodes follow the chain and agree on it, but each breaks one rule of consensus or of the API. */
+/* Misbehaving nodes that follow the chain and agree on it, but each break one rule of consensus or of the API. */
 
 /** A node that needs no overrides: {@link configOf} or {@link snapshotOf} does all the work. */
 export class StartsWrong<M extends Misbehaviour> extends Disguise<M> {}
@@ -32,7 +32,8 @@ export function configOf(config: MachineConfig, misbehave?: Misbehaviour): Machi
 /** Returns the stored state that a node loads, after its misbehaviour has changed it. */
 export function snapshotOf(snapshot: Snapshot | null, misbehave?: Misbehaviour): Snapshot | null {
   if (misbehave?.kind === "stop-leading" && (!misbehave.afterRestart || snapshot?.tip)) {
-    // A node never proposes in or before the slot of its last proposal.
+    // Stop the node from making blocks by claiming that it has already proposed in the highest possible slot. A node
+    // never proposes in or before the slot of its last proposal.
     const empty = { blocks: [], tip: null, lib: null, shares: [], sampled: [] };
     return { ...(snapshot ?? empty), lastProposedSlot: Number.MAX_SAFE_INTEGER };
   }

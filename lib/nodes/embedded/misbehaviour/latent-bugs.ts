@@ -2,7 +2,10 @@ import type { Input, Output, Step } from "../machine/types.ts";
 import { Disguise } from "./disguise.ts";
 import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 
-/* These bugs do no harm until particular faults hit the node. They test whether a search finds those faults. */
+/*
+ * Deliberate bugs that do no harm until particular faults hit the node. They test whether a search for bugs finds those
+ * faults.
+ */
 
 /** A node was frozen if its timer fires this many slots late. A clock that jumps ahead looks the same. */
 const FROZEN_SLOTS = 2;
@@ -60,7 +63,10 @@ export class SkipsStoringDownload extends Disguise<MisbehaviourOf<"skip-storing-
 const LEAKS = ["a start from its disk", "a pause", "the loss of most peers"] as const;
 type Leak = (typeof LEAKS)[number];
 
-/** A node that imports blocks with three workers. It leaks one each for a restart, a pause and a loss of peers. */
+/**
+ * A node that imports blocks with three workers. It leaks one worker when it restarts, one when it is paused and one
+ * when it loses most peers, and imports nothing once all three are gone.
+ */
 export class LeaksImportWorkers extends WatchesTimer<MisbehaviourOf<"leak-import-workers">> {
   readonly #leaks = new Set<Leak>();
   #mostPeers = 0;
@@ -81,7 +87,10 @@ export class LeaksImportWorkers extends WatchesTimer<MisbehaviourOf<"leak-import
     return { input: hasBlocks && this.#leaks.size === LEAKS.length ? null : input };
   }
 
-  /** The loss of peers must last for a slot, so that a neighbour's quick restart doesn't count. */
+  /**
+   * Leaks a worker if the node has lost most of its peers. The loss must last for a slot, so that a neighbour's quick
+   * restart doesn't count.
+   */
   #watchPeers(): void {
     const peers = this.machine.peers().length;
     this.#mostPeers = Math.max(this.#mostPeers, peers);

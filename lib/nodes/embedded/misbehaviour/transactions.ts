@@ -50,7 +50,7 @@ export const DOUBLE_SPENDING: LedgerRules = {
   },
   ruledOut: (takes, lib) => {
     const gone = LEDGER_RULES.ruledOut(takes, lib);
-    // Only channel positions, which contain a slash, stay exclusive. Notes can be spent again.
+    // Keep rejecting conflicts over a position in a channel, whose keys contain a slash, but let notes be spent again.
     return gone?.includes("/") ? gone : undefined;
   },
 };

@@ -16,7 +16,8 @@ import { Disguise } from "./disguise.ts";
 import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 
 /**
- * These nodes build a valid chain and keep up with it, but their ledgers are wrong. Only a ledger model detects that.
+ * Misbehaving nodes that build a valid chain and keep up with it, but whose ledgers are wrong. Only a comparison with
+ * an independent model of the ledger detects them.
  */
 
 /** A node whose answers depend on the blocks since its first misbehaving slot. */
@@ -114,7 +115,7 @@ export class FailsStatuses extends Disguise<MisbehaviourOf<"fail-statuses">> {
   }
 }
 
-/** A node whose wallet finds no ledger. */
+/** A node that answers each request for a balance with an error, as if its wallet couldn't find the ledger. */
 export class FailsBalances extends Disguise<MisbehaviourOf<"fail-balances">> {
   override balance(pk: NotePublicKey, tip?: HeaderId): bigint | null {
     return this.active ? null : this.machine.balance(pk, tip);

@@ -96,12 +96,13 @@ export class EmbeddedLink implements PeerLink {
     const channel = await this.#channel;
     if (delayMs) await this.#clock.sleep(delayMs);
     if (ending === "silence" && blocks.length === 0) return false;
-    // The blocks may be unreadable on purpose, so the codec can't write this reply.
+    // Write the reply by hand. Its blocks may be malformed on purpose, so the normal encoder can't write it.
     const { type } = writeMessage({ type: "sync-reply", want, blocks: [], more: false });
     const out = new Writer().id(want).u8(0).u16(blocks.length);
     for (const block of blocks) out.u32(block.length / 2).bytes(Buffer.from(block, "hex"));
     const body = out.finish();
-    // If a reply announces more blocks, the node asks again. The peer leaves that second request unanswered.
+    // To simulate a peer that falls silent, set the flag that announces more blocks. The node then asks again, and that
+    // second request gets no answer.
     if (ending === "silence") {
       body[32] = 1;
       this.#answers.prepare({ want, blocks: [], ending });

@@ -24,8 +24,8 @@ import { BLOCK_EVENTS, SERVICE_ROUTES, servicesOf } from "./service-client.ts";
 /** Added to the fee, because the price may rise while the transaction waits for a block. */
 const PRIORITY_PERCENT = 12;
 /**
- * Releases 0.2 take the fee reserve in units instead of percent. One unit per byte covers a price rise of 1. This
- * constant covers the bytes other than the message.
+ * The fixed part of the fee reserve for the 0.2 releases, which take the reserve in units instead of percent. One unit
+ * per byte covers a price rise of 1, and this constant covers the bytes outside the message.
  */
 const PRIORITY_UNITS = 500;
 /** Accepts block events in any format, because they are only compared with each other. */
@@ -39,13 +39,13 @@ const RAW_EVENTS = get(BLOCK_EVENTS.path, v.unknown());
  */
 export function createLogosClient(node: string, transport: Transport, peer?: string): NodeClient {
   const caller = new Caller(node, transport);
-  // A build without the route for block events doesn't end the run. Its events just aren't compared.
+  // Don't end the run if a build lacks the route for block events. Its events are then simply not compared.
   const tolerant = new Caller(node, overlaid(transport, { onRefusal: () => undefined }));
   return {
     ...baseClient(caller, "logos"),
     ...definitionCalls(caller),
     ...finalStreamOf(caller),
-    // A build with another form of this stream doesn't end the run. That stream just isn't judged.
+    // Don't end the run if a build streams blocks in an unknown format. That stream is then simply not judged.
     ...blockStreamOf(
       new Caller(node, overlaid(transport, { onRefusal: () => undefined, onUnknownForm: () => undefined })),
     ),
@@ -142,7 +142,8 @@ function walletOf(caller: Caller): NodeWallet {
       return "value" in answer ? { accepted: true, tx: answer.value.hash } : refused(answer.refused);
     },
 
-    // Only the time of the answer matters, so its form isn't checked. No transaction has this id.
+    // Ask for a signature of the zero id, which no transaction has. The caller only measures how long the proof takes,
+    // so the answer's format isn't checked.
     async prove(key, options) {
       const { method, target: path, body } = writeRequest(LOGOS_ROUTES.sign, { tx_hash: ZERO_ID, pks: [key] });
       const request = { server: "api", method, path, body: body ?? undefined, timeoutMs: WALLET_TIMEOUT_MS } as const;
@@ -172,7 +173,8 @@ function walletOf(caller: Caller): NodeWallet {
         ops_proofs: [{ Ed25519Sig: signature }, ...(transfer_proof ? [transfer_proof] : [])],
       };
       const answer = await caller.tryCall(LOGOS_ROUTES.submit, signed, options);
-      // A build that hashes transactions differently refuses every message. Report that as a format, not as a bug.
+      // A build that hashes transactions differently than we do refuses every inscription. So if the node refuses the
+      // very first one, report an unknown API format instead of a bug of the node.
       hasInscribed ||= "value" in answer;
       if ("refused" in answer && answer.refused.status === 422 && !hasInscribed) {
         const how = `it refuses our first inscription: ${reasonOf(answer.refused).slice(0, 200)}`;

@@ -40,7 +40,8 @@ const transferSchema = v.object({ inputs: ids, outputs: v.array(noteSchema) });
 const depositSchema = v.object({
   channel_id: v.fallback(hex32Schema, ZERO_ID),
   inputs: ids,
-  // If a build formats these fields differently, only the note's id inside the channel comes out wrong.
+  // These fields have fallbacks, so that a build that formats them differently can still be decoded. Only the deposited
+  // note's id inside the channel then comes out wrong.
   metadata: v.fallback(bytesSchema(), new Uint8Array()),
 });
 const payOutSchema = v.object({ channel_id: hex32Schema, outputs: v.array(noteSchema), withdraw_nonce: u64Schema });
@@ -126,7 +127,7 @@ const READERS: Readonly<Record<number, (payload: unknown) => Operation | null>> 
 
 /** The opcodes that claim a reward. Only an event shows which note such an operation creates. */
 const CLAIMS = new Set([48, 64]);
-/** Events that repeat what an operation says. */
+/** The types of block event that only repeat what the block's operations already say. */
 const REDUNDANT_EVENTS = new Set(["Deposit", "SdpNoteUnlocked"]);
 
 function decodeOp({ opcode, payload }: RawOp): Operation {
@@ -178,7 +179,7 @@ export function decodeBlock(
       if (!CLAIMS.has(op.opcode)) return decodeOp(op);
       return rewards.shift() ?? { type: "unknown", name: "a claim without an event", touches: ["notes"] };
     });
-    // An operation of an unknown size counts as free, because this fee is only a lower bound.
+    // Leave out operations of unknown size. That is safe, because the computed fee is only used as a lower bound.
     const sized = ops.filter((op) => bytesOf(op) !== null);
     const gas = sumBy(sized, ({ opcode }) => gasOf(opcode) ?? 0);
     const bytes = sized.reduce((sum, op) => sum + (bytesOf(op) ?? 0), headBytes(fork));

@@ -52,7 +52,8 @@ export function ledgerOf(caller: Caller): LedgerClient {
           safe: at(Math.ceil(prices.storage_gas_price * STORAGE_RISE)),
         };
         const canFall = prices.execution_base_gas_price > 1 || prices.storage_gas_price > 1;
-        // Prices are rounded up, so none falls below 1.
+        // The lowest possible fee assumes a price of 1 per unit of gas and per byte. Nodes round prices up, so no price
+        // falls below 1.
         const lowest = { least: gas + bytes, safe: gas + bytes * Math.ceil(STORAGE_RISE) };
         return canFall ? { ...fees, lowest } : fees;
       };

@@ -33,7 +33,7 @@ export async function postProbe(
 ): Promise<NodeResponse> {
   const request = { server: "api", method: "POST", path, isProbe: true } as const;
   const answer = await caller.transport.request({ ...request, body: JSON.stringify(sent), timeoutMs, signal });
-  // A timeout or rate limit says nothing about the build.
+  // A timeout or a rate limit says nothing about which formats the build supports.
   if (answer.status === 408 || answer.status === 429) throw caller.refusal(request, answer);
   return answer;
 }
@@ -44,7 +44,8 @@ export const probeFees = once(async (caller, signal) => {
     const { status, text } = await postProbe(caller, path, {}, signal);
     return status === 404 && text === "";
   };
-  // All three routes were added after 0.2.0. A build with any of them has fees, even if it has moved the others.
+  // Treat the chain as free of fees only if the build lacks all three routes that were added after release 0.2.0. A
+  // build with any of them has fees, even if it has renamed the others.
   return {
     isFree:
       (await lacks(LOGOS_ROUTES.prices.path)) && (await lacks(LOGOS_ROUTES.fund.path)) && (await lacks("/version")),

@@ -24,14 +24,20 @@ export function refusedForm(response: NodeResponse): string | null {
   return words ? `it can't read our request: ${words[0]}` : null;
 }
 
-/** If a node lacked one of these routes, a run would wrongly count transactions as refused. */
+/**
+ * The routes that a run needs to send transactions. If a node lacks one, the run ends with an error, because it would
+ * otherwise wrongly count transactions as refused.
+ */
 const PAYING = new Set([
   "POST /wallet/transactions/transfer-funds",
   "POST /wallet/fund",
   "POST /wallet/sign/zk",
   "POST /mempool/add/tx",
 ]);
-/** If a node lacked one of these routes, a run would wrongly count blocks, rewards, notes and messages as lost. */
+/**
+ * The routes that a run needs to read the chain. If a node lacks one, the run ends with an error, because it would
+ * otherwise wrongly count blocks, rewards, notes and messages as lost.
+ */
 const READING = new Set([
   "GET /cryptarchia/blocks/{id}",
   "GET /cryptarchia/blocks/{id}/events",
@@ -42,7 +48,10 @@ const READING = new Set([
 interface Speaker {
   /** The program and its version. */
   readonly label: string;
-  /** False for old releases, whose 404 has an empty body even if the route exists. */
+  /**
+   * True if the node's 404 for a missing item has a body, which distinguishes it from the 404 for a missing route. Old
+   * releases send an empty body for both.
+   */
   readonly explains404: boolean;
 }
 

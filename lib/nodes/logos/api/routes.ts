@@ -38,7 +38,7 @@ const networkSchema = v.object({
   n_pending_connections: v.optional(count),
 });
 
-/** An outline has only two kinds of operation: transfers and inscriptions. */
+/** The summary of a block decodes only two kinds of operation: transfers and inscriptions. */
 const transferSchema = v.object({
   inputs: v.array(hex32Schema),
   outputs: v.array(v.object({ value: u64Schema, pk: hex32Schema })),
@@ -56,7 +56,7 @@ const blockSchema: v.GenericSchema<unknown, BlockOutline> = v.pipe(
       slot: u64Schema,
       proof_of_leadership: v.object({
         leader_key: hex32Schema,
-        // Without this field, only the nodes' logs name the leaders.
+        // If a build lacks this field, the leader of a block can be found only from the nodes' logs.
         entropy_contribution: v.fallback(v.optional(hex32Schema), undefined),
       }),
     }),

@@ -25,7 +25,10 @@ const own = (route: RouteSample, ...fields: string[]): RouteSample => ({
 const ownDecision = (route: RouteSample): RouteSample => ({ ...own(route), isOwnDecision: true });
 const stream = (path: string): RouteSample => ({ ...malformed(get(path)), lines: "endless" });
 
-/** The only address in any request. The run reserves it for the node's own Blend service. */
+/**
+ * Returns the address that the run reserves for the node's own Blend service. Sample requests contain no other address,
+ * so they can't make the node dial another host.
+ */
 const ownAddress = ({ node: { bound } }: RequestMaterial) => quic(bound.host, bound.testingPort);
 const payer = ({ key, tip }: RequestMaterial) => ({ tip, change_public_key: key, funding_public_keys: [key] });
 const atTip = ({ tip }: RequestMaterial) => ({ tip });
@@ -183,7 +186,8 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
     ...tipProbes(material),
     "at a block that isn't final": material.liveBlocks.map((tip) => ({ url: { tip } })),
   })),
-  // Only a node that has vouchers looks the block up.
+  // Answers to this route may differ between healthy nodes, because only a node that has reward vouchers looks up the
+  // requested block.
   {
     ...own(probed(get("/leader/claim/vouchers", atTip), tipProbes), "vouchers"),
     isOwnDecision: true,
@@ -226,7 +230,8 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
       max_tx_fee: MAX_FEE,
     })),
   ),
-  // Valid requests to these routes would make the node a provider, or change its declaration.
+  // Send only malformed requests to these routes. Valid ones would make the node a Blend provider, or change its
+  // declaration.
   malformed(post("/blend/join", (material) => ({ locator: ownAddress(material) }))),
   malformed(
     post("/sdp/declaration", (material) => ({

@@ -106,7 +106,8 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
     };
     const op = message && inscribeOp(message);
     const request = fundRequest({ from, alsoFrom, ops: op ? [op] : [], outputs, reservePercent });
-    // Releases 0.2 take the reserve in units, so it is estimated for one input and its change.
+    // The 0.2 releases take the fee reserve in units instead of percent. To convert it, estimate the fee of a
+    // transaction with one input and a change output.
     const note = { id: ZERO_ID, value: 1, pk: from };
     const likely = await leastFee({ inputs: [note], outputs: [...outputs, note], ...(message && { message }) }, {});
     const reply = await ask(SERVICE_ROUTES.fund, {
@@ -118,7 +119,7 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
     const { tip, funded_tx, transfer_proof } = reply.value;
     const transfer = funded_tx.ops.find((one) => one.opcode === 0)?.payload;
     if (!transfer || !transfer_proof) throw caller.malformed(SERVICE_ROUTES.fund, "no transfer with a proof");
-    // The answer has neither the fee nor the values of the inputs.
+    // Look up the values of the inputs, because the node's answer has neither these values nor the fee.
     const notes = (await Promise.all([from, ...alsoFrom].map((pk) => notesAt(tip, pk)))).flat();
     const inputs = transfer.inputs.map((id) => {
       const spent = notes.find((one) => one.id === id);
@@ -187,7 +188,8 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
         }
         const { id, parent_block: parent, slot, proof_of_leadership: proof } = line.block.header;
         const txs = line.block.transactions.map(({ mantle_tx }) => mantle_tx.hash);
-        // The entropy follows from the slot and the winning note alone, whereas a leader is free to change its key.
+        // Identify the lottery win by the header's entropy, which depends only on the slot and the winning note. The
+        // leader's key wouldn't do, because a leader is free to change it.
         return { id, parent, slot, txs, win: `${slot}:${proof.entropy_contribution}` };
       },
     },
@@ -205,7 +207,7 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
     },
 
     async mining() {
-      // A busy miner is slow to answer.
+      // Use a long timeout, because a node that is busy mining is slow to answer.
       const options = { signal, timeoutMs: PROVING_MS };
       const { is_mining, auto_claim } = await caller.call(SERVICE_ROUTES.miner, {}, options);
       const { claimable_tickets } = await caller.call(SERVICE_ROUTES.mined, {}, options);
@@ -225,7 +227,8 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
 
 function refusal(path: string, response: NodeResponse): Reply<never> {
   const reason = reasonOf(response);
-  // Every refusal has status 500. If the message is unknown, only a retry can show whether the refusal is temporary.
+  // The node uses status 500 for every refusal, so the status doesn't show whether a refusal is temporary. Treat an
+  // unknown message as temporary, so that the request is retried.
   const isEarly = EARLY.test(reason) || (response.status === 500 && !LASTING.test(reason));
   return { refusal: reason || `status ${response.status} for ${path}`, isEarly };
 }

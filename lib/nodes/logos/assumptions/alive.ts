@@ -1,5 +1,6 @@
 /**
- * Reports a node's exit during the checks as one difference, and restarts the node so that the other checks can run.
+ * Handles nodes that exit while `doctor` checks a build. It reports such an exit once, and restarts the node so that
+ * the other checks can run.
  */
 
 import { CodedError } from "../../../core/errors.ts";
@@ -22,7 +23,7 @@ export const keepsRunning: Assumption = {
 /** Counts the nodes' exits, and starts them again. */
 export class Restarts {
   readonly exits: string[] = [];
-  /** False once a node is no longer restarted. */
+  /** False once the nodes have exited so often that they are no longer restarted. */
   areAllUp = true;
   readonly #site: Site;
   #last: Promise<unknown> = Promise.resolve();

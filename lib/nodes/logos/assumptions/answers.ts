@@ -1,4 +1,7 @@
-/** Reads a node's answers as every part of nomos-run would. The same code replays the file of a saved trial. */
+/**
+ * Checks that every part of nomos-run can parse a node's answers. The same code checks the answers that `doctor` has
+ * saved to a file.
+ */
 
 import { ROUTES } from "../../../model/chain/http/routes.ts";
 import type { NodeRequest, Transport } from "../../../model/node/node-client.ts";

@@ -27,13 +27,16 @@ import { askingAgain } from "../transactions/late-wallet.ts";
 /** The first node has nearly all stake, so the chain has no forks. */
 export const LEADER = "validator-0";
 export const FOLLOWER = "validator-1";
-/** This node has a chain of its own, whose first epochs passed without a block. */
+/** The node that runs alone on a separate chain, whose first epochs have passed without a block. */
 export const SOLO = "validator-2";
 
 export const EVERY_RUN = "every run";
 
 const SLOTS = { slotMs: 1_000, f: 0.9, chainStartMs: 0 };
-/** Prices change between epochs, so the first epoch is made longer than the trial. */
+/**
+ * The length of an epoch's phases. It makes the first epoch last longer than all checks of a build, because gas prices
+ * change between epochs.
+ */
 const PHASE = 100;
 const SAMPLE = sampleNetwork({ [LEADER]: "validator", [FOLLOWER]: "validator" }, SLOTS).plan;
 export const PLAN: NetworkPlan = {
@@ -101,7 +104,10 @@ export interface Site<Node = BenchProcess> {
   readonly program: LogosProgram;
   readonly chain: ChainFiles;
   readonly binding: Binding;
-  /** The program's refusal of the files with a Blend provider. The network then has none. */
+  /**
+   * The error with which the program refused a configuration that has a Blend provider; null if it accepted one. After
+   * a refusal, the test network runs without a provider.
+   */
   readonly blendRefusal: string | null;
   readonly timeServer: string | null;
   readonly leader: Node;
@@ -116,20 +122,20 @@ export interface Site<Node = BenchProcess> {
 
 /** The test network, as the check of one assumption sees it. */
 export interface Bench extends Site<BenchNode> {
-  /** The blocks that any trial has read. */
+  /** The blocks that the checks have read so far. */
   readonly blocks: Map<HeaderId, v.InferOutput<typeof blockSchema>>;
   /** A description of each unexpected exit of a node. */
   readonly exits: readonly string[];
-  /** Returns true if a node has ended by itself during this trial, so that waiting is useless. */
+  /** Returns true if a node has exited by itself during this check, so that waiting any longer is useless. */
   readonly hasLostNode: () => boolean;
   /** Returns the time at which a wallet last made a proof. */
   readonly lastProofAt: () => number;
 }
 
-/** Something that nomos-run relies on. */
+/** A behaviour of the real node that nomos-run relies on, and that `doctor` checks for a given build. */
 export interface Assumption {
   readonly name: string;
-  /** The features that rely on it. */
+  /** The features of nomos-run that rely on this behaviour of the node. */
   readonly usedBy: string;
   /** The assumption is checked only if these others hold, so that one difference is reported only once. */
   readonly needs: readonly Assumption[];
@@ -169,7 +175,10 @@ export function same(what: string, found: unknown, expected: unknown): void {
   if (said !== own) throw differs(`${what} is ${said}, not ${own}`);
 }
 
-/** A block takes about a second. This leaves room for slow proofs on a busy machine. */
+/**
+ * How long a check waits for the chain. A block takes about a second, and the rest leaves room for slow proofs on a
+ * busy machine.
+ */
 export const PATIENCE_MS = 45_000;
 
 export const asksForProof = ({ method, path }: { method: string; path: string }) =>

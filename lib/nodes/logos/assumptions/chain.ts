@@ -29,7 +29,10 @@ import {
 /** The limit on the length of a stream's line. The blocks in this check are far smaller. */
 const MOST_CHARACTERS = 8 * 2 ** 20;
 
-/** A backtrace or a note follows a panic, so the last lines alone wouldn't show it. */
+/**
+ * Describes why a node ended: its panic, or else the last lines of its log. The last lines alone wouldn't show a panic,
+ * because a backtrace or a note follows it.
+ */
 function lastWords(log: readonly string[]): string {
   const [panic] = finalPanics(log).panics;
   if (panic) return `it panicked${panic.location ? ` at ${panic.location}` : ""}: ${panic.message}`;

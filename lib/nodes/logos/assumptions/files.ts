@@ -1,4 +1,7 @@
-/** What nomos-run assumes about a node's own file. The program checks each setting without starting. */
+/**
+ * The assumptions that nomos-run makes about a node's configuration file. The node's program validates each setting
+ * without starting a node.
+ */
 
 import type { Json } from "../../../model/json.ts";
 import { merge } from "../../merge.ts";
@@ -43,7 +46,10 @@ function setting(name: string, usedBy: string, patchOf: (bench: Bench) => Json):
   });
 }
 
-/** This always holds here: if a program refuses the files of all releases, no test network is started. */
+/**
+ * The assumption that the program accepts the configuration files of some known release. There is nothing to check
+ * here, because otherwise the test network wouldn't have been started.
+ */
 export const files = assume("the files of a known release", EVERY_RUN, [], async () => undefined);
 
 export const providers = assume("the setting of a Blend provider", "Blend", [], async ({ blendRefusal }) => {
@@ -53,7 +59,8 @@ export const providers = assume("the setting of a Blend provider", "Blend", [], 
 export const time = setting("a time server", EVERY_RUN, timeSettings);
 
 /**
- * The other settings are tested only with the program's configuration check, so that check must not accept everything.
+ * The assumption that the node's `--check-config` refuses unknown settings. All other settings are tested only with
+ * that flag, which would prove nothing if it accepted everything.
  */
 export const strictCheck = assume(
   "an unknown setting is refused",

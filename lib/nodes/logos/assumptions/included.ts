@@ -1,4 +1,4 @@
-/** Finds transactions in the bench's chain, and reads them as the model of the ledger does. */
+/** Finds transactions in the chain of `doctor`'s test network, and decodes them as the model of the ledger does. */
 
 import { must } from "../../../core/errors.ts";
 import type { DecodedTx, Operation } from "../../../model/node/chain-ledger.ts";

@@ -7,7 +7,10 @@ import { logosPeer } from "../peer/rules.ts";
 import { type Assumption, assume, type Bench, differs, layoutOf, until } from "./bench.ts";
 import { genesis } from "./chain.ts";
 
-/** Downloads a block, and gossips one whose parent is unknown. A node that can read it asks the peer for its chain. */
+/**
+ * Checks that the test peer and the node understand each other. The peer downloads a block, and then gossips a block
+ * with an unknown parent. If the node can read that block, it asks the peer for the missing chain.
+ */
 async function exchange(bench: Bench, link: PeerLink): Promise<void> {
   const { client } = bench.leader;
   const random = randomStream("doctor", "peer");
@@ -30,7 +33,7 @@ async function exchange(bench: Bench, link: PeerLink): Promise<void> {
 }
 
 export const testPeer: Assumption = {
-  // Another check lists the follower's peers, so the test peer joins the leader.
+  // Connect the test peer to the leader. Another check lists the follower's peers, and an extra peer would disturb it.
   ...assume(PEER_ASSUMPTION, "testPeerWith, invalid-blocks", [genesis], async (bench) => {
     const link = await bench.joinPeer(bench.leader);
     try {

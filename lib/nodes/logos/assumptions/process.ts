@@ -19,13 +19,17 @@ const disturbing = (...assumption: Parameters<typeof assume>): Assumption => ({
   disturbs: true,
 });
 
-/** Starts the leader again without its peer, which could give it the blocks that it has lost. */
+/**
+ * Checks that the leader continues its chain after a restart. Its peer is stopped, so that the leader can't download
+ * any blocks that it has lost.
+ */
 async function goesOn(bench: Bench, start: Start = {}): Promise<void> {
   const { leader, follower, clock, signal } = bench;
   const { tip, height } = await leader.client.info();
   await Promise.all([follower.stop(0), clock.sleep(logosProtocol.storesWithinMs, signal)]);
   await leader.stop(0);
-  // A node refuses its own blocks if their slots are in the future.
+  // If the restart moves slot 0 later, wait for that long first. Otherwise the node's stored blocks would lie in future
+  // slots, and it would refuse them.
   await clock.sleep(start.laterByMs ?? 0, signal);
   await leader.start(start);
   await answers(bench, leader);

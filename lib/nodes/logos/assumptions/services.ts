@@ -51,7 +51,8 @@ const declares = assume(
 const withdraws = assume("a withdrawal", "withdraw", [declares], async (bench) => {
   const { id } = must(await declarationOf(bench, FOLLOWER), "the declaration");
   const { client, services } = bench.follower;
-  // The node drops the request silently if its own ledger lacks the declaration.
+  // Wait until the node's own ledger has the declaration. Until then, the node would silently drop the request to
+  // withdraw it.
   await until(bench, "it on its own node", async () => (await client.declarations?.())?.some((one) => one.id === id));
   valueOf(await services.withdraw(id));
   await included(bench, id, ["withdraw"]);
@@ -86,7 +87,8 @@ export const OF_SERVICES: readonly Assumption[] = [
   shownBy(declares, "POST /blend/join", "declare"),
   withdraws,
   shownBy(withdraws, "POST /sdp/withdrawal", "withdraw"),
-  // A reward can be claimed only after its epoch.
+  // Check only how the node refuses an early claim. A reward can be claimed only after its epoch has ended, which takes
+  // too long here.
   assume("POST /leader/claim", "claims of rewards", [finality], async ({ leader }) => {
     const reply = await leader.services.claimReward();
     if ("refusal" in reply && !reply.isEarly)

@@ -1,4 +1,7 @@
-/** What nomos-run assumes about wallets, and about the ids and fees of transactions. Each trial has its own wallets. */
+/**
+ * The assumptions that nomos-run makes about wallets, and about the ids and fees of transactions. The check of each
+ * assumption uses its own wallets.
+ */
 
 import * as v from "valibot";
 import { must } from "../../../core/errors.ts";
@@ -33,7 +36,7 @@ const NAMED = "named wallets";
 const AMPLE_FEE = 100_000;
 
 let taken = 0;
-/** Returns the key of a wallet that no other trial has. */
+/** Reserves a wallet that no other check uses, and returns a function that gives its key. */
 function newWallet(): () => string {
   const index = taken++;
   return () => must(walletKeys(PLAN)[index], "a wallet").public;
@@ -80,7 +83,7 @@ function fee(of: string, needs: readonly Assumption[], extraOf: (bench: Bench, n
   );
 }
 
-/** Creates an assumption whose trial pays from a wallet of its own. */
+/** Creates an assumption whose check pays from a wallet of its own. */
 export function paying(
   name: string,
   usedBy: string,
@@ -206,7 +209,8 @@ export const OF_TRANSACTIONS: readonly Assumption[] = [
   ),
   status,
   view,
-  // The second node makes no blocks, so its mempool keeps the transactions that the first node drops.
+  // Test pending transactions on the second node. It makes no blocks, so its mempool keeps an invalid transaction that
+  // the first node would drop when it builds a block.
   paying(
     "a pending transaction",
     "transaction-inclusion, ledger",

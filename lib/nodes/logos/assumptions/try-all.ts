@@ -26,7 +26,10 @@ const ASSUMPTIONS = [
   ...OF_PROCESS,
 ];
 
-/** The assumptions that every run needs. Any other difference may be the very bug that a search should find. */
+/**
+ * The assumptions about a build without which no run can work. If a build breaks any other assumption, that may be the
+ * very bug that a search should find, so the search still runs.
+ */
 export const ESSENTIAL: readonly string[] = [info, readsBlocks, genesis, slots, noteIds].map(({ name }) => name);
 
 const UNANSWERED = ["NR-NODE-UNREACHABLE", "NR-NODE-TIMEOUT", "NR-CORE-DEADLINE", "NR-PEER-LINK"];
@@ -35,7 +38,7 @@ export type Tried = Pick<Assumption, "name" | "usedBy"> &
   (
     | { readonly outcome: "holds" }
     | { readonly outcome: "differs"; readonly how: string }
-    /** `because` names the assumption that differs. */
+    /** The assumption wasn't checked, because the build breaks the assumption that `because` names. */
     | { readonly outcome: "untried"; readonly because: string }
   );
 
@@ -45,7 +48,7 @@ export interface Trial {
   readonly exchanges: readonly Exchange[];
 }
 
-/** Returns the trial of a program that refuses the files of all releases. */
+/** Returns the result of `doctor`'s checks for a program that refuses the configuration files of all known releases. */
 export function refusedTrial(how: string): Trial {
   const { name, usedBy } = files;
   return { assumptions: [{ name, usedBy, outcome: "differs", how }], exchanges: [] };
@@ -118,7 +121,9 @@ export async function tryAll(
       hasLostNode: () => false,
     };
     const untried = (because: string): Tried => ({ name, usedBy, outcome: "untried", because });
-    /** Returns null if a node has ended meanwhile. */
+    /**
+     * Checks the assumption once. Returns null if a node exited during the check, so that the result can't be trusted.
+     */
     const attempt = async (): Promise<Tried | null> => {
       const hasLostNode = disturbs || assumption === starts || needs.length === 0 ? () => false : restarts.watch();
       try {
@@ -137,7 +142,8 @@ export async function tryAll(
     const again = async (): Promise<Tried> => {
       if (!restarts.areAllUp) return untried(keepsRunning.name);
       const result = await attempt();
-      // A failed second attempt proves nothing, because the first may have changed the chain.
+      // If the repeated check fails, report the assumption as untested, not as broken. The first attempt may have
+      // changed the chain.
       if (result) return result.outcome === "holds" ? result : untried(keepsRunning.name);
       await restarts.startEnded(bench);
       return { name, usedBy, outcome: "differs", how: `a node ended in both attempts: ${restarts.exits.at(-1)}` };

@@ -75,7 +75,8 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   };
 
   const readBack: BoundNodes["readBack"] = async (node, isAtGenesis, call) => {
-    // If the time can't be read, check the ledger first, so that this error doesn't hide a mismatch there.
+    // If the node's time can't be read, check the ledger before throwing that error, so that the error doesn't hide a
+    // mismatch in the ledger.
     const time = timeMismatch(node, plan, { ...timed, isAtGenesis }, call, context.wallNow);
     return (await time.catch(() => null)) ?? (await readLedger(node, isAtGenesis, call)) ?? (await time);
   };
@@ -121,7 +122,8 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       return { peerId: idOf(name), address: fullAddress(name), blendAddress, keys };
     },
 
-    // A node that was started without peers has nobody to dial when it comes back.
+    // Tell the run how to reconnect nodes if they can't find their peers by themselves. For example, a node that a step
+    // started without peers has nobody to dial after a restart.
     ...((confined || plan.topology.startedBySteps) && {
       contactOf: (node, neighbour) => ({ id: idOf(neighbour), address: addressOf(binding, node, neighbour) }),
     }),
@@ -152,7 +154,8 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
         );
       };
       const dialled = peers ?? neighbours.filter((peer) => !late.has(peer));
-      // A restarted node dials nobody. The run reconnects it once its neighbours have noticed that it was gone.
+      // If nodes can't discover peers, a restarted node gets no addresses to dial. Instead, the run reconnects it once
+      // its neighbours have noticed that it was gone.
       const isDialled = confined && !peers && !downloadFrom;
       return {
         files: files(dialled),
@@ -172,7 +175,8 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
         const build = running.get(name) ?? first.build;
         const { dialect } = build;
         const { hasUncles = false, hasRetention } = "layout" in dialect ? dialect.layout : { hasUncles: true };
-        // Nodes explain a 404 since release 0.2.1. An untested build with that release's file format may not do so yet.
+        // Since release 0.2.1, a node's 404 for a missing item has a body that explains it. Don't rely on that for an
+        // unknown build that only has that release's file format.
         return { label: labelOf(build), explains404: hasUncles || (!hasRetention && build.treatedAs === undefined) };
       };
       const counted = watchingWallet(transport, () => context.events?.emit("wallet.behind", { node: name }));

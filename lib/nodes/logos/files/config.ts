@@ -99,7 +99,7 @@ export function machineConfig(
       ...(filters && { filter: tagged("Env", { filters }) }),
       ...(tracesUrl && {
         tracing: tagged("Otlp", {
-          // A node adds no path to the URL.
+          // Give the full URL for traces, because the node doesn't append a path to it.
           endpoint: target?.url ?? tracesUrl,
           service_name: name,
           ...(target && { protocol: target.isGrpc ? "Grpc" : "Http" }),
@@ -118,8 +118,9 @@ export function metricsConfig(form: MetricsForm, endpoint: string, node: string)
 }
 
 /**
- * A node asks for the time every 15 s by default. That is too seldom for a fault that shifts its clock. And on a busy
- * machine, an answer that it reads late stops its clock until the next one.
+ * Returns the setting that makes a node ask its time server every second. The default of 15 s is too slow for a fault
+ * that shifts the node's clock. Also, on a busy machine, an answer that the node reads late stops its clock until the
+ * next answer.
  */
 export function clockConfig(server: string | null, { dialect }: ProgramForms): Json | undefined {
   return server === null ? undefined : { time: { backend: { update_interval: dialect.second } } };

@@ -19,7 +19,10 @@ export interface ChainFiles {
   filesOf(node: string, patch?: Json): readonly RenderedFile[];
 }
 
-/** One way to write a program's files: by nomos-run itself, by a checkout's genesis tool, or from finished files. */
+/**
+ * One way to produce a program's configuration files: nomos-run writes them, a checkout's genesis tool does, or the
+ * user supplies them.
+ */
 export interface Definition {
   readonly dialect: Dialect | NodeDialect;
   define(plan: NetworkPlan, binding: Binding): Promise<ChainFiles>;
@@ -31,6 +34,6 @@ export interface ChainSource {
   readonly label: string;
   /** A digest of a checkout's genesis tool, its template and its other inputs. */
   readonly digest?: string;
-  /** The forms to offer to a program, the most likely first. */
+  /** The variants of the configuration files to try on a program, the most likely first. */
   readonly definitions: readonly Definition[];
 }

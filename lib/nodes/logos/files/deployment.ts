@@ -59,7 +59,7 @@ export function deploymentFile(dialect: Dialect, plan: NetworkPlan, chain: strin
   const file = merge(unpatched(dialect, plan, chain, genesis) as Json, plan.chain?.deploymentPatch);
   const eras = isObject(file) ? (file["eras"] ?? null) : null;
   if (!isObject(eras)) return file as object;
-  // The keys of eras are numbers, which JSON can't express.
+  // Convert the eras to a `Map`, because their keys must be numbers in the YAML file, and JSON has only string keys.
   const numbered = Object.entries(eras).map(
     ([key, era]) => [/^\d+$/.test(key) ? Number(key) : key, withTag(era, dialect.layout.eraTag)] as const,
   );

@@ -31,7 +31,10 @@ export function ownDefinition(dialect: Dialect): Definition {
   };
 }
 
-/** A node takes only the time of slot 0 from its deployment file, if its state already has a genesis. */
+/**
+ * Returns the addresses and start time with the original time of slot 0, for building the genesis of a run from a
+ * snapshot. A node whose stored state already has a genesis takes only the new time of slot 0 from its deployment file.
+ */
 function asAtGenesis(binding: Binding): Binding {
   return binding.firstStartMs === undefined ? binding : { ...binding, chainStartMs: binding.firstStartMs };
 }
@@ -61,7 +64,8 @@ export function nodeFiles(
   );
   const others = nodes.filter((node) => node !== own);
   const sendsOperations = plan.workloads?.some(isWorkloadThat("sendsOperations")) ?? false;
-  // A node leads with every note whose key its wallet knows.
+  // If this node shares another node's stake, add that node's stake key to its wallet. A node takes part in the lottery
+  // with every note whose key its wallet knows.
   const shared = others.filter(({ bound }) => bound.name === stakeOwnerOf(plan, name)).map((owner) => owner.keys.stake);
   const keys = keysConfig(own.keys, [...underRule(walletKeys(plan), dialect.keyRule), ...shared], sendsOperations);
   const config = merge(merge(placeConfig(dialect, own, others), keys), patch) as object;

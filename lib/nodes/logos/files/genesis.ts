@@ -131,7 +131,7 @@ function parametersOf(form: GenesisForm, chain: string, startS: number, pool: nu
   if (timeBytes === 4) out.u32(startS);
   else out.u64(BigInt(startS));
   out.bytes(new Uint8Array(32));
-  // The list of keys whose notes are no stake is empty.
+  // Write the pool of mining rewards, and then an empty list of the keys whose notes don't count as stake.
   if (inscribesPool) out.u64(BigInt(pool)).u32(0);
   return out.finish();
 }

@@ -66,7 +66,8 @@ export async function logosChainValidationErrors(plan: Plan, build: Build): Prom
   if (plan.nodeFiles !== undefined) return [];
   const { consensus, chain: { deploymentPatch, blend, ...plain } = {} } = plan;
   const { ask } = build;
-  // The sample has its own nodes. Files are cached per binding, so each variant needs a copy of the binding.
+  // Render the files for the sample network instead of the plan's nodes. Pass a copy of the sample's addresses, because
+  // files are cached for each such object and each variant needs its own.
   const filesOf = async (chain: ChainDefinition) =>
     (await build.define({ ...SAMPLE.plan, consensus, chain }, { ...SAMPLE.binding })).filesOf(NAME);
   const files = (patch: Json) =>
@@ -74,7 +75,7 @@ export async function logosChainValidationErrors(plan: Plan, build: Build): Prom
   // This also fails if a checkout's template lacks a key for one of the options.
   const refusal = await refusalOf(ask, START, await files({}));
   if (refusal !== null) {
-    // A patch may correct the value.
+    // Accept the plan if its `deploymentPatch` corrects the value that the program refuses.
     if (deploymentPatch && (await refusalOf(ask, START, await files(deploymentPatch))) === null) return [];
     const accepts = async (chain: ChainDefinition) => (await refusalOf(ask, START, await filesOf(chain))) === null;
     const refuses = (path: string, what: string, hint: string) => [

@@ -22,7 +22,10 @@ import { finishedFileValidationErrors, logosChainValidationErrors, logosPatchVal
 
 const HINT = "Use programs of one chain, such as two releases from 0.3.1 to 0.3.6, or test each in its own run.";
 
-/** Refuses programs whose files show that they can't share a chain with the first. Only a run shows the rest. */
+/**
+ * Refuses programs whose configuration files show that they can't share a chain with the first program. Other
+ * incompatibilities show only during a run.
+ */
 function chainValidationErrors([first, ...others]: readonly Build[]): ValidationError[] {
   return others.flatMap((other) => {
     const reason = first && differenceOf(first.sample, other.sample);
@@ -57,19 +60,21 @@ export async function prepareLogos(
   const given = await findBuilds(request, env, usualPlace(plan, env, path));
   const { builds, proofs, ...ofProofs } = await chooseProofs(given, plan.proofs, tools);
   const first = must(builds[0], "the first program");
-  // Results name the user's own file, also if its test copy runs.
+  // Name the user's own executable in the results, even if a test copy of it runs instead.
   const program = first.executable.image ?? must(given[0], "the first program").path;
   const limits = plan.nodeFiles === undefined ? [] : [finishedLimits(plan, first.sample, wallNow())];
   for (const build of builds) limits.push(await limitsOf(plan, build, tracing));
   const programs = builds.flatMap(({ named, executable }) => (named ? { build: named, executable } : []));
-  // Snapshots compare the plain version, but no run with an unknown genesis starts from one.
+  // Add the commit to the version if nomos-run doesn't make the genesis. Otherwise keep the plain version, which
+  // snapshots are compared by. Only runs whose genesis nomos-run makes can start from a snapshot.
   const version = first.sample.genesisId === null ? first.fullVersion : first.version;
   return {
     found: { program, version, ...(first.treatedAs && { isUntried: true }), ...(proofs && { proofs }) },
     build: first.fullVersion,
     ...(first.treatedAs && { treatedAs: first.treatedAs }),
     ...(plan.programs && { programs }),
-    // A digest in the genesis binds the chain's start time. 0.3.1 has a digest too, but only for the names of topics.
+    // A fork digest in the genesis covers the chain's start time, so that time can't be changed later. Release 0.3.1
+    // has a digest too, but uses it only in the names of gossip topics.
     keepsChainStart: builds.some(({ sample }) => sample.deployment.includes("fork_digest")),
     keyRule: first.dialect.keyRule,
     validationErrors: distinct([

@@ -27,7 +27,7 @@ export const LOGOS_SETTINGS: VariedSettings = {
 export function logosRanges(plan: Plan): readonly SafeRange[] {
   const { k, f, slotMs } = plan.consensus;
   const { genesisAgoMs, settings = {} } = plan.chain ?? {};
-  // The waits of a run grow with the time between blocks.
+  // Some safe ranges below depend on the mean time between blocks, because the deadlines of a run grow with that time.
   const blockMs = Math.round(slotMs / f);
   return [
     {
@@ -91,10 +91,11 @@ export function settingsValidationErrors({ chain, deployer, nodeFiles, snapshot,
   ];
 }
 
-/** Returns the settings of every start. */
+/** Returns the timer settings that a node gets at every start. */
 export function timersConfig(settings: NodeSettings, dialect: NodeDialect): Json {
   const { offlineGraceMs, peerSearchMs, timeRequestMs } = settings;
-  // A node measures its absence from its last saved timestamp, which it writes once a minute by default.
+  // Make the node save its timestamp every second. It measures how long it was offline from the last saved timestamp,
+  // and by default saves one only once a minute.
   const offline = offlineGraceMs && {
     grace_period: duration(offlineGraceMs, dialect),
     state_recording_interval: dialect.second,
@@ -122,15 +123,17 @@ function limitsConfig({ downloadBatch, downloadsServed, orphanLimit }: NodeSetti
 }
 
 /**
- * By default, a node exits if no peer names its tip in about 2 s. But a fault may have cut it off, and behind relays
- * the run dials for it only after 10 s or more.
+ * The setting that makes a node keep trying its initial download. By default, a node exits if no peer reports a tip
+ * within about 2 s. But a fault may have cut the node off, and a node behind a proxy is reconnected by the run only
+ * after 10 s or more.
  */
 const PATIENT = { cryptarchia: { network: { bootstrap: { ibd: { tips_fetch_max_attempts: 3_600 } } } } };
 
 /**
- * Returns the settings of a node that starts while the network runs, or undefined if it has none of its own. The nodes
- * of the genesis have nobody to download from, and would only stand still for the bootstrap period.
- * @param peerIds those of its neighbours
+ * Returns the extra settings for a node that starts while the network is already running, or undefined if it needs
+ * none. The nodes that start at the genesis don't get them, because they have nobody to download from, and would only
+ * stand still for the bootstrap period.
+ * @param peerIds the peer ids of the node's neighbours
  */
 export function returnConfig(
   { initialDownload, bootstrapPeriodMs }: NodeSettings,
@@ -138,7 +141,8 @@ export function returnConfig(
   peerIds: readonly string[],
   isImpatient = false,
 ): Json | undefined {
-  // With several unreachable peers, the request to one of them never ends, so the node would never give up.
+  // If the node is meant to give up its download, give it only one peer. With several unreachable peers, the request to
+  // one of them never ends, so the node would never give up.
   const asked = isImpatient ? downloadConfig(peerIds.slice(0, 1)) : merge(downloadConfig(peerIds), PATIENT);
   const download = initialDownload ? asked : undefined;
   if (bootstrapPeriodMs === undefined) return download;

@@ -62,7 +62,8 @@ function read(bytes: Uint8Array, format: Format): BlockParts {
       return { ...start, txs: list(input.safeInteger(), () => input.bytes(input.safeInteger())) };
     }
     const start = { format, header: readHeader(input, format), uncles: list(input.u8(), signed) };
-    // These transactions have no lengths. The peer only passes them on, so the first one gets the bytes of all.
+    // In this format, transactions have no length prefix, so they can't be told apart. The test peer only passes them
+    // on, so it stores the bytes of all of them as the first one.
     const txs = list(input.u16(), () => input.bytes(Math.max(0, input.left - SIGNATURE_BYTES)));
     return { ...start, txs, signature: input.bytes(SIGNATURE_BYTES) };
   });
@@ -73,7 +74,10 @@ function readHeader(input: Reader, { fields }: Format): Header {
   return { version: new Uint8Array(), ...Object.fromEntries(entries) };
 }
 
-/** Reads a block in the format in which it has its id and a valid signature. Returns null if there is none. */
+/**
+ * Decodes a block by trying each known format, and picks the one that gives the expected id and a valid signature.
+ * Returns null if no format does.
+ */
 export function readBlock({ id, bytes }: Pick<TrueBlock, "id" | "bytes">): BlockParts | null {
   for (const format of FORMATS) {
     const parts = attempt(() => read(Buffer.from(bytes, "hex"), format), ["NR-CHAIN-DECODE"]);
@@ -106,7 +110,10 @@ export function bodyRoot(uncles: readonly SignedHeader[], txs: readonly EncodedT
   return domainHash("BODY_ROOT_V1", Uint8Array.of(uncles.length), joined(uncles, format), root);
 }
 
-/** Encodes a block. Only an empty one has a gossip form: a proposal just names transactions that the node may lack. */
+/**
+ * Encodes a block for download and for gossip. Only an empty block gets a gossip form, because a gossiped proposal only
+ * names its transactions, and the node may not have them.
+ */
 export function encoded({ format, header, signature, uncles, txs }: BlockParts): Offer {
   const [head, others] = [headerBytes(header, format), joined(uncles, format)];
   // The proposal of an empty block is its canonical encoding, in every format.

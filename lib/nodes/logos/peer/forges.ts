@@ -1,6 +1,7 @@
 /**
- * Makes invalid blocks from valid ones. A leader's proof binds the key that signs the header, so each block that the
- * peer signs has a false proof too. The node checks that proof last, and its log tells whether it got that far.
+ * Makes invalid blocks from valid ones. A leader's proof covers the key that signs the header, so every block that the
+ * test peer signs with its own key also has an invalid proof. The node checks that proof last, so its log tells whether
+ * it rejected the block for the intended defect or only for the proof.
  */
 
 import { bytesToHex, concatBytes, hexToBytes } from "../../../core/bytes.ts";
@@ -73,11 +74,17 @@ function message({ random, forkDigest = "" }: Material, length: number, isForged
 export const randomId = (random: Random) => bytesToHex(random.bytes(32));
 const childOf = ({ id, slot }: TrueBlock) => ({ parent: id, slot: slot + 1 });
 const unsigned = (signed: SignedHeader) => ({ ...signed, signature: flipped(signed.signature, 32) });
-/** The window for an uncle's parent may be a single slot, so this uncle has the same parent as the block that names it. */
+/**
+ * Returns an uncle with the same parent as the block that will reference it. Any older parent might be outside the
+ * allowed window, which can be as short as one slot.
+ */
 const nearUncle = (material: Material) => resigned(material, { parent: material.block.id });
 const ofUncle = (why: string) => new RegExp(`InvalidUncle \\{.{0,200} reason: ${why}`);
 
-/** A forgery that is confirmed only by the reason for refusal in the node's log. */
+/**
+ * Defines a forged block whose proof is invalid too. Only the reason in the node's log can confirm that the node
+ * rejected it for the intended defect.
+ */
 const hidden = (reason: RegExp, changes: (material: Material) => Changes) => ({
   make: (material: Material): Offer => ({ ...encoded(resigned(material, changes(material))), reason }),
 });
@@ -100,7 +107,8 @@ export const FORGES: PeerRules["forges"] = {
     slot: block.slot + FAR_SLOTS,
   })),
   "slot-of-parent": hidden(/InvalidSlot/, ({ block }) => ({ parent: block.id })),
-  // The node silently drops every gossiped block up to the last final slot.
+  // Send this block only by download, because the node silently drops every gossiped block whose slot isn't after the
+  // last final slot.
   "slot-zero": downloaded(/Expected a non-genesis slot/, () => ({ slot: 0 })),
   "wrong-body-root": hidden(/NoMatchingReconstruction|Body root mismatch/, ({ random }) => ({
     root: randomId(random),
@@ -125,7 +133,8 @@ export const FORGES: PeerRules["forges"] = {
     ...childOf(material.block),
     uncles: [unsigned(nearUncle(material))],
   })),
-  // Any line that blames an uncle's proof must match here. Otherwise it would count as a skipped rule.
+  // The pattern must match every log line that blames an uncle's proof. Otherwise the test would conclude that the node
+  // had skipped this rule.
   "uncle-with-false-proof": hidden(/reason: InvalidProof/, (material) => ({
     ...childOf(material.block),
     uncles: [nearUncle(material)],

@@ -11,19 +11,31 @@ import * as wire from "./wire.ts";
 const MULTISTREAM = "/multistream/1.0.0";
 const GOSSIP = "/meshsub/1.1.0";
 const IDENTIFY = "/ipfs/id/1.0.0";
-/** The word in a name that says what it is for. The other parts are a chain's name, a fork digest or a version. */
+/**
+ * Patterns that recognise the gossip topics for blocks and for transactions by one word of their names. The other parts
+ * of a name vary: the chain's name, a fork digest or a version.
+ */
 const TOPICS = { blocks: /\/cryptarchia(?:\/[^/]+)?$/, transactions: /\/mempool(?:\/[^/]+)?$/ } as const;
 const DOWNLOADS = /\/chain[_-]?sync(?:\/[^/]+)?$/;
-/** A node drops a request that it can't read, and for a few seconds it may drop all. */
+/**
+ * How often the test peer sends a request. It has to retry, because a node drops a request that it can't read, and may
+ * drop all requests for a few seconds.
+ */
 const ATTEMPTS = 10;
 const RETRY_MS = 200;
 const SUBSCRIBES_MS = 10_000;
 const MOST_NAMED = 10;
-/** A node handles gossip and requests in one loop, in random order. So one answer doesn't prove that gossip is done. */
+/**
+ * To be sure that a node has processed earlier gossip, the test peer waits and then makes several requests. A node
+ * handles gossip and requests in one loop, in random order, so a single answer wouldn't prove it.
+ */
 const FLUSH = { afterMs: 100, requests: 4 } as const;
 /** The peer requests one block per download. It stops reading if a node sends many more. */
 const MOST_BLOCKS = 64;
-/** The length that the peer announces, and how much it sends: more than the node's limit plus QUIC's 10 MB window. */
+/**
+ * The length that the test peer announces for an oversized message, and how much of it the peer sends. That is more
+ * than the node's limit plus QUIC's receive window of 10 MB.
+ */
 const OVERLONG = { promised: 64 * 1024 * 1024, sentMiB: 28 } as const;
 
 /** Speaks gossipsub and the node's downloads on one connection. It subscribes to nothing, so it joins no mesh. */
@@ -106,7 +118,7 @@ export class Libp2pLink implements PeerLink {
       intervalMs: 20,
       code: "NR-PEER-LINK",
       look: () => {
-        // A node that enters a new era announces new topics.
+        // Use the newest matching topic, because a node announces new topics when it enters a new era.
         const value = [...this.#topics].findLast((name) => TOPICS[topic].test(name));
         return value ? { done: true, value } : { done: false, seen: few([...this.#topics]) };
       },
@@ -127,10 +139,10 @@ export class Libp2pLink implements PeerLink {
 
   async #accept(): Promise<void> {
     for (;;) {
-      // The connection has ended, which the next call of the link reports.
+      // Stop if the connection has ended. The link's next call reports that as an error.
       const stream = await this.#connection.inboundStream().catch(() => null);
       if (!stream) return;
-      // A node drops a stream whose protocol we decline, or whose answer it refuses.
+      // Ignore errors, because a node drops a stream if we decline its protocol or if it refuses our answer.
       this.#serve(stream).catch(() => undefined);
     }
   }

@@ -16,7 +16,8 @@ export const logosPeer: PeerRules = {
   canRead: (block) => readBlock(block) !== null,
   offerOf: (block) => encoded(partsOf(block)),
   pointer(block, random) {
-    // A node can't check the proof of a block without its parent, so it asks its peers for the chain.
+    // Gossip a block with an unknown parent. A node can't check the proof of such a block, so it asks its peers for the
+    // missing chain.
     const orphan = encoded(resigned({ block, random }, { parent: randomId(random) }));
     return { ...orphan, gossip: must(orphan.gossip, "the proposal of an empty block") };
   },

@@ -59,7 +59,8 @@ export function encodeAct(act: Act, forms = USUAL_FORMS, listed?: Listed): Encod
     case "transfer": {
       const payload = { inputs: idsOf(act.inputs), outputs: plain(act.outputs) };
       const { outputs } = payload;
-      // The node accepts a proof with fewer keys than inputs, but never includes it.
+      // Prove ownership with one key for each input. The node accepts a proof with fewer keys into its mempool, but
+      // never includes the transaction.
       const owners = act.inputs.length === 0 && act.author ? [act.author] : ownersOf(act.inputs);
       return { opcode: 0, payload: () => payload, bytes: encodeLedgerTx(payload), owners, outputs };
     }

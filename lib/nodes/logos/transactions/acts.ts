@@ -34,7 +34,8 @@ const QUOTED = 200;
 export function logosOperations({ chain }: Pick<Plan, "chain">): ChainOperations {
   const blockBytes = ECONOMY.max_transactions_size;
   return {
-    // Blend would wait for the providers that a wallet declares, and no node serves them.
+    // Don't offer declarations of providers on a chain with Blend. Blend would wait for the providers that a wallet
+    // declares, and no node runs them.
     features: [
       "fees",
       "channels",
@@ -83,7 +84,8 @@ export function operationsClient(
   client: Pick<NodeClient, "transport" | "declarations">,
 ): OperationsClient {
   const caller = new Caller(node, client.transport);
-  // A release that can't read a changing operation only leaves that operation untested, so the run goes on.
+  // Don't end the run if the node can't parse one of the operations whose format differs between releases. That
+  // operation then only stays untested.
   const tolerant = new Caller(node, overlaid(client.transport, { onRefusal: () => undefined }));
   const slowly = (signal: AbortSignal) => ({ signal, timeoutMs: WALLET_TIMEOUT_MS });
 
@@ -102,7 +104,8 @@ export function operationsClient(
     }
     if (!owners) return { Ed25519Sig: by(must(signer, "the signer of a message")) };
     if (owners.length === 0) {
-      // A node has the padding key only if the run wrote its keys, so a refusal is tolerated.
+      // A transaction without inputs is proved with the all-zero padding key. A node has that key only if this run
+      // wrote its keys, so tolerate a refusal.
       const answer = await tolerant.tryCall(LOGOS_ROUTES.sign, { tx_hash: id, pks: [PADDING_KEY] }, slowly(signal));
       return { ZkSig: "value" in answer ? answer.value.sig : NO_PROOF };
     }

@@ -6,7 +6,10 @@ import { LOGOS_ROUTES } from "../api/routes.ts";
 import { overlaid } from "../files/overlaid.ts";
 
 const json = <T>(schema: v.GenericSchema<unknown, T>) => v.pipe(v.string(), v.parseJson(), schema);
-/** Payments that name a tip aren't checked, because at an older tip they are the caller's own risk. */
+/**
+ * Matches only funding requests that don't name a block. A caller that funds a payment at an older block may rightly
+ * get notes that are already spent, so such requests aren't checked.
+ */
 const orderSchema = json(v.object({ tip: v.nullish(v.never()), funding_public_keys: v.array(hex32Schema) }));
 const paidSchema = json(v.object({ hash: hex32Schema }));
 const opSchema = v.object({ opcode: v.number(), payload: v.object({ inputs: v.optional(v.array(hex32Schema), []) }) });
@@ -35,6 +38,6 @@ function fundingIn(node: string, { path, body = "" }: NodeRequest, { text }: Nod
   if (!funded.success) return null;
   const { tip, funded_tx } = funded.output;
   const inputs = funded_tx.ops.flatMap(({ opcode, payload }) => (opcode === 0 ? payload.inputs : []));
-  // The caller may have supplied notes of its own.
+  // Report only the inputs that the node's wallet chose, without the notes that the caller supplied itself.
   return { node, type: "chosen", tip, inputs: inputs.filter((id) => !asked.includes(id)) };
 }

@@ -32,7 +32,10 @@ const FILES: Readonly<Record<string, string>> = {
   template: TEMPLATE,
   deployment: TEMPLATE,
 };
-/** Each of these inputs adds a note that is no stake. Newer tools have the second flag instead of the first. */
+/**
+ * The flags of the genesis tool whose inputs each add a note that doesn't count as stake. Newer tools have the second
+ * flag instead of the first.
+ */
 const FAUCET_FLAGS = ["faucet", "consensus-excluded-keys"];
 const fileOf = (flag: string) => FILES[flag] ?? `${flag}.yaml`;
 
@@ -70,7 +73,10 @@ export async function ceremonyOf(checkout: Checkout, ownTemplate?: string): Prom
   };
 }
 
-/** Reads the checkout's own inputs for the flags that its tool requires. They supply the fields that are new. */
+/**
+ * Reads the checkout's own input files for all flags that its genesis tool requires. They supply values for the fields
+ * that nomos-run doesn't know.
+ */
 async function readSamples(checkout: Checkout, template: string): Promise<Inputs> {
   const help = await runCeremony(checkout, ["--help"]);
   const required = /^Usage:.*/m.exec(help)?.[0].match(/(?<= --)[\w-]+/g) ?? [];
@@ -118,10 +124,14 @@ function distribution(samples: Inputs, plan: NetworkPlan, nodes: readonly KeyedN
   };
 }
 
-/** The tool refuses a genesis without providers. No node can sign for this one, and one is too few to start Blend. */
+/**
+ * Returns a dummy Blend provider, because the genesis tool refuses a genesis without any. No node can sign for this
+ * provider, and a single provider is too few to start Blend.
+ */
 function idleProvider({ seed }: NetworkPlan, [first]: readonly KeyedNode[]): KeyedNode {
   const { bound, keys } = must(first, "the first node");
-  // The address is fixed, because that of an exported node is only a placeholder.
+  // Give the dummy provider a fixed address. The first node's address won't do, because it is only a placeholder when
+  // the node's files are exported.
   const nowhere = { ...bound, host: "127.0.0.1", testingPort: 1, relay: undefined };
   return { bound: nowhere, keys: { ...nodeKeys(seed, "idle provider"), blend: keys.stake } };
 }

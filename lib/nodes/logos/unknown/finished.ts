@@ -1,4 +1,7 @@
-/** Runs nodes from a user's own files. Only the settings that tie a node to a machine are replaced. */
+/**
+ * Runs nodes from configuration files that the user supplies. Only the settings that tie a node to a machine are
+ * replaced.
+ */
 
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -87,7 +90,8 @@ function without(value: Json, [key = "", ...below]: readonly string[]): Json {
 function startOf(deployment: Json, path: string): number {
   const hex = valueAt(deployment, "inscription");
   const bytes = Buffer.from(typeof hex === "string" ? hex : "", "hex");
-  // The name's length has one byte or eight, and no name begins with a zero.
+  // Skip the chain's name. Its length prefix has one byte or eight. No name begins with a zero byte, so a zero in the
+  // second byte means eight.
   const at = (bytes[1] === 0 ? 8 : 1) + (bytes[0] ?? 0);
   if (at + 4 <= bytes.length) return 1_000 * bytes.readUInt32LE(at);
   throw new CodedError("NR-NODE-CONFIG", `${path} has no genesis block with a start time`, {

@@ -1,4 +1,7 @@
-/** Refuses the parts of a plan that need more knowledge of the chain than a checkout or finished files provide. */
+/**
+ * Refuses the parts of a plan that need more knowledge of the chain than nomos-run has if the genesis comes from a
+ * checkout or from user-supplied files.
+ */
 
 import * as v from "valibot";
 import { hex32Schema } from "../../../model/chain/json.ts";
@@ -79,17 +82,22 @@ export function unknownBuildValidationErrors(plan: Plan, { deployment }: ChainFi
   return [
     ...refuse(hashesAlike(deployment) ? [] : hashed, `on ${build}, whose transactions have an unknown form`, known),
     ...refuse(unset, `on ${build}, whose deployment file has no known key for it`, known),
-    // With this code, a search skips a saved finding, and doesn't end with an error.
+    // Use the error code for an unsuitable snapshot. With that code, a search skips a saved failure that needs the
+    // snapshot, instead of ending with an error.
     ...refuse(snapshot, "with a genesis that nomos-run doesn't make", known).map(
       (one): ValidationError => ({ ...one, code: "NR-SNAPSHOT-FIT" }),
     ),
   ];
 }
 
-/** Compares a plan with finished files, whose genesis and parameters the run can't choose. */
+/**
+ * Checks that a plan fits configuration files that the user supplies, whose genesis and consensus parameters the run
+ * can't choose.
+ */
 export function finishedLimits(plan: Plan, { deployment, startMs }: ChainFiles, nowMs: number): ReleaseLimits {
   const { chain, seed, topology, wallets } = plan;
-  // Files from an earlier run with the same seed do have the run's keys.
+  // Look for the run's own keys in the user's genesis. It does have them if the files come from an earlier run with the
+  // same seed.
   const keys = [...walletKeys(plan), ...topology.nodes.map(({ name }) => nodeKeys(seed, name).fees)];
   const funded = [
     ...componentsOf(plan, "workloads", "transactions"),
@@ -124,7 +132,8 @@ function consensusValidationErrors({ consensus }: Plan, file: Json): ValidationE
     ["f", Number(valueAt(ratio, "numerator")) / Number(valueAt(ratio, "denominator"))],
     ["slotMs", 1_000 * Number(typeof slot === "string" ? slot.replace(/s$/, "") : slot)],
   ] as const;
-  // A ratio such as 1/30 has no exact decimal. A value that the file doesn't state is NaN, and passes.
+  // Compare with a tolerance, because a ratio such as 1/30 has no exact decimal. A value that the file doesn't state is
+  // NaN, and so never counts as different.
   const differing = stated.filter(([key, value]) => Math.abs(value - consensus[key]) >= 0.001);
   return differing.map(([key, exact]) => {
     const value = Number(exact.toFixed(3));

@@ -53,7 +53,7 @@ export function fillTemplate(template: Json, plan: NetworkPlan, path: string): J
     min_stake: withValues(valueAt(template, "min_stake") ?? null, { threshold: minStakeOf(plan) }),
     ...(chain.blend && {
       base_difficulty: EASY_BLEND_WORK.base_difficulty,
-      // The rules for activity proofs assume this lottery.
+      // Set these values too, because our checks of Blend's activity proofs assume them.
       activity_threshold_sensitivity: 1,
       message_frequency_per_round:
         typeof valueAt(template, "message_frequency_per_round") === "object" ? fraction(1) : 1,

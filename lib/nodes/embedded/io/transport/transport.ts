@@ -187,7 +187,7 @@ export class PeerTransport {
     const late = new AbortController();
     void this.#options.clock.sleep(DIAL_MS, AbortSignal.any([late.signal, this.#closed.signal])).then(
       () => failed(new Error(`timed out after ${DIAL_MS} ms`)),
-      () => undefined, // The attempt had already ended.
+      () => undefined, // The sleep is cancelled if the dial ends before its timeout.
     );
     socket.once("error", failed);
     socket.once("connect", () => {
