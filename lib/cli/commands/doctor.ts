@@ -33,7 +33,7 @@ export const doctorCommand: CommandDetail = {
     ["doctor --node-bin ./logos-blockchain-node", "boot a few nodes, and show where this build differs"],
   ],
   async run(args, context) {
-    readEnvironment(context.env); // Invalid variables are refused first.
+    readEnvironment(context.env); // Throws if a variable is invalid, before anything is checked.
     const node = args.value("node-bin");
     if (node !== undefined) {
       if (args.positionals.length > 0) throw argumentError("--node-bin checks no backend", "Leave out one of the two.");

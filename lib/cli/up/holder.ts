@@ -31,7 +31,7 @@ export async function startHolder(argv: readonly string[], context: CliContext):
   interrupts.second.addEventListener("abort", () => child.kill(interrupts.signal ?? "SIGINT"));
   try {
     const exited = once(child, "exit");
-    exited.catch(() => undefined); // A holder that couldn't start closes its outputs, and is awaited below.
+    exited.catch(() => undefined); // If the process can't start, `await exited` below throws the error.
     const [isUp] = await Promise.all([show(child.stdout, output), show(child.stderr, errors)]);
     // If a signal arrived just now, exit with its code: the network is up, but the signal has ended the control API.
     if (isUp) return interrupts.signal ? SIGNAL_EXIT[interrupts.signal] : 0;
