@@ -164,7 +164,7 @@ function detail(kind: "result" | "samples", { subject }: ThresholdLimit, said: s
   return { kind, text: subject + said, figure: subject, said };
 }
 
-/** Maps the prefix of a threshold's subject to the topic that lists its culprits. */
+/** Maps the prefix of a threshold's subject to the kind of problem whose causes explain a violation. */
 const TOPICS = [
   ["transaction-inclusion.inclusion", "slow-transactions"],
   ["data-availability.inclusion", "slow-blobs"],

@@ -39,7 +39,7 @@ export interface Unfinished {
 
 /** A search, joined from its shards. */
 export interface Searched extends Pick<RunReport, "name" | "verdict" | "why"> {
-  /** Each kind of failure and each open lead, with the file that reproduces it. */
+  /** Each kind of failure and each unresolved anomaly, with the file that reproduces it. */
   readonly failures: readonly string[];
   /** The name of its own page, which lies beside the summary's. */
   readonly link?: string | undefined;

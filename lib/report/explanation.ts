@@ -95,7 +95,7 @@ export function faultReasons(culprits: readonly Pick<Blame, "fault">[], history:
   return lines.length === 0 ? [] : [{ title: "the faults that did the harm", culprits: lines }];
 }
 
-/** Quotes the warnings about the culprits. */
+/** Quotes the logged warnings about the nodes that are blamed for a failure. */
 export function warningReasons(warnings: readonly Warning[]): readonly Reason[] {
   return warnings.map(({ about, text, count, by, firstAt }) => ({
     title:

@@ -46,7 +46,7 @@ export interface Trial {
     readonly programs?: readonly TestedProgram[];
     /** Set if the search compares two builds. */
     readonly observed?: Observed | undefined;
-    /** Null unless the run has a failure or a lead, and its folder was kept. */
+    /** The run's folder. Null unless the run has a failure or an anomaly, and its folder was kept. */
     readonly folder: string | null;
   };
 }

@@ -47,7 +47,9 @@ const HEADLINES: Readonly<Record<Tally["topic"], Headline | null>> = {
   "unhealed-faults": null,
 };
 
-/** Says what happened to this many victims; undefined for a topic that has nothing to count. */
+/**
+ * Says what happened to this many transactions, blocks or other items; undefined for a problem with nothing to count.
+ */
 export function harmText(count: number, tally: Tally, history: History): string | undefined {
   return HEADLINES[tally.topic]?.(count, tally, history);
 }
@@ -55,7 +57,7 @@ export function harmText(count: number, tally: Tally, history: History): string 
 /** Maximum number of causes in a sentence. */
 const MAX_CAUSES = 4;
 
-/** Describes a tally: one sentence that counts by cause, and one about the worst victim of the first cause. */
+/** Describes one kind of problem: a sentence that counts by cause, and one about the main cause's worst example. */
 export function tallyText(tally: Tally, history: History): readonly string[] {
   const { topic, margin, healthyMs, culprits } = tally;
   const headline = HEADLINES[topic];

@@ -47,9 +47,9 @@ export interface Tally {
 /** A judgement, with the kind of its expectation. */
 type Judged = Judgement & { readonly kind: string };
 
-/** A culprit of a whole run. */
+/** A node, fault or other cause that is blamed for a run's verdict. */
 export interface RunCulprit extends Culprit {
-  /** The expectation that failed because of this culprit. */
+  /** The check that failed because of this cause. */
   readonly expectation: string;
   readonly topic: Tally["topic"] | "step" | "rule";
 }

@@ -27,7 +27,9 @@ function reachedBy({ heights }: NodeHistory): Climb {
   return climb;
 }
 
-/** Returns the lanes of all nodes and services: first the culprits, then the others by how long they were down or behind. */
+/**
+ * Returns the timeline rows of all nodes and services: first those blamed for a failure, then by time down or behind.
+ */
 export function lanesOf(
   history: History,
   lags: ReturnType<typeof lagsOf>,

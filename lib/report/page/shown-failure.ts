@@ -96,7 +96,7 @@ function isBare({ expectation, title, findings = [], quoted = [], source }: Fail
   return expectation !== undefined && title.length <= SENTENCE && findings.length + quoted.length === 0 && !source;
 }
 
-/** Quotes the most frequent warning about the worst culprit, unless a fault explains that node. */
+/** Quotes the most frequent warning about the node that is most to blame, unless a fault explains its trouble. */
 export function warningsAbout(
   record: RunRecord,
   history: History,

@@ -39,8 +39,8 @@ export interface DeciderOptions {
 }
 
 /**
- * Returns the priority of a question's next runs, so that the time budget decides as many questions as possible. A
- * question that needs unusually many runs gets a much lower priority, because further runs seldom decide it.
+ * Returns the priority of the reruns for one suspected difference, so that the time budget decides as many as possible.
+ * A difference that needs unusually many runs gets a much lower priority, because further runs seldom decide it.
  */
 export function rankOf({ seconds, proofRuns }: Pick<Round, "seconds" | "proofRuns">): number {
   return seconds * proofRuns * Math.max(1, proofRuns / USUAL_PROOF_RUNS);
@@ -50,11 +50,14 @@ export class Decider {
   readonly questions: Question[] = [];
   readonly #options: DeciderOptions;
   readonly #symptoms: Symptoms;
-  /** The queue asks for the rulings of thousands of questions again and again, but only a run changes them. */
+  /**
+   * Caches the ruling on each suspected difference. The queue asks for thousands again and again, but only a run
+   * changes them.
+   */
   readonly #rulings = new Map<Question, Ruling>();
   #symptomNames: ReadonlyMap<string, string> | undefined;
   #hasFailed: boolean | undefined;
-  /** The questions whose loop is running. */
+  /** The suspected differences for which runs are currently being scheduled. */
   readonly #active = new Set<Question>();
   readonly #changes = new Changes();
   #isStarted = false;
@@ -64,13 +67,13 @@ export class Decider {
     this.#options = options;
   }
 
-  /** Starts scheduling the runs that the questions ask for. */
+  /** Starts scheduling the runs that are needed to decide the suspected differences between the builds. */
   start(): void {
     this.#isStarted = true;
     this.review();
   }
 
-  /** Re-evaluates every question, because any run can be evidence for any of them. */
+  /** Re-evaluates every suspected difference between the builds, because any run can be evidence for any of them. */
   review(): void {
     this.#rulings.clear();
     this.#symptomNames = undefined;
@@ -106,7 +109,7 @@ export class Decider {
     return this.#symptomNames.has(question.name);
   }
 
-  /** Waits until no more runs can be scheduled for any of these questions. */
+  /** Waits until no more runs can be scheduled for any of these suspected differences. */
   async settled(questions: readonly Question[]): Promise<void> {
     await this.#changes.until(() => !questions.some((one) => this.#active.has(one)));
   }
@@ -121,7 +124,7 @@ export class Decider {
     return state === "new" || (state === "undecided" && next?.purpose === "confirm");
   }
 
-  /** Returns the runs that a question gets now. */
+  /** Returns the runs to make now for one suspected difference between the builds. */
   #roundOf(question: Question): Round | undefined {
     const { queue } = this.#options;
     const { next } = this.rulingOf(question);

@@ -66,7 +66,7 @@ export function entriesFrom(questions: Questions, findings: readonly Finding[], 
   return withSymptoms(distinct(entries), questions, accept);
 }
 
-/** Returns the entry for a question's ruling, with the finding that the search has saved for it. */
+/** Returns the result's entry for one suspected difference, with the finding that the search has saved for it. */
 function entryOf(question: Question, findings: readonly Finding[], { shown }: Surroundings): Entry | undefined {
   const { state } = question.rule();
   if (!state) return undefined;

@@ -15,14 +15,14 @@ export interface Case {
   readonly seconds: number;
 }
 
-/** The total number of runs that a question needs of one scenario on one side. */
+/** The total number of runs of one scenario on one build that are needed to decide a suspected difference. */
 export interface Wanted {
   readonly scenario: Scenario;
   readonly side: Side;
   readonly runs: number;
 }
 
-/** The runs that a question wants next. */
+/** The runs that are needed next to decide whether a failure or difference is new. */
 export interface Round {
   /** `confirm` if the verdict depends on these runs. */
   readonly purpose: "confirm" | "difference";
@@ -31,7 +31,7 @@ export interface Round {
    * The duration of one run, which sets the priority. It is 0 for runs that must go first because others wait for them.
    */
   readonly seconds: number;
-  /** The estimated total number of runs needed to decide the question. */
+  /** The estimated total number of runs needed to decide whether the failure or difference is new. */
   readonly proofRuns: number;
 }
 
@@ -56,7 +56,7 @@ export interface Question {
    * The name of this question's entry in the result. The questions about one failure on different builds share a name.
    */
   readonly name: string;
-  /** True if the question is about a bug, so that the verdict waits for its answer. */
+  /** True if the suspected difference is a bug, so that the verdict waits until it is decided. */
   readonly mayFail: boolean;
   /** Reads the table of runs, and changes nothing. */
   rule(): Ruling;

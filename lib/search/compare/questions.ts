@@ -179,7 +179,7 @@ export class Questions {
     await Promise.resolve();
     const question = this.#observations.get(observationKey("new", observation));
     if (!question) return this.seen.has("old", observation);
-    // Shrinking may rewrite a saved file that other questions still run.
+    // Wait for the other investigations that still run a saved scenario file, because shrinking may rewrite that file.
     const files = question.openCases.map(({ scenario }) => scenario).filter(isSaved);
     const sharesFile = (other: ObservationQuestion) =>
       files.length > 0 && other.openCases.some(({ scenario }) => files.includes(scenario));

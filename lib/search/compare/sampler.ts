@@ -152,7 +152,7 @@ export class Sampler {
           doubted.push(question);
           break;
         }
-        // A node that has switched branches may have pruned the blocks that the question is about.
+        // A node that has switched branches may have pruned the blocks that the request asks for.
         if (ctx.feed.isCanonical(peers.tip)) this.#pairing.record(found);
         misses = 0;
       }

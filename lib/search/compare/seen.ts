@@ -66,7 +66,7 @@ export class Seen {
     for (const one of side === "old" ? recallable(trial) : []) if (!hasManyCauses(one)) this.oldFaults.add(nameOf(one));
   }
 
-  /** Returns true if a side has shown an observation in any scenario. */
+  /** Returns true if a build, or the mixed network, has shown an observation in any scenario. */
   has(side: Side, observation: Observation): boolean {
     const { failure, lead } = observation;
     // Don't rely on delays and undecided checks from an earlier search, because a busy machine may have caused them.

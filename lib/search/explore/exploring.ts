@@ -248,7 +248,7 @@ export class Exploration {
     if (this.#unstarted.size >= MAX_ERRORS) this.#countUnstarted();
   }
 
-  /** Starts to follow up the new leads, and to shrink the new findings. */
+  /** Starts to investigate the new anomalies, and to shrink the new findings. */
   #investigate(): void {
     const { space, budgetMs, shrinkMs } = this.options;
     // With a fixed number of simulated trials, repeats wait until the end, so that the results don't depend on timing.

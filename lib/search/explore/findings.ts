@@ -262,7 +262,7 @@ export class Findings {
     if (group.file.written && (isStart || isKept || group.symptoms.size > before.symptoms)) this.#writePage(group);
   }
 
-  /** Removes the folder of a trial, unless another finding or a lead still refers to it. */
+  /** Removes the folder of a trial, unless another finding or an anomaly still refers to it. */
   #dropFolder(folder: string | null): void {
     const has = (group: Group) =>
       [group.folder, group.file.evidence.folder].includes(folder) ||
@@ -382,7 +382,7 @@ export class Findings {
     });
   }
 
-  /** Puts the leads of the search into the index. */
+  /** Lists the search's anomalies (leads) in the index of findings. */
   listLeads(leads: readonly LeadResult[]): void {
     const hasChanged = leads.length + this.#leads.length > 0;
     this.#leads = leads;

@@ -31,7 +31,7 @@ export function causeOf(trial: Trial, findings: Findings): string | undefined {
   return cause && bugOf(cause);
 }
 
-/** Returns how often a run shows a lead. Null if it doesn't, but may have ended too early to tell. */
+/** Returns how often a run shows an anomaly. Null if it doesn't, but may have ended too early to tell. */
 function countIn(trial: Trial, lead: Lead): number | null {
   const { verdict, leads = [] } = trial;
   // The absence of a delay proves nothing if a check was inconclusive, because that check may have missed the delay.

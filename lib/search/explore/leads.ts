@@ -1,4 +1,7 @@
-/** Keeps the leads of this and earlier searches, each with its best trial, and starts their follow-ups. */
+/**
+ * Keeps the leads of this and earlier searches, and starts their investigation. A lead is an anomaly that fails no
+ * check. Each is kept with the trial that shows it best.
+ */
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { getOrMake } from "../../core/get-or-make.ts";
@@ -72,7 +75,9 @@ export class Leads {
     return this.#inquirer.runs;
   }
 
-  /** The leads to report, open ones first. Closed leads of earlier searches are omitted unless they have recurred. */
+  /**
+   * The anomalies to report, unresolved ones first. Resolved ones of earlier searches are omitted unless they recurred.
+   */
   get results(): readonly LeadResult[] {
     const { session, setting, saved } = this.#options;
     const results = this.#byUrgency().flatMap((kept): LeadResult[] => {
@@ -114,7 +119,7 @@ export class Leads {
     }
   }
 
-  /** Starts to follow up each open lead, unless this search already has. The likeliest bugs come first. */
+  /** Starts to investigate each unresolved anomaly, unless this search already has. The likeliest bugs come first. */
   follow(): void {
     for (const kept of this.#byUrgency()) {
       if (kept.conclusion.state !== "open" || kept.isFollowed || kept.lead.id === OTHER_LEADS) continue;
@@ -131,11 +136,11 @@ export class Leads {
     const isCurrent = () => this.#leads.get(kept.lead.id) === kept;
     const conclusion = await this.#inquirer.inquire({ ...kept, document }, times, isCurrent);
     if (conclusion && isCurrent()) this.#conclude(kept, conclusion);
-    // A repeat may have shown new leads.
+    // Check again, because a rerun may have shown new anomalies.
     this.follow();
   }
 
-  /** Stores a lead's state at once, so that a killed search loses nothing. */
+  /** Stores the result of an anomaly's investigation at once, so that a killed search loses nothing. */
   #conclude(kept: KeptLead, conclusion: Conclusion): void {
     const { lead, trial, file, folder, hasHarm, document } = kept;
     kept.conclusion = conclusion;
@@ -152,7 +157,7 @@ export class Leads {
       : WAITING;
   }
 
-  /** Sorts the leads: frequent errors, then delays and undecided checks, then the rest by their count. */
+  /** Sorts the anomalies: frequent errors, then delays and undecided checks, then the rest by their count. */
   #byUrgency(): KeptLead[] {
     const rankOf = ({ lead, hasHarm }: KeptLead) => (isFrequentError(lead) ? 0 : isHarm(lead) ? 1 : hasHarm ? 2 : 3);
     return [...this.#leads.values()].sort((a, b) => rankOf(a) - rankOf(b) || b.lead.count - a.lead.count);
@@ -181,7 +186,7 @@ export class Leads {
     ];
   }
 
-  /** Returns true if a lead is new, or if this trial is better evidence for it than the kept one. */
+  /** Returns true if an anomaly is new, or if this trial is better evidence for it than the stored trial. */
   #opens(lead: Lead, trial: Trial): boolean {
     const kept = this.#leads.get(lead.id);
     if (!kept) return true;
@@ -196,7 +201,7 @@ export class Leads {
     return openings === 0 && (!this.#folderOf(kept) || !isTaken(join(this.#options.saved, LEADS_FOLDER, kept.file)));
   }
 
-  /** Returns true if a trial refutes a lead's explanation: it shows the lead without the supposed cause. */
+  /** Returns true if a trial refutes an anomaly's explanation, by showing the anomaly without the supposed cause. */
   #refutes({ conclusion: { state, needs } }: KeptLead, lead: Lead, trial: Trial): boolean {
     if (state !== "explained" || !trial.run || causeOf(trial, this.#findings) !== undefined) return false;
     return !needs || (needs === "faults" ? !lead.isDuringFault : !hasWrongInput(trial.run.document));

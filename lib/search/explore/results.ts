@@ -218,7 +218,7 @@ export function actionRows(
   ];
 }
 
-/** Returns the blocks that `--verbose` adds: what the search has covered, its leads, and each finding in full. */
+/** Returns the blocks that `--verbose` adds: what the search has covered, its anomalies, and each finding in full. */
 export function detailBlocks(result: ExploreResult, screen: Screen): string[] {
   const { failures, earlier, leftOut } = result;
   const rows: Row[] = [
@@ -367,10 +367,7 @@ function guidanceRows({ avoided }: ExploreResult["guidance"]): Row[] {
 
 const MAX_OPEN_LEADS = 4;
 
-/**
- * Formats the leads of a search.
- * @param leads the leads, most urgent first
- */
+/** Formats the anomalies that a search has seen. @param leads the anomalies, most urgent first */
 export function leadsText(leads: readonly LeadResult[], screen: Screen): string {
   const { open = [], finding = [], explained = [] } = Object.groupBy(leads, ({ state }) => state);
   const more = open.length - MAX_OPEN_LEADS;

@@ -207,7 +207,9 @@ class Shrinking {
     return { ...own, rateOverSeeds: await this.#measureSeeds(isRough ? few : enough) };
   }
 
-  /** Measures the written file's failure rate. If it is low, tries a longer form and keeps the one that fails more. */
+  /**
+   * Measures the written file's failure rate. If it is low, tries a longer scenario and keeps the one that fails more.
+   */
   async #measureLikeliest(): Promise<Pick<Shrunk, "rate" | "shownBy">> {
     const [file, smallest] = [this.#file, this.best];
     const isUnreliable = ({ failed, runs }: Rate) => !this.#isExact && failed > 0 && failed < RELIABLE * runs;

@@ -47,7 +47,7 @@ const RowSchema = v.object({
   faults: names,
   /** The bugs that the run showed, without their symptoms. */
   bugs: names,
-  /** The run's failures, known bugs and leads, under names that are the same for every build. */
+  /** The run's failures, known bugs and anomalies, under names that are the same for every build. */
   seen: names,
   /** The coverage signals that no earlier trial of this program had reached. Only a trial that passed has them. */
   signals: v.optional(names),
@@ -56,12 +56,12 @@ export type Row = v.InferOutput<typeof RowSchema>;
 
 export const LeadFileSchema = v.pipe(v.string(), v.regex(/^[\w-]+\.ts$/));
 
-/** The state of a lead. A later entry replaces it. */
+/** The state of an anomaly's investigation. A later entry for the same anomaly replaces it. */
 const LeadEntrySchema = v.object({
   type: v.literal("lead"),
   subject: v.string(),
   lead: LeadSchema,
-  /** The trial that showed the lead: its number, scenario, file and run folder. */
+  /** The trial that showed the anomaly: its number, scenario, file and run folder. */
   trial: v.number(),
   scenario: v.string(),
   file: LeadFileSchema,
@@ -70,9 +70,9 @@ const LeadEntrySchema = v.object({
   hasHarm: v.boolean(),
   state: v.picklist(LEAD_STATES),
   why: v.string(),
-  /** The finding that the lead belongs to. */
+  /** The bug that the anomaly was traced to. */
   bug: v.optional(v.string()),
-  /** The part of the scenario that explains the lead. */
+  /** The part of the scenario that explains the anomaly. */
   needs: v.optional(v.picklist(["faults", "wrong input"])),
 });
 export type LeadEntry = v.InferOutput<typeof LeadEntrySchema>;

@@ -17,7 +17,7 @@ const ORDER: readonly (readonly (Purpose | "first round" | "further proof" | "ov
   // Checks that both builds of a comparison form a network.
   ["start"],
   ["saved"],
-  // The verdict depends on these: whether a bug is new, or a lead is a bug.
+  // Reruns that the verdict depends on: they decide whether a bug is new, or whether an anomaly is a bug.
   ["confirm"],
   ["first round"],
   // Reruns that confirm a bug, but can't change the verdict or have used up their share. They wait for the first

@@ -62,7 +62,7 @@ export class Table {
   readonly #file: TableFile | undefined;
   readonly #earlier: readonly Entry[];
   readonly #documents = new Map<string, WrittenDocument>();
-  /** The scenarios of leads that this search has written. */
+  /** The scenarios that this search has stored because they showed an anomaly. */
   readonly #written = new Set<string>();
   /**
    * The full results of the measured runs. Trials are left out: they are too many, and would bias a measurement because
@@ -95,7 +95,7 @@ export class Table {
       .filter((row) => row.subject === subject && row.settings === settings);
   }
 
-  /** The last state in which earlier searches have left each lead. */
+  /** The last state in which earlier searches have left the investigation of each anomaly. */
   get earlierLeads(): readonly LeadEntry[] {
     const all = this.#earlier.filter((entry) => entry.type === "lead");
     const own = all.filter(({ subject }) => subject === this.search.subject);
@@ -130,7 +130,7 @@ export class Table {
     return row;
   }
 
-  /** Stores the state of a lead, with its scenario. */
+  /** Stores the state of an anomaly's investigation, with the scenario that showed it. */
   addLead(entry: Omit<LeadEntry, "type" | "subject" | "scenario">, document: WrittenDocument): void {
     const id = idOf(document);
     const scenario = this.#written.has(id) ? [] : [{ type: "scenario", id, document } as const];

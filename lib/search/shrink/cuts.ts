@@ -61,7 +61,9 @@ export const CUTS: readonly Cut[] = [
   usualNodeWallets,
 ];
 
-/** The order for real nodes. A run's cost is its length there, so the cuts that shorten the run come first. */
+/**
+ * The order of shrinking steps for real nodes. A run's cost is its length there, so steps that shorten it come first.
+ */
 export const CHEAPEST_FIRST: readonly Cut[] = [
   ...new Set([quicker, fewerExpectations, tellingActions, soundDisks, lessWaiting, ...CUTS]),
 ];
@@ -69,10 +71,10 @@ export const CHEAPEST_FIRST: readonly Cut[] = [
 /** The shrinking steps that remove whole parts of a scenario. Other steps may only make a failure rarer. */
 export const CUTS_OF_PARTS: readonly Cut[] = [lessTraffic, fewerFaults, fewerActions, fewerNodes];
 
-/** A search has only a few runs for each finding, and spends them on these cuts. */
+/** The steps of quick shrinking, for a search that has only a few runs for each finding. */
 export const ROUGH_CUTS: readonly Cut[] = [tellingActions, soundDisks, quicker, ...CUTS_OF_PARTS, earlierEnd];
 
-/** The cuts that gain enough to be tried with many seeds. */
+/** The shrinking steps that remove enough to be worth trying with many seeds. */
 export const BOLD_CUTS: readonly Cut[] = [fewerFaults, lessTraffic, lessWaiting];
 
 export function* fewerExpectations(document: WrittenDocument, _: ResolvedPlan, failure: Failure): Generator<Candidate> {

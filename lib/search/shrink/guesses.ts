@@ -109,7 +109,7 @@ export function guesses(document: WrittenDocument, failure: Failure, accept: Acc
   ].map((one, i) => [`guess ${i}`, one]);
 }
 
-/** Applies these cuts for as long as the plan stays valid. It doesn't run the results. */
+/** Applies these shrinking steps for as long as the plan stays valid. It doesn't run the results. */
 function cutAll(document: WrittenDocument, cuts: readonly Cut[], failure: Failure, accept: Accept): WrittenDocument {
   const now = accept(document);
   if (!now) return document;

@@ -37,7 +37,7 @@ const MAX_MEASURED = 20;
  * guesses have used up the total.
  */
 const ROUGH_CANDIDATES = { all: 8, cuts: 4 };
-/** A simulation tries each cut with so many seeds that it misses the failure in only 2 % of the cases. */
+/** A simulation tries each shrinking step with so many seeds that it misses the failure in only 2 % of the cases. */
 const SEEDS_CONFIDENCE = 0.98;
 /** The number of seeds to try assumes at least this failure rate, because a lower rate would take too many seeds. */
 const MIN_RATE = 0.1;
@@ -49,7 +49,8 @@ const REPEATED_RATE = 0.95;
 const BLOCKS_AROUND_DRIVE = 15;
 
 /**
- * Combines cuts into one list to keep all workers busy, because most cuts have fewer candidates than there are workers.
+ * Combines shrinking steps into one list to keep all workers busy, because most have fewer candidates than there are
+ * workers.
  */
 function inOneList(cuts: readonly Cut[]): Cut {
   return function* (...now) {
@@ -119,7 +120,7 @@ export class Shrinker {
    * The candidate changes that also kept the failure in some run, but weren't accepted because another one came first.
    */
   #promising = new Set<string>();
-  /** True if the scenario has failed in each of its repeats before the cuts. */
+  /** True if the scenario has failed in each of its repeats before shrinking began. */
   #isSteady = false;
   readonly #steps: Step[] = [];
   /** The changes of which no run could be judged. Nothing has ruled them out. */
@@ -214,7 +215,7 @@ export class Shrinker {
     return this.#steps[0]?.from;
   }
 
-  /** Applies cuts in rounds, until a round changes nothing. */
+  /** Applies the shrinking steps in rounds, until a round changes nothing. */
   async #cutInRounds(cuts: readonly Cut[]): Promise<void> {
     const { isExact, measure, signal } = this.#options;
     for (let before: WrittenDocument | undefined; before !== this.#best; ) {

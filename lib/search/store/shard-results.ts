@@ -201,7 +201,7 @@ export function joinSearches(paths: readonly string[], folder: string) {
   });
 }
 
-/** Lists the findings and the open leads for a build server. */
+/** Lists the findings and the unresolved anomalies for a build server. */
 function failureLines(shards: readonly ShardResult[], leads: readonly LeadResult[]): string[] {
   const findings = shards.flatMap(({ shard, failures }) =>
     failures.map((one) => `shard ${shard.index}: ${one.title ?? one.bug ?? checkOf(one)}: ${one.file}`),
@@ -312,7 +312,7 @@ function totalsOf(shards: readonly ShardResult[]) {
   };
 }
 
-/** Merges the leads of shards. A lead stays open if it is open in any shard. */
+/** Merges the anomalies of shards. An anomaly stays unresolved if it is unresolved in any shard. */
 function joinedLeads(all: readonly LeadResult[]): readonly LeadResult[] {
   const openFirst = all.toSorted((a, b) => LEAD_STATES.indexOf(a.state) - LEAD_STATES.indexOf(b.state));
   return [...Map.groupBy(openFirst, ({ id }) => id).values()].map((same) =>

@@ -1,4 +1,4 @@
-/** Writes the list of all findings and leads of a folder. */
+/** Writes the list of all findings and anomalies (leads) of a folder. */
 
 import { shortIds } from "../../expectations/diagnosis/words.ts";
 import { wholeWords } from "../../model/evidence/text.ts";
@@ -17,7 +17,7 @@ export interface IndexEntry {
   readonly path: string;
 }
 
-/** A lead, with the path of its scenario relative to the index. */
+/** An anomaly, with the path of its scenario relative to the index of findings. */
 type LeadEntry = LeadResult & { readonly path: string };
 
 const STATE_WORDS = { new: "**new**", known: "known", marked: "known, marked", undecided: "undecided", gone: "gone" };

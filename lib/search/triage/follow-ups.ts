@@ -1,4 +1,7 @@
-/** The strategies for following up a lead. Each repeats a variant of its scenario, and may reach a conclusion. */
+/**
+ * The strategies for investigating a lead, which is an anomaly that fails no check. Each strategy reruns a variant of
+ * the lead's scenario, and may reach a conclusion.
+ */
 import { logErrors } from "../../expectations/log-errors.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
@@ -6,43 +9,43 @@ import { withExpectation } from "../generate/themes/theme.ts";
 import { isFrequentError, type Lead, type LeadResult } from "./lead.ts";
 import { provocationIn, unprovoked } from "./provocation.ts";
 
-/** The outcome of a lead's follow-up. */
+/** The outcome of an anomaly's investigation. */
 export interface Conclusion extends Pick<LeadResult, "state" | "why"> {
-  /** The finding that the lead belongs to. */
+  /** The bug that the anomaly was traced to. */
   readonly bug?: string | undefined;
-  /** The part of the scenario that explains the lead. */
+  /** The part of the scenario that explains the anomaly. */
   readonly needs?: "faults" | "wrong input" | undefined;
 }
 
 export interface Repeating {
   /** Names the repeat in the log, such as `without faults and wrong input`. */
   readonly words: string;
-  /** The scenario is repeated until one run shows the lead, or this many runs don't. The default is 1. */
+  /** The scenario is repeated until one run shows the anomaly, or this many runs don't. The default is 1. */
   readonly misses?: number;
   /** True to give each run another seed. */
   readonly isReseeded?: boolean;
-  /** True if the repeat will probably give a finding, so that it needn't wait for other leads. */
+  /** True if the rerun will probably show a bug, so that it needn't wait for other investigations. */
   readonly isUrgent?: boolean;
 }
 
 export interface Repeated {
-  /** How often the last run showed the lead. Null if it didn't, but may have ended too early to tell. */
+  /** How often the last run showed the anomaly. Null if it didn't, but may have ended too early to tell. */
   readonly count: number | null;
   /** True if that run left a check undecided or had a delay, although the machine had no trouble. */
   readonly hasHarm: boolean;
-  /** The finding that the lead has turned into, or that has caused it. */
+  /** The bug that the anomaly has turned into, or that has caused it. */
   readonly bug: string | undefined;
 }
 
-/** One lead, and the means to follow it up. */
+/** One anomaly, and the functions for investigating it. */
 export interface Inquiry {
   readonly lead: Lead;
-  /** The scenario of the trial that showed the lead, and whether that trial had a delay or an undecided check. */
+  /** The scenario of the trial that showed the anomaly, and whether that trial had a delay or an undecided check. */
   readonly document: WrittenDocument;
   readonly hasHarm: boolean;
-  /** The same scenario, extended with repeats of the actions and faults that came just before its leads. */
+  /** The same scenario, extended with repeats of the actions and faults that came just before its anomalies. */
   readonly longer: WrittenDocument;
-  /** Runs a scenario, unless this search already has. If the budget ends first, the lead stays open. */
+  /** Runs a scenario, unless this search already has. If the time budget ends first, the anomaly stays unresolved. */
   repeat(document: WrittenDocument, how: Repeating): Promise<Repeated>;
   /** Judges this search's runs of `document` again, by the checks of `strict`. Returns the bug if a run then fails. */
   judgeAgain(document: WrittenDocument, strict: WrittenDocument): string | undefined;
@@ -50,7 +53,7 @@ export interface Inquiry {
   steadyCompanion(): string | undefined;
 }
 
-/** One strategy for following up a lead. It returns undefined to pass the lead on to the next strategy. */
+/** One strategy for investigating an anomaly. It returns undefined to leave the anomaly to the next strategy. */
 type FollowUp = (inquiry: Inquiry) => Promise<Conclusion | undefined>;
 
 const open = (why: string): Conclusion => ({ state: "open", why });
@@ -61,7 +64,7 @@ export const belongsTo = (bug: string): Conclusion => ({
   bug,
 });
 
-/** A lead is closed after this many longer repeats without it. */
+/** An anomaly is dismissed after this many extended reruns without it. */
 const MISSES = 3;
 
 /** Makes an error fail its scenario, so that it becomes a finding. */
@@ -106,7 +109,9 @@ function repeatLonger({ lead, longer, repeat }: Inquiry): Promise<Repeated> {
   return repeat(longer, { words, misses: plainReason(lead) ? 1 : MISSES, isReseeded: lead.kind === "chance" });
 }
 
-/** Repeats the actions and faults that preceded a lead, which may break a rule. Closes the lead if it doesn't recur. */
+/**
+ * Repeats the actions and faults that preceded an anomaly, to make it fail a check. Dismisses it if it doesn't recur.
+ */
 const amplify: FollowUp = async (inquiry) => {
   const { lead, longer } = inquiry;
   const { count, hasHarm, bug } = await repeatLonger(inquiry);

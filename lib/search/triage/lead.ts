@@ -17,15 +17,15 @@ import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { cutsShort, isExcused, reasonOf } from "../generate/coverage.ts";
 
 /**
- * The kinds of lead. `error`: a line that healthy nodes don't log. `undecided`: a check couldn't decide. `tolerance`: a
- * check passed only because of its generous limit. `repair`: the runner helped a node. `chance`: bad luck in the
- * lottery may explain it. `warning`: any other.
+ * The kinds of anomaly. `error`: a line that healthy nodes don't log. `undecided`: a check couldn't decide.
+ * `tolerance`: a check passed only because of its generous limit. `repair`: the runner helped a node. `chance`: bad
+ * luck in the lottery may explain it. `warning`: any other.
  */
 export const LEAD_KINDS = ["error", "undecided", "tolerance", "repair", "chance", "warning"] as const;
 
-/** Suspicious behaviour in a run that fails no check. */
+/** An anomaly: suspicious behaviour in a run that fails no check. The output and the docs call it a lead. */
 export interface Lead {
-  /** A description without numbers, ids or node names, which identifies the lead across runs and builds. */
+  /** A description without numbers, ids or node names, which identifies the anomaly across runs and builds. */
   readonly id: string;
   /** One short sentence for readers. Absent if the id is already such a sentence. */
   readonly title?: string | undefined;
@@ -34,7 +34,7 @@ export interface Lead {
   readonly expectation?: string | undefined;
   /** The full description from this run. */
   readonly text: string;
-  /** How often the lead occurred in this run. For an error, it is the count of the node that logs it most. */
+  /** How often the anomaly occurred in this run. For an error, it is the count of the node that logs it most. */
   readonly count: number;
   /** The time of the first occurrence, from the start of the drive. */
   readonly atMs?: number | undefined;
@@ -64,18 +64,18 @@ export const LeadSchema: v.GenericSchema<unknown, Lead> = v.object({
 
 export const LEAD_STATES = ["open", "finding", "explained"] as const;
 
-/** A lead in the results of a search. Its paths are for display. */
+/** An anomaly in the results of a search. Its paths are for display. */
 export interface LeadResult extends Pick<Lead, "id" | "title" | "kind" | "text"> {
   readonly state: (typeof LEAD_STATES)[number];
   readonly why: string;
-  /** The number of this search's trials that showed the lead. */
+  /** The number of this search's trials that showed the anomaly. */
   readonly trials: number;
   readonly file: string;
   readonly command: string;
   readonly folder: string | null;
 }
 
-/** Returns the count of open leads as a suffix for the verdict's line. */
+/** Returns the number of unresolved anomalies as a suffix for the verdict's line. */
 export function openLeadsText(leads: readonly Pick<LeadResult, "state">[]): string {
   const { length } = leads.filter(({ state }) => state === "open");
   return length === 0 ? "" : `; ${counted(length, "open lead")}`;
@@ -100,7 +100,7 @@ export function showHarm(leads: readonly Lead[] = []): boolean {
 
 type Recorded = Pick<Evidence, "plan" | "events">;
 
-/** Maps each kind of warning to a kind of lead. Null if it isn't about the nodes, or is already in the verdict. */
+/** Maps each kind of warning to a kind of anomaly. Null if it isn't about the nodes, or is already in the verdict. */
 const OF_WARNING: Readonly<Record<string, Lead["kind"] | null>> = {
   "log-error": "error",
   "connection-lost": "repair",
@@ -120,7 +120,7 @@ const OF_WARNING: Readonly<Record<string, Lead["kind"] | null>> = {
 };
 /** The fields that distinguish warnings of the same kind. */
 const TELLING = ["route", "status", "usualError", "operation"];
-/** A silence or lag of this many ms becomes a lead, even if its check allows more. */
+/** A silence or lag of this many ms counts as an anomaly, even if its check allows more. */
 const LONG = { silenceMs: 15_000, lagMs: 30_000 };
 /** A fault can cause errors for this long after its nodes have recovered, in ms. */
 const LINGERS_MS = 30_000;
@@ -139,7 +139,7 @@ export function doubtsOf(
   return open.length > 0 ? open : [{ expectation: "the run", summary: why, doubt: why }];
 }
 
-/** Returns the leads of a run, each once. */
+/** Returns the anomalies of a run, each once. */
 export function leadsIn(
   judged: readonly JudgedExpectation[],
   undecided: readonly Doubt[],
@@ -205,7 +205,7 @@ function hasOtherWords({ events }: Recorded): boolean {
   return isReal && leaders.length > 0 && leaders.every((node) => logsNoBlock(events, node));
 }
 
-/** Turns an undecided check into a lead. Its id omits the summary, whose metrics differ from run to run. */
+/** Turns an undecided check into an anomaly. Its id omits the summary, whose metrics differ from run to run. */
 function ofDoubt(one: Doubt): Lead {
   const doubt = isExcused(one) ? "it fails, but the machine had trouble" : (one.doubt ?? "it can't decide");
   return {

@@ -55,7 +55,10 @@ type Work =
       readonly type: "document";
       readonly document: WrittenDocument;
       readonly endsAt?: SoughtFailure | undefined;
-      /** Set to treat the run like a generated trial: it collects coverage signals, and keeps its folder for a lead. */
+      /**
+       * Set to treat the run like a generated trial: it collects coverage signals, and keeps its folder after an
+       * anomaly.
+       */
       readonly asTrial?: { readonly themes: readonly string[] };
     }
   | {

@@ -96,7 +96,7 @@ export class Workers implements AsyncDisposable {
   }
 
   /**
-   * Makes one run. Its folder is kept only if the run has a failure or a lead and `keeps` returns true.
+   * Makes one run. Its folder is kept only if the run has a failure or an anomaly, and `keeps` returns true.
    * @throws RefusedPlan
    */
   async run(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Trial> {

@@ -12,10 +12,10 @@ import { readRegular } from "../../host/run-folder/regular-file.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import { timeOfLine } from "../../model/logs/log-text.ts";
 
-/** The logs are searched for this many culprits. */
+/** The logs are searched for warnings about at most this many of the nodes that are blamed for a failure. */
 const MAX_SUSPECTS = 2;
 
-/** Searches a run's logs for the first unusual and the most frequent warning about each of its worst culprits. */
+/** Searches a run's logs for the first unusual and the most frequent warning about each node that is most to blame. */
 export function culpritWarnings(
   folder: string,
   culprits: readonly Culprit[],

@@ -92,7 +92,7 @@ export class Compatibility {
     };
   }
 
-  /** The questions about whether both builds stay on one chain in a mixed network. */
+  /** The tests of whether both builds stay on one chain in a mixed network. */
   get mixing(): Question[] {
     return this.questions.filter(({ name }) => MIXING.some((way) => way === name));
   }

@@ -33,7 +33,7 @@ import { observationTitle, REASON_CHARACTERS } from "../titles.ts";
 import { answersAlike } from "../wording.ts";
 import { type Counts, isBeyondChance, LOOKS, MAX_CHANCE, USUAL_PROOF_RUNS } from "./chance.ts";
 
-/** The evidence that a question uses besides the runs of its own scenarios. */
+/** The evidence for deciding whether an observation is new, besides the runs of the scenarios that showed it. */
 export interface Background {
   readonly table: Pick<Table, "resultsOf">;
   /** The first trials that ran to their end. The list grows. */
@@ -45,13 +45,13 @@ export interface Background {
   isExplained(scenario: Scenario, trial: Trial, observation: Observation): boolean;
 }
 
-/** A case with the counts of its runs on both sides. */
+/** A scenario that showed the observation, with the counts of its runs on both builds. */
 interface CountedCase extends Case, Counts {
   /** The number of reruns on each build, including those that had no chance to show the observation. */
   readonly tries: { readonly own: number; readonly other: number };
   /** True if the other build has shown the observation in this scenario too. */
   readonly isShared: boolean;
-  /** All runs of this side that have shown it. */
+  /** All runs of this build that have shown the observation. */
   readonly showings: readonly Trial[];
 }
 
@@ -89,7 +89,7 @@ export function observationKey(side: Side, observation: Observation): string {
 
 const WHERE: Readonly<Record<Side, string>> = { new: "", old: " of the old build", mixed: " with both builds" };
 
-/** Returns true if the observation has repeated on its side, and the other side has had a run without it. */
+/** Returns true if the observation has repeated on its build, and the other build has had a run without it. */
 const isUneven = ({ hits, controls }: Counts) => hits > 0 && controls > 0;
 const isPromising = ({ hits, repeats }: Counts) => 2 * hits >= repeats;
 
@@ -114,7 +114,7 @@ export class ObservationQuestion implements Question {
   readonly otherSide: Side;
   readonly #cases: Case[] = [];
   readonly #background: Background;
-  /** The number of scenarios that have shown the observation on this side. */
+  /** The number of scenarios that have shown the observation on this build. */
   #scenarios = 0;
   #smaller: readonly Scenario[] | undefined;
 
@@ -200,7 +200,7 @@ export class ObservationQuestion implements Question {
     }));
   }
 
-  /** The cases in which only this side has shown the observation, the strongest evidence first. */
+  /** The scenarios in which only this build has shown the observation, the strongest evidence first. */
   get openCases(): CountedCase[] {
     if (this.isShared) return [];
     const rankOf = (one: CountedCase) => {
@@ -358,7 +358,7 @@ export class ObservationQuestion implements Question {
     const isOwnBlind = repeats === 0 && tries.own >= MAX_BLIND;
     if (isOtherBlind || isOwnBlind) return undefined;
     if (observation.value !== "" && !isFault(observation) && !mayStillDiffer(one)) return undefined;
-    // One run of the other build decides most questions.
+    // Start with one run of the other build, which usually shows whether it has the observation too.
     if (controls === 0) return { own: 0, other: tries.other + 1 };
     const fewest = Math.min(tries.own, tries.other);
     if (this.#isSteadySplit(one) && fewest < SPLIT_RUNS) return { own: SPLIT_RUNS, other: SPLIT_RUNS };
