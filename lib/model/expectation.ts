@@ -190,7 +190,7 @@ interface Observing<Options> {
    * Returns the nodes that look faulty but need more evidence. The run then extends the judged window, and asks again.
    */
   suspects?(evidence: Evidence, options: Options): Suspicion | null;
-  /** Set if it judges final blocks, so that the run has to wait until the drive's last blocks are final. */
+  /** Set if the check judges final blocks, so that the run has to wait until the last blocks with traffic are final. */
   readonly awaitsFinality?: true;
   /** Set if it judges how nodes stop, so that the run stops them before it is judged. */
   readonly judgesStops?: true;

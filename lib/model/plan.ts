@@ -199,7 +199,9 @@ export const PlanSchema = v.object({
   nodeEnv: v.optional(v.record(v.string(), v.string())),
   /** The programs that the scenario names. All are of the plan's node kind. */
   programs: v.optional(v.array(plannedProgram)),
-  /** Length of the drive, scaled by the profile. For steps, it is the limit on their time. */
+  /**
+   * How long the workloads run, scaled by the profile. For a scenario with steps, it is the limit on their total time.
+   */
   durationMs: ms,
   /** Factor that the scenario's durations were multiplied by: 1, or slot length / 2 s with the profile `fast`. */
   timeScale: v.pipe(v.number(), v.gtValue(0)),

@@ -103,7 +103,7 @@ export interface WorkloadKind<Options = unknown> {
   /** Returns lines for `nomos-run plan`. */
   describe(options: Options, plan: Plan, forecast: Forecast, nodeKind: Pick<NodeKind, "chain">): readonly string[];
   /**
-   * Returns how much the workload sends during the drive, and the size of each payload in bytes. These numbers
+   * Returns how much the workload sends in the whole run, and the size of each payload in bytes. These numbers
    * determine how much memory the runner needs.
    */
   volume?(options: Options, plan: Plan, forecast: Forecast): Partial<Record<"transactions" | "blobs" | "size", number>>;

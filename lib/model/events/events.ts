@@ -302,7 +302,8 @@ export const EVENT_SCHEMAS = {
   "window.cut": v.object({ expectation: v.optional(v.string()) }),
   /**
    * CPU usage of the runner's machine, in percent: the time that it was busy, and the time stolen by its hypervisor.
-   * Covers the drive, or the whole run if it ended earlier. Recorded only on Linux, and not in simulations.
+   * Covers the stage `drive`, in which the workloads run, or the whole run if it ended earlier. Recorded only on Linux,
+   * and not in simulations.
    */
   "machine.load": v.object({
     cores: int,

@@ -156,8 +156,8 @@ export const TRAFFIC_EVENTS = {
    */
   "blob.read": v.object(blobRead),
   /**
-   * Like `blob.read`, but during the drive, when faults may make holders unreachable. Each entry of `holders` has a
-   * `node`, its `share`, and the `outcome` `good`, `missing`, `corrupt` or `unreachable`.
+   * Like `blob.read`, but while the workloads still run, when faults may make holders unreachable. Each entry of
+   * `holders` has a `node`, its `share`, and the `outcome` `good`, `missing`, `corrupt` or `unreachable`.
    */
   "blob.sampled": v.object(blobRead),
   /**
@@ -314,7 +314,7 @@ export const TRAFFIC_EVENTS = {
     timedOut: v.optional(v.literal(true)),
     /** Set if the answer was too long to read to its end. */
     isTooLong: v.optional(v.literal(true)),
-    /** Whether the node answered a normal request afterwards. It had answered one just before the odd request. */
+    /** Whether the node answered a normal request afterwards. It had answered one just before the edge-case request. */
     isUpAfter: v.boolean(),
   }),
   /** The wallets' notes in the genesis. Amounts are decimal text. */

@@ -112,7 +112,7 @@ export interface NodeChain {
   operations?(plan: Plan): ChainOperations;
   /** Returns the test peer's rules for these nodes. Absent if the test peer doesn't speak their protocol. */
   peer?(plan: Plan): PeerRules;
-  /** Returns the routes of the nodes' API, for odd requests. Absent if they aren't described. */
+  /** Returns the routes of the nodes' API, for the workload `odd-requests`. Absent if they aren't described. */
   routes?(): readonly RouteSample[];
   /**
    * Returns the client with which steps call a node's built-in wallet and services. Absent if the nodes have neither.

@@ -130,7 +130,10 @@ export interface PreparedProgram {
 /** The settings of the profile `fast` for one program: the quickest chain on which its healthy nodes still agree. */
 export interface FastProfile {
   readonly consensus: Readonly<Partial<Pick<Plan["consensus"], "slotMs" | "k" | "f">>>;
-  /** The target length of the drive, in ms. The profile shortens longer drives towards it, and keeps shorter ones. */
+  /**
+   * The target duration of a run's workloads, in ms. The profile shortens longer durations towards it, and keeps
+   * shorter ones.
+   */
   readonly driveMs: number;
   /** The smallest factor for the scenario's durations. The nodes' own timers don't shrink with them. */
   readonly leastScale: number;

@@ -153,7 +153,10 @@ export type MetricsForm = (typeof METRICS_FORMS)[number];
 const bare = (version: string) => version.replace(/^v|[\s+].*$/g, "");
 const withoutSuffix = (version: string) => bare(version).replace(/-.*$/, "");
 
-/** Returns a version's dialects; undefined if it is unknown. An unlisted release candidate counts as its release. */
+/**
+ * Returns the configuration formats that a version may have; undefined if the version is unknown. An unlisted release
+ * candidate counts as its release.
+ */
 export function dialectsOf(version: string): readonly Dialect[] | undefined {
   if (withoutSuffix(version) === FROM_SOURCE) return [UNCLES];
   return RELEASES.get(bare(version)) ?? RELEASES.get(withoutSuffix(version));

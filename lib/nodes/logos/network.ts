@@ -24,7 +24,10 @@ export interface LogosNetwork {
 
 const cache = new WeakMap<Dialect, WeakMap<Binding, LogosNetwork>>();
 
-/** Creates the keys, the genesis block and the deployment file. The result is cached per dialect and binding. */
+/**
+ * Creates the keys, the genesis block and the deployment file. The result is cached for each configuration format and
+ * set of addresses.
+ */
 export function networkOf(plan: NetworkPlan, binding: Binding, dialect: Dialect): LogosNetwork {
   const inDialect = getOrMake(cache, dialect, () => new WeakMap<Binding, LogosNetwork>());
   return getOrMake(inDialect, binding, () => {

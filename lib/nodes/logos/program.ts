@@ -68,7 +68,7 @@ export const SAMPLE = sampleNetwork(
 );
 
 /**
- * Finds the node's program, and detects its dialect by having it check sample configurations.
+ * Finds the node's program, and detects its configuration format by having it check sample configurations.
  * @throws CodedError NR-NODE-MISSING, NR-NODE-PROGRAM, NR-NODE-VERSION
  */
 export async function findProgram(

@@ -12,7 +12,7 @@ import type { ZkSignature } from "./proof.ts";
 
 export const CONFIG_FILE = "config.yaml";
 
-/** The inputs of a node's files that don't come from the plan or the binding. */
+/** The inputs of a node's configuration files, other than the plan and the nodes' addresses. */
 interface FileOptions {
   readonly name: string;
   /** The path of the KZG parameter file. */

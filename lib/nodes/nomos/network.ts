@@ -21,7 +21,7 @@ export function identityOf(seed: string, name: string): Uint8Array {
 
 const cache = new WeakMap<Binding, NomosNetwork>();
 
-/** Creates the keys and the genesis. The result is cached per binding. */
+/** Creates the keys and the genesis. The result is cached for each set of addresses. */
 export function networkOf({ seed, topology, wallets }: NetworkPlan, binding: Binding): NomosNetwork {
   return getOrMake(cache, binding, () => {
     const nodes = topology.nodes.map((node) => {

@@ -35,7 +35,8 @@ export interface Act {
   /** True if the effect can only be verified after `end`. For example, a wipe shows only once the node is back. */
   readonly showsAfterEnd?: boolean;
   /**
-   * Returns true if `look` can still verify the effect after the drive. For example, a restarted process is still new.
+   * Returns true if `look` can still verify the effect after the workloads have ended. For example, a restarted process
+   * is still new.
    */
   outlastsDrive?(): boolean;
   /** Returns the nodes that must recover from the fault. */

@@ -130,7 +130,7 @@ function describeRestarts({ minDelayMs, maxDelayMs, targetCooldownMs }: NonNulla
   );
 }
 
-/** Checks that the drive is long enough for one random restart. */
+/** Checks that the run is long enough for one random restart. */
 function checkFirstRestart(
   { restart }: ChaosOptions,
   { durationMs, consensus, timeScale }: Plan,

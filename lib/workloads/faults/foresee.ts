@@ -17,7 +17,7 @@ export interface ForeseenFault extends PlannedFault {
   readonly ifHealed?: readonly string[];
 }
 
-/** A fault with its times, in ms from the start of the drive. */
+/** A fault with its times, in ms from the start of the workloads. */
 interface Timed {
   readonly fault: PlannedFault;
   /** The fault's earliest start (`from`) and latest end (`until`). */
@@ -139,7 +139,7 @@ function atWorst(faults: readonly PlannedFault[], nodes: readonly PlannedNode[])
   });
 }
 
-/** Explains why a fault is skipped when too little of the drive is left. */
+/** Explains why a fault is skipped when too little of the run's duration is left. */
 export function tooLate(leftMs: number, spanMs: number): string {
   const left = formatDuration(Math.max(0, Math.round(leftMs)));
   return `only ${left} of the drive is left, but recovery can take ${formatDuration(spanMs)}`;
@@ -153,7 +153,7 @@ function isAtRandom({ options }: PlannedFault): boolean {
 /** The fault schedule that a plan's seed produces. */
 export interface PlannedChaos {
   readonly options: ChaosOptions;
-  /** When each late node joins, in ms from the start of the drive. */
+  /** When each late node joins, in ms from the start of the workloads. */
   readonly joins: ReadonlyMap<string, number>;
   readonly schedule: readonly PlannedFault[];
   /** The faults that the run will try, including those that can't happen. */

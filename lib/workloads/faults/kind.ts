@@ -37,7 +37,7 @@ export type OptionsOf<F> = PlannedTimes & {
     : never;
 };
 
-/** Start times in the plan, in ms from the start of the drive: once, at intervals or at random. */
+/** Start times in the plan, in ms from the start of the workloads: once, at intervals or at random. */
 export interface PlannedTimes {
   /** When the fault first starts. */
   readonly atMs: number | null;
@@ -161,7 +161,10 @@ export interface FaultKind<Options = unknown> {
   act(options: Options, targets: readonly string[], linkFaults: LinkFaults, program?: Turn["program"]): Act;
 }
 
-/** Start times of a fault, counted from the start of the drive. Needs `at`, `every`, `when`, or `minDelay` with `maxDelay`. */
+/**
+ * Start times of a fault, counted from the start of the workloads. Needs `at`, `every`, `when`, or `minDelay` with
+ * `maxDelay`.
+ */
 export interface FaultTimes {
   /** When the fault first starts. Without `every` or `minDelay`, it happens only once. */
   readonly at?: Duration;

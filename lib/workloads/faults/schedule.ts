@@ -18,7 +18,7 @@ export interface PlannedFault {
   readonly targets: readonly string[];
   /** The program that the targets change to. Set for an upgrade and for its rollback. */
   readonly program?: string;
-  /** Start, in ms from the start of the drive. */
+  /** Start, in ms from the start of the workloads. */
   readonly at: number;
   /** The minimum time that the fault's targets stay down, in ms. Absent if there is no minimum. */
   readonly restMs?: number;
@@ -104,7 +104,7 @@ export function stopsNodes(fault: { readonly kind: FaultName }): boolean {
   return takesDown === "stopped" && !joins;
 }
 
-/** Returns when each late node joins, in ms from the start of the drive. */
+/** Returns when each late node joins, in ms from the start of the workloads. */
 export function joinTimes({ seed, durationMs }: Plan, options: ChaosOptions): ReadonlyMap<string, number> {
   const joins = options.faults.flatMap((fault, i) => {
     if (!kindOf(fault).joins || !Array.isArray(fault.targets)) return [];
@@ -151,7 +151,7 @@ function namedIn(options: FaultOptions, nodes: readonly PlannedNode[]): readonly
   return services.length > 0 ? services : names;
 }
 
-/** Returns the start times of a fault within the drive. */
+/** Returns the start times of a fault within the run's duration. */
 function times(options: FaultOptions, driveMs: number, random: Random): number[] {
   const { atMs, everyMs, minDelayMs, maxDelayMs } = options;
   // A node that has joined can't join again.

@@ -3,8 +3,8 @@ import { kindOf } from "./kinds.ts";
 import type { PlannedFault } from "./schedule.ts";
 
 /**
- * Returns the minimum time from an instant fault, such as a restart, to the end of the drive, in ms. This lets the
- * process restart, even on a busy machine, and leaves five slots to show that its chain grows.
+ * Returns the minimum time from an instant fault, such as a restart, to the end of the run's duration, in ms. This lets
+ * the process restart, even on a busy machine, and leaves five slots to show that its chain grows.
  */
 export function healAllowanceMs(slotMs: number): number {
   return RETURN_MS + 5 * slotMs;

@@ -27,7 +27,7 @@ export class Journal {
   readonly #promised = new Set<Pick<OpenStep, "calls">>();
   readonly #failed = new AbortController();
   #count = 0;
-  /** Aborts when the drive ends, or with the error of the first step that fails. */
+  /** Aborts when the run's duration is over, or with the error of the first step that fails. */
   readonly signal: AbortSignal;
 
   constructor(host: StepHost) {
@@ -86,7 +86,10 @@ export class Journal {
     throw this.#fail(open, wrongUse(message, "Put await before it."));
   }
 
-  /** Ends the open steps after the drive has ended. @param failure set if the steps themselves took too long */
+  /**
+   * Ends the steps that are still running when the run's duration is over.
+   * @param failure set if the steps themselves took too long
+   */
   breakOff(failure?: (about: StepTitle) => Failure): void {
     if (this.#failed.signal.aborted) return;
     const last = [...this.#open].at(-1) ?? this.#begin(BETWEEN, []);

@@ -63,7 +63,10 @@ export class WorkloadWithFaults implements Workload {
     this.#workload.abandon?.(ctx);
   }
 
-  /** Completes the faults that outlasted the drive. Returns a fault that had its full time, but showed no effect. */
+  /**
+   * Completes the faults that were still active when the workloads ended. Returns a fault that had its full time, but
+   * showed no effect.
+   */
   async #complete({ ctx, recorded }: StepHost) {
     if (this.#runs.length === 0) return undefined;
     const lives = () =>

@@ -24,7 +24,10 @@ export const listOf = <Schema extends v.GenericSchema>(action: Schema) =>
 
 export const nodeOf = ({ node }: Placed, { topology }: Plan) => node ?? must(topology.nodes[0], "a node").name;
 
-/** Returns the `atMs` field for an action at this time. It rounds down, so that the action stays within the drive. */
+/**
+ * Returns the `atMs` field for an action at this time. It rounds down, so that the action stays within the run's
+ * duration.
+ */
 export const timeOf = (ms: number): Placed => (ms >= 1 ? { atMs: Math.floor(ms) } : {});
 
 /**
@@ -65,7 +68,7 @@ export function checkList(
   return validationErrors;
 }
 
-/** Returns a validation error if an action is due after the drive has ended. */
+/** Returns a validation error if an action is due after the run's duration is over. */
 export function checkTimes(actions: readonly Placed[], { durationMs }: Plan): ValidationError[] {
   const i = actions.findLastIndex(({ atMs = 0 }) => atMs >= durationMs);
   const atMs = actions[i]?.atMs;

@@ -65,7 +65,7 @@ export class Senders {
   }
 
   /**
-   * Runs the schedule until the drive ends.
+   * Runs the schedule until the run's duration is over.
    * @param what the word for a sender in messages, such as `wallet`
    * @param instead sends something else for a start, or returns null
    */

@@ -6,7 +6,7 @@ import type { HeadChange } from "../../model/feed.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { healthyNetwork, settleSlots } from "../../plan/forecast.ts";
 
-/** A workload's state during one stage of the run: the drive, the heal stage or the settle stage. */
+/** A workload's state during one stage of the run: `drive`, `heal` or `settle`. */
 export class WorkloadStage {
   readonly workload: string;
   readonly ctx: RunContext;

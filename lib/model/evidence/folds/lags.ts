@@ -48,8 +48,8 @@ export interface Lags {
 
 /**
  * Measures how long nodes lagged within the window. Once a slot, each node is compared with the highest node that it
- * can reach over nodes and links that no fault affects. Only the run's own faults and a node's exit excuse a lag; being
- * unresponsive doesn't.
+ * can reach over nodes and links that no fault affects. A lag is ignored only during the run's own faults and after a
+ * node's exit. It still counts if the node is merely unresponsive.
  */
 export function foldLags({ events, plan }: Evidence, window: Window, rules: LagRules): Lags {
   const forked = forkedNodes(events, window);

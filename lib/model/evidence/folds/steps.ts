@@ -74,7 +74,7 @@ export function failedCheck(
   const { code, label } = failed.ended?.check ?? {};
   if (code === undefined) return { name: byLine, byLine };
   const groups = foldSteps(events).filter(({ isTitle, ended }) => isTitle && ended?.outcome === "failed");
-  // Mask heights, ids and nodes, because they differ between trials that show the same bug.
+  // Mask heights, ids and nodes, because they differ between runs that show the same bug.
   const texts = [...groups.map(({ title }) => title), ...(label ? [label] : [])].map((text) =>
     ownFingerprint(text).toWellFormed(),
   );

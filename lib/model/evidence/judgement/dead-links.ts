@@ -30,7 +30,7 @@ export interface DeadLink {
   readonly to: string;
   readonly turns: number;
   readonly missed: readonly Turn[];
-  /** True if the link missed too many blocks even while the machine had no trouble. */
+  /** True if the link missed too many blocks even while the runner's machine was neither stalled nor overloaded. */
   readonly isCertain: boolean;
 }
 

@@ -8,7 +8,10 @@ import type { Silence } from "../folds/timeline.ts";
 import { GRACES, NOTICE_MS } from "../graces.ts";
 import { joined, type Span, touch } from "../span.ts";
 
-/** Machine trouble explains a timeout only if it covers this share of the wait, because time limits are generous. */
+/**
+ * A stalled or overloaded machine explains a timeout only if the problem covers this share of the wait, because time
+ * limits are generous.
+ */
 const LEAST_SHARE = 0.25;
 
 /** The part of a finding that says when something was late. */
@@ -63,8 +66,8 @@ export class Excuses {
   }
 
   /**
-   * Picks the case to report when more than `allowed` cases occurred. If the unexplained cases alone exceed the limit,
-   * it picks one of them. Otherwise it prefers a case that machine trouble explains.
+   * Picks the case to report when more than `allowed` cases occurred. If the cases that a slow machine can't explain
+   * exceed the limit by themselves, it picks one of them. Otherwise it prefers a case that a slow machine explains.
    */
   decisive<Case extends Lateness>(cases: readonly Case[], allowed: number): Case | undefined {
     const unexplained = cases.filter((one) => !this.explains(one));
@@ -78,7 +81,7 @@ function covers(spans: readonly Span[], { from, to }: Span, lateByMs = Number.PO
   return touching.length > 0 && coveredMs >= Math.min(lateByMs, LEAST_SHARE * (to - from));
 }
 
-/** Returns the periods in which the machine's trouble or its after-effects could slow the network. */
+/** Returns the periods in which a stalled or overloaded machine, or the backlog afterwards, could slow the network. */
 function troubledTimes(events: readonly RunEvent[]): readonly Span[] {
   const intervals = foldIntervals(events);
   const withBacklog = ({ from, to }: Span, graceMs: number) => to + (to - from) + graceMs;
@@ -97,7 +100,7 @@ function troubledTimes(events: readonly RunEvent[]): readonly Span[] {
     ...(isUndated ? [{ from: -Infinity, to: Infinity }] : []),
     ...(foldProverTrouble(events)?.spans ?? []),
   ]);
-  // If the machine's trouble has made nodes finalise different blocks, they never converge again.
+  // If a stalled or overloaded machine has made nodes finalise different blocks, they never converge again.
   const conflict = foldFinalConflict(events);
   if (!conflict || !covers(spans, conflict)) return spans;
   return joined([...spans, { from: conflict.from, to: Infinity }]);

@@ -45,7 +45,7 @@ export interface Unheard {
   readonly sinceSlot: number | null;
   /** Gossip brings a block to other nodes within this time after the start of its slot. */
   readonly gossipMs: number;
-  /** True if the node lost too many blocks even while the machine had no trouble. */
+  /** True if the node lost too many blocks even while the runner's machine was neither stalled nor overloaded. */
   readonly isCertain: boolean;
 }
 

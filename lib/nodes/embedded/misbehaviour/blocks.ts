@@ -39,9 +39,12 @@ export class WithholdsBlocks extends Disguise<MisbehaviourOf<"withhold-blocks">>
 export class Equivocates extends Disguise<MisbehaviourOf<"equivocate">> {
   readonly #leader = leaderOf(this.config.identity.leaderSecret);
 
-  /** Sends a block to half of the neighbours and its twin to the rest. If there is only one neighbour, it gets both. */
+  /**
+   * Sends a block to half of the neighbours, and a second block for the same slot to the rest. If there is only one
+   * neighbour, it gets both.
+   */
   protected override filterOutputs(outputs: readonly Output[]): readonly Output[] {
-    // Only newly proposed blocks get a twin. Earlier ones may come back from neighbours and be relayed.
+    // Make a second block only for newly proposed blocks. Earlier ones may come back from neighbours and be relayed.
     const proposed = outputs.find((output) => output.type === "persist" && output.record.type === "proposed");
     if (!proposed) return outputs;
     const twins = new Map<HeaderId, Block>();

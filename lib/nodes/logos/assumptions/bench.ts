@@ -185,7 +185,7 @@ export const asksForProof = ({ method, path }: { method: string; path: string })
   method === "POST" && path.startsWith("/wallet/");
 
 /**
- * Returns the transport that all trials share for one node. Trials run concurrently, and a wallet answers nothing while
+ * Returns the transport that all checks share for one node. Checks run concurrently, and a wallet answers nothing while
  * it makes a proof. So this transport sends proof requests one at a time, and tolerates slow answers.
  */
 export function patient(transport: Transport): Transport {

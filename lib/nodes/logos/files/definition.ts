@@ -9,7 +9,7 @@ import type { Dialect, NodeDialect } from "../dialect.ts";
 export interface ChainFiles {
   /** The genesis id. Null if only the nodes can compute it. */
   readonly genesisId: HeaderId | null;
-  /** The time of slot 0, if the files don't take it from the binding. */
+  /** The time of slot 0, if the files set their own instead of using the time that the run reserved. */
   readonly startMs?: number;
   /** Set if a provider's configuration contains the id of its declaration. */
   readonly namesDeclarationIds?: true;

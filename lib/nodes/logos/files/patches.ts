@@ -95,8 +95,8 @@ export async function logosChainValidationErrors(plan: Plan, build: Build): Prom
 }
 
 /**
- * Asks a program whether it accepts the finished file of each node. The first node's file was already checked when the
- * program was found.
+ * Asks a program whether it accepts the configuration file that the user supplied for each node. The first node's file
+ * was already checked when the program was found.
  */
 export async function finishedFileValidationErrors(plan: Plan, build: Build): Promise<readonly ValidationError[]> {
   if (plan.nodeFiles === undefined) return [];

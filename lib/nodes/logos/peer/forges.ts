@@ -37,7 +37,7 @@ interface Changes {
   readonly proof?: Uint8Array;
 }
 
-/** Returns a rival of the block, signed by a new key. */
+/** Returns a competing block with the same parent and slot, signed by a new key. */
 export function resigned({ block, random }: Pick<Material, "block" | "random">, changes: Changes = {}): BlockParts {
   const { format, header: original } = partsOf(block);
   const { parent = block.parent, slot = block.slot, uncles = [], txs = [], proof = original.proof } = changes;

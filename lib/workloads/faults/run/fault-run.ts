@@ -104,8 +104,8 @@ export class FaultRun {
   }
 
   /**
-   * Completes a fault that was still active when the drive ended and that the run has since undone. Rejects only if the
-   * signal aborts.
+   * Completes a fault that was still active when the workloads ended and that the run has since undone. Rejects only if
+   * the signal aborts.
    */
   async complete(ctx: RunContext): Promise<void> {
     if (this.#phase === "begun") {

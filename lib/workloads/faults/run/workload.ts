@@ -50,7 +50,7 @@ export class ChaosWorkload implements Workload {
     await tasks.within(this.#follow(ctx, schedule, from, tasks));
   }
 
-  /** Completes the faults that were still open when the drive ended. */
+  /** Completes the faults that were still active when the workloads ended. */
   async settle(ctx: RunContext): Promise<void> {
     await Promise.all(this.#open().map((fault) => fault.complete(ctx)));
   }
@@ -120,7 +120,10 @@ export class ChaosWorkload implements Workload {
     ]).finally(() => done.abort());
   }
 
-  /** Returns how late a fault may start. It must still fit the drive, and end before the next fault is due. */
+  /**
+   * Returns how late a fault may start. It must still fit into the run's duration, and end before the next fault is
+   * due.
+   */
   #slackMs({ plan }: RunContext, foreseen: ForeseenFault): number {
     const { at, follows, options, targets } = foreseen;
     // A repeating fault may not start late. It can simply be skipped, because it will be due again.

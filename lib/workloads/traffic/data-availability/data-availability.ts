@@ -100,7 +100,7 @@ function checkBlobRate(options: DataAvailabilityOptions, plan: Plan, nodeKind: N
   return [{ code: "NR-PLAN-BLOB-RATE", path: "options.blobRate", message, hint, ...(sustainable > 0 && { fits }) }];
 }
 
-/** Checks that blobs fit into requests, and that the drive is long enough for two of them. */
+/** Checks that blobs fit into requests, and that the run is long enough for two of them. */
 function checkBlobs(
   { blobRate, blobSize }: DataAvailabilityOptions,
   plan: Plan,

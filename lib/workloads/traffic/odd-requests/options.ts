@@ -24,7 +24,7 @@ export function requestInWords({ route, field, oddity = UNCHANGED, node }: Reque
 
 export const USUAL_RATE = 5;
 
-/** Options of the workload that sends odd requests to the nodes' routes. */
+/** Options of the workload that sends requests with edge-case and invalid values to the nodes' routes. */
 export const OddRequestsOptionsSchema = v.strictObject({
   /** Requests per second, over all nodes. */
   rate: v.optional(v.pipe(positive, v.maxValue(1_000)), USUAL_RATE),

@@ -82,7 +82,8 @@ export class OddRequestsWorkload implements Workload {
     const requests = new Set(actions.map(({ route, field, oddity }) => `${route} ${field} ${oddity}`)).size;
     ctx.events.emit("requests.planned", { routes: this.#routes(ctx).length, requests });
     const material = materialFor(ctx, must(ctx.cluster.nodes()[0], "a node"));
-    // Set the fatal requests aside now, because the drive may end before their turn comes.
+    // Set aside the requests that are known to crash a node now, because the run's duration may be over before their
+    // turn comes.
     for (const [n, action] of actions.entries()) {
       const route = this.#routeOf(ctx, action);
       if (route.isFatal && findRequest(oddRequestsTo(route, material), action)?.().isFatal)

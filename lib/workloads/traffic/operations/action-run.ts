@@ -182,7 +182,8 @@ export class ActionRun {
   async post(what: string, tx: BuiltTx, change?: OwnedNote, more: Pick<Made, "twinOf"> = {}): Promise<Posted> {
     const { wallet } = this;
     const { note, last } = wallet;
-    // Track the transaction first, because the node may receive it even if the drive ends during the request.
+    // Track the transaction before sending it, because the node may receive it even if the workload is stopped during
+    // the request.
     const posted = this.track(what, tx, change, more);
     const answer = await this.offer(posted, this.node);
     if (answer === "accepted") return posted;

@@ -85,7 +85,7 @@ async function inEach(
     const right = await rightIn(action, opened, type);
     pairs.push({ right, wrongs: await spoil(right) });
   }
-  // Build the forgeries only now, because they all spend the note that the preparations left in the wallet.
+  // Build the invalid transactions only now, because they all spend the note that the preparations left in the wallet.
   const forgeries = [];
   for (const { right, wrongs } of pairs) {
     const twin = async () => ({ acts: [right] });
@@ -132,7 +132,10 @@ const withOutputs =
  */
 const twoOfThree = async (action: ActionRun) => configure(action, await openChannel(action, false), 3, 2);
 
-/** Returns a valid declaration. The wallet must not have declared before, or a forgery would have a second flaw. */
+/**
+ * Returns a valid declaration of a provider. The wallet must not have declared before, or a deliberately invalid
+ * variant of it would have a second defect.
+ */
 async function declaring(action: ActionRun) {
   if (action.wallet.hasDeclared) throw new Abandoned("the wallet has already declared a provider", "not-started");
   const note = must((await ownNotes(action, 1, 2))[0], "a note");

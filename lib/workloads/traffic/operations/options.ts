@@ -20,7 +20,7 @@ export const OperationsOptionsSchema = v.strictObject({
   flaws: someOf(FLAWS),
   /** The size of the longest valid message in bytes. null means the node's limit. */
   maxBytes: v.optional(v.nullable(wholeFromOne), null),
-  /** Times in which no operation begins, counted from the start of the drive. */
+  /** Times in which no operation begins, counted from the start of the workloads. */
   idle: v.optional(v.array(v.strictObject({ atMs: notNegative, forMs: positive })), []),
   /** Set to give kinds, nodes and ages very uneven random weights, and to start several operations at once. */
   uneven: v.optional(v.literal(true)),

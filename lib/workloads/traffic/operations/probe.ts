@@ -1,4 +1,7 @@
-/** Sends the simplest operations before the drive, so that our own encoding mistakes aren't reported as node bugs. */
+/**
+ * Sends the simplest operations before the traffic starts, so that our own encoding mistakes aren't reported as node
+ * bugs.
+ */
 
 import { hexToBytes } from "../../../core/bytes.ts";
 import { CodedError, errorText } from "../../../core/errors.ts";

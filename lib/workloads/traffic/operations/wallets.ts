@@ -59,7 +59,10 @@ export class OperationWallets {
   readonly #sent = new SentLog();
   readonly all: readonly OwnWallet[];
   #features: readonly ChainFeature[];
-  /** The types of operation that blocks included before the drive. Undefined if nothing was probed. */
+  /**
+   * The types of operation whose trial transactions were included before the traffic started. Undefined if none were
+   * sent.
+   */
   #taken: ReadonlySet<Probed> | undefined;
 
   constructor({ nodeKind, plan }: RunContext, options: OperationsOptions) {
@@ -109,7 +112,7 @@ export class OperationWallets {
     return nodes.length > 0;
   }
 
-  /** Sends the simplest form of each operation that the drive will need, each from its own wallet. */
+  /** Sends the simplest form of each operation that the workload will need, each from its own wallet. */
   async probe(ctx: RunContext): Promise<void> {
     const { kinds, flaws } = this.sendable;
     const needed: (ChainFeature | null)[] = [

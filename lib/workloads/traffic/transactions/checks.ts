@@ -144,7 +144,7 @@ function checkLimit(
   return [{ code: "NR-PLAN-TX-RATE", path: "options.limit.to", message, hint }];
 }
 
-/** Checks that the load fits into the chain's blocks and into the drive. */
+/** Checks that the load fits into the chain's blocks and into the run's duration. */
 export function checkLoad(
   options: TransactionsOptions,
   plan: Plan,
@@ -165,7 +165,10 @@ export function checkLoad(
   return [...crowded, ...tooRare("options.rate", `${rate} transactions per ${per}`, distanceMs, plan)];
 }
 
-/** Refuses a search that might not finish before the drive ends, since it would use up the time without a result. */
+/**
+ * Refuses a search for the highest rate that might not finish within the run's duration, since it would use up the time
+ * without a result.
+ */
 function tooLongASearch(
   limit: LimitOptions,
   { per }: TransactionsOptions,
@@ -180,7 +183,7 @@ function tooLongASearch(
   return [{ code: "NR-PLAN-IMPOSSIBLE", path: "options.limit", message, hint }];
 }
 
-/** Refuses stages that the end of the drive would cut off. */
+/** Refuses load stages that don't fit into the run's duration. */
 function tooLong(stages: readonly LoadStage[], { durationMs, timeScale }: Plan): ValidationError[] {
   const length = sumBy(stages, ({ forMs }) => forMs);
   // Allow 1 ms for rounding errors from the profile's time scale.

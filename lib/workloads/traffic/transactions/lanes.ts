@@ -36,9 +36,9 @@ export class Lanes {
   }
 
   /**
-   * Chooses a lane for the next transfer: the least recently used one whose last transfer is two blocks deep. Failing
-   * that, it takes the lane whose last transfer is deepest, so that late blocks don't cause skipped sends. Returns
-   * undefined if every lane has a pending transfer.
+   * Chooses the chain of transfers (lane) to extend next: the least recently used one whose last transfer is two blocks
+   * deep. Failing that, it takes the lane whose last transfer is deepest, so that late blocks don't cause skipped
+   * sends. Returns undefined if every lane has a pending transfer.
    */
   take(headHeight: number): Lane | undefined {
     let best: { readonly lane: Lane; readonly height: number } | undefined;
@@ -62,7 +62,7 @@ export class Lanes {
     return this.#lanes.map(({ wallet }) => wallet);
   }
 
-  /** Returns the notes of a random lane, from which an invalid transaction can be made. */
+  /** Returns the notes of a random wallet's chain of transfers, from which an invalid transaction can be made. */
   material(random: Random): Material {
     return random.pick(this.#lanes).material();
   }

@@ -57,7 +57,7 @@ export class LimitTrials {
     stop.abort(new CodedError("NR-CORE-INTERRUPTED", "the rate is known to be too high"));
   }
 
-  /** Searches until it finds the limit, no further rate would help, or the drive has no time left for another rate. */
+  /** Searches until it finds the limit, no further rate would help, or the run has no time left for another rate. */
   async run(): Promise<void> {
     const { limit } = this.#options;
     const done: Probed[] = [];
@@ -73,7 +73,7 @@ export class LimitTrials {
     }
   }
 
-  /** @returns null if the drive has no time left for this rate */
+  /** @returns null if the run has no time left for this rate */
   async #try(probe: number, rate: number, first: number) {
     const { ctx, limit, per, workload } = this.#options;
     const { slotMs } = ctx.plan.consensus;

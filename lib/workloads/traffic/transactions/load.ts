@@ -7,7 +7,7 @@ import type { LimitOptions, RateUnit, TransactionsOptions } from "./options.ts";
 export interface LoadStage {
   /** Path of the rate in the options, such as `rate` or `stages.0`. */
   readonly path: string;
-  /** Duration in ms; infinite if it lasts for the whole drive. */
+  /** Duration in ms; infinite if the stage lasts as long as the workload runs. */
   readonly forMs: number;
   /** The rates at the start and the end of the stage, in the unit `per`. */
   readonly rate: number;
@@ -36,7 +36,7 @@ export function ratePerMs(rate: number, per: RateUnit, blockIntervalMs: number):
   return rate / (per === "block" ? blockIntervalMs : 1_000);
 }
 
-/** Returns the mean number of transactions that are due in the first `ms` of the drive, not rounded. */
+/** Returns the mean number of transactions that are due in the workload's first `ms`, not rounded. */
 export function intendedWithin(stages: readonly LoadStage[], ms: number, blockIntervalMs: number): number {
   let from = 0;
   let count = 0;

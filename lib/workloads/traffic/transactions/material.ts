@@ -7,7 +7,7 @@ export interface OwnedNote {
   readonly owner: Wallet;
 }
 
-/** The notes of one traffic lane, from which invalid transactions are made. */
+/** The notes of one wallet's chain of transfers, from which invalid transactions are made. */
 export interface Material extends OwnedNote {
   readonly value: bigint;
   /** A note spent in a final block, with that block's height; null if there is none yet. */

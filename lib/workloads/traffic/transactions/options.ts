@@ -8,7 +8,7 @@ export type RateUnit = (typeof RATE_UNITS)[number];
 /** Schema for a builder call that sets only the unit. */
 export const RATE_UNIT = v.strictObject({ per: v.picklist(RATE_UNITS) });
 
-/** A part of the drive with its own rate. */
+/** A period of the load with its own rate. */
 const StageSchema = v.strictObject({
   /** How long the stage lasts. */
   forMs: positive,
@@ -48,7 +48,7 @@ export const TransactionsOptionsSchema = v.strictObject({
   /** Rate for the whole network, in the unit `per`. It can be fractional, and is ignored if `stages` is set. */
   rate: v.optional(positive, 1),
   per: v.optional(v.picklist(RATE_UNITS), "block"),
-  /** Consecutive parts of the drive, each with its own rate. Nothing is sent after the last one. */
+  /** Consecutive periods of the load, each with its own rate. Nothing is sent after the last one. */
   stages: v.optional(v.array(StageSchema), []),
   /** A search for the highest rate, which replaces `rate` and `stages`. */
   limit: v.optional(v.nullable(LimitOptionsSchema), null),
